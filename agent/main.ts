@@ -104,7 +104,7 @@ const RESPONSE_FLUSH_MS = 200;
 async function main(): Promise<void> {
   const env = readAgentEnv(process.env);
   const log = createAgentLogger({ level: env.logLevel, instance: env.instance });
-  const fatal = (error: unknown): never => {
+  const onFatalError = (error: unknown): never => {
     log.error(
       { error: getErrorMessage(error), stack: error instanceof Error ? error.stack : undefined },
       isDiskFullError(error)
@@ -113,8 +113,8 @@ async function main(): Promise<void> {
     );
     process.exit(70);
   };
-  process.on("uncaughtException", fatal);
-  process.on("unhandledRejection", fatal);
+  process.on("uncaughtException", onFatalError);
+  process.on("unhandledRejection", onFatalError);
   await writeClientOptions(env.paths.run, log);
   const completedSwap = await finishPendingDataSwap(
     env.paths,
@@ -128,44 +128,47 @@ async function main(): Promise<void> {
   const intents = await openIntentStore(env.paths.agentState, () => store.durable.clusterId);
   const certificates = await watchCertificates(env.paths.agentTls, log);
   const fence = env.dataless ? undefined : findInstanceFence(intents.current(), env.instance);
-  const end = (): never => process.exit(0);
-  if (fence && (await checkMysqldStopped(env.paths.supervisorSocket, end)))
+  const exit = (): never => process.exit(0);
+  if (fence && (await checkMysqldStopped(env.paths.supervisorSocket, exit)))
     return runFencedAgent({ env, log, store, intents, certificates }, fence);
   const peers = createPeerNetwork({
-    self: env.instance,
+    ownInstance: env.instance,
     certificates,
     addresses: createAddressCache(await createSystemResolver()),
     port: env.agentPort,
     timeoutMs: env.peerTimeoutMs,
-    hostOf: (instance) => getPeerHost(env, instance),
+    getHost: (instance) => getPeerHost(env, instance),
     log,
   });
-  const holders = new ProxyPauseTracker(systemClock.now);
-  const holdClients = (): Promise<boolean> => holders.waitUntilPaused(PROXY_PAUSE_TIMEOUT_MS);
+  const pauseTracker = new ProxyPauseTracker(systemClock.now);
+  const holdClients = (): Promise<boolean> => pauseTracker.waitUntilPaused(PROXY_PAUSE_TIMEOUT_MS);
   const target = await createPublishTarget(env);
   const primaryService = await openPrimaryServiceWatcher({ env, log, intents, peers, target });
-  const shared = { env, log, store, intents, peers, certificates, holders, primaryService };
+  const shared = { env, log, store, intents, peers, certificates, pauseTracker, primaryService };
   const member = await createMysqldForTopology(env, { ...shared, holdClients });
   const { mysql } = member;
   peers.advertisePort(() => mysql.snapshot().membersPort);
   // The supervisor counts the starts of a new bundle, so its response changes only when the agent restarts.
-  const [sha256, refused] = await Promise.all([hashRunningBundle(), mysql.readBundleRejection()]);
-  const agent = assembleAgent({ ...shared, ...member, target, fatal, sha256, refused });
+  const [bundleSha256, bundleRejection] = await Promise.all([
+    hashRunningBundle(),
+    mysql.readBundleRejection(),
+  ]);
+  const agent = assembleAgent({ ...shared, ...member, target, onFatalError, bundleSha256, bundleRejection });
   await listenWithoutTls(createAgentHealthApp(createHealthEndpoints(agent, agent.metrics)), {
-    host: env.listen,
+    host: env.listenAddress,
     port: env.healthPort,
   });
   const isAgent = createAgentIdentityCheck(() => listTrustedHosts(env, intents));
   const secure = createAgentApiApp(createAgentApi(agent), isAgent);
-  const port = { host: env.listen, port: env.agentPort, wires: { isAgent, peers } };
+  const port = { host: env.listenAddress, port: env.agentPort, peerHandlers: { isAgent, peers } };
   await startAgent({
     topology: agent.topology,
     applyStoredIntent() {
-      const held = intents.current();
-      if (held) return agent.onIntent(held);
+      const storedIntent = intents.current();
+      if (storedIntent) return agent.onIntent(storedIntent);
       // Without its IDs a replica cluster would find no site row about itself, and would open for writes.
       const { clusterId, former } = store.durable;
-      if (clusterId !== "") mysql.setSite({ clusterIds: [clusterId, ...former], follows: undefined });
+      if (clusterId !== "") mysql.setSite({ clusterIds: [clusterId, ...former], sourceCluster: undefined });
     },
     listen() {
       peers.listen((body, caller) => agent.topology.receiveMessage(body, caller));
@@ -218,7 +221,7 @@ async function runFencedAgent(
   fence: FencedInstance,
 ): Promise<void> {
   const { env, log, store, intents, certificates } = parts;
-  const { instance, version, listen: host } = env;
+  const { instance, version, listenAddress: host } = env;
   const hostStats = watchHostStats(env.paths.data);
   const sha256 = await hashRunningBundle();
   const status = (): MemberStatus =>
@@ -256,14 +259,14 @@ function watchLogs(
   { mysql, intents, log }: Pick<MainDependencies, "mysql" | "intents" | "log">,
 ): void {
   new QueryLogWatcher({
-    wanted: () => intents.current()?.logs,
-    mysqld: mysql.about,
-    often: mysql.often,
-    ownUsers: () => mysql.listOwnUsers(),
+    getSettings: () => intents.current()?.logs,
+    mysqld: mysql.diagnosticsSession,
+    persistentSession: mysql.persistentSession,
+    listOwnUsers: () => mysql.listOwnUsers(),
     isExcludedLogin: (thread, user) => mysql.isExcludedLogin(thread, user),
     print: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
-    about: { cluster, instance },
-    file: path.join(paths.agentState, "logs.json"),
+    labels: { cluster, instance },
+    positionsFile: path.join(paths.agentState, "logs.json"),
     log,
   }).start();
 }
@@ -275,17 +278,17 @@ interface MainDependencies extends MysqldWithTopologyFactory {
   readonly intents: IntentStore;
   readonly peers: PeerNetwork;
   readonly certificates: CertificateSource;
-  readonly holders: ProxyPauseTracker;
+  readonly pauseTracker: ProxyPauseTracker;
   readonly target: EndpointPublishTarget;
   readonly primaryService: PrimaryServiceWatcher;
-  readonly fatal: (error: unknown) => void;
-  readonly sha256: string;
-  readonly refused?: string;
+  readonly onFatalError: (error: unknown) => void;
+  readonly bundleSha256: string;
+  readonly bundleRejection?: string;
 }
 
 /** Creates the components that route clients to the members, and away from them before planned work. */
 function createClientRouting(
-  { env, log, intents, peers, mysql, target, holders, primaryService }: MainDependencies,
+  { env, log, intents, peers, mysql, target, pauseTracker, primaryService }: MainDependencies,
   topology: Pick<ReplicationTopology, "member" | "canCommit" | "readers">,
 ) {
   const { now } = systemClock;
@@ -295,12 +298,12 @@ function createClientRouting(
   const switchover: SwitchoverDrain = new SwitchoverDrain({
     topology,
     target,
-    proxies: holders,
+    proxies: pauseTracker,
     requestDrain: (peer, method) => requestPeerDrain(peers, peer, method),
     hasLongTransactions: () => mysql.findLongTransactions().then(Boolean, () => false),
-    needsInsertHolds: () => mayStoredObjectsReadInsertIds(mysql.about),
+    needsInsertHolds: () => mayStoredObjectsReadInsertIds(mysql.diagnosticsSession),
     maxLagMs: () => intent()?.maxLagMs ?? Infinity,
-    onChange: () => publications.follow(),
+    onChange: () => publications.onMemberChange(),
     now,
     log,
   });
@@ -318,11 +321,11 @@ function createClientRouting(
   const proxies = new ProxyRouteNotifier({
     self,
     now,
-    holders,
+    pauseTracker,
     intent,
-    others: () => peers.addresses(),
+    peerAddresses: () => peers.addresses(),
     topology: routed,
-    serves: () => canServeReads({ topology, intents, mysql }),
+    servesReads: () => canServeReads({ topology, intents, mysql }),
     acceptsReaders() {
       const { mayWrite, role } = topology.member();
       const { offline, readOnly } = mysql.snapshot();
@@ -340,16 +343,32 @@ function createTerminationPorts({ target, mysql, peers }: MainDependencies) {
     drainGraceMs: () => target.drainGraceMs(),
     deletionGraceMs: () => target.deletionGraceMs(),
     shutdownLeftMs: () => mysql.getShutdownRemainingMs(),
-    executed: createExecutedGtidsReader(mysql.often, (peer) => fetchPeerStatus(peers, peer)),
+    gtidsReader: createExecutedGtidsReader(mysql.persistentSession, (peer) => fetchPeerStatus(peers, peer)),
   };
 }
 
 /** Creates the topology and the components that depend on it. */
 function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
-  const { env, log, store, intents, peers, certificates, mysql, fatal, sha256, refused } = parts;
+  const {
+    env,
+    log,
+    store,
+    intents,
+    peers,
+    certificates,
+    mysql,
+    onFatalError,
+    bundleSha256,
+    bundleRejection,
+  } = parts;
   const { now } = systemClock;
   const { instance } = env;
-  const { publisher, proxies, publications, clientDrain } = createClientRouting(parts, {
+  const {
+    publisher,
+    proxies,
+    publications: topologyPublisher,
+    clientDrain,
+  } = createClientRouting(parts, {
     member: () => topology.member(),
     canCommit: () => topology.canCommit(),
     readers: () => topology.readers(),
@@ -357,30 +376,35 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   const hostStats = watchHostStats(env.paths.data);
   const sessions = new SessionManager(mysql);
   const isWritable = (): boolean => topology.member().mayWrite;
-  const rootBlocker = new RootBlockerMonitor({ often: mysql.often, sessions, isWritable, log });
+  const rootBlocker = new RootBlockerMonitor({
+    persistentSession: mysql.persistentSession,
+    sessions,
+    isWritable,
+    log,
+  });
   rootBlocker.start();
-  const about = { instance, version: env.version, sha256, refusedBundle: () => refused };
+  const about = { instance, version: env.version, bundleSha256, getBundleRejection: () => bundleRejection };
   const view = { ...about, publisher, certificates, mysql, intents, hostStats, sessions, rootBlocker, now };
   const metrics = createAgentMetrics({
     status: () => collectMemberStatus({ ...view, topology }),
     history: () => topology.history(),
     canCommit: () => topology.canCommit(),
-    waiting: () => mysql.snapshot().waiting,
-    waits: () => mysql.snapshot().waits,
-    certificateEndsAt: () => mysql.snapshot().certificateEndsAt,
+    waitingCommits: () => mysql.snapshot().waitingCommits,
+    acknowledgementWaits: () => mysql.snapshot().acknowledgementWaits,
+    certificateExpiresAt: () => mysql.snapshot().certificateExpiresAt,
   });
   const topology: ReplicationTopology = parts.createTopology({
     instance,
     store,
     peers,
-    publications,
+    topologyPublisher,
     clientDrain,
     ...createTerminationPorts(parts),
-    traffic: metrics.traffic,
+    metricsRecorder: metrics.metricsRecorder,
     intent: () => intents.current(),
     clock: systemClock,
     log,
-    fatal,
+    onFatalError,
     async exit(clean) {
       log.info({ clean }, "stopping mysqld and exiting");
       if (clean) await yieldToNewPrimary({ topology, now });
@@ -391,8 +415,11 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     },
   });
   const onIntent = (intent: ClusterIntent): void => applyIntent(intent, { topology, peers, mysql, log });
-  const transferCheck = createSwitchoverCheck({ unfinished: () => mysql.findLongTransactions(), now });
-  const others = createAdminHandlers({ ...parts, topology, transferCheck });
+  const switchoverCheck = createSwitchoverCheck({
+    findLongTransactions: () => mysql.findLongTransactions(),
+    now,
+  });
+  const others = createAdminHandlers({ ...parts, topology, switchoverCheck });
   return {
     ...view,
     topology,
@@ -400,7 +427,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     primaryService: parts.primaryService,
     onIntent,
     metrics,
-    transferCheck,
+    switchoverCheck,
     replicaDrain: clientDrain.replica,
     ...others,
   };
@@ -413,10 +440,13 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
 function createAdminHandlers(
   parts: MainDependencies & {
     readonly topology: ReplicationTopology;
-    readonly transferCheck: SwitchoverCheck;
+    readonly switchoverCheck: SwitchoverCheck;
   },
-): Pick<AgentApiDependencies, "recovery" | "renewal" | "restoring" | "verification" | "statements"> {
-  const { env, log, peers, mysql, topology, sha256, transferCheck } = parts;
+): Pick<
+  AgentApiDependencies,
+  "recovery" | "agentUpgrade" | "inPlaceRestore" | "verification" | "statements"
+> {
+  const { env, log, peers, mysql, topology, bundleSha256, switchoverCheck } = parts;
   const statements = new StatementCostHistory(mysql);
   if (!env.dataless) statements.start();
   return {
@@ -424,27 +454,27 @@ function createAdminHandlers(
     recovery: createQuorumRecoveryHandler({
       topology,
       fetchStatus: (instance) => fetchPeerStatus(peers, instance),
-      file: path.join(env.paths.agentState, "recoveries.jsonl"),
+      auditLogFile: path.join(env.paths.agentState, "recoveries.jsonl"),
       log,
-      wall: () => Date.now(),
+      wallClock: () => Date.now(),
     }),
     verification: createDataVerifier({
-      self: env.instance,
-      reader: mysql.tables,
-      link: () => mysql.openLink(),
-      others: () => selectVerificationPeers(env.instance, parts.intents, peers),
-      leads: () => topology.canCommit(),
+      instance: env.instance,
+      reader: mysql.verificationSession,
+      openLink: () => mysql.openLink(),
+      getPeers: () => selectVerificationPeers(env.instance, parts.intents, peers),
+      isPrimary: () => topology.canCommit(),
       now: systemClock.now,
     }),
-    restoring: createInPlaceRestoreHandler({ topology, paths: env.paths, log }),
-    renewal: createAgentUpgradeHandler({
+    inPlaceRestore: createInPlaceRestoreHandler({ topology, paths: env.paths, log }),
+    agentUpgrade: createAgentUpgradeHandler({
       topology,
       bundle: env.bundle,
-      sha256,
+      bundleSha256,
       tryBundle: (bundle) => mysql.tryBundle(bundle),
-      disarm: () => mysql.watchdog(false),
+      disarmWatchdog: () => mysql.setWatchdogArmed(false),
       exit: () => process.exit(0),
-      transferCheck,
+      switchoverCheck,
       log,
       now: systemClock.now,
     }),
@@ -472,8 +502,8 @@ function applyIntent(
   mysql.applyOnlineConfig(onlineConfig);
   mysql.setRootAccess({ remote: remoteRoot });
   mysql.setReadOnly(readOnly);
-  mysql.setSite({ clusterIds: [intent.clusterId, ...intent.formerClusterIds], follows: intent.site });
-  void mysql.setOutput({ json: logs?.json === true, errorsOff: logs?.errorsOff === true });
+  mysql.setSite({ clusterIds: [intent.clusterId, ...intent.formerClusterIds], sourceCluster: intent.site });
+  void mysql.setLogFormat({ json: logs?.json === true, errorsOff: logs?.errorsOff === true });
   mysql.setStopped(stopped === true);
   topology.applyIntent(intent);
 }
@@ -483,9 +513,9 @@ function createPublishTarget(env: AgentEnv): Promise<EndpointPublishTarget> {
   const { cluster, namespace, pod, podIp, instance } = env;
   const host = process.env["KUBERNETES_SERVICE_HOST"] ?? "kubernetes.default.svc";
   const port = Number(process.env["KUBERNETES_SERVICE_PORT"] ?? 443);
-  const serviceAccount = SERVICE_ACCOUNT_DIRECTORY;
+  const serviceAccountDirectory = SERVICE_ACCOUNT_DIRECTORY;
   const names = { cluster, namespace, pod, podIp, instance };
-  return createKubePublishTarget({ ...names, host, port, serviceAccount, timeoutMs: 1_000 });
+  return createKubePublishTarget({ ...names, host, port, serviceAccountDirectory, timeoutMs: 1_000 });
 }
 
 /**
@@ -495,12 +525,12 @@ function createPublishTarget(env: AgentEnv): Promise<EndpointPublishTarget> {
  */
 async function restartOnSigterm(topology: ReplicationTopology, log: AgentLogger): Promise<void> {
   log.info({}, "received SIGTERM");
-  topology.transfer({ reason: "the agent is restarting" });
+  topology.startSwitchover({ reason: "the agent is restarting" });
   const signalledAt = performance.now();
   const shouldWait = (ms: number): boolean =>
     ms < SHUTDOWN_NOTICE_WAIT_MS || (topology.member().mayWrite && ms < RESTART_SWITCHOVER_TIMEOUT_MS);
   while (shouldWait(performance.now() - signalledAt)) {
-    if (topology.member().isEnding) return; // The agent will exit once mysqld has stopped.
+    if (topology.member().isShuttingDown) return; // The agent will exit once mysqld has stopped.
     await sleep(50);
   }
   log.info({}, "exiting so that the agent can restart; mysqld keeps running");

@@ -17,7 +17,7 @@ export interface CapabilityDefinition {
   readonly name: string;
   readonly description: string;
   /** The admission rules of the kinds that it owns. Each entry becomes Pepr Mutate and Validate bindings. */
-  readonly admits?: Readonly<Partial<Record<PorpoiseKindName, AdmissionHandlers>>>;
+  readonly admissionHandlers?: Readonly<Partial<Record<PorpoiseKindName, AdmissionHandlers>>>;
   /**
    * Creates the capability's part of the controller. It must not start anything or call its dependencies,
    * because RBAC generation also calls it, without an API server.
@@ -29,7 +29,7 @@ export interface CapabilityRuntime {
   readonly watches: readonly Watch[];
   /** Its steps in each cluster's reconcile. Their position in this list does not affect their order. */
   readonly reconcilers: readonly Reconciler[];
-  readonly background?: readonly BackgroundReconciler[];
+  readonly backgroundReconcilers?: readonly BackgroundReconciler[];
   readonly gauges?: Pick<
     ControllerMetricSources,
     "backups" | "archives" | "backupHistory" | "schedules" | "failedAccounts"

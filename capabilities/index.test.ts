@@ -53,7 +53,7 @@ test("a resync of the backup capability lists the schedules once", async () => {
     clusters: {},
     now: () => new Date(),
   } as unknown as CapabilityDependencies;
-  for (const task of capabilities.backupCapability.setUp(dependencies).background ?? [])
+  for (const task of capabilities.backupCapability.setUp(dependencies).backgroundReconcilers ?? [])
     await task.resync?.(new Date());
   expect(kinds.filter((kind) => kind === "MySQLBackupSchedule")).toHaveLength(1);
 });
@@ -64,7 +64,7 @@ test("a kind that several capabilities watch has one informer, and an event enqu
     page: async () => ({ items: [], resourceVersion: "1" }),
     watch(query, _from, listener) {
       if (query.kind === "Deployment") listeners.push(listener);
-      listener.open();
+      listener.onOpen();
       return new Promise((resolve) => listener.signal.addEventListener("abort", () => resolve()));
     },
   };
@@ -72,9 +72,9 @@ test("a kind that several capabilities watch has one informer, and an event enqu
   const cache = createWatchCache(source, {
     watches: describeWatches(),
     namespaces: [],
-    refusals: { refused: vi.fn(), granted: vi.fn() },
+    namespaceAccess: { onDenied: vi.fn(), onGranted: vi.fn() },
     log: { info: vi.fn(), warn: vi.fn(), error: vi.fn() },
-    board: new WatchHealthTracker(() => 0),
+    watchHealth: new WatchHealthTracker(() => 0),
     enqueue,
   });
   cache.start();
@@ -88,6 +88,6 @@ test("a kind that several capabilities watch has one informer, and an event enqu
     resourceVersion: "2",
     labels: { [LABEL.cluster]: "shop" },
   };
-  listeners[0]?.event({ type: "ADDED", object: { apiVersion: "apps/v1", kind: "Deployment", metadata } });
+  listeners[0]?.onEvent({ type: "ADDED", object: { apiVersion: "apps/v1", kind: "Deployment", metadata } });
   expect(enqueue.mock.calls).toEqual([["retail/shop", "now"]]);
 });

@@ -27,7 +27,7 @@ export const describeWatches = (): readonly Watch[] => setUpOffline().flatMap(({
 export const CONTROLLER_PERMISSIONS: readonly RbacPermission[] = [
   ...new Set([
     ...MYSQLCLUSTER_PERMISSIONS,
-    ...describeReconcilers().flatMap(({ rights = [] }) => rights),
+    ...describeReconcilers().flatMap(({ permissions = [] }) => permissions),
     EVENT_PERMISSIONS,
     ...WEBHOOK_RENEWAL_PERMISSIONS,
     ...PACKAGE_CONFIGMAP_PERMISSIONS,

@@ -57,10 +57,10 @@ export interface WatchCacheOptions {
   readonly watches: readonly Watch[];
   /** An empty list means all namespaces. */
   readonly namespaces: WatchedNamespaces;
-  readonly refusals: NamespaceAccessListener;
+  readonly namespaceAccess: NamespaceAccessListener;
   readonly log: ControllerLogger;
   /** Tracks the health of the watches for the liveness probe. */
-  readonly board: WatchHealthTracker;
+  readonly watchHealth: WatchHealthTracker;
   /** Called after the cache has been updated, at most once per event and cluster. */
   enqueue(clusterKey: string, urgency: ReconcileUrgency): void;
 }
@@ -77,43 +77,43 @@ export function createWatchCache(source: KubeWatchSource, options: WatchCacheOpt
   return new KubeObjectCache(source, namespaces, {
     hooks: {
       ...createHealthHooks(options),
-      listed: dispatch("onListed"),
-      changed: dispatch("onChanged"),
-      gone: dispatch("onDeleted"),
+      onInitialObject: dispatch("onListed"),
+      onChange: dispatch("onChanged"),
+      onDelete: dispatch("onDeleted"),
     },
     kinds: listCachedKinds(watches),
-    told: watches.filter(({ isOwned }) => !isOwned).map(({ query }) => query),
+    notifyOnlyQueries: watches.filter(({ isOwned }) => !isOwned).map(({ query }) => query),
   });
 }
 
 /** A namespace that denies access (403) is reported, and does not affect the watches of other namespaces. */
 function createHealthHooks({
-  board,
-  refusals,
+  watchHealth,
+  namespaceAccess,
   log,
-}: WatchCacheOptions): Pick<InformerHooks, "alive" | "failed" | "missed"> {
+}: WatchCacheOptions): Pick<InformerHooks, "onActivity" | "onError" | "onMissedChange"> {
   const healthByWatch = new Map<string, WatchHealthReporter>();
   const track = (query: KubeListQuery): WatchHealthReporter => {
     const name = formatWatchName(query);
-    const health = healthByWatch.get(name) ?? board.register(name);
+    const health = healthByWatch.get(name) ?? watchHealth.register(name);
     healthByWatch.set(name, health);
     return health;
   };
   return {
-    alive(query) {
-      track(query).alive();
-      if (query.namespace !== undefined) refusals.granted(query.namespace, formatWatchName(query));
+    onActivity(query) {
+      track(query).recordActivity();
+      if (query.namespace !== undefined) namespaceAccess.onGranted(query.namespace, formatWatchName(query));
     },
-    failed(query, error) {
+    onError(query, error) {
       // Tracking also starts on a failure, so that the probe notices a watch that has never opened.
       const health = track(query);
       const watch = formatWatchName(query);
-      if (isForbiddenError(error) || isUnknownKindError(error)) health.refused();
+      if (isForbiddenError(error) || isUnknownKindError(error)) health.recordDenied();
       if (isForbiddenError(error) && query.namespace !== undefined)
-        refusals.refused(query.namespace, watch, error);
+        namespaceAccess.onDenied(query.namespace, watch, error);
       else log.warn({ watch, error: getErrorMessage(error) }, "watch lost; reconnecting");
     },
-    missed: (query) => track(query).missed(),
+    onMissedChange: (query) => track(query).recordMissedChange(),
   };
 }
 

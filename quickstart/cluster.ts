@@ -7,7 +7,7 @@ import { getSandboxPaths } from "../sandbox/config";
 /** A fault that the quickstart injects into the primary. */
 export interface PrimaryFaultScenario {
   /** The name of the scenario's row in out/quickstart.json. */
-  readonly row: string;
+  readonly resultName: string;
   readonly title: string;
   readonly fault: PrimaryFaultInjector;
 }
@@ -16,8 +16,8 @@ export interface PrimaryFaultScenario {
 export interface QuickstartCluster {
   readonly cluster: ClusterRef;
   /** How long to wait for the MySQLCluster to become Ready. */
-  readonly readyMs: number;
-  readonly losses: readonly PrimaryFaultScenario[];
+  readonly readyTimeoutMs: number;
+  readonly faultScenarios: readonly PrimaryFaultScenario[];
 }
 
 /**

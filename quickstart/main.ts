@@ -60,7 +60,8 @@ async function demonstrateFailover(target: QuickstartCluster): Promise<void> {
   const incidents: [PrimaryFaultScenario, FaultImpact][] = [];
   try {
     console.log();
-    for (const loss of target.losses) incidents.push([loss, await injectPrimaryFault(target, loss, writers)]);
+    for (const loss of target.faultScenarios)
+      incidents.push([loss, await injectPrimaryFault(target, loss, writers)]);
   } finally {
     await writers.stop();
   }
@@ -70,13 +71,16 @@ async function demonstrateFailover(target: QuickstartCluster): Promise<void> {
   await verifyCommits(target, writers, incidents);
 }
 
-async function createExampleCluster({ cluster, readyMs }: QuickstartCluster): Promise<void> {
+async function createExampleCluster({ cluster, readyTimeoutMs }: QuickstartCluster): Promise<void> {
   const existed = (await readCluster(cluster).catch(() => undefined)) !== undefined;
   const from = Date.now();
   await applyExampleCluster(cluster.namespace);
   printCompletedStep(existed ? "cluster shop already exists" : `kubectl apply -f ${EXAMPLE_CLUSTER_PATH}`);
   const printProgress = createClusterProgressPrinter((line) => printProgressLine(styleDim(line)));
-  const view = await waitForHealthyCluster(cluster, { deadlineMs: readyMs, onView: printProgress });
+  const view = await waitForHealthyCluster(cluster, {
+    deadlineMs: readyTimeoutMs,
+    onSnapshot: printProgress,
+  });
   const { name, term } = findWritablePrimary(view) ?? {};
   printCompletedStep(`cluster shop is Ready: primary ${name}, term ${term}`, Date.now() - from);
 }
@@ -93,7 +97,7 @@ async function injectPrimaryFault(
     );
   printCompletedStep(
     `${title}: ${one.before.primary} -> ${one.after.primary}; the old primary rejoined ${describeRejoinMethod(one)}`,
-    one.wholeAfterMs,
+    one.healthyAfterMs,
   );
   return one;
 }
@@ -109,15 +113,15 @@ async function verifyCommits(
     name: "quickstart",
     seed: null,
     rows: incidents.flatMap(([loss, one]) =>
-      summariseMeasurements(loss.row, "ms", one.outage ? [one.outage.ms] : []),
+      summariseMeasurements(loss.resultName, "ms", one.outage ? [one.outage.durationMs] : []),
     ),
     lost: judged.lost.length,
     divergent: judged.divergent.length,
-    falseFailovers: incidents.reduce((sum, [, one]) => sum + one.furtherElections, 0),
+    falseFailovers: incidents.reduce((sum, [, one]) => sum + one.unexplainedElections, 0),
     faults: incidents.length,
   });
   if (!isDataConsistent(judged))
-    throw new Error(`${formatConsistencyReport(judged)} (client log: ${writers.log})`);
+    throw new Error(`${formatConsistencyReport(judged)} (client log: ${writers.logFile})`);
   writers.deleteLog();
   printCompletedStep(formatConsistencyReport(judged));
   printCompletedStep(`measurements saved to ${path}`);

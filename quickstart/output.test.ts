@@ -5,11 +5,11 @@ import { describeRejoinMethod, formatFailoverRow, formatQuickstartNextSteps } fr
 const one: FaultImpact = {
   before: { primary: "shop-0", term: 1 },
   after: { primary: "shop-1", term: 2 },
-  outage: { lastOkAt: 0, firstOkAt: 812, ms: 812 },
-  perWriter: [812],
-  comeback: { how: "rewind", gtids: "a:7" },
-  wholeAfterMs: 4260,
-  furtherElections: 0,
+  outage: { lastOkAt: 0, firstOkAt: 812, durationMs: 812 },
+  writerGapsMs: [812],
+  rejoin: { method: "rewind", discardedGtids: "a:7" },
+  healthyAfterMs: 4260,
+  unexplainedElections: 0,
 };
 
 test("a failover row shows the downtime, the new primary and the new term", () => {
@@ -23,9 +23,9 @@ test("a failover row shows the downtime, the new primary and the new term", () =
 });
 
 test("describes how the old primary rejoined and which transactions it discarded", () => {
-  expect(describeRejoinMethod({ comeback: { how: "kept" } })).toBe("with all its data");
-  expect(describeRejoinMethod({ comeback: { how: "clone" } })).toBe("after a new clone");
-  expect(describeRejoinMethod({ comeback: { how: "clone", gtids: "a:7" } })).toBe(
+  expect(describeRejoinMethod({ rejoin: { method: "kept" } })).toBe("with all its data");
+  expect(describeRejoinMethod({ rejoin: { method: "clone" } })).toBe("after a new clone");
+  expect(describeRejoinMethod({ rejoin: { method: "clone", discardedGtids: "a:7" } })).toBe(
     "after a new clone (discarded unacknowledged transactions: a:7)",
   );
 });

@@ -15,17 +15,20 @@ export function formatFailoverRow(title: string, incident: FaultImpact): string[
   const { before, after, outage } = incident;
   return [
     title,
-    outage ? `${outage.ms} ms` : "none",
+    outage ? `${outage.durationMs} ms` : "none",
     `${before.primary} -> ${after.primary}`,
     `${before.term} -> ${after.term}`,
-    `${describeRejoinMethod({ comeback: { how: incident.comeback.how } })}, ${formatMsAsSeconds(incident.wholeAfterMs)} after the fault`,
+    `${describeRejoinMethod({ rejoin: { method: incident.rejoin.method } })}, ${formatMsAsSeconds(incident.healthyAfterMs)} after the fault`,
   ];
 }
 
 /** Describes how the old primary rejoined the cluster. */
-export function describeRejoinMethod({ comeback: { how, gtids } }: Pick<FaultImpact, "comeback">): string {
-  const tail = gtids === undefined ? "" : ` (discarded unacknowledged transactions: ${gtids})`;
-  switch (how) {
+export function describeRejoinMethod({
+  rejoin: { method, discardedGtids },
+}: Pick<FaultImpact, "rejoin">): string {
+  const tail =
+    discardedGtids === undefined ? "" : ` (discarded unacknowledged transactions: ${discardedGtids})`;
+  switch (method) {
     case "kept":
       return "with all its data";
     case "rewind":

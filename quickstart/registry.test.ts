@@ -4,11 +4,11 @@ import { buildSkopeoPushArgs, planImagePushes } from "./registry";
 test("pushes both images to PORPOISE_REGISTRY, except those that are specified explicitly", () => {
   expect(planImagePushes({}, "5e0c")).toEqual([]);
   expect(planImagePushes({ PORPOISE_REGISTRY: "r:5000/db/" }, "5e0c")).toEqual([
-    { part: "porpoise", image: "r:5000/db/porpoise:5e0c", setting: "r:5000/db/porpoise:5e0c" },
-    { part: "engine", image: "r:5000/db/mysql:9.7", setting: "r:5000/db/mysql" },
+    { component: "porpoise", image: "r:5000/db/porpoise:5e0c", settingValue: "r:5000/db/porpoise:5e0c" },
+    { component: "engine", image: "r:5000/db/mysql:9.7", settingValue: "r:5000/db/mysql" },
   ]);
   const named = { PORPOISE_REGISTRY: "r", PORPOISE_MYSQL_IMAGE: "mine/mysql" };
-  expect(planImagePushes(named, "5e0c").map(({ part }) => part)).toEqual(["porpoise"]);
+  expect(planImagePushes(named, "5e0c").map(({ component }) => component)).toEqual(["porpoise"]);
   expect(() => planImagePushes({ PORPOISE_REGISTRY: "https://r/x" }, "5e0c")).toThrow(
     "host/path, without https://",
   );

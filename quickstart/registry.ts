@@ -16,13 +16,13 @@ import { saveMysqlImage } from "../scripts/images/cache";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface ImagePush {
-  readonly part: "porpoise" | "engine";
+  readonly component: "porpoise" | "engine";
   /** The reference by which the nodes pull the image. */
   readonly image: string;
   /**
    * The value for Porpoise's image setting. For MySQL it is the repository, because the series is the tag.
    */
-  readonly setting: string;
+  readonly settingValue: string;
 }
 
 const SAVE = { porpoise: savePorpoiseImage, engine: saveMysqlImage } as const;
@@ -37,14 +37,14 @@ export function planImagePushes(environment: Environment, release: string): read
     throw new UserFacingError(`PORPOISE_REGISTRY must be host/path, without https://; got ${registry}`);
   const [porpoiseImage, mysqlRepository] = [`${registry}/porpoise:${release}`, `${registry}/mysql`];
   const all: readonly ImagePush[] = [
-    { part: "porpoise", image: porpoiseImage, setting: porpoiseImage },
+    { component: "porpoise", image: porpoiseImage, settingValue: porpoiseImage },
     {
-      part: "engine",
+      component: "engine",
       image: `${mysqlRepository}:${SUPPORTED_MYSQL_SERIES.at(-1)}`,
-      setting: mysqlRepository,
+      settingValue: mysqlRepository,
     },
   ];
-  return all.filter(({ part }) => !environment[COMPONENT_IMAGES[part].variable]);
+  return all.filter(({ component }) => !environment[COMPONENT_IMAGES[component].envVariable]);
 }
 
 /** As in Docker, a registry on localhost may use plain HTTP. */
@@ -72,13 +72,13 @@ export async function pushImages(environment: NodeJS.ProcessEnv): Promise<void> 
     );
   });
   mkdirSync(join(CHECKOUT_ROOT, "dist"), { recursive: true });
-  for (const { part, image, setting } of pushes) {
-    await runTimedStep(`${image} built and pushed`, () => push(part, image));
-    environment[COMPONENT_IMAGES[part].variable] = setting;
+  for (const { component, image, settingValue } of pushes) {
+    await runTimedStep(`${image} built and pushed`, () => push(component, image));
+    environment[COMPONENT_IMAGES[component].envVariable] = settingValue;
   }
 }
 
-async function push(part: ImagePush["part"], image: string): Promise<void> {
+async function push(part: ImagePush["component"], image: string): Promise<void> {
   const file = join(CHECKOUT_ROOT, "dist", `${part}.tar`);
   try {
     await SAVE[part](file);

@@ -13,8 +13,8 @@ export async function prepareQuickstartSandbox(): Promise<QuickstartCluster> {
   await ensureInstalledInSandbox(runTimedStep);
   return {
     cluster: { namespace: "default", name: "shop" },
-    readyMs: READY_TIMEOUT_MS,
-    losses: [
+    readyTimeoutMs: READY_TIMEOUT_MS,
+    faultScenarios: [
       buildScenario("mysqld-sigkill", "SIGKILL to the primary's mysqld"),
       buildScenario("pod-deleted", "primary's pod deleted"),
       buildScenario("node-lost", "primary's node disconnected"),
@@ -22,8 +22,8 @@ export async function prepareQuickstartSandbox(): Promise<QuickstartCluster> {
   };
 }
 
-const buildScenario = (row: keyof typeof PRIMARY_FAULT_INJECTORS, title: string) => ({
-  row,
+const buildScenario = (resultName: keyof typeof PRIMARY_FAULT_INJECTORS, title: string) => ({
+  resultName,
   title,
-  fault: PRIMARY_FAULT_INJECTORS[row],
+  fault: PRIMARY_FAULT_INJECTORS[resultName],
 });

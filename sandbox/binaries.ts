@@ -53,7 +53,7 @@ interface GoProgram {
   /** Names of links to the binary, which selects its behaviour by the name that it is called by. */
   readonly names?: readonly string[];
   /** A folder from one of the program's modules that is copied next to the binary. */
-  readonly kept?: { readonly module: string; readonly folder: string };
+  readonly copiedFolder?: { readonly module: string; readonly folder: string };
 }
 
 const KUBERNETES_VERSION = "1.34.2";
@@ -153,13 +153,16 @@ const TOOLS: readonly GoProgram[] = [
     name: "cert-manager",
     title: "cert-manager",
     source: ".",
-    kept: { module: "github.com/cert-manager/cert-manager", folder: "deploy/crds" },
+    copiedFolder: { module: "github.com/cert-manager/cert-manager", folder: "deploy/crds" },
   },
   {
     name: "csi",
     title: "the CSI driver",
     source: ".",
-    kept: { module: "github.com/kubernetes-csi/external-snapshotter/client/v8", folder: "config/crd" },
+    copiedFolder: {
+      module: "github.com/kubernetes-csi/external-snapshotter/client/v8",
+      folder: "config/crd",
+    },
   },
 ];
 
@@ -279,7 +282,7 @@ async function compile(program: GoProgram, work: string): Promise<void> {
     goModFile,
     ldflags = [],
     names = [],
-    kept,
+    copiedFolder,
     tags,
     isUnoptimised,
   } = program;
@@ -301,10 +304,12 @@ async function compile(program: GoProgram, work: string): Promise<void> {
   const output = packages.length > 1 ? staging : join(staging, name);
   await runGoBuild({ name: title, dir, packages, output, ldflags, isUnoptimised, env });
   for (const link of names) symlinkSync(name, join(staging, link));
-  if (kept) {
+  if (copiedFolder) {
     const options = { cwd: dir, env };
-    const from = (await runHostCommand("go", ["list", "-m", "-f", "{{.Dir}}", kept.module], options)).trim();
-    cpSync(join(from, kept.folder), join(staging, kept.folder), { recursive: true });
+    const from = (
+      await runHostCommand("go", ["list", "-m", "-f", "{{.Dir}}", copiedFolder.module], options)
+    ).trim();
+    cpSync(join(from, copiedFolder.folder), join(staging, copiedFolder.folder), { recursive: true });
   }
   renameSync(staging, target);
 }
@@ -318,8 +323,9 @@ export function getSandboxBinaryPath(name: string): string {
   if (other !== undefined && KUBERNETES_BINARY_NAMES.some((one) => one === name))
     return join(binDir(other), name);
   if (name !== "etcd" && resolveOrigin() === "conda") return join(prebuiltDir(), "bin", name);
-  const readyMade = DEBIAN_PROGRAMS[name];
-  if (readyMade !== undefined) return join(getDebianProgramDir(readyMade), "files", "usr", "bin", name);
+  const debianProgram = DEBIAN_PROGRAMS[name];
+  if (debianProgram !== undefined)
+    return join(getDebianProgramDir(debianProgram), "files", "usr", "bin", name);
   return join(binDir(CLUSTER), name);
 }
 

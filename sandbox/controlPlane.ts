@@ -105,10 +105,14 @@ export function startKubernetesControllers(): void {
 /** Starts kube-proxy in a namespace; PORPOISE_KUBE_PROXY_SYNC=100ms gives it a shorter sync period. */
 export function startKubeProxy(netns: string, hostname: string): void {
   const config = join(getSandboxPaths().config, `kube-proxy-${netns}.json`);
-  const minSync = process.env.PORPOISE_KUBE_PROXY_SYNC ?? "1s";
+  const minSyncPeriod = process.env.PORPOISE_KUBE_PROXY_SYNC ?? "1s";
   writeFileWithParents(
     config,
-    renderKubeProxyConfig({ hostname, kubeconfig: SANDBOX_PKI_FILES.kubeconfig("kube-proxy"), minSync }),
+    renderKubeProxyConfig({
+      hostname,
+      kubeconfig: SANDBOX_PKI_FILES.kubeconfig("kube-proxy"),
+      minSyncPeriod,
+    }),
   );
   startSandboxDaemon({
     name: `kube-proxy-${netns}`,

@@ -31,7 +31,7 @@ testOnLinux("it runs GNU tar")(
     mkdirSync(join(dir, "root"), { recursive: true });
     writeFileSync(join(dir, "root", "mysqld"), "an engine");
     const layer = await packImageLayer(join(dir, "root"), join(image, "layer.tar"));
-    const ship = { ship: [layer] };
+    const ship = { layers: [layer] };
     const say = vi.spyOn(console, "log").mockReturnValue();
     const file = join(dir, "mysql.tar");
     for (const version of ["9.7.5", "9.7.4"]) {

@@ -25,11 +25,11 @@ import {
 } from "../scripts/images/cache";
 
 /** Nodes start with only public images or their stand-ins, and none of Porpoise's. */
-const listPreloadedRecipes = (): ImageRecipe[] =>
+const listPreloadedDefinitions = (): ImageRecipe[] =>
   listRecipes().filter(({ name }) => ["pause", "official", "node"].includes(name));
 
 function goldenDir(): string {
-  const all = listPreloadedRecipes().map((recipe) => `${recipe.name}-${recipe.key}`);
+  const all = listPreloadedDefinitions().map((definition) => `${definition.name}-${definition.key}`);
   return join(
     getBuildCacheDir(),
     "golden",
@@ -45,8 +45,8 @@ export async function buildSandboxImages(): Promise<string> {
   const golden = goldenDir();
   if (existsSync(golden)) return golden;
   return withFileLock(join(getBuildCacheDir(), "images.lock"), async () => {
-    await Promise.all(listPreloadedRecipes().map(ensureImage));
-    const layouts = listPreloadedRecipes().map((recipe) => join(getRecipeDir(recipe), "oci"));
+    await Promise.all(listPreloadedDefinitions().map(ensureImage));
+    const layouts = listPreloadedDefinitions().map((definition) => join(getRecipeDir(definition), "oci"));
     if (!existsSync(golden))
       await runLoggedStep("golden image store", () => buildGoldenImageStore(golden, layouts));
     pruneImageCache();

@@ -83,9 +83,9 @@ function watch(kind: string, reconcile: (object: KubeObject) => Promise<void>): 
     kube,
     { apiVersion: "v1", kind },
     {
-      listed: handle,
-      changed: handle,
-      failed: (_, error) => console.error(`The watch of ${kind} failed: ${getErrorMessage(error)}`),
+      onInitialObject: handle,
+      onChange: handle,
+      onError: (_, error) => console.error(`The watch of ${kind} failed: ${getErrorMessage(error)}`),
     },
   );
   informer.start();

@@ -69,7 +69,7 @@ test("the kubelet configuration matches its golden file", async () => {
 });
 
 test("the kube-proxy configuration with the production sync period matches its golden file", async () => {
-  const options = { hostname: "node2", kubeconfig: "/pki/kube-proxy.kubeconfig", minSync: "1s" };
+  const options = { hostname: "node2", kubeconfig: "/pki/kube-proxy.kubeconfig", minSyncPeriod: "1s" };
   await expect(renderKubeProxyConfig(options)).toMatchFileSnapshot(golden("kube-proxy.json"));
 });
 

@@ -135,7 +135,7 @@ export function renderKubeletConfig(
 export function renderKubeProxyConfig(options: {
   hostname: string;
   kubeconfig: string;
-  minSync: string;
+  minSyncPeriod: string;
 }): string {
   return json({
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
@@ -146,7 +146,7 @@ export function renderKubeProxyConfig(options: {
     hostnameOverride: options.hostname,
     healthzBindAddress: "0.0.0.0:10256",
     metricsBindAddress: "127.0.0.1:10249",
-    iptables: { minSyncPeriod: options.minSync, syncPeriod: "30s" },
+    iptables: { minSyncPeriod: options.minSyncPeriod, syncPeriod: "30s" },
     // Zero leaves the machine's connection-tracking limits alone.
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: "0s", tcpCloseWaitTimeout: "0s" },
   });

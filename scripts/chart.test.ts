@@ -37,9 +37,9 @@ function generateTemplates(name: string): string {
 
 test("values.yaml documents each image and its default", () => {
   const values = readFileSync(join(__dirname, "..", "charts", "porpoise", "values.yaml"), "utf8");
-  for (const { value, standard } of Object.values(COMPONENT_IMAGES)) {
-    expect(values).toMatch(new RegExp(`^${value}:`, "m"));
-    expect(values).toContain(standard);
+  for (const { chartValue, defaultImage } of Object.values(COMPONENT_IMAGES)) {
+    expect(values).toMatch(new RegExp(`^${chartValue}:`, "m"));
+    expect(values).toContain(defaultImage);
   }
 });
 

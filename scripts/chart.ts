@@ -120,14 +120,14 @@ function renderBundleCheck(manifests: readonly KubernetesManifest[]): string {
 
 /** Excludes the Porpoise image, whose value has several fields that charts/porpoise combines. */
 const OTHER_IMAGES = Object.values(COMPONENT_IMAGES).filter(
-  ({ value }) => value !== COMPONENT_IMAGES.porpoise.value,
+  ({ chartValue }) => chartValue !== COMPONENT_IMAGES.porpoise.chartValue,
 );
 
 /** A template helper that sets an environment variable for each image that the values specify. */
 const IMAGE_HELPER = `{{- define "porpoise.images" -}}
 ${OTHER_IMAGES.map(
-  ({ variable, value }) => `{{- with .Values.${value} }}
-- name: ${variable}
+  ({ envVariable, chartValue }) => `{{- with .Values.${chartValue} }}
+- name: ${envVariable}
   value: {{ . | quote }}
 {{- end }}
 `,
@@ -137,7 +137,7 @@ ${OTHER_IMAGES.map(
 /** Adds the image settings to the values schema. */
 function addImagesToSchema(text: string): string {
   const schema = JSON.parse(text) as { readonly properties: object };
-  const images = Object.fromEntries(OTHER_IMAGES.map(({ value }) => [value, { type: "string" }]));
+  const images = Object.fromEntries(OTHER_IMAGES.map(({ chartValue }) => [chartValue, { type: "string" }]));
   return JSON.stringify({ ...schema, properties: { ...schema.properties, ...images } }, undefined, 2);
 }
 
@@ -224,14 +224,14 @@ function buildDeploymentTemplate(manifest: KubernetesManifest): KubernetesManife
   const spec = manifest["spec"] as DeploymentSpec;
   const { template } = spec;
   const usesPorpoiseImage = template.spec.initContainers === undefined;
-  const standard = COMPONENT_IMAGES.node.standard;
+  const standard = COMPONENT_IMAGES.node.defaultImage;
   const image = markScalar(
     usesPorpoiseImage ? 'include "porpoise.image" .' : `.Values.nodeImage | default "${standard}"`,
   );
   const imagePullPolicy = markScalar(".Values.image.pullPolicy");
   const resources = markBlock(`toYaml ${valuesPath}.resources`);
   const env = (one: Env): Env => {
-    if (one.name === COMPONENT_IMAGES.porpoise.variable)
+    if (one.name === COMPONENT_IMAGES.porpoise.envVariable)
       return { ...one, value: usesPorpoiseImage ? image : "" };
     return one.name === "LOG_LEVEL" ? { ...one, value: markScalar(".Values.logLevel") } : one;
   };

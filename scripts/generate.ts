@@ -43,11 +43,11 @@ export async function renderGeneratedFiles(): Promise<ReadonlyMap<string, string
     `// Generated from package.json by "make generate".\nexport const PORPOISE_VERSION = "${version}";\n`,
   );
   files.set("docs/api.md", renderApiReference(sortClusterFirst(crds)));
-  const rights = { controller: CONTROLLER_PERMISSIONS, admission: ADMISSION_PERMISSIONS };
-  files.set("docs/rbac.md", renderRbacPage(rights));
+  const permissions = { controller: CONTROLLER_PERMISSIONS, admission: ADMISSION_PERMISSIONS };
+  files.set("docs/rbac.md", renderRbacPage(permissions));
   files.set(
     "package.json",
-    updatePackageJsonRbac(readFileSync(path.join(ROOT, "package.json"), "utf8"), rights),
+    updatePackageJsonRbac(readFileSync(path.join(ROOT, "package.json"), "utf8"), permissions),
   );
   for (const [file, text] of renderMonitoringExamples()) files.set(file, text);
   return files;

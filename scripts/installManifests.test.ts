@@ -202,7 +202,7 @@ describe("an installation that watches two namespaces", () => {
   const limited = install({
     options: parseInstallOptions({ ...IMAGE_ENV, PORPOISE_NAMESPACES: "shop, retail,shop" }),
   });
-  const rights = (list: readonly KubernetesManifest[], kind: string) =>
+  const listPermissions = (list: readonly KubernetesManifest[], kind: string) =>
     list
       .filter((manifest) => manifest.kind === kind)
       .map(({ metadata, rules }) => ({
@@ -217,21 +217,21 @@ describe("an installation that watches two namespaces", () => {
   });
 
   test("has no permissions elsewhere, except on cluster-scoped resources and in its own namespace", () => {
-    const clusterWide = rights(limited, "ClusterRole").flatMap(({ resources }) => resources);
+    const clusterWide = listPermissions(limited, "ClusterRole").flatMap(({ resources }) => resources);
     expect(new Set(clusterWide)).toEqual(
       new Set(
-        rights(manifests, "ClusterRole").flatMap(({ resources }) =>
+        listPermissions(manifests, "ClusterRole").flatMap(({ resources }) =>
           resources.filter((one) => CLUSTER_SCOPED.includes(one)),
         ),
       ),
     );
-    const where = new Set(rights(limited, "Role").map(({ at }) => at.split("/")[0]));
+    const where = new Set(listPermissions(limited, "Role").map(({ at }) => at.split("/")[0]));
     expect([...where].sort()).toEqual(["pepr-system", "retail", "shop"]);
   });
 
   test("has the same permissions in a watched namespace as a cluster-wide installation", () => {
-    const wide = rights(manifests, "ClusterRole").find(({ at }) => at === "/pepr-porpoise-watcher")!;
-    const there = rights(limited, "Role").find(({ at }) => at === "retail/pepr-porpoise-watcher")!;
+    const wide = listPermissions(manifests, "ClusterRole").find(({ at }) => at === "/pepr-porpoise-watcher")!;
+    const there = listPermissions(limited, "Role").find(({ at }) => at === "retail/pepr-porpoise-watcher")!;
     expect(there.resources).toEqual(wide.resources.filter((one) => !CLUSTER_SCOPED.includes(one)));
   });
 

@@ -41,10 +41,10 @@ async function main(): Promise<void> {
   await writeInstallation();
   const programs = await listBundledDependencies("pepr.ts", ...Object.keys(POD_BUNDLE_ENTRY_POINTS));
   const parts = [
-    ...[FILES.manifest, FILES.chart].map((file) => ({ file, ingredients: programs })),
+    ...[FILES.manifest, FILES.chart].map((file) => ({ file, packages: programs })),
     {
       file: FILES.package,
-      ingredients: await listBundledDependencies(
+      packages: await listBundledDependencies(
         "pepr.ts",
         ...Object.keys(POD_BUNDLE_ENTRY_POINTS),
         "cli/main.ts",
@@ -77,7 +77,7 @@ async function writeInstallation(): Promise<void> {
 
 const listBundledDependencies = async (...entries: string[]): Promise<readonly ThirdPartyPackage[]> =>
   (await listBundledNpmPackages(CHECKOUT_ROOT, entries)).map(({ name, version: of }) => ({
-    from: "npm",
+    ecosystem: "npm",
     name,
     version: of,
   }));
@@ -113,8 +113,8 @@ async function writeImages(programs: readonly ThirdPartyPackage[]): Promise<read
     [...programs, ...modules].map((one) => [`${one.name}@${one.version}`, one]),
   );
   return [
-    { file: files.porpoise, ingredients: [...npmDependencies.values(), ...debian(porpoiseImages)] },
-    { file: files.mysql, ingredients: debian(mysqlImages) },
+    { file: files.porpoise, packages: [...npmDependencies.values(), ...debian(porpoiseImages)] },
+    { file: files.mysql, packages: debian(mysqlImages) },
   ];
 }
 

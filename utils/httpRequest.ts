@@ -25,7 +25,7 @@ export interface HttpsRequestOptions {
   /** The name expected in the server's certificate. Defaults to the setting of `agent`. */
   readonly servername?: string;
   /** The maximum size of the response. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
 }
 
 const MAX_RESPONSE_BYTES = 4 << 20;
@@ -36,16 +36,7 @@ const MAX_RESPONSE_BYTES = 4 << 20;
  * before.
  */
 export function sendHttpsRequest(agent: https.Agent, options: HttpsRequestOptions): Promise<HttpsResponse> {
-  const {
-    address,
-    port,
-    method,
-    path,
-    body,
-    timeoutMs,
-    servername,
-    mostBytes = MAX_RESPONSE_BYTES,
-  } = options;
+  const { address, port, method, path, body, timeoutMs, servername, maxBytes = MAX_RESPONSE_BYTES } = options;
   return new Promise((resolve, reject) => {
     const headers = { ...(body === undefined ? {} : jsonHeaders(body)), ...options.headers };
     const request = https.request({ agent, host: address, port, method, path, headers, servername });
@@ -73,7 +64,7 @@ export function sendHttpsRequest(agent: https.Agent, options: HttpsRequestOption
       response.on("error", fail);
       response.on("data", (chunk: Buffer) => {
         size += chunk.length;
-        if (size > mostBytes) fail(new Error(`the response from ${address} is too large`));
+        if (size > maxBytes) fail(new Error(`the response from ${address} is too large`));
         chunks.push(chunk);
       });
       response.on("end", () => {

@@ -12,24 +12,24 @@ export interface ReplaceFileOptions {
    * content. With `contentAndName`, it has the new content. With `nothing`, it may have neither and must be
    * regenerated.
    */
-  readonly synced: "nothing" | "content" | "contentAndName";
+  readonly durability: "nothing" | "content" | "contentAndName";
   readonly mode?: number;
   /** The temporary file. Processes that write the same file each need their own. */
-  readonly temporary?: string;
+  readonly temporaryPath?: string;
 }
 
 export async function replaceFileAtomically(
   file: string,
   content: string | Buffer,
-  { synced, mode = 0o600, temporary = `${file}.tmp` }: ReplaceFileOptions,
+  { durability, mode = 0o600, temporaryPath = `${file}.tmp` }: ReplaceFileOptions,
 ): Promise<void> {
-  const flags = O_WRONLY | O_CREAT | O_TRUNC | (synced === "nothing" ? 0 : O_DSYNC);
-  const handle = await open(temporary, flags, mode);
+  const flags = O_WRONLY | O_CREAT | O_TRUNC | (durability === "nothing" ? 0 : O_DSYNC);
+  const handle = await open(temporaryPath, flags, mode);
   try {
     await handle.writeFile(content);
   } finally {
     handle.close().catch(() => undefined); // The write has already completed, so a close error does not matter.
   }
-  await rename(temporary, file);
-  if (synced === "contentAndName") await fsyncPath(dirname(file));
+  await rename(temporaryPath, file);
+  if (durability === "contentAndName") await fsyncPath(dirname(file));
 }

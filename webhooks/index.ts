@@ -44,7 +44,7 @@ export function bindClusterScaleAdmission({ When }: Capability, isBuild: boolean
 
 /** The handler sets the finalizer, the cluster label and the annotations that only admission may write. */
 export function createMutationHandler({
-  defaults,
+  buildDefaults,
   annotate,
 }: AdmissionHandlers): (request: PeprMutateRequest<a.GenericKind>) => Promise<void> {
   return async (request) => {
@@ -52,7 +52,7 @@ export function createMutationHandler({
     const object = request.Raw as unknown as PorpoiseResource<string, ClusterRef>;
     const previous = getPreviousObject(request);
     const username = request.Request.userInfo.username ?? "";
-    const desired = defaults(object, { user: username, ...(previous && { previous }) });
+    const desired = buildDefaults(object, { user: username, ...(previous && { previous }) });
     if (desired.finalizers !== undefined) metadata.finalizers = [...desired.finalizers];
     if (desired.labels !== undefined) metadata.labels = { ...desired.labels };
     if (desired.annotations !== undefined) metadata.annotations = { ...desired.annotations };

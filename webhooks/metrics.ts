@@ -20,10 +20,10 @@ const MAX_LABEL_VALUES = 60;
 
 export class AdmissionMetrics {
   readonly registry = new Registry();
-  private readonly kinds = createLabelLimiter(MAX_LABEL_VALUES);
-  private readonly rules = createLabelLimiter(MAX_LABEL_VALUES);
+  private readonly limitKindLabel = createLabelLimiter(MAX_LABEL_VALUES);
+  private readonly limitRuleLabel = createLabelLimiter(MAX_LABEL_VALUES);
   private readonly requests: Counter<"webhook" | "kind" | "operation" | "result">;
-  private readonly seconds: Histogram<"webhook" | "kind">;
+  private readonly durationSeconds: Histogram<"webhook" | "kind">;
   private readonly denials: Counter<"kind" | "rule">;
   private readonly warnings: Counter<"kind" | "severity">;
 
@@ -36,7 +36,7 @@ export class AdmissionMetrics {
       labelNames: ["webhook", "kind", "operation", "result"],
       registers,
     });
-    this.seconds = new Histogram({
+    this.durationSeconds = new Histogram({
       name: "porpoise_admission_seconds",
       help: "Time from receiving an admission request to sending the response",
       labelNames: ["webhook", "kind"],
@@ -86,8 +86,8 @@ export class AdmissionMetrics {
       // Express has stored the parsed body on the request by now.
       const admissionRequest = (request as IncomingMessage & { readonly body?: AdmissionReview }).body
         ?.request;
-      const kind = this.kinds(admissionRequest?.kind?.kind ?? "unknown");
-      this.seconds.observe({ webhook, kind }, (performance.now() - startMs) / 1_000);
+      const kind = this.limitKindLabel(admissionRequest?.kind?.kind ?? "unknown");
+      this.durationSeconds.observe({ webhook, kind }, (performance.now() - startMs) / 1_000);
       const decision = response.statusCode === 200 ? parseReview(body())?.response : undefined;
       const operation = admissionRequest?.operation ?? "unknown";
       // Prometheus detects an increase only in an existing series. Starting at 0 lets the first failure
@@ -106,7 +106,7 @@ export class AdmissionMetrics {
 
   private countDenials(kind: string, message: string): void {
     for (const line of message.split("\n"))
-      this.denials.inc({ kind, rule: this.rules(parseDeniedField(line)) });
+      this.denials.inc({ kind, rule: this.limitRuleLabel(parseDeniedField(line)) });
   }
 
   private countWarning(kind: string, warning: string): void {

@@ -205,8 +205,8 @@ function findCommand(name: string): Commands<CommandDependencies>[string] | unde
   return async (config: StoreCommandConfig, dependencies: CommandDependencies) => {
     const store = await openBackupStore(config.store, {
       ...DEFAULT_STORE_LIMITS,
-      atOnce: config.parallel ?? 1,
-      downloadsAtOnce: config.store.kind === "directory" ? 1 : CONCURRENT_DOWNLOADS,
+      uploadConcurrency: config.parallel ?? 1,
+      downloadConcurrency: config.store.kind === "directory" ? 1 : CONCURRENT_DOWNLOADS,
     });
     return run(config as never, { ...dependencies, store });
   };
@@ -249,20 +249,20 @@ async function waitForKeyFiles(
 ): Promise<void> {
   for (const file of [key, encryption && "file" in encryption ? encryption.file : undefined]) {
     if (file === undefined) continue;
-    progress.part?.(`(waiting for key file ${file})`);
+    progress.describeStep?.(`(waiting for key file ${file})`);
     await waitForKeyFile(file, { timeoutMs: KEY_FILE_TIMEOUT_MS, signal });
-    progress.phase("starting");
+    progress.startPhase("starting");
   }
 }
 
 async function runBootstrapCommand(
-  make: () => Promise<ClusterCloneResult & Partial<AdoptedVolumeResult>>,
+  bootstrap: () => Promise<ClusterCloneResult & Partial<AdoptedVolumeResult>>,
 ): Promise<BackupJobResult> {
   const begunAt = new Date().toISOString();
-  const { path, gtids, version = "", dataBytes = 0, accounts } = await make();
-  const held = gtids.length > MAX_MESSAGE_LENGTH ? {} : { gtids };
+  const { path, gtids, version = "", dataBytes = 0, accounts } = await bootstrap();
+  const gtidField = gtids.length > MAX_MESSAGE_LENGTH ? {} : { gtids };
   const summary = { path, version, dataBytes, storedBytes: 0, begunAt, endedAt: new Date().toISOString() };
-  return { ...summary, ...held, ...summariseAccounts(accounts) };
+  return { ...summary, ...gtidField, ...summariseAccounts(accounts) };
 }
 
 /** Must be shorter than the pod's termination grace period of 30 s. */

@@ -29,19 +29,20 @@ export interface LateClientDependencies {
 /** Forwards late clients to the new primary until no more arrive. Never throws. */
 export async function forwardLateClients(dependencies: LateClientDependencies): Promise<void> {
   const { env, log, peers, target, intents, topology, now } = dependencies;
-  const { lateMs } = target;
-  const { ledUntil = -Infinity } = topology.history();
-  const members = peers.addresses();
-  if (now() - ledUntil > lateMs || members.length === 0 || intents.current()?.stopped) return;
+  const { routingDelayMs } = target;
+  const { steppedDownAt = -Infinity } = topology.history();
+  const memberAddresses = peers.addresses();
+  if (now() - steppedDownAt > routingDelayMs || memberAddresses.length === 0 || intents.current()?.stopped)
+    return;
   await forwardClientsToNewPrimary({
-    host: env.listen,
+    host: env.listenAddress,
     port: env.mysqlPort,
-    self: env.podIp,
+    ownAddress: env.podIp,
     readPrimaryAddresses: async () => (await target.slices.read("primary"))?.ips ?? [],
-    isWritablePrimary: (host) => probeWritablePrimary(host, env.healthPort, lateMs),
-    members,
-    lateMs,
-    successorMs: NEW_PRIMARY_TIMEOUT_MS,
+    isWritablePrimary: (host) => probeWritablePrimary(host, env.healthPort, routingDelayMs),
+    memberAddresses,
+    routingDelayMs,
+    newPrimaryTimeoutMs: NEW_PRIMARY_TIMEOUT_MS,
     log,
   });
 }
@@ -54,7 +55,7 @@ export async function yieldToNewPrimary({
   topology,
   now,
 }: Pick<LateClientDependencies, "topology" | "now">): Promise<void> {
-  const { ledUntil = -Infinity } = topology.history();
-  const leftMs = ledUntil + PROMOTION_GRACE_MS - now();
+  const { steppedDownAt = -Infinity } = topology.history();
+  const leftMs = steppedDownAt + PROMOTION_GRACE_MS - now();
   if (leftMs > 0) await sleep(leftMs);
 }

@@ -38,34 +38,34 @@ export async function buildMemberMysqlOptions(
   { store, intents, peers, log, holdClients, primaryService }: MemberMysqldDependencies,
 ): Promise<Parameters<typeof createRaftMysqld>[0]> {
   const { paths } = env;
-  const portOf = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
+  const getPort = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
   const getIntendedRole = (instance: string) =>
     intents.current()?.members.find(({ name }) => name === instance)?.role;
   return {
     memberId: store.durable.memberId,
     paths: {
       datadir: paths.datadir,
-      run: paths.run,
+      runDirectory: paths.run,
       socket: paths.mysqlSocket,
       supervisorSocket: paths.supervisorSocket,
-      discarded: paths.discarded,
+      discardedDirectory: paths.discardedDirectory,
       userConfig: path.join(paths.config, "my.cnf"),
       serverTls: paths.tls,
       agentTls: paths.agentTls,
     },
-    command: env.mysqld,
+    command: env.mysqldCommand,
     isOutsidePod: paths.config !== POD_PATHS.config,
     serverId: env.serverId,
     port: env.mysqlPort,
-    bindAddress: env.listen ?? "*",
+    bindAddress: env.listenAddress ?? "*",
     reportHost: getPeerHost(env, env.instance),
     address: env.podIp,
     node: env.node,
     bootId: await readBootId(),
     durability: env.durability,
     rootHosts: ["localhost"],
-    resolve: (member) => ({ host: getPeerHost(env, getInstanceName(member)), port: portOf(member) }),
-    locate: (member) => ({ host: peers.mysqldHost(getInstanceName(member)), port: portOf(member) }),
+    resolveHostname: (member) => ({ host: getPeerHost(env, getInstanceName(member)), port: getPort(member) }),
+    resolveAddress: (member) => ({ host: peers.mysqldHost(getInstanceName(member)), port: getPort(member) }),
     getLastAddress: (member) => peers.getLastAddress(member),
     isAddressReassigned: (member, address) => peers.isAddressReused(member, address),
     secrets: createCachedSecretsReader(paths.secrets),
@@ -74,11 +74,11 @@ export async function buildMemberMysqlOptions(
       const { clusterId, former, knownUuids, serverUuids } = store.durable;
       return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
     },
-    othersReadScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
+    peersSupportScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
     isIntendedVoter: () => getIntendedRole(env.instance) === "voter",
     isIntendedLearner: (member) => getIntendedRole(getInstanceName(member)) === "learner",
     getBinlogLimit: () => intents.current()?.binlogLimit,
-    host: store,
+    hostState: store,
     holdClients,
     primaryService,
     log: (text, fields) => log.info(fields ?? {}, text),

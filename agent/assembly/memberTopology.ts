@@ -12,7 +12,7 @@ import type { ReplicationTopology } from "../topology/topology";
 /** The dependencies that all topologies share. */
 type SharedTopologyOptions = Omit<
   RaftTopologyOptions & GroupTopologyOptions,
-  "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip" | "node"
+  "mysql" | "mysqld" | "dataless" | "getMysqldAddress" | "tls" | "ip" | "node"
 >;
 
 export interface MysqldWithTopologyFactory {
@@ -42,8 +42,8 @@ async function createGroupMember(
     // unfinished.
     environment: { MYSQLD_PARENT_PID: String(process.ppid) },
   });
-  const addressOf = (instance: string): string => `${getPeerHost(env, instance)}:${MYSQL_ADMIN_PORT}`;
-  const network = { addressOf, tls: env.paths.agentTls, ip: env.podIp, node: env.node };
+  const getMysqldAddress = (instance: string): string => `${getPeerHost(env, instance)}:${MYSQL_ADMIN_PORT}`;
+  const network = { getMysqldAddress, tls: env.paths.agentTls, ip: env.podIp, node: env.node };
   return {
     mysql: mysqld,
     createTopology: (options) => createGroupTopology({ ...options, ...network, mysqld }),

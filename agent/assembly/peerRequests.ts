@@ -37,7 +37,7 @@ export function selectVerificationPeers(
   const names = members
     .filter(({ name, role, delayMs }) => name !== self && role !== "witness" && delayMs === undefined)
     .map(({ name }) => name);
-  return { names, ask: (instance, request) => fetchPeerChecksum(peers, instance, request) };
+  return { names, requestChecksum: (instance, request) => fetchPeerChecksum(peers, instance, request) };
 }
 
 /** The time allowed for reading the rows, after the peer has executed the requested GTIDs. */

@@ -14,12 +14,8 @@ export interface AgentStartupSteps {
  * topology would assume that mysqld is down.
  * @throws Error if the supervisor does not respond or the port cannot be opened.
  */
-export async function startAgent({
-  topology,
-  applyStoredIntent: recall,
-  listen,
-}: AgentStartupSteps): Promise<void> {
+export async function startAgent({ topology, applyStoredIntent, listen }: AgentStartupSteps): Promise<void> {
   await topology.start();
-  recall();
+  applyStoredIntent();
   await listen();
 }

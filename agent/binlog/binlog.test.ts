@@ -43,8 +43,8 @@ test("reads untagged, tagged and foreign GTIDs with their offsets from a real bi
 });
 
 test("reads a tagged PREVIOUS_GTIDS event from a real binary log", async () => {
-  const { previous } = await scanBinlogFile(getFixturePath(2), () => true);
-  expect(previous).toEqual(parseGtidSet(`${SERVER}:1-3:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`));
+  const { previousGtids } = await scanBinlogFile(getFixturePath(2), () => true);
+  expect(previousGtids).toEqual(parseGtidSet(`${SERVER}:1-3:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`));
 });
 
 // The following tests use synthetic files.
@@ -54,7 +54,7 @@ const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
 const keep = (text: string): ReturnType<typeof parseGtidSet> => parseGtidSet(text);
 
 test("finds no tail when the primary has every transaction", async () => {
-  const index = await logs({ previous: `${A}:1-4`, gtids: [`${A}:5`, `${A}:6`] });
+  const index = await logs({ previousGtids: `${A}:1-4`, gtids: [`${A}:5`, `${A}:6`] });
   expect(await findErrantTail(index, keep(`${A}:1-9`))).toEqual({ kind: "none" });
 });
 
@@ -63,64 +63,67 @@ test("truncates at the first transaction that the primary does not have", async 
   const index = await logs({ gtids: [] }, { gtids });
   const tail = await findErrantTail(index, keep(`${A}:1-2`));
   expect(tail).toMatchObject({
-    kind: "cut",
-    errant: `${A}:3,${B}:7`,
+    kind: "truncate",
+    errantGtids: `${A}:3,${B}:7`,
     file: join(directory, "binlog.000002"),
   });
-  if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
+  if (tail.kind !== "truncate") throw new Error("expected a tail that can be truncated");
   expect((await readTransactions(tail.file)).find(({ offset }) => offset === tail.offset)?.gtid).toBe(
     `${A}:3`,
   );
 });
 
-const refused: {
+const impossibleCases: {
   name: string;
   files: (SampleBinlogSpec | Buffer)[];
-  has: string;
-  says: RegExp;
+  primaryGtids: string;
+  expectedMessage: RegExp;
   errant: string;
 }[] = [
   {
     name: "an earlier file contains an errant transaction",
-    files: [{ gtids: [`${A}:1`, `${A}:2`] }, { previous: `${A}:1-2`, gtids: [`${A}:3`] }],
-    has: `${A}:1`,
-    says: /earlier binary log/,
+    files: [{ gtids: [`${A}:1`, `${A}:2`] }, { previousGtids: `${A}:1-2`, gtids: [`${A}:3`] }],
+    primaryGtids: `${A}:1`,
+    expectedMessage: /earlier binary log/,
     errant: `${A}:2-3`,
   },
   {
     name: "a transaction to keep follows an errant one",
     files: [{ gtids: [`${A}:1`, `${A}:2`, `${B}:1`] }],
-    has: `${A}:1,${B}:1`,
-    says: /followed by/,
+    primaryGtids: `${A}:1,${B}:1`,
+    expectedMessage: /followed by/,
     errant: `${A}:2`,
   },
   {
     name: "the file is encrypted",
     files: [Buffer.from("fd62696e00", "hex")],
-    has: "",
-    says: /encrypted/,
+    primaryGtids: "",
+    expectedMessage: /encrypted/,
     errant: "",
   },
   {
     name: "the file is not a binary log",
     files: [Buffer.from("hello world")],
-    has: "",
-    says: /not a binary log/,
+    primaryGtids: "",
+    expectedMessage: /not a binary log/,
     errant: "",
   },
   {
     name: "the file's first events are incomplete",
     files: [buildSampleBinlog({ gtids: [] }).subarray(0, 100)],
-    has: "",
-    says: /PREVIOUS/,
+    primaryGtids: "",
+    expectedMessage: /PREVIOUS/,
     errant: "",
   },
 ];
-test.each(refused)("does not truncate when $name", async ({ files, has, says, errant }) => {
-  const tail = await findErrantTail(await logs(...files), keep(has));
-  expect(tail).toMatchObject({ kind: "impossible", errant });
-  expect(tail.kind === "impossible" && tail.reason).toMatch(says);
-});
+test.each(impossibleCases)(
+  "does not truncate when $name",
+  async ({ files, primaryGtids, expectedMessage, errant: errantGtids }) => {
+    const tail = await findErrantTail(await logs(...files), keep(primaryGtids));
+    expect(tail).toMatchObject({ kind: "impossible", errantGtids });
+    expect(tail.kind === "impossible" && tail.reason).toMatch(expectedMessage);
+  },
+);
 
 test("does not count an incomplete last event as a transaction", async () => {
   const whole = buildSampleBinlog({ gtids: [`${A}:1`, `${A}:2`] });
@@ -131,9 +134,13 @@ test("does not count an incomplete last event as a transaction", async () => {
 test("saves the tail as a readable log with a record of its GTIDs, then truncates", async () => {
   const index = await logs({ gtids: [`${A}:1`, `${A}:2`, `${A}:3`] });
   const tail = await findErrantTail(index, keep(`${A}:1`));
-  if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
+  if (tail.kind !== "truncate") throw new Error("expected a tail that can be truncated");
   const discarded = join(directory, "discarded");
-  const kept = await truncateBinlogTail(tail, { directory: discarded, serverUuid: A, at: new Date(0) });
+  const kept = await truncateBinlogTail(tail, {
+    directory: discarded,
+    serverUuid: A,
+    discardedAt: new Date(0),
+  });
 
   expect((await stat(tail.file)).size).toBe(tail.offset);
   expect((await readTransactions(tail.file)).map(({ gtid }) => gtid)).toEqual([`${A}:1`]);
@@ -155,16 +162,19 @@ test("truncates a real binary log at a tagged transaction", async () => {
   await writeFile(index, "./binlog.000001\n");
   const tail = await findErrantTail(index, keep(`${SERVER}:1-3`));
   expect(tail).toMatchObject({
-    kind: "cut",
+    kind: "truncate",
     offset: 793,
-    errant: `${SERVER}:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`,
+    errantGtids: `${SERVER}:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`,
   });
 });
 
 test("scans a 200 MB file in bounded memory", { timeout: 30_000 }, async () => {
   const gtids = Array.from({ length: 40 }, (_, at) => `${A}:${at + 1}`);
-  const index = await logs({ gtids, payload: 5_000_000 });
+  const index = await logs({ gtids, payloadBytes: 5_000_000 });
   const before = process.memoryUsage().rss;
-  expect(await findErrantTail(index, keep(`${A}:1-39`))).toMatchObject({ kind: "cut", errant: `${A}:40` });
+  expect(await findErrantTail(index, keep(`${A}:1-39`))).toMatchObject({
+    kind: "truncate",
+    errantGtids: `${A}:40`,
+  });
   expect(process.memoryUsage().rss - before).toBeLessThan(50_000_000);
 });

@@ -19,7 +19,7 @@ export async function* streamLogRanges(
   const head = ranges[0] && (await readEncryptionHeader(ranges[0].file));
   if (head === undefined || keys === undefined) return yield* streamDecryptedRanges(ranges, keys);
   const log = createEncryptedLog(head, keys);
-  yield log.head;
+  yield log.header;
   let offset = 0;
   for await (const chunk of streamDecryptedRanges(ranges, keys)) {
     yield log.encrypt(offset, chunk);

@@ -24,26 +24,26 @@ const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
   writeSampleBinlogs(directory, files);
 const sampleLogs: SampleBinlogSpec[] = [
   { gtids: [`${A}:1`] },
-  { previous: `${A}:1`, gtids: [`${A}:2`, `${A}:3`, `${B}:1`, `${A}:4`] },
-  { previous: `${A}:1-4,${B}:1`, gtids: [] },
-  { previous: `${A}:1-4,${B}:1`, gtids: [`${A}:5`, `${B}:2`] },
+  { previousGtids: `${A}:1`, gtids: [`${A}:2`, `${A}:3`, `${B}:1`, `${A}:4`] },
+  { previousGtids: `${A}:1-4,${B}:1`, gtids: [] },
+  { previousGtids: `${A}:1-4,${B}:1`, gtids: [`${A}:5`, `${B}:2`] },
 ];
 
 describe("locating transactions", () => {
   const filesOf = async (index: string, wanted: string): Promise<(string | undefined)[]> =>
-    (await locateTransactions(index, parseGtidSet(wanted))).pieces.map(({ file }) => file.split(".").at(-1));
+    (await locateTransactions(index, parseGtidSet(wanted))).ranges.map(({ file }) => file.split(".").at(-1));
 
   test("merges adjacent transactions into one range and returns the ranges oldest first", async () => {
     const index = await logs(...sampleLogs);
     expect(await filesOf(index, `${A}:2-5`)).toEqual(["000002", "000002", "000004"]);
     expect(await filesOf(index, `${B}:2`)).toEqual(["000004"]);
-    expect((await locateTransactions(index, parseGtidSet(`${A}:2-5`))).missing).toBe(0);
+    expect((await locateTransactions(index, parseGtidSet(`${A}:2-5`))).missingCount).toBe(0);
   });
 
   test("reads no file older than the oldest requested transaction", async () => {
     const index = await logs(Buffer.from("not read"), ...sampleLogs.slice(1));
     expect(await locateTransactions(index, parseGtidSet(`${A}:4-5`))).toMatchObject({
-      missing: 0,
+      missingCount: 0,
       problems: [],
     });
   });
@@ -51,17 +51,20 @@ describe("locating transactions", () => {
   test("returns the readable part of a corrupt file and reports what is missing", async () => {
     const whole = buildSampleBinlog({ gtids: [`${A}:1`, `${A}:2`] });
     const index = await logs(Buffer.concat([whole, Buffer.alloc(4096)]), sampleLogs[1] ?? { gtids: [] });
-    const { pieces, missing, problems } = await locateTransactions(index, parseGtidSet(`${A}:1:3,${A}:9`));
-    expect(pieces.map(({ to }) => to)).toEqual([expect.any(Number), expect.any(Number)]);
-    expect(missing).toBe(1);
+    const { ranges, missingCount, problems } = await locateTransactions(
+      index,
+      parseGtidSet(`${A}:1:3,${A}:9`),
+    );
+    expect(ranges.map(({ to }) => to)).toEqual([expect.any(Number), expect.any(Number)]);
+    expect(missingCount).toBe(1);
     expect(problems).toEqual([expect.stringMatching(/corrupt at offset \d+: invalid event header/)]);
   });
 
   test("finds nothing when the member has no relay logs", async () => {
     const index = join(directory, "relay.index");
     expect(await locateTransactions(index, parseGtidSet(`${A}:1`))).toEqual({
-      pieces: [],
-      missing: 1,
+      ranges: [],
+      missingCount: 1,
       problems: [],
     });
   });
@@ -73,7 +76,7 @@ describe("reading the GTIDs of a server that cannot start", () => {
     return { gtids: formatGtidSet(gtids), problem };
   };
   const old: SampleBinlogSpec = { gtids: [`${A}:1`, `${A}:2`] };
-  const next: SampleBinlogSpec = { previous: `${A}:1-2`, gtids: [`${B}:1`] };
+  const next: SampleBinlogSpec = { previousGtids: `${A}:1-2`, gtids: [`${B}:1`] };
 
   test("combines the newest log's transactions with its previous GTIDs", async () => {
     expect(await held(old, next)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: undefined });
@@ -81,8 +84,8 @@ describe("reading the GTIDs of a server that cannot start", () => {
   });
 
   test("skips a log whose first events are incomplete", async () => {
-    const unborn = buildSampleBinlog({ gtids: [] }).subarray(0, 100);
-    expect(await held(old, unborn)).toEqual({ gtids: `${A}:1-2`, problem: undefined });
+    const partialHeader = buildSampleBinlog({ gtids: [] }).subarray(0, 100);
+    expect(await held(old, partialHeader)).toEqual({ gtids: `${A}:1-2`, problem: undefined });
     expect(await held(old, Buffer.alloc(0))).toEqual({ gtids: `${A}:1-2`, problem: undefined });
   });
 
@@ -95,41 +98,47 @@ describe("reading the GTIDs of a server that cannot start", () => {
 });
 
 describe("saving discarded transactions", () => {
-  const place = (at = 0) => ({ directory: join(directory, "discarded"), serverUuid: A, at: new Date(at) });
+  const destination = (at = 0) => ({
+    directory: join(directory, "discarded"),
+    serverUuid: A,
+    discardedAt: new Date(at),
+  });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
-  const discard = async (gtids: string, lacks?: string) => ({
+  const discard = async (gtids: string, incompleteReason?: string) => ({
     gtids,
-    lacks,
-    pieces: (await locateTransactions(await logs(...sampleLogs), parseGtidSet(gtids))).pieces,
+    incompleteReason,
+    ranges: (await locateTransactions(await logs(...sampleLogs), parseGtidSet(gtids))).ranges,
   });
 
   test("saves only the requested transactions, after the format description of each file", async () => {
-    const fate = await saveDiscardedTransactions(await discard(`${A}:2:5`), place());
-    expect(fate).toMatchObject({ gtids: `${A}:2:5`, kept: `kept in discarded/${name}.binlog` });
+    const outcome = await saveDiscardedTransactions(await discard(`${A}:2:5`), destination());
+    expect(outcome).toMatchObject({ gtids: `${A}:2:5`, kept: `kept in discarded/${name}.binlog` });
     const saved = await readFile(join(directory, "discarded", `${name}.binlog`));
     const head = buildSampleBinlog({ gtids: [] }).subarray(0, 4 + 19 + 99 + 4);
     expect(saved.subarray(0, head.length)).toEqual(head);
     expect(saved.indexOf(head.subarray(4), head.length)).toBeGreaterThan(
       saved.indexOf(buildSampleGtidEvent(`${A}:2`)),
     );
-    for (const [gtid, there] of [
+    for (const [gtid, isPresent] of [
       [`${A}:2`, true],
       [`${A}:3`, false],
       [`${A}:5`, true],
     ] as const)
-      expect(saved.includes(buildSampleGtidEvent(gtid))).toBe(there);
+      expect(saved.includes(buildSampleGtidEvent(gtid))).toBe(isPresent);
   });
 
   test("reuses the record of an earlier attempt even if the logs have changed", async () => {
-    const first = await saveDiscardedTransactions(await discard(`${A}:2-4`), place());
-    expect(await saveDiscardedTransactions({ gtids: `${A}:4`, pieces: [] }, place(1000))).toEqual(first);
+    const first = await saveDiscardedTransactions(await discard(`${A}:2-4`), destination());
+    expect(await saveDiscardedTransactions({ gtids: `${A}:4`, ranges: [] }, destination(1000))).toEqual(
+      first,
+    );
     expect(await readdir(join(directory, "discarded"))).toHaveLength(2);
   });
 
   test("saves a partial copy, or only a record, when transactions are missing", async () => {
     const part = await saveDiscardedTransactions(
       await discard(`${A}:5`, "1 of 2 not found, x is encrypted"),
-      place(),
+      destination(),
     );
     expect([
       isDiscardFullySaved(part),
@@ -137,41 +146,50 @@ describe("saving discarded transactions", () => {
     ]).toEqual([false, true]);
     expect(part.kept).toBe(`kept in part in discarded/${name}.binlog: 1 of 2 not found, x is encrypted`);
     const none = await saveDiscardedTransactions(
-      { gtids: `${B}:7`, pieces: [], lacks: "no log has them" },
-      place(1000),
+      { gtids: `${B}:7`, ranges: [], incompleteReason: "no log has them" },
+      destination(1000),
     );
     expect(none.kept).toBe("not kept: no log has them");
-    const notes = (await readdir(join(directory, "discarded"))).filter((each) => each.endsWith(".json"));
+    const notes = (await readdir(join(directory, "discarded"))).filter((name) => name.endsWith(".json"));
     const last = await readFile(join(directory, "discarded", notes.sort().at(-1) ?? ""), "utf8");
     expect(JSON.parse(last)).toMatchObject({ gtids: `${B}:7`, kept: none.kept, from: [] });
   });
 
   test("reports a write failure without rejecting, so that the member can rejoin", async () => {
     await writeFile(join(directory, "discarded"), "in the way");
-    expect((await saveDiscardedTransactions(await discard(`${A}:5`), place())).kept).toMatch(/^not kept: E/);
+    expect((await saveDiscardedTransactions(await discard(`${A}:5`), destination())).kept).toMatch(
+      /^not kept: E/,
+    );
   });
 
   test("ignores records that are incomplete or from an older release", async () => {
     await mkdir(join(directory, "discarded"));
     await writeFile(join(directory, "discarded", "a.json"), '{"gtids": "');
     await writeFile(join(directory, "discarded", "b.json"), JSON.stringify({ gtids: `${A}:5` }));
-    expect((await saveDiscardedTransactions(await discard(`${A}:5`), place())).kept).toMatch(/^kept in/);
+    expect((await saveDiscardedTransactions(await discard(`${A}:5`), destination())).kept).toMatch(
+      /^kept in/,
+    );
   });
 
   const MIB = 1024 ** 2;
   test.each([
-    { name: "a small tail", room: { bytes: 9_000, heldBytes: 0, freeBytes: 900 * MIB }, says: undefined },
+    {
+      name: "a small tail",
+      room: { neededBytes: 9_000, usedBytes: 0, freeBytes: 900 * MIB },
+      expectedMessage: undefined,
+    },
     {
       name: "a copy that exceeds the directory limit",
-      room: { bytes: 600 * MIB, heldBytes: 500 * MIB, freeBytes: 9_000 * MIB },
-      says: "the transactions need 600 MiB, but discarded/ already uses 500 MiB of its 1024 MiB limit",
+      room: { neededBytes: 600 * MIB, usedBytes: 500 * MIB, freeBytes: 9_000 * MIB },
+      expectedMessage:
+        "the transactions need 600 MiB, but discarded/ already uses 500 MiB of its 1024 MiB limit",
     },
     {
       name: "a copy that needs more than half of the free space",
-      room: { bytes: 600 * MIB, heldBytes: 0, freeBytes: 1_000 * MIB },
-      says: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
+      room: { neededBytes: 600 * MIB, usedBytes: 0, freeBytes: 1_000 * MIB },
+      expectedMessage: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
     },
-  ])("checks the space for $name", ({ room, says }) => {
-    expect(checkDiscardSpace(room)).toBe(says);
+  ])("checks the space for $name", ({ room, expectedMessage }) => {
+    expect(checkDiscardSpace(room)).toBe(expectedMessage);
   });
 });

@@ -23,9 +23,9 @@ const MAX_DIRECTORY_BYTES = 1024 * MIB;
 
 export interface TransactionsToDiscard {
   readonly gtids: GtidText;
-  readonly pieces: readonly BinlogRange[];
+  readonly ranges: readonly BinlogRange[];
   /** Why the ranges are incomplete. Absent if they are complete. */
-  readonly lacks?: string;
+  readonly incompleteReason?: string;
 }
 
 export interface DiscardDestination {
@@ -33,7 +33,7 @@ export interface DiscardDestination {
   readonly keys?: BinlogKeyLookup;
   readonly directory: string;
   readonly serverUuid: string;
-  readonly at: Date;
+  readonly discardedAt: Date;
 }
 
 export interface DiscardOutcome {
@@ -68,17 +68,17 @@ interface DiscardRecord extends DiscardOutcome {
  */
 export async function saveDiscardedTransactions(
   discard: TransactionsToDiscard,
-  { directory, serverUuid, at, keys }: DiscardDestination,
+  { directory, serverUuid, discardedAt, keys }: DiscardDestination,
 ): Promise<DiscardOutcome> {
-  const { gtids, pieces } = discard;
+  const { gtids, ranges } = discard;
   const before = await findRecord(directory, gtids);
   if (before !== undefined) return before;
-  const base = join(directory, `${at.toISOString().replace(/[:.]/g, "-")}-${serverUuid}`);
+  const base = join(directory, `${discardedAt.toISOString().replace(/[:.]/g, "-")}-${serverUuid}`);
   const kept = await save(discard, `${base}.binlog`, keys).catch(
     (error: unknown) => `not kept: ${getErrorMessage(error)}`,
   );
-  const from = [...new Set(pieces.map(({ file }) => basename(file)))];
-  const record: DiscardRecord = { gtids, kept, from, serverUuid, at: at.toISOString() };
+  const from = [...new Set(ranges.map(({ file }) => basename(file)))];
+  const record: DiscardRecord = { gtids, kept, from, serverUuid, at: discardedAt.toISOString() };
   await writeRecord(`${base}.json`, record).catch(() => undefined); // The event reports the same outcome.
   return record;
 }
@@ -108,22 +108,22 @@ function parseRecord(text: string): DiscardRecord | undefined {
 
 /** @throws Error that explains why no copy was saved. */
 async function save(
-  { pieces, lacks }: TransactionsToDiscard,
+  { ranges, incompleteReason }: TransactionsToDiscard,
   to: string,
   keys?: BinlogKeyLookup,
 ): Promise<string> {
-  if (pieces.length === 0) throw new Error(lacks ?? "the transactions were not found in any log");
+  if (ranges.length === 0) throw new Error(incompleteReason ?? "the transactions were not found in any log");
   const directory = dirname(to);
   await mkdir(directory, { recursive: true });
-  const refusal = checkDiscardSpace({
-    bytes: pieces.reduce((sum, piece) => sum + piece.to - piece.from, 0),
-    heldBytes: await measureDirectory(directory),
+  const spaceError = checkDiscardSpace({
+    neededBytes: ranges.reduce((sum, range) => sum + range.to - range.from, 0),
+    usedBytes: await measureDirectory(directory),
     freeBytes: await readFreeDiskBytes(directory),
   });
-  if (refusal !== undefined) throw new Error(refusal);
+  if (spaceError !== undefined) throw new Error(spaceError);
   const partial = `${to}.part`;
   try {
-    await pipeline(streamLogRanges(pieces, keys), createWriteStream(partial));
+    await pipeline(streamLogRanges(ranges, keys), createWriteStream(partial));
     await fsyncPath(partial);
     await rename(partial, to);
     await fsyncPath(directory);
@@ -132,13 +132,13 @@ async function save(
     throw error;
   }
   const file = `${basename(directory)}/${basename(to)}`;
-  return lacks === undefined ? `kept in ${file}` : `kept in part in ${file}: ${lacks}`;
+  return incompleteReason === undefined ? `kept in ${file}` : `kept in part in ${file}: ${incompleteReason}`;
 }
 
 export interface DiscardSpaceUsage {
-  readonly bytes: number;
+  readonly neededBytes: number;
   /** The current size of the directory. */
-  readonly heldBytes: number;
+  readonly usedBytes: number;
   readonly freeBytes: number;
 }
 
@@ -146,11 +146,15 @@ export interface DiscardSpaceUsage {
  * Returns why the transactions are too large to save, or undefined if they fit. Half of the free space is
  * reserved for the mysqld start or clone that follows.
  */
-export function checkDiscardSpace({ bytes, heldBytes, freeBytes }: DiscardSpaceUsage): string | undefined {
-  if (heldBytes + bytes > MAX_DIRECTORY_BYTES)
-    return `the transactions need ${formatMib(bytes)}, but discarded/ already uses ${formatMib(heldBytes)} of its ${formatMib(MAX_DIRECTORY_BYTES)} limit`;
-  if (bytes > freeBytes / 2)
-    return `the transactions need ${formatMib(bytes)}, more than half of the ${formatMib(freeBytes)} free on the volume`;
+export function checkDiscardSpace({
+  neededBytes,
+  usedBytes,
+  freeBytes,
+}: DiscardSpaceUsage): string | undefined {
+  if (usedBytes + neededBytes > MAX_DIRECTORY_BYTES)
+    return `the transactions need ${formatMib(neededBytes)}, but discarded/ already uses ${formatMib(usedBytes)} of its ${formatMib(MAX_DIRECTORY_BYTES)} limit`;
+  if (neededBytes > freeBytes / 2)
+    return `the transactions need ${formatMib(neededBytes)}, more than half of the ${formatMib(freeBytes)} free on the volume`;
   return undefined;
 }
 

@@ -60,12 +60,17 @@ test("reads an encrypted log with its key and reports a missing or wrong key", a
 
 test("truncates an encrypted log and encrypts the saved tail", async () => {
   const tail = await findErrantTail(index, parseGtidSet(`${SERVER}:1-2`), keys);
-  if (tail.kind !== "cut")
+  if (tail.kind !== "truncate")
     throw new Error(`expected a tail that can be truncated, got ${JSON.stringify(tail)}`);
-  const place = { directory: join(directory, "discarded"), serverUuid: SERVER, at: new Date(0), keys };
-  expect(await truncateBinlogTail(tail, place)).toMatch(/^kept in discarded/);
+  const destination = {
+    directory: join(directory, "discarded"),
+    serverUuid: SERVER,
+    discardedAt: new Date(0),
+    keys,
+  };
+  expect(await truncateBinlogTail(tail, destination)).toMatch(/^kept in discarded/);
   expect((await readGtidsFromLogs(index, keys)).gtids).toEqual(parseGtidSet(`${SERVER}:1-2`));
-  const copy = join(place.directory, `1970-01-01T00-00-00-000Z-${SERVER}.binlog`);
+  const copy = join(destination.directory, `1970-01-01T00-00-00-000Z-${SERVER}.binlog`);
   expect((await readFile(copy)).includes(TEXT)).toBe(false);
   const copied = await readDecrypted(copy);
   expect(copied.subarray(0, 4)).toEqual(BINLOG_MAGIC);

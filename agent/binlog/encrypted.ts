@@ -65,7 +65,7 @@ function createCipherFromPassword(password: Buffer): BinlogCipher {
 export function createEncryptedLog(
   existingHeader: Buffer,
   keys: BinlogKeyLookup,
-): { readonly head: Buffer; readonly encrypt: BinlogCipher } {
+): { readonly header: Buffer; readonly encrypt: BinlogCipher } {
   const { keyName } = parseEncryptionHeader(existingHeader);
   const key = keys(keyName);
   if (key === undefined) throw new Error(`the keyring does not contain key ${keyName}`);
@@ -80,7 +80,7 @@ export function createEncryptedLog(
     iv,
   ];
   return {
-    head: Buffer.concat([...fields, Buffer.alloc(ENCRYPTION_HEADER_BYTES)], ENCRYPTION_HEADER_BYTES),
+    header: Buffer.concat([...fields, Buffer.alloc(ENCRYPTION_HEADER_BYTES)], ENCRYPTION_HEADER_BYTES),
     encrypt: createCipherFromPassword(password),
   };
 }

@@ -28,9 +28,9 @@ export interface BinlogRange {
 
 export interface LocatedTransactions {
   /** Oldest first. */
-  readonly pieces: readonly BinlogRange[];
+  readonly ranges: readonly BinlogRange[];
   /** The number of transactions that were not found or are incomplete. */
-  readonly missing: number;
+  readonly missingCount: number;
   /** What could not be read, and why. */
   readonly problems: readonly string[];
 }
@@ -51,40 +51,40 @@ export async function locateTransactions(
   wanted: GtidSet,
   keys?: BinlogKeyLookup,
 ): Promise<LocatedTransactions> {
-  const pieces: BinlogRange[] = [];
+  const ranges: BinlogRange[] = [];
   const problems: string[] = [];
-  let [left, missing] = [wanted, countGtids(wanted)];
+  let [left, missingCount] = [wanted, countGtids(wanted)];
   for (const file of await listLogs(index)) {
     if (left.size === 0) break;
     try {
-      const { previous } = await scanBinlogFile(file, () => false, keys);
+      const { previousGtids } = await scanBinlogFile(file, () => false, keys);
       // The transactions in PREVIOUS_GTIDS are in older files.
-      const here = subtractGtidSet(left, previous);
+      const here = subtractGtidSet(left, previousGtids);
       left = subtractGtidSet(left, here);
       const hits = here.size === 0 ? undefined : await search(file, here, keys);
-      pieces.unshift(...(hits?.pieces ?? []));
-      missing -= hits?.count ?? 0;
+      ranges.unshift(...(hits?.ranges ?? []));
+      missingCount -= hits?.count ?? 0;
       if (hits?.problem !== undefined) problems.push(hits.problem);
     } catch (error) {
       if (!(error instanceof EmptyBinlogError)) problems.push(getErrorMessage(error));
     }
   }
-  return { pieces, missing, problems };
+  return { ranges, missingCount, problems };
 }
 
 interface SearchResult {
-  readonly pieces: readonly BinlogRange[];
+  readonly ranges: readonly BinlogRange[];
   readonly count: number;
   /** Where the file is corrupt. Anything after that point is not included. */
   readonly problem?: string;
 }
 
 async function search(file: string, wanted: GtidSet, keys?: BinlogKeyLookup): Promise<SearchResult> {
-  const pieces: BinlogRange[] = [];
+  const ranges: BinlogRange[] = [];
   let count = 0;
   let from: number | undefined;
   const close = (to: number): void => {
-    if (from !== undefined) pieces.push({ file, from, to });
+    if (from !== undefined) ranges.push({ file, from, to });
     from = undefined;
   };
   try {
@@ -96,14 +96,14 @@ async function search(file: string, wanted: GtidSet, keys?: BinlogKeyLookup): Pr
       }
       return true;
     };
-    const { end } = await scanBinlogFile(file, visit, keys);
-    close(end);
-    return { pieces, count };
+    const { endOffset } = await scanBinlogFile(file, visit, keys);
+    close(endOffset);
+    return { ranges, count };
   } catch (error) {
     if (!(error instanceof UnreadableBinlogError)) throw error;
     if (from !== undefined) count -= 1; // The last transaction may be incomplete.
-    close(error.end);
-    return { pieces, count, problem: error.message };
+    close(error.endOffset);
+    return { ranges, count, problem: error.message };
   }
 }
 
@@ -122,19 +122,25 @@ export async function readGtidsFromLogs(index: string, keys?: BinlogKeyLookup): 
     if (!(error instanceof EmptyBinlogError)) problem ??= getErrorMessage(error);
   };
   for (const file of await listLogs(index)) {
-    let held: GtidSet | undefined;
+    let loggedGtids: GtidSet | undefined;
     const names: string[] = [];
     const fold = (): void =>
-      void (held = unionGtidSets(held ?? EMPTY_GTID_SET, parseGtidSet(names.splice(0).join(","))));
-    await scanBinlogFile(file, () => false, keys).then(({ previous }) => (held = previous), recordProblem);
-    if (held === undefined) continue; // Fall back to the previous file.
+      void (loggedGtids = unionGtidSets(
+        loggedGtids ?? EMPTY_GTID_SET,
+        parseGtidSet(names.splice(0).join(",")),
+      ));
+    await scanBinlogFile(file, () => false, keys).then(
+      ({ previousGtids }) => (loggedGtids = previousGtids),
+      recordProblem,
+    );
+    if (loggedGtids === undefined) continue; // Fall back to the previous file.
     const add = ({ gtid }: BinlogTransaction): boolean => {
       if (gtid !== undefined && names.push(gtid) >= MERGE_BATCH_SIZE) fold();
       return true;
     };
     await scanBinlogFile(file, add, keys).catch(recordProblem);
     fold();
-    return { gtids: held, problem };
+    return { gtids: loggedGtids, problem };
   }
   return { gtids: EMPTY_GTID_SET, problem };
 }

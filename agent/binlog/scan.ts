@@ -23,9 +23,9 @@ export interface BinlogTransaction {
 
 export interface BinlogScanResult {
   /** The GTIDs of all earlier files, including purged ones. */
-  readonly previous: GtidSet;
+  readonly previousGtids: GtidSet;
   /** The end of the last complete event. Anything after it is a partial write left by a crash. */
-  readonly end: number;
+  readonly endOffset: number;
 }
 
 /**
@@ -38,7 +38,7 @@ export class UnreadableBinlogError extends Error {
   constructor(
     message: string,
     /** The offset up to which the file was readable. */
-    readonly end = 0,
+    readonly endOffset = 0,
     options?: ErrorOptions,
   ) {
     super(message, options);
@@ -69,7 +69,7 @@ async function scan(
   file: BinlogFileReader,
   visit: (transaction: BinlogTransaction) => boolean,
 ): Promise<BinlogScanResult> {
-  let previous: GtidSet | undefined;
+  let previousGtids: GtidSet | undefined;
   let checksum = 0;
   let offset = format.BINLOG_MAGIC.length;
   while (offset + format.EVENT_HEADER_BYTES <= file.size) {
@@ -87,18 +87,19 @@ async function scan(
     } else if (type === format.BINLOG_EVENT.previousGtids) {
       const bytes = await file.read(from, bodyBytes);
       const set = bytes.subarray(0, bytes.length - checksum);
-      previous = decode(file, offset, format.parsePreviousGtidsEvent, set);
+      previousGtids = decode(file, offset, format.parsePreviousGtidsEvent, set);
     } else if (TRANSACTION_START_EVENTS.has(type)) {
       const prefixBytes = Math.min(bodyBytes, format.GTID_EVENT_PREFIX_BYTES);
       const bytes = file.readBuffered(from, prefixBytes) ?? (await file.read(from, prefixBytes));
       const gtid = decode(file, offset, readOptionalGtid, type, bytes);
-      if (!visit({ offset: file.base + offset, gtid })) break;
+      if (!visit({ offset: file.baseOffset + offset, gtid })) break;
     }
     offset += length;
   }
   // Every file begins with PREVIOUS_GTIDS.
-  if (previous === undefined) throw new EmptyBinlogError(`${file.path} ends before its PREVIOUS_GTIDS event`);
-  return { previous, end: file.base + offset };
+  if (previousGtids === undefined)
+    throw new EmptyBinlogError(`${file.path} ends before its PREVIOUS_GTIDS event`);
+  return { previousGtids, endOffset: file.baseOffset + offset };
 }
 
 const TRANSACTION_START_EVENTS: ReadonlySet<number> = new Set([
@@ -131,7 +132,7 @@ function decode<A extends unknown[], T>(
 export interface BinlogFileReader {
   readonly path: string;
   /** The file offset at which the log starts. All other offsets are relative to it. */
-  readonly base: number;
+  readonly baseOffset: number;
   readonly size: number;
   read(offset: number, length: number): Promise<Buffer>;
   /** Returns the bytes if they are already buffered. */
@@ -144,18 +145,18 @@ async function createReader(
   path: string,
   decrypt?: BinlogCipher,
 ): Promise<BinlogFileReader> {
-  const base = decrypt === undefined ? 0 : ENCRYPTION_HEADER_BYTES;
-  const size = (await file.stat()).size - base;
+  const baseOffset = decrypt === undefined ? 0 : ENCRYPTION_HEADER_BYTES;
+  const size = (await file.stat()).size - baseOffset;
   const chunk = Buffer.alloc(CHUNK_BYTES);
   let from = 0;
-  let have = 0;
+  let filledBytes = 0;
   const fill = async (target: Buffer, offset: number): Promise<number> => {
-    const { bytesRead } = await file.read(target, 0, target.length, base + offset);
+    const { bytesRead } = await file.read(target, 0, target.length, baseOffset + offset);
     if (decrypt) decrypt(offset, target.subarray(0, bytesRead)).copy(target);
     return bytesRead;
   };
-  const held = (offset: number, length: number): Buffer | undefined =>
-    offset >= from && offset + length <= from + have
+  const readBuffered = (offset: number, length: number): Buffer | undefined =>
+    offset >= from && offset + length <= from + filledBytes
       ? chunk.subarray(offset - from, offset - from + length)
       : undefined;
   const read = async (offset: number, length: number): Promise<Buffer> => {
@@ -165,15 +166,16 @@ async function createReader(
         throw new UnreadableBinlogError(`${path} was truncated while it was being read`);
       return large;
     }
-    const known = held(offset, length);
+    const known = readBuffered(offset, length);
     if (known !== undefined) return known;
     from = offset;
-    have = await fill(chunk, offset);
-    if (have < length) throw new UnreadableBinlogError(`${path} was truncated while it was being read`);
+    filledBytes = await fill(chunk, offset);
+    if (filledBytes < length)
+      throw new UnreadableBinlogError(`${path} was truncated while it was being read`);
     return chunk.subarray(0, length);
   };
   if (size < format.BINLOG_MAGIC.length) throw new EmptyBinlogError(`${path} is empty`);
-  return { path, base, size, read, readBuffered: held };
+  return { path, baseOffset, size, read, readBuffered };
 }
 
 /** @throws UnreadableBinlogError */

@@ -16,13 +16,13 @@ import { scanBinlogFile, UnreadableBinlogError, type BinlogTransaction } from ".
 export type BinlogTail =
   | { readonly kind: "none" }
   | {
-      readonly kind: "cut";
+      readonly kind: "truncate";
       readonly file: string;
       /** The file's new length. */
       readonly offset: number;
-      readonly errant: GtidText;
+      readonly errantGtids: GtidText;
     }
-  | { readonly kind: "impossible"; readonly reason: string; readonly errant: GtidText };
+  | { readonly kind: "impossible"; readonly reason: string; readonly errantGtids: GtidText };
 
 /**
  * Returns the paths of the binary logs in order. Relative paths are resolved against the index's directory.
@@ -38,7 +38,7 @@ export async function readBinlogIndex(index: string): Promise<string[]> {
  */
 export async function findErrantTail(
   index: string,
-  keep: GtidSet,
+  gtidsToKeep: GtidSet,
   keys?: BinlogKeyLookup,
 ): Promise<BinlogTail> {
   const file = (await readBinlogIndex(index)).at(-1);
@@ -47,15 +47,20 @@ export async function findErrantTail(
   let errantSeen = false;
   try {
     const visit = (transaction: BinlogTransaction): boolean => {
-      errantSeen ||= !isKept(transaction, keep);
+      errantSeen ||= !isKept(transaction, gtidsToKeep);
       if (errantSeen) transactions.push(transaction); // Only the tail is held in memory.
       return true;
     };
-    const { previous } = await scanBinlogFile(file, visit, keys);
-    return classifyTail({ file, keep, errantBefore: subtractGtidSet(previous, keep), transactions });
+    const { previousGtids } = await scanBinlogFile(file, visit, keys);
+    return classifyTail({
+      file,
+      gtidsToKeep,
+      earlierErrantGtids: subtractGtidSet(previousGtids, gtidsToKeep),
+      transactions,
+    });
   } catch (error) {
     if (error instanceof UnreadableBinlogError)
-      return { kind: "impossible", reason: error.message, errant: "" };
+      return { kind: "impossible", reason: error.message, errantGtids: "" };
     throw error;
   }
 }
@@ -66,29 +71,29 @@ function isKept({ gtid }: BinlogTransaction, keep: GtidSet): boolean {
 
 interface FoundTail {
   readonly file: string;
-  readonly keep: GtidSet;
-  readonly errantBefore: GtidSet;
+  readonly gtidsToKeep: GtidSet;
+  readonly earlierErrantGtids: GtidSet;
   /** The first errant transaction and all that follow it. */
   readonly transactions: readonly BinlogTransaction[];
 }
 
-function classifyTail({ file, keep, errantBefore, transactions }: FoundTail): BinlogTail {
+function classifyTail({ file, gtidsToKeep, earlierErrantGtids, transactions }: FoundTail): BinlogTail {
   const names = transactions.flatMap(({ gtid }) => (gtid === undefined ? [] : [gtid]));
-  const errant = formatGtidList(names.filter((gtid) => !hasGtid(keep, gtid)));
-  const impossible = (reason: string, all = errant): BinlogTail => ({
+  const errantGtids = formatGtidList(names.filter((gtid) => !hasGtid(gtidsToKeep, gtid)));
+  const impossible = (reason: string, all = errantGtids): BinlogTail => ({
     kind: "impossible",
     reason,
-    errant: all,
+    errantGtids: all,
   });
-  if (errantBefore.size > 0) {
-    const all = formatGtidList([formatGtidSet(errantBefore), errant]);
+  if (earlierErrantGtids.size > 0) {
+    const all = formatGtidList([formatGtidSet(earlierErrantGtids), errantGtids]);
     return impossible("an earlier binary log contains transactions that the primary does not have", all);
   }
   const [first] = transactions;
   if (first === undefined) return { kind: "none" };
   if (names.length < transactions.length)
     return impossible("the end of the binary log contains transactions without a GTID");
-  if (transactions.some((transaction) => isKept(transaction, keep)))
+  if (transactions.some((transaction) => isKept(transaction, gtidsToKeep)))
     return impossible("an errant transaction is followed by transactions that the primary has");
-  return { kind: "cut", file, offset: first.offset, errant };
+  return { kind: "truncate", file, offset: first.offset, errantGtids };
 }

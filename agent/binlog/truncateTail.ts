@@ -12,14 +12,17 @@ import type { BinlogTail } from "./tail";
  * @returns a message that says whether and where the tail was saved
  */
 export async function truncateBinlogTail(
-  tail: Extract<BinlogTail, { kind: "cut" }>,
+  tail: Extract<BinlogTail, { kind: "truncate" }>,
   destination: DiscardDestination,
 ): Promise<string> {
   const log = await open(tail.file, "r+");
   try {
     const { size } = await log.stat();
-    const piece = { file: tail.file, from: tail.offset, to: size };
-    const { kept } = await saveDiscardedTransactions({ gtids: tail.errant, pieces: [piece] }, destination);
+    const range = { file: tail.file, from: tail.offset, to: size };
+    const { kept } = await saveDiscardedTransactions(
+      { gtids: tail.errantGtids, ranges: [range] },
+      destination,
+    );
     await log.truncate(tail.offset);
     await log.sync();
     return kept;

@@ -25,23 +25,23 @@ afterEach(() => rm(directory, { recursive: true }));
 /** Upgrades an agent in `state`. Returns the status of any rejection and the actions taken, in order. */
 async function runUpgrade(state: RaftState, ports: Partial<AgentUpgradeDependencies> = {}) {
   const done: string[] = [];
-  const recordAction = (what: string) => async (): Promise<void> => void done.push(what);
-  const renewal = createAgentUpgradeHandler({
+  const recordAction = (action: string) => async (): Promise<void> => void done.push(action);
+  const handler = createAgentUpgradeHandler({
     topology: createFakeRaftTopology(() => state, {
       now: () => performance.now(),
       post: ({ type }) => void done.push(type),
     }),
     bundle: join(directory, "agent.js"),
-    sha256: "",
+    bundleSha256: "",
     tryBundle: recordAction("try"),
-    disarm: recordAction("disarm"),
+    disarmWatchdog: recordAction("disarm"),
     exit: () => void done.push("exit"),
     log,
-    transferCheck: async () => ({}),
+    switchoverCheck: async () => ({}),
     now: () => performance.now(),
     ...ports,
   });
-  const answer = await renewal.renew(bundle, hashAgentBundle(bundle));
+  const answer = await handler.upgrade(bundle, hashAgentBundle(bundle));
   if ("status" in answer) return { refused: answer.status, done };
   await vi.waitFor(() => expect(done).toContain("exit"), 10_000);
   return { done };
@@ -57,8 +57,8 @@ test("leaves the watchdog armed if the supervisor rejects the bundle", async () 
 });
 
 test("exits even if the watchdog cannot be disarmed, because the new bundle is installed", async () => {
-  const disarm = () => Promise.reject(new Error("no"));
-  expect(await runUpgrade(withVoters([MEMBER_A]), { disarm })).toEqual({ done: ["try", "exit"] });
+  const disarmWatchdog = () => Promise.reject(new Error("no"));
+  expect(await runUpgrade(withVoters([MEMBER_A]), { disarmWatchdog })).toEqual({ done: ["try", "exit"] });
 });
 
 test("leaves the watchdog armed if the sole voter is another member", async () => {

@@ -21,20 +21,20 @@ import type { ReplicationTopology } from "../topology/topology";
 import type { SwitchoverCheck } from "./switchoverCheck";
 
 export interface AgentUpgradeDependencies {
-  readonly topology: Pick<ReplicationTopology, "member" | "selectSwitchoverTarget" | "transfer">;
+  readonly topology: Pick<ReplicationTopology, "member" | "selectSwitchoverTarget" | "startSwitchover">;
   /** Path of the last known good bundle, or undefined if the agent does not run from a bundle. */
   readonly bundle?: string;
   /** SHA-256 of the running bundle, in hex. */
-  readonly sha256: string;
+  readonly bundleSha256: string;
   /** Makes the supervisor start this bundle next. @throws with the supervisor's reason. */
   readonly tryBundle: (path: string) => Promise<void>;
   /** Disarms the supervisor's mysqld watchdog. */
-  readonly disarm: () => Promise<void>;
+  readonly disarmWatchdog: () => Promise<void>;
   /** Exits this process. Called after the response has been sent. */
   readonly exit: () => void;
   readonly log: AgentLogger;
   /** Checks whether a switchover may start now. */
-  readonly transferCheck: SwitchoverCheck;
+  readonly switchoverCheck: SwitchoverCheck;
   /** Monotonic ms. */
   readonly now: () => number;
 }
@@ -46,7 +46,7 @@ export interface AgentUpgradeRejection {
 
 export interface AgentUpgradeHandler {
   /** @param sha256 the expected SHA-256 of the bundle, in hex */
-  renew(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
+  upgrade(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
 }
 
 const CHECK_TIMEOUT_MS = 15_000;
@@ -64,7 +64,7 @@ export async function hashRunningBundle(file = process.argv[1] ?? ""): Promise<s
 export function createAgentUpgradeHandler(ports: AgentUpgradeDependencies): AgentUpgradeHandler {
   let busy = false;
   return {
-    async renew(bundle, sha256) {
+    async upgrade(bundle, sha256) {
       if (busy) return { status: 409, reason: "another agent upgrade is in progress" };
       busy = true;
       try {
@@ -87,7 +87,7 @@ async function upgradeAgent(
       status: 400,
       reason: `the bundle's SHA-256 is ${sha256}, but the x-sha256 header is ${expectedSha256}`,
     };
-  if (sha256 === ports.sha256) return { sha256, restarts: false };
+  if (sha256 === ports.bundleSha256) return { sha256, restarts: false };
   if (ports.bundle === undefined)
     return {
       status: 409,
@@ -100,7 +100,7 @@ async function upgradeAgent(
       reason: "the previous agent upgrade is still being verified; retry in a few seconds",
     };
   try {
-    await replaceFileAtomically(next, bundle, { synced: "content", mode: 0o644 });
+    await replaceFileAtomically(next, bundle, { durability: "content", mode: 0o644 });
     const problem = await checkBundle(next);
     if (problem !== undefined) return await discardBundle(next, { status: 422, reason: problem });
     const newPrimary = await switchOverIfPrimary(ports);
@@ -121,9 +121,9 @@ async function upgradeAgent(
  * If no other member can become primary, mysqld stays writable while no agent renews the lease. The watchdog
  * stays armed until this point (I7), so it still covers an agent that remains leader after a failed upgrade.
  */
-async function exitAgent({ topology, disarm, exit, log }: AgentUpgradeDependencies): Promise<void> {
+async function exitAgent({ topology, disarmWatchdog, exit, log }: AgentUpgradeDependencies): Promise<void> {
   if (isSoleVoter(topology.member()))
-    await disarm().catch((error: unknown) =>
+    await disarmWatchdog().catch((error: unknown) =>
       log.warn({ reason: getErrorMessage(error) }, "failed to disarm the watchdog"),
     );
   exit();
@@ -157,21 +157,21 @@ async function checkBundle(file: string): Promise<string | undefined> {
 async function switchOverIfPrimary({
   topology,
   now,
-  transferCheck,
+  switchoverCheck,
 }: AgentUpgradeDependencies): Promise<string | AgentUpgradeRejection> {
   const before = topology.member();
   if (!before.mayWrite || isSoleVoter(before)) return "";
   const target = topology.selectSwitchoverTarget();
   if ("reason" in target)
     return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${target.reason}` };
-  const verdict = await transferCheck({ spare: true });
+  const verdict = await switchoverCheck({ spare: true });
   if ("accepted" in verdict)
     return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${verdict.reason}` };
-  topology.transfer({ to: target.to, reason: "agent upgrade" });
+  topology.startSwitchover({ to: target.to, reason: "agent upgrade" });
   const until = now() + SWITCHOVER_TIMEOUT_MS;
   for (;;) {
-    const { mayWrite, writers } = topology.member();
-    if (!mayWrite && writers[0] !== undefined) return getInstanceName(writers[0]);
+    const { mayWrite, knownLeaders } = topology.member();
+    if (!mayWrite && knownLeaders[0] !== undefined) return getInstanceName(knownLeaders[0]);
     if (now() > until)
       return { status: 503, reason: "the switchover timed out, so the agent was not upgraded" };
     await sleep(20);

@@ -21,16 +21,20 @@ describe("switchover request", () => {
     const ordered: unknown[] = [];
     const topology: Partial<ReplicationTopology> = {
       selectSwitchoverTarget: () => successors.shift() ?? { reason: "not expected" },
-      transfer: (order) => void ordered.push(order),
+      startSwitchover: (order) => void ordered.push(order),
       member: () => ({ epoch: 7 }) as MemberSummary,
     };
-    const api = createAgentApi(stubDependencies(topology, { transferCheck: () => Promise.resolve(verdict) }));
-    return { answer: await api.transfer(wanted), ordered };
+    const api = createAgentApi(
+      stubDependencies(topology, { switchoverCheck: () => Promise.resolve(verdict) }),
+    );
+    return { answer: await api.switchover(wanted), ordered };
   }
   const fit = { to: "x-1" };
 
   test("returns the ending term and the interrupted work", async () => {
-    const { answer, ordered } = await requestSwitchover([fit, fit], { loses: "a long transaction" });
+    const { answer, ordered } = await requestSwitchover([fit, fit], {
+      interruptedWork: "a long transaction",
+    });
     expect(answer).toEqual({ accepted: true, term: 7, loses: "a long transaction" });
     expect(ordered).toEqual([{ to: "x-1", reason: "asked for; interrupted: a long transaction" }]);
   });
@@ -55,37 +59,45 @@ describe("replica probe", () => {
     canCommit?: boolean;
     usePrimary?: ClusterIntent["usePrimary"];
     snapshot?: MysqldSnapshot;
-    serves: boolean;
+    servesReads: boolean;
   }[] = [
-    { name: "passes on a replica", member: follower, serves: true },
-    { name: "fails on a lagging replica", member: { ...follower, lagMs: 2_000 }, serves: false },
+    { name: "passes on a replica", member: follower, servesReads: true },
+    { name: "fails on a lagging replica", member: { ...follower, lagMs: 2_000 }, servesReads: false },
     {
       name: "prefers the lag that mysqld reports",
       member: follower,
       snapshot: { lagMs: 2_000 },
-      serves: false,
+      servesReads: false,
     },
-    { name: "fails on an offline replica", member: { ...follower, servesReads: false }, serves: false },
-    { name: "fails on the primary by default", member: { role: "primary" }, canCommit: true, serves: false },
+    { name: "fails on an offline replica", member: { ...follower, servesReads: false }, servesReads: false },
+    {
+      name: "fails on the primary by default",
+      member: { role: "primary" },
+      canCommit: true,
+      servesReads: false,
+    },
     {
       name: "passes on the primary with usePrimary: always",
       member: { role: "primary" },
       canCommit: true,
       usePrimary: "always",
-      serves: true,
+      servesReads: true,
     },
     {
       name: "fails on a primary that cannot commit, even with usePrimary: always",
       member: { role: "primary" },
       canCommit: false,
       usePrimary: "always",
-      serves: false,
+      servesReads: false,
     },
   ];
-  test.each(cases)("$name", ({ member, canCommit = false, usePrimary = "fallback", snapshot, serves }) => {
-    const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };
-    const intents = { current: () => ({ usePrimary, maxLagMs: 1_000 }) };
-    const parts = stubDependencies(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
-    expect(createHealthEndpoints(parts, {} as AgentMetrics).replica()).toBe(serves);
-  });
+  test.each(cases)(
+    "$name",
+    ({ member, canCommit = false, usePrimary = "fallback", snapshot, servesReads }) => {
+      const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };
+      const intents = { current: () => ({ usePrimary, maxLagMs: 1_000 }) };
+      const parts = stubDependencies(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
+      expect(createHealthEndpoints(parts, {} as AgentMetrics).servesReads()).toBe(servesReads);
+    },
+  );
 });

@@ -58,17 +58,17 @@ export interface AgentApiDependencies {
   readonly certificates: Pick<CertificateSource, "current">;
   readonly replicaDrain: Pick<ReplicaDrain, "countConnections" | "closeConnections">;
   readonly recovery: QuorumRecoveryHandler;
-  readonly renewal: AgentUpgradeHandler;
-  readonly restoring: InPlaceRestoreHandler;
+  readonly agentUpgrade: AgentUpgradeHandler;
+  readonly inPlaceRestore: InPlaceRestoreHandler;
   readonly verification: DataVerifier;
-  readonly transferCheck: SwitchoverCheck;
+  readonly switchoverCheck: SwitchoverCheck;
   readonly statements: StatementStatisticsSource;
   readonly sessions: Pick<SessionManager, "list" | "kill">;
   readonly rootBlocker: Pick<RootBlockerMonitor, "current">;
   /** SHA-256 of the running bundle. */
-  readonly sha256: string;
+  readonly bundleSha256: string;
   /** Returns the reason why the last uploaded bundle is not in use. */
-  readonly refusedBundle: () => string | undefined;
+  readonly getBundleRejection: () => string | undefined;
   /** Passes a changed intent to the topology and to mysqld. */
   readonly onIntent: (intent: ClusterIntent) => void;
   /** Monotonic ms. */
@@ -95,10 +95,10 @@ export function collectMemberStatus(
     | "proxies"
     | "replicaDrain"
     | "recovery"
-    | "renewal"
-    | "restoring"
+    | "agentUpgrade"
+    | "inPlaceRestore"
     | "verification"
-    | "transferCheck"
+    | "switchoverCheck"
     | "statements"
   >,
 ): MemberStatus {
@@ -108,15 +108,15 @@ export function collectMemberStatus(
     member: topology.member(),
     report: topology.report(),
     ready: topology.isReady(),
-    bundle: { sha256: dependencies.sha256, refused: dependencies.refusedBundle() },
-    unpublished: dependencies.publisher.getPublishError(),
-    certificates: digestCertificates(dependencies.certificates.current()),
+    bundle: { sha256: dependencies.bundleSha256, refused: dependencies.getBundleRejection() },
+    publishError: dependencies.publisher.getPublishError(),
+    certificatesDigest: digestCertificates(dependencies.certificates.current()),
     instance: dependencies.instance,
     agentVersion: dependencies.version,
     snapshot,
     history: topology.history(),
     intent: intents.current(),
-    foreign: intents.clusterMismatch(),
+    clusterMismatch: intents.clusterMismatch(),
     disk: hostStats.disk(),
     rootBlocker: dependencies.rootBlocker.current,
     pid: process.pid,
@@ -133,30 +133,31 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
   const { topology, intents, publisher, onIntent } = dependencies;
   return {
     status: () => collectMemberStatus(dependencies),
-    generation: () => intents.current()?.generation ?? 0,
+    intentGeneration: () => intents.current()?.generation ?? 0,
     putIntent: (body) => intents.put(body, onIntent),
-    async transfer(body) {
+    async switchover(body) {
       const request = parseWireMessage(SWITCHOVER_REQUEST_SCHEMA, body);
       if (typeof request === "string") return request;
       const first = topology.selectSwitchoverTarget(request.to);
       if ("reason" in first) return { accepted: false, reason: first.reason };
-      const verdict = await dependencies.transferCheck(request);
+      const verdict = await dependencies.switchoverCheck(request);
       if ("accepted" in verdict) return verdict;
       const target = topology.selectSwitchoverTarget(request.to); // The state may have changed during the check.
       if ("reason" in target) return { accepted: false, reason: target.reason };
-      const { loses } = verdict;
-      const reason = loses === undefined ? request.reason : `${request.reason}; interrupted: ${loses}`;
-      topology.transfer({ to: target.to, reason });
-      return { accepted: true, term: topology.member().epoch, loses };
+      const { interruptedWork } = verdict;
+      const reason =
+        interruptedWork === undefined ? request.reason : `${request.reason}; interrupted: ${interruptedWork}`;
+      topology.startSwitchover({ to: target.to, reason });
+      return { accepted: true, term: topology.member().epoch, loses: interruptedWork };
     },
     countConnections: () => dependencies.replicaDrain.countConnections().catch(toConflictResponse),
     drainConnections: () => dependencies.replicaDrain.closeConnections().catch(toConflictResponse),
     membersPort: () => dependencies.mysql.snapshot().membersPort,
-    raft: (body, caller) => topology.receiveMessage(body, caller),
+    handlePeerMessage: (body, caller) => topology.receiveMessage(body, caller),
     publish: (request) => publisher.writeForPeer(request),
     readPrimaryAddresses: () =>
       dependencies.primaryService.readAddresses().then((addresses) => ({ addresses }), toConflictResponse),
-    async site(body, kind) {
+    async handleSiteCommand(body, kind) {
       const schema = kind === "skip" ? TRANSACTION_SKIP_REQUEST_SCHEMA : WRITER_ROLE_REQUEST_SCHEMA;
       const request = parseWireMessage(schema, body);
       return typeof request === "string"
@@ -164,14 +165,14 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
         : dependencies.mysql.handleSiteRequest(request).catch(toConflictResponse);
     },
     recover: (body) => dependencies.recovery.handle(body),
-    restore: (body) => dependencies.restoring.handle(body),
+    restore: (body) => dependencies.inPlaceRestore.handle(body),
     testDisk: () => dependencies.mysql.testDisk(),
     verify: (body) => dependencies.verification.handle(body),
     async checksum(body) {
-      const answer = await handleChecksumRequest(dependencies.mysql.tables, body);
-      return typeof answer === "string" ? { status: 400, reason: answer } : answer;
+      const result = await handleChecksumRequest(dependencies.mysql.verificationSession, body);
+      return typeof result === "string" ? { status: 400, reason: result } : result;
     },
-    renew: (bundle, sha256) => dependencies.renewal.renew(bundle, sha256),
+    upgradeAgent: (bundle, sha256) => dependencies.agentUpgrade.upgrade(bundle, sha256),
     findRemovedFeatures: (series) =>
       dependencies.mysql
         .checkUpgrade(series)
@@ -179,8 +180,8 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
           (findings) => ({ gone: findings.map(({ message }) => message), findings: [...findings] }),
           toConflictResponse,
         ),
-    statements: () => dependencies.statements.now().catch(toConflictResponse),
-    example: (digest) => dependencies.statements.example(digest).catch(toConflictResponse),
+    topStatements: () => dependencies.statements.topStatements().catch(toConflictResponse),
+    statementExample: (digest) => dependencies.statements.example(digest).catch(toConflictResponse),
     listSessions: () => dependencies.sessions.list().catch(toConflictResponse),
     async killSessions(body) {
       const request = parseWireMessage(KILL_REQUEST_SCHEMA, body);
@@ -188,12 +189,12 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
         ? { status: 400, reason: request }
         : dependencies.sessions.kill(request).catch(toConflictResponse);
     },
-    accounts: () => dependencies.mysql.declared(),
+    accounts: () => dependencies.mysql.getAccountsReport(),
     putAccounts(body) {
       const request = parseAccountsRequest(DESIRED_ACCOUNTS_SCHEMA, body, intents.current()?.clusterId);
       if ("reason" in request) return request;
-      const reason = dependencies.mysql.declare(request);
-      return reason === undefined ? dependencies.mysql.declared() : { status: 409, reason };
+      const reason = dependencies.mysql.setDesiredAccounts(request);
+      return reason === undefined ? dependencies.mysql.getAccountsReport() : { status: 409, reason };
     },
     async inspectAccounts(body) {
       const request = parseAccountsRequest(
@@ -240,16 +241,17 @@ export function createHealthEndpoints(
 ): AgentHealthEndpoints {
   const { topology, now } = dependencies;
   return {
-    live() {
+    isLive() {
       const since = topology.busySince();
       return since === undefined || now() - since < STUCK_LOOP_THRESHOLD_MS;
     },
-    ready: () => topology.isReady(),
-    primary: () => topology.canCommit(),
-    replica: () => canServeReads(dependencies),
-    route: (after, holder, isPreparing) => dependencies.proxies.poll(after, { holder, isPreparing }),
+    isReady: () => topology.isReady(),
+    isPrimary: () => topology.canCommit(),
+    servesReads: () => canServeReads(dependencies),
+    pollRoute: (after, proxyName, isPreparing) =>
+      dependencies.proxies.poll(after, { proxyName, isPreparing }),
     status: () => redactMemberStatus(collectMemberStatus(dependencies)),
     metrics: () => metrics.text(),
-    metricsType: metrics.contentType,
+    metricsContentType: metrics.contentType,
   };
 }

@@ -55,14 +55,14 @@ export interface AgentApi {
   status(): MemberStatus;
   putIntent(body: unknown): Promise<IntentUpdateResult>;
   /** Returns the generation of the current intent. */
-  generation(): number;
-  transfer(body: unknown): TransferResult | Promise<TransferResult>;
+  intentGeneration(): number;
+  switchover(body: unknown): TransferResult | Promise<TransferResult>;
   countConnections(): Promise<DrainResponse | ErrorResponse>;
   drainConnections(): Promise<DrainResponse | ErrorResponse>;
   /** Handles a message from a peer. Returns undefined if it was accepted. */
-  raft(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
+  handlePeerMessage(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;
   /** Runs one step of a switchover between a source cluster and its standby, or skips a transaction. */
-  site(body: unknown, kind?: "skip"): Promise<WriterRoleResponse | ErrorResponse>;
+  handleSiteCommand(body: unknown, kind?: "skip"): Promise<WriterRoleResponse | ErrorResponse>;
   publish(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome>;
   readPrimaryAddresses(): Promise<PrimaryAddressesResponse | ErrorResponse>;
   recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
@@ -71,13 +71,13 @@ export interface AgentApi {
   /** Starts a write test of the data volume, and returns at once. */
   testDisk(): void;
   checksum(body: unknown): Promise<ChecksumResponse | VerificationRejection>;
-  renew(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
+  upgradeAgent(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
   /** Lists the features in use here that the given MySQL series has removed. */
   findRemovedFeatures(series: string): Promise<UpgradeCheckResponse | ErrorResponse>;
   /** Returns the most expensive recent statements. */
-  statements(): Promise<TopStatementsReport | ErrorResponse>;
+  topStatements(): Promise<TopStatementsReport | ErrorResponse>;
   /** Returns a sample statement for the digest, with its execution plan. */
-  example(digest: string): Promise<StatementExample | ErrorResponse>;
+  statementExample(digest: string): Promise<StatementExample | ErrorResponse>;
   listSessions(): Promise<SessionList | ErrorResponse>;
   killSessions(body: unknown): Promise<KillResponse | ErrorResponse>;
   accounts(): AccountsReport;
@@ -90,19 +90,19 @@ export interface AgentApi {
 
 export interface AgentHealthEndpoints {
   /** True while the agent's event loop is making progress. */
-  live(): boolean;
-  ready(): boolean;
-  primary(): boolean;
+  isLive(): boolean;
+  isReady(): boolean;
+  isPrimary(): boolean;
   /** True if the member serves reads and is within the lag limit. */
-  replica(): boolean;
+  servesReads(): boolean;
   /**
    * Long-polls for the route: resolves when its tag differs from `after`, or after a timeout. `holder` is the
    * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
-  route(after?: string, holder?: string, isPreparing?: boolean): Promise<AgentRoute>;
+  pollRoute(after?: string, holder?: string, isPreparing?: boolean): Promise<AgentRoute>;
   status(): MemberStatus;
   metrics(): Promise<string>;
-  readonly metricsType: string;
+  readonly metricsContentType: string;
 }
 
 /** The GTID sets of old clusters reach a few hundred kB, so no valid request is as large as 1 MiB. */
@@ -140,16 +140,16 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
       address: request.socket.remoteAddress ?? "",
       membersPort: request.get(MEMBERS_PORT_HEADER),
     };
-    const refusal = api.raft(request.body, caller);
-    if (refusal) response.status(refusal.status).json({ reason: refusal.refused });
+    const rejection = api.handlePeerMessage(request.body, caller);
+    if (rejection) response.status(rejection.status).json({ reason: rejection.reason });
     else response.status(204).end();
   });
   app.get("/v1/gone/:series", async (request, response) => {
     send(response, await api.findRemovedFeatures(request.params.series));
   });
-  app.get("/v1/statements", async (_request, response) => send(response, await api.statements()));
+  app.get("/v1/statements", async (_request, response) => send(response, await api.topStatements()));
   app.get("/v1/statements/:digest", async (request, response) => {
-    send(response, await api.example(request.params.digest));
+    send(response, await api.statementExample(request.params.digest));
   });
   app.get("/v1/accounts", (_request, response) => void response.json(api.accounts()));
   app.put("/v1/accounts", express.json({ limit: MAX_ACCOUNTS_SIZE }), (request, response) => {
@@ -167,12 +167,12 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   app.get("/v1/status", (_request, response) => void response.json(api.status()));
   app.put("/v1/intent", async (request, response) => {
     const result = await api.putIntent(request.body);
-    const answer: IntentResponse = { generation: api.generation() };
-    if (result.taken) response.json(answer);
+    const answer: IntentResponse = { generation: api.intentGeneration() };
+    if (result.accepted) response.json(answer);
     else response.status(result.status).json({ ...answer, reason: result.reason });
   });
   app.post("/v1/transfer", async (request, response) => {
-    const answer = await api.transfer(request.body);
+    const answer = await api.switchover(request.body);
     if (typeof answer === "string") response.status(400).json({ reason: answer });
     else response.status(answer.accepted ? 200 : 409).json(answer);
   });
@@ -180,8 +180,12 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   app.post(DRAIN_PATH, async (_request, response) => send(response, await api.drainConnections()));
   app.get(SESSIONS_PATH, async (_request, response) => send(response, await api.listSessions()));
   app.post(SESSIONS_PATH, async (request, response) => send(response, await api.killSessions(request.body)));
-  app.post("/v1/site", async (request, response) => send(response, await api.site(request.body)));
-  app.post("/v1/skip", async (request, response) => send(response, await api.site(request.body, "skip")));
+  app.post("/v1/site", async (request, response) =>
+    send(response, await api.handleSiteCommand(request.body)),
+  );
+  app.post("/v1/skip", async (request, response) =>
+    send(response, await api.handleSiteCommand(request.body, "skip")),
+  );
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));
   app.post("/v1/verify", (request, response) => send(response, api.verify(request.body)));
   app.post(DISK_TEST_PATH, (_request, response) => {
@@ -201,7 +205,7 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
       const bundle: unknown = request.body;
       if (!Buffer.isBuffer(bundle) || bundle.length === 0)
         return void response.status(400).json({ reason: "the request body must contain an agent bundle" });
-      send(response, await api.renew(bundle, request.get("x-sha256") ?? ""));
+      send(response, await api.upgradeAgent(bundle, request.get("x-sha256") ?? ""));
     },
   );
   app.get(PRIMARY_ADDRESSES_PATH, async (_request, response) =>
@@ -241,19 +245,19 @@ export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
         .send(isPassing ? "yes\n" : "no\n");
     });
   };
-  probe("/livez", probes.live);
-  probe("/readyz", probes.ready);
-  probe("/primary", probes.primary);
-  probe("/replica", probes.replica);
+  probe("/livez", probes.isLive);
+  probe("/readyz", probes.isReady);
+  probe("/primary", probes.isPrimary);
+  probe("/replica", probes.servesReads);
   app.get("/status", (_request, response) => void response.json(probes.status()));
   app.get(ROUTE_PATH, async (request, response) => {
     const [after, holder] = [request.query["after"], request.query["holds"]].map((value) =>
       typeof value === "string" ? value : undefined,
     );
-    response.json(await probes.route(after, holder, request.query["preparing"] === "1"));
+    response.json(await probes.pollRoute(after, holder, request.query["preparing"] === "1"));
   });
   app.get("/metrics", async (_request, response) => {
-    response.type(probes.metricsType).send(await probes.metrics());
+    response.type(probes.metricsContentType).send(await probes.metrics());
   });
   return addErrorHandlers(app);
 }

@@ -75,13 +75,13 @@ function stubApi(change: Partial<AgentApi> = {}): AgentApi {
   return {
     status: () => status,
     putIntent: no,
-    generation: () => 4,
-    transfer: no,
+    intentGeneration: () => 4,
+    switchover: no,
     membersPort: () => undefined,
-    raft: no,
+    handlePeerMessage: no,
     publish: no,
     recover: no,
-    renew: no,
+    upgradeAgent: no,
     ...change,
   };
 }
@@ -89,7 +89,7 @@ const allowAll = (): boolean => true;
 
 test("PUT /v1/intent returns the current generation, even when it rejects an older intent", async () => {
   const taken = createAgentApiApp(
-    stubApi({ putIntent: async () => ({ taken: true, changed: true, intent }) }),
+    stubApi({ putIntent: async () => ({ accepted: true, changed: true, intent }) }),
     allowAll,
   );
   expect(await sendRequest(taken, "PUT", "/v1/intent", intent)).toEqual({
@@ -97,7 +97,7 @@ test("PUT /v1/intent returns the current generation, even when it rejects an old
     body: { generation: 4 },
   });
   const older = createAgentApiApp(
-    stubApi({ putIntent: async () => ({ taken: false, status: 409, reason: "older" }) }),
+    stubApi({ putIntent: async () => ({ accepted: false, status: 409, reason: "older" }) }),
     allowAll,
   );
   expect(await sendRequest(older, "PUT", "/v1/intent", intent)).toEqual({
@@ -114,7 +114,7 @@ test("GET /v1/status returns the member's status", async () => {
 });
 
 test("POST /v1/raft accepts larger bodies than other endpoints", async () => {
-  const app = createAgentApiApp(stubApi({ raft: () => undefined }), allowAll);
+  const app = createAgentApiApp(stubApi({ handlePeerMessage: () => undefined }), allowAll);
   const knownUuids = Array.from({ length: 50_000 }, () => intent.clusterId);
   expect((await sendRequest(app, "POST", "/v1/raft", { knownUuids })).status).toBe(204);
   expect((await sendRequest(app, "POST", "/v1/transfer", { knownUuids })).status).toBe(413);
@@ -122,7 +122,7 @@ test("POST /v1/raft accepts larger bodies than other endpoints", async () => {
 
 test("POST /v1/transfer returns the reason for a rejection", async () => {
   const app = createAgentApiApp(
-    stubApi({ transfer: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
+    stubApi({ switchover: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
     allowAll,
   );
   expect(await sendRequest(app, "POST", "/v1/transfer", { reason: "test" })).toEqual({
@@ -186,13 +186,13 @@ test("does not echo an invalid JSON body, which may contain passwords", async ()
 
 test("each probe returns 200 or 503 independently", async () => {
   const probes: AgentHealthEndpoints = {
-    live: () => true,
-    ready: () => false,
-    primary: () => false,
-    replica: () => true,
+    isLive: () => true,
+    isReady: () => false,
+    isPrimary: () => false,
+    servesReads: () => true,
     status: () => status,
     metrics: async () => "",
-    metricsType: "text/plain",
+    metricsContentType: "text/plain",
   };
   const codes = await Promise.all(
     ["/livez", "/readyz", "/primary", "/replica"].map(
@@ -205,12 +205,12 @@ test("each probe returns 200 or 503 independently", async () => {
 
 test("rejects an older intent, ignores an equal one and never resets initialised", () => {
   expect(decideIntentUpdate(intent, { ...intent, generation: 3 })).toMatchObject({
-    taken: false,
+    accepted: false,
     status: 409,
   });
-  expect(decideIntentUpdate(intent, { ...intent })).toMatchObject({ taken: true, changed: false });
+  expect(decideIntentUpdate(intent, { ...intent })).toMatchObject({ accepted: true, changed: false });
   const initialised = { ...intent, initialised: true };
-  expect(decideIntentUpdate(intent, initialised)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(intent, initialised)).toMatchObject({ accepted: true, changed: true });
   expect(decideIntentUpdate(initialised, { ...intent, generation: 5 })).toMatchObject({
     intent: { initialised: true, generation: 5 },
   });
@@ -221,7 +221,7 @@ test("the recovery and bundle endpoints return the handler's status and reject u
   const bundles: Buffer[] = [];
   const asked = stubApi({
     recover: async () => ({ status: 409, reason }),
-    renew: async (bundle) => {
+    upgradeAgent: async (bundle) => {
       bundles.push(bundle);
       return { sha256: "ab", restarts: true };
     },
@@ -248,18 +248,18 @@ test("the recovery and bundle endpoints return the handler's status and reject u
 test("an intent with an epoch far in the future does not block the controller's next intent", () => {
   const forged = { ...intent, epoch: Number.MAX_SAFE_INTEGER, stopped: true };
   const [nowMs, dayMs] = [intent.epoch, 86_400_000];
-  expect(decideIntentUpdate(forged, intent, nowMs)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(forged, intent, nowMs)).toMatchObject({ accepted: true, changed: true });
   // A day of clock skew is tolerated.
   expect(decideIntentUpdate({ ...intent, epoch: nowMs + dayMs }, intent, nowMs)).toMatchObject({
-    taken: false,
+    accepted: false,
   });
 });
 
 test("generation 1 of a recreated MySQLCluster supersedes every generation of the old one", () => {
   const recreated = { ...intent, epoch: 2_000, generation: 1 };
-  expect(decideIntentUpdate(intent, recreated)).toMatchObject({ taken: true, changed: true });
+  expect(decideIntentUpdate(intent, recreated)).toMatchObject({ accepted: true, changed: true });
   expect(decideIntentUpdate(recreated, { ...intent, generation: 9 })).toEqual({
-    taken: false,
+    accepted: false,
     status: 409,
     reason:
       "the desired state (generation 9 of epoch 1000) is older than the one that the agent has (generation 1 of epoch 2000)",
@@ -282,10 +282,10 @@ test("rejects another cluster's intent, names the volume's cluster and still acc
     const reason =
       `the volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
       "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
-    expect(await store.put(other)).toEqual({ taken: false, status: 409, reason });
+    expect(await store.put(other)).toEqual({ accepted: false, status: 409, reason });
     expect([store.current(), store.clusterMismatch()]).toEqual([intent, reason]);
     expect((await openIntentStore(directory)).current()).toEqual(intent);
-    expect(await store.put({ ...intent, epoch: 3_000, generation: 1 })).toMatchObject({ taken: true });
+    expect(await store.put({ ...intent, epoch: 3_000, generation: 1 })).toMatchObject({ accepted: true });
     expect(store.clusterMismatch()).toBeUndefined();
   } finally {
     await rm(directory, { recursive: true });
@@ -301,7 +301,7 @@ test("accepts an intent with the new cluster ID after a quorum recovery", async 
       clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10",
       formerClusterIds: [intent.clusterId],
     };
-    expect(await store.put(recovered)).toMatchObject({ taken: true, intent: recovered });
+    expect(await store.put(recovered)).toMatchObject({ accepted: true, intent: recovered });
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -367,10 +367,10 @@ test("metrics report the role, the lag and the duration of mysqld actions", asyn
     status: () => status,
     history: () => ({ ...EMPTY_MEMBER_HISTORY, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
     canCommit: () => false,
-    waiting: () => 3,
-    certificateEndsAt: () => 1_797_988_455_000,
+    waitingCommits: () => 3,
+    certificateExpiresAt: () => 1_797_988_455_000,
   });
-  metrics.traffic.verb("fence", "ok", 0.015);
+  metrics.metricsRecorder.recordAction("fence", "ok", 0.015);
   const text = await metrics.text();
   for (const line of [
     "porpoise_term 3",

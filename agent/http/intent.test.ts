@@ -52,7 +52,7 @@ test("applies an intent once even if it cannot be written, and writes it when it
   expect(await onDisk()).toEqual(intent);
 
   await rm(temporaryPath(), { recursive: true });
-  expect(await api.putIntent(newer)).toMatchObject({ taken: true });
+  expect(await api.putIntent(newer)).toMatchObject({ accepted: true });
   expect(await onDisk()).toEqual(newer);
   expect(acted).toEqual([intent, newer]);
 });

@@ -11,8 +11,8 @@ import { replaceFileAtomically } from "../../utils/replaceFile";
 import { parseWireMessage, parseWireMessageJson } from "../../api/wire/schema";
 
 export type IntentUpdateResult =
-  | { readonly taken: true; readonly changed: boolean; readonly intent: ClusterIntent }
-  | { readonly taken: false; readonly status: 400 | 409; readonly reason: string };
+  | { readonly accepted: true; readonly changed: boolean; readonly intent: ClusterIntent }
+  | { readonly accepted: false; readonly status: 400 | 409; readonly reason: string };
 
 export interface IntentStore {
   current(): ClusterIntent | undefined;
@@ -37,7 +37,7 @@ export async function openIntentStore(
   const file = path.join(directory, "intent.json");
   let current = await readIntent(file);
   let onDisk = current;
-  let foreign: string | undefined;
+  let mismatchReason: string | undefined;
   let writing: Promise<void> = Promise.resolve();
   const write = async (intent: ClusterIntent): Promise<void> => {
     if (onDisk === intent) return;
@@ -46,14 +46,14 @@ export async function openIntentStore(
   };
   return {
     current: () => current,
-    clusterMismatch: () => foreign,
+    clusterMismatch: () => mismatchReason,
     async put(body, onChange = () => undefined) {
       const incoming = parseWireMessage(CLUSTER_INTENT_SCHEMA, body);
-      if (typeof incoming === "string") return { taken: false, status: 400, reason: incoming };
+      if (typeof incoming === "string") return { accepted: false, status: 400, reason: incoming };
       const decision = decideIntentUpdate(current, incoming);
-      if (!decision.taken) return decision;
-      foreign = describeVolumeClusterMismatch(volumeClusterId(), incoming);
-      if (foreign !== undefined) return { taken: false, status: 409, reason: foreign };
+      if (!decision.accepted) return decision;
+      mismatchReason = describeVolumeClusterMismatch(volumeClusterId(), incoming);
+      if (mismatchReason !== undefined) return { accepted: false, status: 409, reason: mismatchReason };
       if (decision.changed) {
         current = decision.intent;
         onChange(current);
@@ -84,14 +84,14 @@ export function decideIntentUpdate(
 ): IntentUpdateResult {
   if (current && isOlder(incoming, current) && current.epoch <= nowMs + MAX_CLOCK_SKEW_MS)
     return {
-      taken: false,
+      accepted: false,
       status: 409,
       reason: `the desired state (${formatIntentVersion(incoming)}) is older than the one that the agent has (${formatIntentVersion(current)})`,
     };
   const sameCluster = current?.clusterId === incoming.clusterId;
   const initialised = incoming.initialised || (sameCluster && current.initialised);
   const intent = { ...incoming, initialised, ...(sameCluster && mergeMonotonicFields(current, incoming)) };
-  return { taken: true, changed: JSON.stringify(intent) !== JSON.stringify(current), intent };
+  return { accepted: true, changed: JSON.stringify(intent) !== JSON.stringify(current), intent };
 }
 
 /** Returns the fields that a later intent for the same cluster cannot revert. */
@@ -145,5 +145,5 @@ async function readIntent(file: string): Promise<ClusterIntent | undefined> {
 
 async function writeIntentFile(file: string, intent: ClusterIntent): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true });
-  await replaceFileAtomically(file, JSON.stringify(intent), { synced: "content" });
+  await replaceFileAtomically(file, JSON.stringify(intent), { durability: "content" });
 }

@@ -8,7 +8,7 @@ import type { MemberHistory } from "../topology/history";
 import type { TopologyMetricsRecorder } from "../topology/dependencies";
 
 export interface AgentMetrics {
-  readonly traffic: TopologyMetricsRecorder;
+  readonly metricsRecorder: TopologyMetricsRecorder;
   /** The exposition text. */
   text(): Promise<string>;
   readonly contentType: string;
@@ -19,10 +19,10 @@ export interface AgentMetricsSource {
   history(): MemberHistory;
   canCommit(): boolean;
   /** Returns the number of commits that are waiting for an acknowledgement. */
-  waiting(): number | undefined;
-  waits?(): AcknowledgementWaits | undefined;
+  waitingCommits(): number | undefined;
+  acknowledgementWaits?(): AcknowledgementWaits | undefined;
   /** Returns the certificate's expiry as Unix time in milliseconds. */
-  certificateEndsAt?(): number | undefined;
+  certificateExpiresAt?(): number | undefined;
 }
 
 const ROLES = ["primary", "replica", "learner", "witness", "unknown"] as const;
@@ -31,7 +31,7 @@ export function createAgentMetrics(source: AgentMetricsSource): AgentMetrics {
   const registry = new Registry();
   addGauges(registry, source);
   return {
-    traffic: countTraffic(registry),
+    metricsRecorder: countTraffic(registry),
     text: () => registry.metrics(),
     contentType: registry.contentType,
   };
@@ -65,7 +65,7 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
     seconds(source.status().lagMs),
   );
   gauge("commits_waiting", "Number of commits waiting for a replica's acknowledgement", () =>
-    source.waiting(),
+    source.waitingCommits(),
   );
   gauge("lossy", "1 if the primary commits without waiting for a replica", () =>
     source.status().role === "primary" ? Number(source.status().lossy === true) : undefined,
@@ -100,7 +100,7 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
   gauge("volume_size_bytes", "Size of the data volume's file system", () => source.status().disk?.totalBytes);
   // mysqld_exporter cannot parse MySQL's expiry date if it falls on the first nine days of a month.
   gauge("certificate_expiration_timestamp_seconds", "Unix time at which mysqld's certificate expires", () =>
-    seconds(source.certificateEndsAt?.()),
+    seconds(source.certificateExpiresAt?.()),
   );
   addElectionCounter(registry, source);
   addOutageCounter(registry, source);
@@ -166,12 +166,12 @@ function addCommitCounters(registry: Registry, source: AgentMetricsSource): void
   counter(
     "acknowledgement_waits",
     "Number of commit groups that have waited for a replica's acknowledgement",
-    () => source.waits?.()?.count,
+    () => source.acknowledgementWaits?.()?.count,
   );
   counter(
     "acknowledgement_wait_seconds",
     "Total time that commit groups have waited for acknowledgements",
-    () => source.waits?.()?.seconds,
+    () => source.acknowledgementWaits?.()?.seconds,
   );
   counter(
     "conflicts",
@@ -251,7 +251,7 @@ function countTraffic(registry: Registry): TopologyMetricsRecorder {
     labelNames: ["type", "direction"],
     registers: [registry],
   });
-  const verbs = new Histogram({
+  const actionSeconds = new Histogram({
     name: "porpoise_verb_seconds",
     help: "Duration of the agent's actions on mysqld, by action and result",
     labelNames: ["verb", "result"],
@@ -259,8 +259,8 @@ function countTraffic(registry: Registry): TopologyMetricsRecorder {
     registers: [registry],
   });
   return {
-    message: (type, direction) => messages.inc({ type, direction }),
-    verb: (verb, result, took) => verbs.observe({ verb, result }, took),
+    recordMessage: (type, direction) => messages.inc({ type, direction }),
+    recordAction: (verb, result, seconds) => actionSeconds.observe({ verb, result }, seconds),
   };
 }
 

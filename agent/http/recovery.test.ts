@@ -23,7 +23,7 @@ describe("recovery from quorum loss", () => {
   let state: RaftState;
   let posted: RaftEvent[];
   let statuses: Record<string, Partial<MemberStatus>>;
-  let wall: number;
+  let wallClockMs: number;
   let recovery: QuorumRecoveryHandler;
   const records = async (): Promise<Record<string, unknown>[]> => {
     const text = await readFile(path.join(directory, "recoveries.jsonl"), "utf8").catch(() => "");
@@ -36,7 +36,7 @@ describe("recovery from quorum loss", () => {
     state = sampleRaftState({ durable: { receivedTerm: 7 } });
     posted = [];
     statuses = {};
-    wall = 1_000;
+    wallClockMs = 1_000;
     const post = (event: RaftEvent): void => {
       posted.push(event);
       if (event.type !== "recover") return;
@@ -49,9 +49,9 @@ describe("recovery from quorum loss", () => {
         if (status === undefined) throw new Error("no answer");
         return status as MemberStatus;
       },
-      file: path.join(directory, "recoveries.jsonl"),
+      auditLogFile: path.join(directory, "recoveries.jsonl"),
       log: silentLog,
-      wall: () => wall,
+      wallClock: () => wallClockMs,
     });
   });
   afterEach(() => rm(directory, { recursive: true }));
@@ -111,18 +111,22 @@ describe("recovery from quorum loss", () => {
     });
   });
 
-  test.each<{ name: string; now: Parameters<typeof sampleRaftState>[0]; reason: RegExp }>([
-    { name: "witness", now: { state: { dataless: true, mysqld: "down" } }, reason: /is a witness/ },
-    { name: "mysqld down", now: { state: { mysqld: "down" } }, reason: /is not running/ },
-    { name: "to be cloned", now: { durable: { cloning: true } }, reason: /has no usable data/ },
-    { name: "diverged", now: { durable: { quarantined: `${RAFT_CLUSTER_ID}:9` } }, reason: /has diverged/ },
+  test.each<{ name: string; changedState: Parameters<typeof sampleRaftState>[0]; reason: RegExp }>([
+    { name: "witness", changedState: { state: { dataless: true, mysqld: "down" } }, reason: /is a witness/ },
+    { name: "mysqld down", changedState: { state: { mysqld: "down" } }, reason: /is not running/ },
+    { name: "to be cloned", changedState: { durable: { cloning: true } }, reason: /has no usable data/ },
+    {
+      name: "diverged",
+      changedState: { durable: { quarantined: `${RAFT_CLUSTER_ID}:9` } },
+      reason: /has diverged/,
+    },
     {
       name: "no voter",
-      now: { durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_B, MEMBER_C] } } },
+      changedState: { durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_B, MEMBER_C] } } },
       reason: /is not a voter/,
     },
-  ])("is rejected on an ineligible member: $name", async ({ now, reason }) => {
-    state = sampleRaftState(now);
+  ])("is rejected on an ineligible member: $name", async ({ changedState, reason }) => {
+    state = sampleRaftState(changedState);
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
       reason: expect.stringMatching(reason),
@@ -186,7 +190,7 @@ describe("recovery from quorum loss", () => {
     });
     const again = await plan();
     expect(await execute("0".repeat(32))).toMatchObject({ status: 409 });
-    wall += RECOVERY_PLAN_TTL_MS + 1;
+    wallClockMs += RECOVERY_PLAN_TTL_MS + 1;
     expect(await execute(again.token)).toMatchObject({ reason: expect.stringMatching(/too old/) });
     expect(posted).toEqual([]);
   });

@@ -29,10 +29,10 @@ export interface QuorumRecoveryDependencies {
   /** @throws if the member does not respond. */
   readonly fetchStatus: (instance: string) => Promise<MemberStatus>;
   /** Path of the audit log, a JSON Lines file on the data volume. */
-  readonly file: string;
+  readonly auditLogFile: string;
   readonly log: AgentLogger;
   /** Returns Unix time in milliseconds. */
-  readonly wall: () => number;
+  readonly wallClock: () => number;
 }
 
 export interface QuorumRecoveryRejection {
@@ -53,7 +53,7 @@ export function createQuorumRecoveryHandler(ports: QuorumRecoveryDependencies): 
 }
 
 class TwoStepRecovery implements QuorumRecoveryHandler {
-  private planned: { readonly plan: QuorumRecoveryPlan; readonly at: number } | undefined;
+  private pendingPlan: { readonly plan: QuorumRecoveryPlan; readonly plannedAt: number } | undefined;
 
   constructor(private readonly ports: QuorumRecoveryDependencies) {}
 
@@ -71,28 +71,28 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
       clusterId: randomUUID(),
       ...found,
     };
-    this.planned = { plan, at: this.ports.wall() };
-    await this.record("planned", plan);
+    this.pendingPlan = { plan, plannedAt: this.ports.wallClock() };
+    await this.writeAuditEntry("planned", plan);
     return plan;
   }
 
   private async execute(token: string): Promise<QuorumRecoveryResult | QuorumRecoveryRejection> {
-    const { planned } = this;
-    if (planned === undefined || !equalsInConstantTime(planned.plan.token, token))
+    const { pendingPlan } = this;
+    if (pendingPlan === undefined || !equalsInConstantTime(pendingPlan.plan.token, token))
       return reject("the token does not match this agent's recovery plan: request a new plan");
-    if (this.ports.wall() - planned.at > RECOVERY_PLAN_TTL_MS)
+    if (this.ports.wallClock() - pendingPlan.plannedAt > RECOVERY_PLAN_TTL_MS)
       return reject("the recovery plan is too old: request a new plan and review it");
     const now = await this.assess();
     if ("reason" in now) return now;
     const changed = PLAN_FIELDS.filter(
-      (key) => JSON.stringify(now[key]) !== JSON.stringify(planned.plan[key]),
+      (key) => JSON.stringify(now[key]) !== JSON.stringify(pendingPlan.plan[key]),
     );
     if (changed.length > 0)
       return reject(`the state in the recovery plan has changed (${changed.join(", ")}): request a new plan`);
-    this.planned = undefined;
-    const { clusterId } = planned.plan;
-    await this.record("ordered", planned.plan);
-    this.ports.topology.recovery.continueAs(clusterId);
+    this.pendingPlan = undefined;
+    const { clusterId } = pendingPlan.plan;
+    await this.writeAuditEntry("ordered", pendingPlan.plan);
+    this.ports.topology.recovery.becomeSoleMember(clusterId);
     const until = performance.now() + STEP_TIMEOUT_MS;
     while (this.ports.topology.member().clusterId !== clusterId) {
       if (performance.now() > until)
@@ -102,7 +102,7 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
         };
       await sleep(10);
     }
-    await this.record("done", planned.plan);
+    await this.writeAuditEntry("done", pendingPlan.plan);
     return { clusterId };
   }
 
@@ -113,38 +113,38 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
    */
   private async assess(): Promise<Omit<QuorumRecoveryPlan, "token" | "clusterId"> | QuorumRecoveryRejection> {
     const { topology } = this.ports;
-    const { obstacle, waitsForOthers, isStuck = false } = topology.recovery.getSurvivorState();
-    if (obstacle !== undefined && !waitsForOthers) return reject(obstacle.reason, obstacle.code);
-    const answers = await this.queryVoters(topology.member());
+    const { blocker, waitsForOthers, needsAllMembers = false } = topology.recovery.getSurvivorState();
+    if (blocker !== undefined && !waitsForOthers) return reject(blocker.reason, blocker.code);
+    const statuses = await this.queryVoters(topology.member());
     const member = topology.member();
     const voters = member.configuration?.voters ?? [];
-    const reachable = voters.filter((id) => id === member.id || answers.has(id));
+    const reachable = voters.filter((id) => id === member.id || statuses.has(id));
     const missing = voters.filter((id) => !reachable.includes(id));
-    if (reachable.length >= computeElectionQuorum(voters.length) && !(isStuck && missing.length > 0))
+    if (reachable.length >= computeElectionQuorum(voters.length) && !(needsAllMembers && missing.length > 0))
       return reject(
         `a majority of voters is reachable (${reachable.map(getInstanceName).join(", ")}), so no recovery is needed: the cluster elects a primary automatically and nothing is lost`,
         "HasQuorum",
       );
-    if (obstacle !== undefined) {
-      topology.recovery.begin();
+    if (blocker !== undefined) {
+      topology.recovery.startDeferredMysqld();
       return reject(
-        `${obstacle.reason}: it was waiting for the other members and is now starting; request the recovery plan again when it runs`,
+        `${blocker.reason}: it was waiting for the other members and is now starting; request the recovery plan again when it runs`,
         "MysqldStarting",
       );
     }
-    const stoppedMember = [...answers.values()].find(({ waitsForOthers }) => waitsForOthers);
+    const stoppedMember = [...statuses.values()].find(({ waitsForOthers }) => waitsForOthers);
     if (stoppedMember !== undefined)
       return reject(
         `${stoppedMember.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
         "MysqldStarting",
       );
     const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.getSurvivorState();
-    const better = findMemberAhead(received, answers);
-    if (better !== undefined)
+    const memberAhead = findMemberAhead(received, statuses);
+    if (memberAhead !== undefined)
       return reject(
-        `${better} has transactions that ${getInstanceName(member.id)} is missing: recover from ${better} instead`,
+        `${memberAhead} has transactions that ${getInstanceName(member.id)} is missing: recover from ${memberAhead} instead`,
       );
-    const unread = [...answers.values()].filter(isGtidSetPending).map(({ name }) => name);
+    const unread = [...statuses.values()].filter(isGtidSetPending).map(({ name }) => name);
     const warning =
       unread.length === 0
         ? ""
@@ -159,23 +159,26 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
    */
   private async queryVoters(member: MemberSummary): Promise<Map<MemberId, MemberStatus>> {
     const others = (member.configuration?.voters ?? []).filter((id) => id !== member.id);
-    const answers = new Map<MemberId, MemberStatus>();
+    const statuses = new Map<MemberId, MemberStatus>();
     const queries = others.map(async (id) => {
       const status = await this.ports.fetchStatus(getInstanceName(id)).catch(() => undefined);
-      if (status?.memberId === id && status.clusterId === member.clusterId) answers.set(id, status);
+      if (status?.memberId === id && status.clusterId === member.clusterId) statuses.set(id, status);
     });
     await Promise.all(queries);
-    return answers;
+    return statuses;
   }
 
   /** Appends to the audit log. A failed write does not stop the recovery. */
-  private async record(step: "planned" | "ordered" | "done", plan: QuorumRecoveryPlan): Promise<void> {
-    const { file, log, wall } = this.ports;
+  private async writeAuditEntry(
+    step: "planned" | "ordered" | "done",
+    plan: QuorumRecoveryPlan,
+  ): Promise<void> {
+    const { auditLogFile, log, wallClock } = this.ports;
     const { clusterId: from, id: by } = this.ports.topology.member();
-    const at = new Date(wall()).toISOString();
+    const at = new Date(wallClock()).toISOString();
     const entry = { at, step, by, from, ...plan, token: undefined };
     log.warn(entry, `recovery from quorum loss: ${step}`);
-    await appendFile(file, `${JSON.stringify(entry)}\n`, { mode: 0o600 }).catch((error: unknown) =>
+    await appendFile(auditLogFile, `${JSON.stringify(entry)}\n`, { mode: 0o600 }).catch((error: unknown) =>
       log.error({ error: getErrorMessage(error) }, "failed to write the recovery log to the volume"),
     );
   }
@@ -193,10 +196,13 @@ const isGtidSetPending = ({ received, mysqld }: MemberStatus): boolean =>
   received === undefined && (mysqld === "starting" || mysqld === "rewinding");
 
 /** Returns a reachable member that has transactions which this member is missing. */
-function findMemberAhead(received: string, answers: ReadonlyMap<MemberId, MemberStatus>): string | undefined {
-  const own = parseGtidSet(received);
-  for (const status of answers.values())
-    if (status.received !== undefined && !containsGtidSet(own, parseGtidSet(status.received)))
+function findMemberAhead(
+  received: string,
+  statuses: ReadonlyMap<MemberId, MemberStatus>,
+): string | undefined {
+  const receivedSet = parseGtidSet(received);
+  for (const status of statuses.values())
+    if (status.received !== undefined && !containsGtidSet(receivedSet, parseGtidSet(status.received)))
       return status.name;
   return undefined;
 }
@@ -207,13 +213,13 @@ function describePossibleLoss(
   missing: readonly MemberId[],
 ): string {
   const k = configuration?.k ?? 0;
-  const who = missing.map(getInstanceName).join(", ");
+  const missingNames = missing.map(getInstanceName).join(", ");
   const acknowledged =
     k >= missing.length
       ? "including acknowledged commits if this member was not among those that acknowledged them"
       : "including acknowledged commits";
   return (
-    `Commits that exist only on ${who}, ${acknowledged}. ${getInstanceName(id)} received transactions up to term ` +
+    `Commits that exist only on ${missingNames}, ${acknowledged}. ${getInstanceName(id)} received transactions up to term ` +
     `${receivedEpoch} and cannot know about later ones. The other members' data is discarded when they return.`
   );
 }

@@ -29,51 +29,61 @@ const closed: RaftState = {
   mysqld: "running",
   intent,
 };
-const preparedOnly = { prepared: true, former: false };
+const preparedOnly = { hasPrepared: true, hasFormer: false };
 const findBlocker = (
   state: RaftState,
   take: "prepared" | "former",
-  lying: InactiveDataDirectories,
-): string | undefined => findDataSwapBlocker("shop-0", getDataSwapReadiness(state), { take }, lying);
+  directories: InactiveDataDirectories,
+): string | undefined => findDataSwapBlocker("shop-0", getDataSwapReadiness(state), { take }, directories);
 
 describe("rejects a data swap", () => {
-  const cases: { state?: Partial<RaftState>; take?: "former"; lying?: object; says: string }[] = [
-    { state: { dataless: true }, says: "shop-0 is a witness and has no data" },
-    { state: { shuttingDown: true }, says: "shop-0 is shutting down" },
+  const cases: {
+    state?: Partial<RaftState>;
+    take?: "former";
+    directories?: object;
+    expectedMessage: string;
+  }[] = [
+    { state: { dataless: true }, expectedMessage: "shop-0 is a witness and has no data" },
+    { state: { shuttingDown: true }, expectedMessage: "shop-0 is shutting down" },
     {
       state: { intent: { ...intent, stopped: false } },
-      says: "shop-0 has not been notified yet that the cluster is closed to clients",
+      expectedMessage: "shop-0 has not been notified yet that the cluster is closed to clients",
     },
-    { state: { writable: true }, says: "shop-0 has not closed to clients yet" },
-    { state: { fencing: true }, says: "shop-0 has not closed to clients yet" },
-    { lying: { prepared: false }, says: "shop-0 has no restored data to swap in" },
-    { lying: { former: true }, says: "shop-0 still has the pre-restore data of an earlier restore" },
-    { take: "former", says: "shop-0 has no pre-restore data to roll back to" },
+    { state: { writable: true }, expectedMessage: "shop-0 has not closed to clients yet" },
+    { state: { fencing: true }, expectedMessage: "shop-0 has not closed to clients yet" },
+    { directories: { prepared: false }, expectedMessage: "shop-0 has no restored data to swap in" },
+    {
+      directories: { former: true },
+      expectedMessage: "shop-0 still has the pre-restore data of an earlier restore",
+    },
+    { take: "former", expectedMessage: "shop-0 has no pre-restore data to roll back to" },
     {
       state: { durable: { ...closed.durable, term: 5 } },
-      says: "shop-0 was not the last primary and may be missing commits",
+      expectedMessage: "shop-0 was not the last primary and may be missing commits",
     },
   ];
-  test.each(cases)("$says", ({ state, take = "prepared", lying, says }) => {
-    expect(findBlocker({ ...closed, ...state }, take, { ...preparedOnly, ...lying })).toBe(says);
+  test.each(cases)("$expectedMessage", ({ state, take = "prepared", directories, expectedMessage }) => {
+    expect(findBlocker({ ...closed, ...state }, take, { ...preparedOnly, ...directories })).toBe(
+      expectedMessage,
+    );
   });
 });
 
 test("the last primary may swap in restored data, and any member with pre-restore data may roll back", () => {
   expect(findBlocker(closed, "prepared", preparedOnly)).toBeUndefined();
   const follower = { ...closed, durable: { ...closed.durable, term: 5 } };
-  expect(findBlocker(follower, "former", { prepared: false, former: true })).toBeUndefined();
+  expect(findBlocker(follower, "former", { hasPrepared: false, hasFormer: true })).toBeUndefined();
 });
 
 test("the sole member of a cluster that fails to start may roll back without an intent", () => {
   const alone = { ...closed.durable, config: { ...config, voters: ["shop-0.a"] } };
   const state = { ...closed, durable: alone, intent: undefined };
-  expect(findBlocker(state, "former", { prepared: false, former: true })).toBeUndefined();
+  expect(findBlocker(state, "former", { hasPrepared: false, hasFormer: true })).toBeUndefined();
 });
 
 describe("restore request", () => {
   let volume: string;
-  let restoring: InPlaceRestoreHandler;
+  let handler: InPlaceRestoreHandler;
   let posted: RaftEvent[];
   let keep: () => Promise<void>;
   beforeEach(() => {
@@ -88,17 +98,17 @@ describe("restore request", () => {
     const paths = {
       datadir: at("mysql"),
       agentState: at("agent"),
-      former: at("restore/former"),
-      prepared: at("restore/prepared"),
-      preparedNote: at("restore/prepared.json"),
+      formerDatadir: at("restore/former"),
+      preparedDatadir: at("restore/prepared"),
+      preparedMarker: at("restore/prepared.json"),
       mysqlSocket: at("mysqld.sock"),
       secrets: at("secrets"),
     };
     const post = (event: RaftEvent): void => void posted.push(event);
-    restoring = createInPlaceRestoreHandler({
+    handler = createInPlaceRestoreHandler({
       topology: createFakeRaftTopology(() => closed, { now: () => 0, post }),
       paths,
-      keepAccounts: () => keep(),
+      preserveAccounts: () => keep(),
       log: silentLog,
     });
   });
@@ -111,20 +121,20 @@ describe("restore request", () => {
     [{ step: "swap", take: "prepared", clusterId: "../x" }, 'clusterId must be a UUID; got "../x"'],
     [{ step: "discard", what: "../replication" }, 'what must be prepared or former; got "../replication"'],
   ])("rejects %j with: %s", async (body, reason) => {
-    expect(await restoring.handle(body)).toEqual({ status: 400, reason });
+    expect(await handler.handle(body)).toEqual({ status: 400, reason });
     expect(posted).toEqual([]);
   });
 
   test("shuts down the agent and mysqld only once when it is sent twice", async () => {
     const wanted = { step: "swap", take: "prepared", clusterId: ID };
-    expect(await restoring.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
-    expect(await restoring.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
+    expect(await handler.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
+    expect(await handler.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
     expect(posted).toEqual([{ type: "shutdown" }]);
   });
 
   test("is rejected if the accounts cannot be read, unless it is a rollback", async () => {
     keep = () => Promise.reject(new Error("no answer"));
-    const swap = (take: string) => restoring.handle({ step: "swap", take, clusterId: ID });
+    const swap = (take: string) => handler.handle({ step: "swap", take, clusterId: ID });
     expect(await swap("prepared")).toEqual({
       status: 409,
       reason: "failed to read the current accounts: no answer",

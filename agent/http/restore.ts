@@ -32,7 +32,7 @@ export interface InPlaceRestoreDependencies {
    * Saves the current accounts so that they carry over to the restored data. Defaults to reading the local
    * mysqld.
    */
-  readonly keepAccounts?: typeof preserveLocalServerAccounts;
+  readonly preserveAccounts?: typeof preserveLocalServerAccounts;
   readonly log: AgentLogger;
 }
 
@@ -51,7 +51,7 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
   const swap = async (
     request: RestoreSwapRequest,
   ): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection> => {
-    const { log, paths, topology, keepAccounts = preserveLocalServerAccounts } = ports;
+    const { log, paths, topology, preserveAccounts = preserveLocalServerAccounts } = ports;
     const { id, clusterId } = topology.member();
     if (clusterId === request.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
     if (isDataSwapPending(paths, request.clusterId)) return { done: false, keepsAccounts };
@@ -62,8 +62,9 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
       findInactiveDirectories(paths),
     );
     if (reason !== undefined) return { status: 409, reason };
-    const keeping = request.follows === true ? deletePreservedAccounts(paths) : keepAccounts(paths);
-    const accountsError = await keeping.then(() => undefined, getErrorMessage);
+    const accountsUpdate =
+      request.follows === true ? deletePreservedAccounts(paths) : preserveAccounts(paths);
+    const accountsError = await accountsUpdate.then(() => undefined, getErrorMessage);
     // A rollback must not depend on unusable restored data. The pre-restore data already has the same
     // accounts.
     if (accountsError !== undefined && request.take === "prepared")
@@ -86,30 +87,30 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
 
 /** The data directories that exist alongside the one in use. */
 export interface InactiveDataDirectories {
-  readonly prepared: boolean;
-  readonly former: boolean;
+  readonly hasPrepared: boolean;
+  readonly hasFormer: boolean;
 }
 
 const findInactiveDirectories = ({
-  prepared,
-  preparedNote,
-  former,
+  preparedDatadir,
+  preparedMarker,
+  formerDatadir,
 }: RestorePaths): InactiveDataDirectories => ({
-  prepared: existsSync(prepared) && existsSync(preparedNote),
-  former: existsSync(former),
+  hasPrepared: existsSync(preparedDatadir) && existsSync(preparedMarker),
+  hasFormer: existsSync(formerDatadir),
 });
 
 /** Returns the reason why the data directory cannot be swapped now, or undefined if it can. */
 export function findDataSwapBlocker(
   name: string,
-  { whyOpen, ledLast }: DataSwapReadiness,
+  { blockedReason, wasLastLeader }: DataSwapReadiness,
   { take }: Pick<RestoreSwapRequest, "take">,
-  { prepared, former }: InactiveDataDirectories,
+  { hasPrepared, hasFormer }: InactiveDataDirectories,
 ): string | undefined {
-  if (whyOpen !== undefined) return `${name} ${whyOpen}`;
-  if (take === "former") return former ? undefined : `${name} has no pre-restore data to roll back to`;
-  if (!prepared) return `${name} has no restored data to swap in`;
-  if (former) return `${name} still has the pre-restore data of an earlier restore`;
+  if (blockedReason !== undefined) return `${name} ${blockedReason}`;
+  if (take === "former") return hasFormer ? undefined : `${name} has no pre-restore data to roll back to`;
+  if (!hasPrepared) return `${name} has no restored data to swap in`;
+  if (hasFormer) return `${name} still has the pre-restore data of an earlier restore`;
   // The data that is kept for a rollback must contain every commit.
-  return ledLast ? undefined : `${name} was not the last primary and may be missing commits`;
+  return wasLastLeader ? undefined : `${name} was not the last primary and may be missing commits`;
 }

@@ -44,7 +44,7 @@ const KEEP_ALIVE_MS = 60_000;
 export async function listenWithMutualTls(
   app: Express,
   certificates: CertificateSource,
-  { wires, ...options }: HttpListenOptions & { readonly wires?: PeerConnectionHandlers },
+  { peerHandlers, ...options }: HttpListenOptions & { readonly peerHandlers?: PeerConnectionHandlers },
 ): Promise<HttpListener> {
   const tls = { ...certificates.current(), minVersion: "TLSv1.2" } as const;
   const strict = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS };
@@ -52,7 +52,7 @@ export async function listenWithMutualTls(
   limitUnauthenticatedConnections(server, { authenticatedEvent: "secureConnection" });
   certificates.onChange((next) => server.setSecureContext({ ...next, minVersion: "TLSv1.2" }));
   server.on("secureConnection", (socket) => socket.setNoDelay(true));
-  if (wires) acceptPeerConnections(server, wires);
+  if (peerHandlers) acceptPeerConnections(server, peerHandlers);
   return listen(server, options, KEEP_ALIVE_MS);
 }
 

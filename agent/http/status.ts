@@ -18,7 +18,7 @@ export interface MemberStatusInput {
   readonly history: MemberHistory;
   readonly intent?: ClusterIntent;
   /** The reason why the controller's current intent is not for this volume. */
-  readonly foreign?: string;
+  readonly clusterMismatch?: string;
   readonly disk?: MemberStatus["disk"];
   readonly rootBlocker?: MemberStatus["rootBlocker"];
   readonly pid: number;
@@ -26,9 +26,9 @@ export interface MemberStatusInput {
   readonly supervisorRssBytes?: number;
   readonly mysqldBytes?: number;
   readonly bundle?: MemberStatus["bundle"];
-  readonly unpublished?: string;
+  readonly publishError?: string;
   /** Digest of the certificates in use between agents (api/plan/activeCertificate.ts). */
-  readonly certificates: string;
+  readonly certificatesDigest: string;
 }
 
 export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
@@ -45,7 +45,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     formerClusterIds: formerClusterIds.length === 0 ? undefined : formerClusterIds,
     role: member.role,
     term: member.epoch,
-    leader: member.writers[0],
+    leader: member.knownLeaders[0],
     configuration: member.configuration,
     membership: report.membership,
     waitsFor: report.waitsFor,
@@ -55,25 +55,25 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     unwritableTables: snapshot.unwritableTables,
     peers: report.peers,
     ready: input.ready,
-    phase: input.foreign ?? `${report.phase}${describeCloneProgress(snapshot.clone)}`,
-    crowd: snapshot.crowd,
+    phase: input.clusterMismatch ?? `${report.phase}${describeCloneProgress(snapshot.clone)}`,
+    crowd: snapshot.connectionLimitMessage,
     cause: report.cause,
     causeReason: report.cause === undefined ? undefined : (snapshot.startErrorReason ?? "Other"),
     startupFailure: snapshot.startupFailure,
-    unpublished: input.unpublished,
+    unpublished: input.publishError,
     mysqld: report.mysqld,
     clone: snapshot.clone,
     mysqlVersion: snapshot.version,
     ports: buildPortStatus(snapshot),
-    certificates: { ...snapshot.certificates, agent: input.certificates },
+    certificates: { ...snapshot.certificates, agent: input.certificatesDigest },
     serverUuid: snapshot.serverUuid,
     site: snapshot.site,
-    executed: snapshot.executed,
-    received: snapshot.received,
-    purged: snapshot.purged,
+    executed: snapshot.executedGtids,
+    received: snapshot.receivedGtids,
+    purged: snapshot.purgedGtids,
     waitsForOthers: report.waitsForOthers,
     lagMs: isElectedLeader(member) ? undefined : snapshot.lagMs,
-    lagsFor: isElectedLeader(member) ? undefined : snapshot.lagsFor,
+    lagsFor: isElectedLeader(member) ? undefined : snapshot.lagCause,
     rootBlocker: input.rootBlocker,
     writesBlocked: report.writesBlocked,
     externalAcknowledgers: snapshot.externalAcknowledgers,
@@ -87,7 +87,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     disk: input.disk,
     diskProbe: snapshot.diskProbe,
     writeProbe: snapshot.writeProbe,
-    lastEnd: snapshot.lastEnd,
+    lastEnd: snapshot.lastCrash,
     pid: { mysqld: snapshot.pid, agent: input.pid },
     rssBytes: { agent: input.rssBytes, supervisor: input.supervisorRssBytes },
     mysqldBytes: input.mysqldBytes,
@@ -96,8 +96,8 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     options: snapshot.options,
     keyring: snapshot.keyring,
     reservedNames: snapshot.reservedNames,
-    accountsDue: snapshot.accountsDue,
-    isRootTaken: snapshot.isRootTaken,
+    accountsDue: snapshot.needsAccountProvisioning,
+    isRootTaken: snapshot.hasRootConflict,
     refusesWrites: snapshot.refusesWrites,
     readsScrypt: true,
     fences: true,

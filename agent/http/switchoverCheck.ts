@@ -7,10 +7,10 @@ import type { LongTransactionSummary } from "../mysqld/clients/longTransactions"
 
 export interface SwitchoverCheckDependencies {
   /** Returns the work that a switchover would interrupt, or undefined if nothing is worth waiting for. */
-  readonly unfinished: () => Promise<LongTransactionSummary | undefined>;
+  readonly findLongTransactions: () => Promise<LongTransactionSummary | undefined>;
   /** Monotonic ms. */
   readonly now: () => number;
-  readonly limitMs?: number;
+  readonly maxDelayMs?: number;
 }
 
 /** Measured from the first request. */
@@ -22,7 +22,7 @@ const REQUEST_EXPIRY_MS = 100_000;
 
 export type SwitchoverCheckResult =
   | Extract<SwitchoverResponse, { accepted: false }>
-  | { readonly loses?: string };
+  | { readonly interruptedWork?: string };
 
 /**
  * Returns the work that a switchover will interrupt if it may start now, or else the reason to wait. Never
@@ -31,31 +31,32 @@ export type SwitchoverCheckResult =
 export type SwitchoverCheck = (request: Pick<SwitchoverRequest, "spare">) => Promise<SwitchoverCheckResult>;
 
 export function createSwitchoverCheck({
-  unfinished,
+  findLongTransactions,
   now,
-  limitMs = MAX_SWITCHOVER_DELAY_MS,
+  maxDelayMs = MAX_SWITCHOVER_DELAY_MS,
 }: SwitchoverCheckDependencies): SwitchoverCheck {
-  let requestTimes: { readonly first: number; readonly last: number } | undefined;
+  let requestTimes: { readonly firstAt: number; readonly lastAt: number } | undefined;
   return async ({ spare = false }) => {
     // A failed check does not delay the switchover, because an unresponsive mysqld should not remain the
     // primary.
-    const { what: loses, commits = false } = (await unfinished().catch(() => undefined)) ?? {};
-    if (spare && commits)
+    const { description: interruptedWork, isCommitting = false } =
+      (await findLongTransactions().catch(() => undefined)) ?? {};
+    if (spare && isCommitting)
       return {
         accepted: false,
-        reason: `a large commit is still being sent to the replicas: ${loses}`,
+        reason: `a large commit is still being sent to the replicas: ${interruptedWork}`,
         waits: true,
       };
     const at = now();
-    const first =
-      requestTimes !== undefined && at - requestTimes.last < REQUEST_EXPIRY_MS ? requestTimes.first : at;
-    const leftMs = first + limitMs - at;
-    if (loses === undefined || !spare || leftMs <= 0) {
+    const firstAt =
+      requestTimes !== undefined && at - requestTimes.lastAt < REQUEST_EXPIRY_MS ? requestTimes.firstAt : at;
+    const leftMs = firstAt + maxDelayMs - at;
+    if (interruptedWork === undefined || !spare || leftMs <= 0) {
       requestTimes = undefined;
-      return { loses };
+      return { interruptedWork };
     }
-    requestTimes = { first, last: at };
-    const reason = `the switchover is postponed for up to ${Math.ceil(leftMs / 1_000)} s to let running work finish: ${loses}`;
+    requestTimes = { firstAt, lastAt: at };
+    const reason = `the switchover is postponed for up to ${Math.ceil(leftMs / 1_000)} s to let running work finish: ${interruptedWork}`;
     return { accepted: false, reason, waits: true };
   };
 }

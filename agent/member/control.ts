@@ -53,7 +53,7 @@ export interface SiteIntent {
   /** This cluster's id, followed by the ids that it had before recoveries. */
   readonly clusterIds: readonly string[];
   /** The remote cluster that this one replicates from, if any. */
-  readonly follows?: SourceClusterIntent;
+  readonly sourceCluster?: SourceClusterIntent;
 }
 
 /** Moves the writer role between two clusters that hold the same data. */
@@ -73,7 +73,7 @@ export interface SqlBatchRunner {
   runBatch(statements: readonly string[], limitMs: number): Promise<readonly (readonly SqlRow[])[]>;
 }
 export interface DataVerificationPort {
-  readonly tables: SqlBatchRunner;
+  readonly verificationSession: SqlBatchRunner;
 }
 
 export interface DiskTestPort {
@@ -84,9 +84,9 @@ export interface DiskTestPort {
 /** Serves the query logs and the statement statistics (logs/, statements/). */
 export interface MysqldDiagnosticsPort {
   /** A dedicated session for diagnostics. */
-  readonly about: SqlBatchRunner;
+  readonly diagnosticsSession: SqlBatchRunner;
   /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
-  readonly often: SqlBatchRunner;
+  readonly persistentSession: SqlBatchRunner;
   /** Returns the execution plan of an application statement. Never rejects. */
   explain(statement: string, database: string | undefined): Promise<ExplainResult>;
   /** Porpoise's own accounts. */
@@ -94,14 +94,14 @@ export interface MysqldDiagnosticsPort {
   /** Whether the agent itself opened this connection under the user's name. */
   isExcludedLogin(id: number, user: string): boolean;
   /** Sets the format of the pod's log. Never rejects. */
-  setOutput(settings: PodLogSettings): Promise<void>;
+  setLogFormat(settings: PodLogSettings): Promise<void>;
 }
 
 /** Manages the accounts and databases declared with MySQLUser and MySQLDatabase. */
 export interface DeclaredAccountsPort {
   /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
-  declare(wanted: DesiredAccounts): string | undefined;
-  declared(): AccountsReport;
+  setDesiredAccounts(desired: DesiredAccounts): string | undefined;
+  getAccountsReport(): AccountsReport;
   inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection>;
 }
 
@@ -110,7 +110,7 @@ export interface MysqldProcessControl {
    * Arms or disarms the watchdog, which stops a writable mysqld if the lease is not renewed. Resolves once
    * the change is in effect.
    */
-  watchdog(armed: boolean): Promise<void>;
+  setWatchdogArmed(armed: boolean): Promise<void>;
   /**
    * Stops mysqld permanently: gracefully if it is fenced and no commit is waiting, and otherwise with
    * SIGKILL. `limitMs` defaults to the rest of the pod's shutdown time.

@@ -38,26 +38,26 @@ test("a former primary's lag counts from when it stepped down", () => {
   const observe = createLagTracker();
   observe(0, 1, 1);
   observe(60_000, 9, 9, { connected: false, writable: true });
-  expect(observe(60_200, 9, 9, { connected: false }).ms).toBe(200);
+  expect(observe(60_200, 9, 9, { connected: false }).lagMs).toBe(200);
 });
 
 test("lag is the age of the oldest unexecuted set, or of the transaction being applied", () => {
   const observe = createLagTracker();
-  expect(observe(0, 1, 1).ms).toBe(0);
-  expect(observe(200, 5, 1).ms).toBe(0); // The set has only just been received.
-  expect(observe(400, 9, 4).ms).toBe(200);
-  expect(observe(600, 9, 5).ms).toBe(200);
-  expect(observe(800, 9, 9).ms).toBe(0);
-  expect(observe(900, 9, 9, { behindSeconds: 8 }).ms).toBe(0); // Nothing is left to apply.
-  expect(observe(1000, 99, 9, { behindSeconds: 1 }).ms).toBe(0);
+  expect(observe(0, 1, 1).lagMs).toBe(0);
+  expect(observe(200, 5, 1).lagMs).toBe(0); // The set has only just been received.
+  expect(observe(400, 9, 4).lagMs).toBe(200);
+  expect(observe(600, 9, 5).lagMs).toBe(200);
+  expect(observe(800, 9, 9).lagMs).toBe(0);
+  expect(observe(900, 9, 9, { behindSeconds: 8 }).lagMs).toBe(0); // Nothing is left to apply.
+  expect(observe(1000, 99, 9, { behindSeconds: 1 }).lagMs).toBe(0);
   // The replica has just reconnected with a backlog of eight seconds.
-  expect(observe(1200, 99, 12, { behindSeconds: 8 }).ms).toBe(7_000);
+  expect(observe(1200, 99, 12, { behindSeconds: 8 }).lagMs).toBe(7_000);
 });
 
 test("the time for which the receiver is disconnected counts as lag", () => {
   const observe = createLagTracker();
   observe(0, 9, 9);
-  expect(observe(700, 9, 9, { connected: false }).ms).toBe(700);
+  expect(observe(700, 9, 9, { connected: false }).lagMs).toBe(700);
 });
 
 describe("a replica", () => {
@@ -69,7 +69,7 @@ describe("a replica", () => {
 
   test("has caught up as soon as it has executed what its source recently reported", () => {
     const observe = createLagTracker();
-    const held = (last: number, at: number) => ({ source: { at, held: parseGtidSet(`${A}:1-${last}`) } });
+    const held = (last: number, at: number) => ({ source: { at, gtids: parseGtidSet(`${A}:1-${last}`) } });
     expect(observe(0, 9, 9, held(40, 0)).caughtUp).toBe(false);
     expect(observe(200, 60, 30, held(50, 150)).caughtUp).toBe(false);
     expect(observe(400, 70, 60, held(60, -900)).caughtUp).toBe(false); // The report is too old.
@@ -80,7 +80,10 @@ describe("a replica", () => {
     const observe = createLagTracker();
     observe(0, 9, 9);
     observe(500, 9000, 9);
-    expect(observe(2500, 9000, 4000, { behindSeconds: 60 })).toMatchObject({ caughtUp: false, ms: 59_000 });
+    expect(observe(2500, 9000, 4000, { behindSeconds: 60 })).toMatchObject({
+      caughtUp: false,
+      lagMs: 59_000,
+    });
     expect(observe(9000, 9000, 9000, { behindSeconds: 60 }).caughtUp).toBe(true);
   });
 

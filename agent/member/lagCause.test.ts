@@ -7,17 +7,21 @@ test.each([
   {
     name: "a metadata lock of an open transaction",
     rows: [[lock], [], [{ name: "shop.orders" }]],
-    says: "is waiting for a lock on table shop.orders held by connection 36 (user app, in a transaction since 12:36Z); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
+    expectedMessage:
+      "is waiting for a lock on table shop.orders held by connection 36 (user app, in a transaction since 12:36Z); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
   },
   {
     name: "a client's row locks",
     rows: [[], [{ ...lock, type: "ROWS", since: null }], []],
-    says: "is waiting for row locks in shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
+    expectedMessage:
+      "is waiting for row locks in shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
   },
   {
     name: "a table without a key",
     rows: [[], [], [{ name: "lab.t" }]],
-    says: "is scanning table lab.t to apply row changes, because the table has no primary key",
+    expectedMessage: "is scanning table lab.t to apply row changes, because the table has no primary key",
   },
-  { name: "nothing if the lag is due to load", rows: [[], [], []], says: undefined },
-])("the lag diagnosis reports $name", ({ rows, says }) => expect(describeLagCause(rows)).toBe(says));
+  { name: "nothing if the lag is due to load", rows: [[], [], []], expectedMessage: undefined },
+])("the lag diagnosis reports $name", ({ rows, expectedMessage }) =>
+  expect(describeLagCause(rows)).toBe(expectedMessage),
+);

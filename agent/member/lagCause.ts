@@ -65,11 +65,11 @@ const findLock = ([table, rows]: readonly (readonly SqlRow[])[]): SqlRow | undef
   table?.[0] ?? rows?.[0];
 
 function describeLockWait({ name, type, id, user, since }: SqlRow): string {
-  const what = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
+  const lock = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
     String(type)
   ];
   const holder = describeLockHolder({ id, user, since });
-  return `is waiting for ${what ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
+  return `is waiting for ${lock ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
 }
 
 /** `since` is the start of the holder's transaction, in Unix seconds. */
@@ -120,8 +120,8 @@ export class LagCauseDetector {
   private async check(): Promise<void> {
     try {
       const statements = [...this.sessionSetup, ...LAG_CAUSE_QUERIES];
-      const answers = await this.server.session("look").batch(statements, QUERY_TIMEOUT_MS);
-      const results = answers.slice(this.sessionSetup.length);
+      const allResults = await this.server.session("look").batch(statements, QUERY_TIMEOUT_MS);
+      const results = allResults.slice(this.sessionSetup.length);
       this.cause = describeLagCause(results);
       this.foundLock = findLock(results) !== undefined;
     } catch (error) {

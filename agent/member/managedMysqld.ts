@@ -57,14 +57,14 @@ export abstract class ManagedMysqld implements MemberMysqld {
   protected readonly site: SiteRoleManager;
   private readonly memory: MemoryWatcher;
   /** Provisions the accounts from the Secrets if this member is the primary. */
-  private readonly provision: () => Promise<void>;
+  private readonly provisionAccounts: () => Promise<void>;
   private readonly disconnectRemoteRoot: () => Promise<void>;
   private readonly accounts: DeclaredAccountsReconciler;
   private readonly diskProbe: DiskProbe;
   readonly addPasswords: AuthCacheWarmerPort["addPasswords"];
-  readonly tables: SqlBatchRunner = this.createBatchRunner("verify");
-  readonly about: SqlBatchRunner = this.createBatchRunner("about");
-  readonly often: SqlBatchRunner = this.createBatchRunner("observe");
+  readonly verificationSession: SqlBatchRunner = this.createBatchRunner("verify");
+  readonly diagnosticsSession: SqlBatchRunner = this.createBatchRunner("about");
+  readonly persistentSession: SqlBatchRunner = this.createBatchRunner("observe");
   private stopped = false;
   /** When the pod will be killed, in monotonic milliseconds. Undefined unless it is terminating. */
   private shutdownDeadline: number | undefined;
@@ -99,12 +99,12 @@ export abstract class ManagedMysqld implements MemberMysqld {
       },
     );
     this.site = new SiteRoleManager(this.server, {
-      openTerm: () => (this.server.handsOver ? undefined : this.openTerm()),
-      changed: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
-      prepare: (session, writes) => this.prepareSite(session, writes),
+      openTerm: () => (this.server.isSwitchingOver ? undefined : this.openTerm()),
+      onWritableChange: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
+      beforeWritableChange: (session, writes) => this.prepareSite(session, writes),
     });
     const writesTerm = (): LeadershipEpoch | undefined => this.writesTerm();
-    this.provision = startSystemAccountSync(this.server, writesTerm);
+    this.provisionAccounts = startSystemAccountSync(this.server, writesTerm);
     this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
     this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm);
     const isResponsive = (): boolean => this.getLastObservation().version !== undefined;
@@ -128,20 +128,20 @@ export abstract class ManagedMysqld implements MemberMysqld {
       CORRUPTION_POLL_INTERVAL_MS,
     );
     const { keyring, limits } = this.server;
-    if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.filesMs).unref();
+    if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.secretPollMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
   }
 
   /** Like `openTerm`, but undefined while a remote cluster is the writer. */
   private writesTerm(): LeadershipEpoch | undefined {
-    return this.site.isClosed ? undefined : this.openTerm();
+    return this.site.blocksWrites ? undefined : this.openTerm();
   }
 
   private createBatchRunner(purpose: string): SqlBatchRunner {
     return { runBatch: (statements, limitMs) => this.server.session(purpose).batch(statements, limitMs) };
   }
 
-  async watchdog(armed: boolean): Promise<void> {
+  async setWatchdogArmed(armed: boolean): Promise<void> {
     await this.server.supervisor.request({ do: "arm", armed });
   }
 
@@ -155,7 +155,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     await stopMysqld(this.server, {
       clean,
       limitMs,
-      endFollow: () => this.beforeStop(),
+      waitForFollowAction: () => this.beforeStop(),
       stopApplying: () => this.stopApplying(),
     });
   }
@@ -177,9 +177,12 @@ export abstract class ManagedMysqld implements MemberMysqld {
 
   async findLongTransactions(): Promise<LongTransactionSummary | undefined> {
     const statements = [OPEN_TRANSACTIONS_QUERY, BACKUP_LOCKS_QUERY, "SHOW PROCESSLIST"];
-    const answers = await this.server.session("look").batch(statements, DIAGNOSTIC_TIMEOUT_MS);
-    const [transactions = [], locks = [], list = []] = answers;
-    return summariseLongTransactions({ transactions, locks, list }, await readAgentUsernames(this.server));
+    const results = await this.server.session("look").batch(statements, DIAGNOSTIC_TIMEOUT_MS);
+    const [transactions = [], locks = [], processlist = []] = results;
+    return summariseLongTransactions(
+      { transactions, locks, processlist },
+      await readAgentUsernames(this.server),
+    );
   }
 
   testDisk(): void {
@@ -187,8 +190,8 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   snapshot(): MysqldSnapshot {
-    const { runningPid: pid, membersPort, certificates, certificateEndsAt } = this.server;
-    const lastEnd = this.memory.explainLastEnd();
+    const { runningPid: pid, membersPort, certificates, certificateExpiresAt } = this.server;
+    const lastCrash = this.memory.explainLastEnd();
     const { keyring, tablespaces, encryptionError, startupFailure } = this.server;
     const openTerm = this.openTerm();
     const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
@@ -197,13 +200,13 @@ export abstract class ManagedMysqld implements MemberMysqld {
       pid,
       membersPort,
       certificates,
-      certificateEndsAt,
+      certificateExpiresAt,
       diskProbe: this.diskProbe.status,
       options: this.optionManager.status,
-      ...(lastEnd && { lastEnd }),
+      ...(lastCrash && { lastCrash }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
-      accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
-      isRootTaken: (openTerm !== undefined && this.server.isRootTaken) || undefined,
+      needsAccountProvisioning: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
+      hasRootConflict: (openTerm !== undefined && this.server.hasRootConflict) || undefined,
       keyring: keyring && {
         ...keyring.state,
         tablespaces: tablespaces && { ...tablespaces, error: encryptionError },
@@ -219,16 +222,16 @@ export abstract class ManagedMysqld implements MemberMysqld {
 
   applyOnlineConfig(config: Readonly<Record<string, string>>): void {
     const { event_scheduler: events, max_binlog_cache_size: commits, ...online } = config;
-    this.server.askedCommitLimit = commits === undefined ? undefined : Number(commits);
-    this.scheduler.asked = events;
+    this.server.userCommitLimitBytes = commits === undefined ? undefined : Number(commits);
+    this.scheduler.requestedValue = events;
     this.optionManager.setDesired(online);
   }
 
-  declare(wanted: DesiredAccounts): string | undefined {
-    return this.accounts.setDesiredState(wanted);
+  setDesiredAccounts(desired: DesiredAccounts): string | undefined {
+    return this.accounts.setDesiredState(desired);
   }
 
-  declared(): AccountsReport {
+  getAccountsReport(): AccountsReport {
     return this.accounts.current();
   }
 
@@ -237,19 +240,19 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   setRootAccess({ remote }: { readonly remote: boolean }): void {
-    if (this.server.remoteRoot === remote) return;
-    this.server.remoteRoot = remote;
-    void this.provision().then(() => this.disconnectRemoteRoot());
+    if (this.server.allowsRemoteRoot === remote) return;
+    this.server.allowsRemoteRoot = remote;
+    void this.provisionAccounts().then(() => this.disconnectRemoteRoot());
   }
 
   setReadOnly(readOnly: boolean): void {
     this.server.isReadOnly = readOnly;
   }
 
-  setSite({ clusterIds, follows }: SiteIntent): void {
+  setSite({ clusterIds, sourceCluster }: SiteIntent): void {
     this.server.clusterIds = clusterIds;
-    this.server.followedSite = follows;
-    this.site.recordDemotion(follows?.deposed);
+    this.server.sourceCluster = sourceCluster;
+    this.site.recordDemotion(sourceCluster?.deposed);
   }
 
   handleSiteRequest(request: WriterRoleRequest): Promise<WriterRoleResponse> {
@@ -269,9 +272,9 @@ export abstract class ManagedMysqld implements MemberMysqld {
    * Call this when the member has opened as primary. `afterMs` delays background work so that clients go
    * first.
    */
-  protected opened(afterMs = 0): void {
-    this.site.opened();
-    if (this.site.isClosed) return;
+  protected onPrimaryOpened(afterMs = 0): void {
+    this.site.onBecamePrimary();
+    if (this.site.blocksWrites) return;
     if (afterMs === 0) return this.beginWrites();
     const term = this.writesTerm();
     setTimeout(() => {
@@ -281,7 +284,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
 
   /** Starts the work that only the writer does: provisioning accounts and running scheduled events. */
   private beginWrites(): void {
-    void this.provision();
+    void this.provisionAccounts();
     this.scheduler.start();
   }
 
@@ -312,10 +315,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   isExcludedLogin(id: number, user: string): boolean {
-    return this.server.borrowed.has(id, user);
+    return this.server.auditExclusions.has(id, user);
   }
 
-  async setOutput(settings: PodLogSettings): Promise<void> {
+  async setLogFormat(settings: PodLogSettings): Promise<void> {
     const { supervisor } = this.server;
     await supervisor
       .request({ do: "output", settings })

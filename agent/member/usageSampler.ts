@@ -11,16 +11,16 @@ const DIRTY_BYTES_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dir
 const INTERVAL_MS = 5_000;
 const QUERY_TIMEOUT_MS = 2_000;
 
-type UsageSample = Pick<MysqldSnapshot, "crowd" | "dirtyBytes">;
+type UsageSample = Pick<MysqldSnapshot, "connectionLimitMessage" | "dirtyBytes">;
 
 export class MysqldUsageSampler {
-  last: UsageSample = {};
+  lastSample: UsageSample = {};
   private sampledAt = -Infinity;
 
   constructor(private readonly server: MysqldServer) {}
 
   reset(): void {
-    this.last = {};
+    this.lastSample = {};
     this.sampledAt = -Infinity;
   }
 
@@ -33,10 +33,10 @@ export class MysqldUsageSampler {
     const sql = buildConnectionExhaustionQuery(await readAgentUsernames(this.server));
     await this.server.readMembersPort("observe", QUERY_TIMEOUT_MS);
     // If a user has switched the performance schema off, this stays unknown.
-    const crowd = await session
+    const connectionLimitMessage = await session
       .query(sql, QUERY_TIMEOUT_MS)
       .then(describeConnectionExhaustion, () => undefined);
     const [dirty] = await session.query(DIRTY_BYTES_QUERY, QUERY_TIMEOUT_MS);
-    this.last = { crowd, dirtyBytes: Number(dirty?.["Value"] ?? 0) };
+    this.lastSample = { connectionLimitMessage, dirtyBytes: Number(dirty?.["Value"] ?? 0) };
   }
 }

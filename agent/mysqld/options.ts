@@ -31,22 +31,22 @@ export interface AccountSecrets {
 
 /** The host part of `state.json` (agent/store). */
 export interface HostStateStore {
-  readonly host: HostBootRecord;
+  readonly bootRecord: HostBootRecord;
   readonly durable: { readonly clusterId: string; readonly recoverable?: true };
   /** Whether an empty data directory means that data was lost. */
   readonly mustHaveData: boolean;
   /** The data directory comes from a backup, and the member has not joined a cluster yet. */
-  readonly restored: boolean;
+  readonly isRestored: boolean;
   saveHost(host: HostBootRecord): Promise<void>;
 }
 
 export interface MysqlPaths {
   readonly datadir: string;
   /** The directory for the generated my.cnf and the pid file. It is deleted with the pod. */
-  readonly run: string;
+  readonly runDirectory: string;
   readonly socket: string;
   readonly supervisorSocket: string;
-  readonly discarded: string;
+  readonly discardedDirectory: string;
   /** The file with the user's my.cnf text. It may be missing. */
   readonly userConfig: string;
   /**
@@ -69,7 +69,7 @@ export type PrimaryServiceState =
 export interface PrimaryServicePort {
   state(): PrimaryServiceState;
   /** Writers no longer arrive here, so a later agent in this pod need not expect them. */
-  forget(): void;
+  clearMarker(): void;
 }
 
 interface Host {
@@ -108,9 +108,9 @@ export interface ManagedMysqldOptions {
   /** The hosts from which root may log in. */
   readonly rootHosts: readonly string[];
   /** Returns the DNS name and port of a member's mysqld. */
-  resolve(member: MemberId): Host;
+  resolveHostname(member: MemberId): Host;
   /** Like `resolve`, but returns the IP address if it is known, to avoid depending on DNS. */
-  locate(member: MemberId): Host;
+  resolveAddress(member: MemberId): Host;
   /** Returns the last address of this exact member, ignoring other members of the same instance. */
   getLastAddress(member: MemberId): string | undefined;
   /** Whether another member has since used the address, which proves that the pod that had it is gone. */
@@ -122,7 +122,7 @@ export interface ManagedMysqldOptions {
    * Whether all other agents read scrypt digests (accountDigests.ts). Undefined if there are no other
    * members.
    */
-  othersReadScrypt?(): Promise<boolean>;
+  peersSupportScrypt?(): Promise<boolean>;
   /** Every UUID under which this cluster's members, past and present, have committed transactions. */
   readonly clusterUuids?: () => readonly string[];
   /**
@@ -136,7 +136,7 @@ export interface ManagedMysqldOptions {
   /** Whether another member belongs to a read pool, and so never acknowledges commits. */
   isIntendedLearner?(member: MemberId): boolean;
   getBinlogLimit?(): BinlogSizeLimit | undefined;
-  readonly host: HostStateStore;
+  readonly hostState: HostStateStore;
   readonly limits?: Partial<MysqldLimits>;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
@@ -144,66 +144,66 @@ export interface ManagedMysqldOptions {
 /** Timeouts, intervals and thresholds. */
 export interface MysqldLimits {
   /** The time allowed to confirm a fence. Defaults to what the lease leaves (actions/fence.ts). */
-  readonly fenceMs?: number;
+  readonly fenceTimeoutMs?: number;
   /** The time that a fenced mysqld has to become super_read_only before it is killed. */
-  readonly readOnlyMs: number;
+  readonly readOnlyTimeoutMs: number;
   /** A drain fails if the applier makes no progress for this long. */
   readonly drainStallMs: number;
   /** The time allowed for the receiver to connect. */
-  readonly followMs: number;
+  readonly receiverTimeoutMs: number;
   /** The maximum number of transactions that an empty member replays. Beyond that, a clone is faster. */
-  readonly replayTransactions: number;
+  readonly maxReplayTransactions: number;
   /** A clone fails if it makes no progress for this long. A waiting commit can block the donor. */
   readonly cloneStallMs: number;
-  readonly observeMs: number;
-  readonly monitorMs: number;
+  readonly observeIntervalMs: number;
+  readonly monitorIntervalMs: number;
   /** Commits that wait this long without progress trigger a nudge (nudge.ts). */
-  readonly nudgeMs: number;
+  readonly nudgeAfterMs: number;
   /** How often a writable primary writes a probe row. */
-  readonly probeMs: number;
+  readonly probeIntervalMs: number;
   /** If commits or the probe wait this long, the primary is reported as `stalled` and steps down. */
-  readonly stalledMs: number;
+  readonly stallTimeoutMs: number;
   /** Replaces `stalledMs` while the volume is full. */
-  readonly fullMs: number;
+  readonly diskFullTimeoutMs: number;
   /** The number of transactions after which a replica rotates its binary log (rotation.ts). */
-  readonly logTransactions: number;
+  readonly maxBinlogTransactions: number;
   /** How often the mounted certificates and passwords are checked for changes. */
-  readonly filesMs: number;
+  readonly secretPollMs: number;
   /** How often declared accounts and databases are compared with mysqld, and tablespaces are checked. */
-  readonly declaredMs: number;
+  readonly driftCheckMs: number;
   /**
    * The longest time for which the nodes' proxies may still route clients to a member that has left the
    * primary Service. It stays offline for that long (agent/mysqld/clients/lateWriters.ts).
    */
-  readonly lateMs: number;
+  readonly routingDelayMs: number;
   /**
    * How long a former primary waits for the new one to catch up with it on the remote cluster's transactions.
    */
-  readonly otherSiteMs: number;
+  readonly remoteCatchUpMs: number;
   /**
    * How long the kubelet may take to update a mounted Secret, and so how far one pod can lag behind another.
    */
-  readonly mountsMs: number;
+  readonly secretPropagationMs: number;
 }
 
 export const DEFAULT_MYSQLD_LIMITS: MysqldLimits = {
-  readOnlyMs: 1_000,
+  readOnlyTimeoutMs: 1_000,
   drainStallMs: 10_000,
-  followMs: 5_000,
-  replayTransactions: 10_000,
+  receiverTimeoutMs: 5_000,
+  maxReplayTransactions: 10_000,
   cloneStallMs: 30_000,
-  observeMs: SHARED_POLL_INTERVAL_MS,
-  monitorMs: 50,
-  nudgeMs: 75,
-  probeMs: 5_000,
-  stalledMs: 10_000,
-  fullMs: 1_000,
-  logTransactions: 25_000,
-  filesMs: 5_000,
-  declaredMs: 30_000,
-  lateMs: 5_000,
-  otherSiteMs: 60_000,
-  mountsMs: 150_000,
+  observeIntervalMs: SHARED_POLL_INTERVAL_MS,
+  monitorIntervalMs: 50,
+  nudgeAfterMs: 75,
+  probeIntervalMs: 5_000,
+  stallTimeoutMs: 10_000,
+  diskFullTimeoutMs: 1_000,
+  maxBinlogTransactions: 25_000,
+  secretPollMs: 5_000,
+  driftCheckMs: 30_000,
+  routingDelayMs: 5_000,
+  remoteCatchUpMs: 60_000,
+  secretPropagationMs: 150_000,
 };
 
 export interface ReplicaGtidSets {

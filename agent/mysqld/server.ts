@@ -55,19 +55,19 @@ export class MysqldServer {
   readonly lateWriters: LateWriterGate;
   readonly oomKills = new OomKillDetector();
   readonly corruption: CorruptionMonitor;
-  readonly borrowed = new AuditExcludedLogins();
-  readonly logins = new SwitchoverLoginHold(() => this.session("open"));
+  readonly auditExclusions = new AuditExcludedLogins();
+  readonly loginHold = new SwitchoverLoginHold(() => this.session("open"));
   /**
    * The number of acknowledgements that commits wait for, or -1 if this agent has not armed the current
    * mysqld.
    */
-  armedWith = -1;
+  requiredAcks = -1;
   /**
    * Other members are joining this member's group. A commit waits for them, so they must be able to log in.
    */
   awaitsLogins = false;
   /** The barrier has started since the last arming, so the agent's other sessions may write too. */
-  barrierBegun = false;
+  hasBarrierStarted = false;
   /**
    * The write gate is closed and all commits have returned. No client can get an OK until the next arming.
    */
@@ -76,15 +76,15 @@ export class MysqldServer {
    * The term in which this member applied everything from a quiesced primary, so no transaction is partly
    * received.
    */
-  wholeIn: number | undefined;
+  fullyAppliedTerm: number | undefined;
   /** Members were repointed to this one for a switchover that the primary has not completed. */
-  hasOpenTurn = false;
+  hasPendingRepoint = false;
   /** The password with which the receiver logs in and reconnects. */
   receiverPassword: string | undefined;
   /** The replication password that was added on this mysqld only (systemAccounts.ts). */
-  admitted: string | undefined;
+  localReplicationPassword: string | undefined;
   /** The agent has logged in to the current mysqld. */
-  hasServed = false;
+  hasAgentLoggedIn = false;
   /** This agent has run every startup step on the current mysqld (startupSteps.ts). */
   isStartupComplete = false;
   /** Why a startup step failed. It stays set until a startup succeeds. */
@@ -96,13 +96,13 @@ export class MysqldServer {
   /** The first statement that MySQL rejected when the data were last encrypted, and its error. */
   encryptionError: string | undefined;
   /** For each option that mysqld had to be started without, the error that it caused. */
-  refusedOptions: Readonly<Record<string, string>> = {};
+  rejectedOptions: Readonly<Record<string, string>> = {};
   /** The reserved names found in the Secrets when this member was last primary. They are not provisioned. */
   reservedNames: readonly ReservedNameInSecret[] = [];
   /** The last unexpected exit of mysqld. */
-  lastEnd: MemberStatus["lastEnd"];
+  lastCrash: MemberStatus["lastEnd"];
   /** When clients could last write here, in monotonic milliseconds. */
-  ledUntil = -Infinity;
+  writableUntil = -Infinity;
   /** `spec.readOnly`, which takes effect the next time that this member opens as primary. */
   isReadOnly = false;
   /** The value of `isReadOnly` when this member last opened as primary. */
@@ -110,12 +110,12 @@ export class MysqldServer {
   /** This cluster's id, followed by the ids that it had before recoveries (agent/replicaCluster). */
   clusterIds: readonly string[] = [];
   /** The remote cluster that this one replicates from, if any. */
-  followedSite: SourceClusterIntent | undefined;
+  sourceCluster: SourceClusterIntent | undefined;
   /**
    * The latest notice that the remote cluster was promoted by force. The site rows decide whether it still
    * applies.
    */
-  deposed: DemotionNotice | undefined;
+  demotionNotice: DemotionNotice | undefined;
   /** Site rows older than this epoch do not make this cluster the writer. Infinity if its role is unknown. */
   minimumWriterEpoch = 0;
   /** The rows of the site table when this member last opened as primary. */
@@ -125,23 +125,23 @@ export class MysqldServer {
   /**
    * When this member began waiting for the primary to catch up with it on the remote cluster's transactions.
    */
-  foreignSince: number | undefined;
+  remoteCatchUpSince: number | undefined;
   /** A switchover has started. Nothing may reopen this member until the next arming. */
-  handsOver = false;
+  isSwitchingOver = false;
   /** Whether root may log in from the network. Undefined until the setting has been received. */
-  remoteRoot: boolean | undefined;
+  allowsRemoteRoot: boolean | undefined;
   /** When this member was last primary, an unmanaged account had the name and host that remote root needs. */
-  isRootTaken = false;
+  hasRootConflict = false;
   /** This agent has tried to provision the accounts from the Secrets. */
   hasProvisioned = false;
   /** The user's own size limit for one commit, in bytes (commitLimit.ts). */
-  askedCommitLimit: number | undefined;
+  userCommitLimitBytes: number | undefined;
   /** The port on which other members connect (replicationPort.ts). Undefined until it has been queried. */
   membersPort: number | undefined;
   /** Digests of the certificates that mysqld has loaded (certificate.ts). */
   certificates: Readonly<Partial<Record<"mysqld" | "entrance", string>>> = {};
   /** When the server certificate expires, in Unix milliseconds. Undefined until one has been loaded. */
-  certificateEndsAt: number | undefined;
+  certificateExpiresAt: number | undefined;
   /** The member that the receiver was last pointed to. */
   source: MemberId | undefined;
   /** The configured replication delay of a delayed read replica. */
@@ -157,9 +157,9 @@ export class MysqldServer {
     SESSION_IDLE_TIMEOUT_MS / 2,
   ).unref();
   private readonly exitWaiters = new Set<(exit: MysqldExit) => void>();
-  private readonly kills = new MysqlConnectionKiller({
+  private readonly connectionKiller = new MysqlConnectionKiller({
     pid: () => this.pid,
-    control: () => this.session(CONTROL),
+    controlSession: () => this.session(CONTROL),
   });
   private exitSuppressionDepth = 0;
   private pid: number | undefined;
@@ -175,14 +175,14 @@ export class MysqldServer {
     this.corruption = new CorruptionMonitor({
       datadir,
       query: (sql) => this.session("corruption").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
-      lastCrash: () => this.lastEnd,
+      lastCrash: () => this.lastCrash,
       log,
     });
     this.lateWriters = new LateWriterGate({
       isCorrupt: () => this.corruption.status !== undefined,
       service: options.primaryService,
-      ledUntil: () => this.ledUntil,
-      lateMs: this.limits.lateMs,
+      writableUntil: () => this.writableUntil,
+      routingDelayMs: this.limits.routingDelayMs,
       countRejectedLogins: () => this.countRejectedLogins(),
       now: () => performance.now(),
     });
@@ -195,7 +195,7 @@ export class MysqldServer {
 
   /** Reuses an open session, because writers are waiting for the new primary. */
   private async countRejectedLogins(): Promise<number> {
-    const row = await this.session("observe").row(REJECTED_LOGINS_QUERY, this.limits.readOnlyMs);
+    const row = await this.session("observe").row(REJECTED_LOGINS_QUERY, this.limits.readOnlyTimeoutMs);
     return Number(row["Value"]);
   }
 
@@ -207,7 +207,7 @@ export class MysqldServer {
   async readProcessState(): Promise<SupervisorState> {
     const state = await this.supervisor.request({ do: "state" });
     this.pid = state.pid;
-    this.lastEnd = this.oomKills.explainLastEnd(state);
+    this.lastCrash = this.oomKills.explainLastEnd(state);
     return state;
   }
 
@@ -222,13 +222,13 @@ export class MysqldServer {
     const session = new MysqlSession({
       socketPath: this.options.paths.socket,
       account: async () => (await this.options.secrets()).system,
-      opened: (id) => {
-        this.hasServed = true;
-        this.kills.onOpened(id);
+      onOpened: (id) => {
+        this.hasAgentLoggedIn = true;
+        this.connectionKiller.onOpened(id);
       },
       // The control session only kills and reads, so its statements may safely finish late. Killing them
       // would create ever more statements to kill.
-      kill: (id) => (purpose === CONTROL ? undefined : this.kills.kill(id)),
+      kill: (id) => (purpose === CONTROL ? undefined : this.connectionKiller.kill(id)),
     });
     this.sessions.set(purpose, session);
     return session;
@@ -257,7 +257,7 @@ export class MysqldServer {
    * @throws Error if mysqld does not confirm it in time
    */
   waitForKilledStatements(): Promise<void> {
-    return this.kills.settled();
+    return this.connectionKiller.waitUntilSettled();
   }
 
   /**
@@ -266,11 +266,11 @@ export class MysqldServer {
    * takes.
    */
   async killPreviousAgentSessions(): Promise<void> {
-    await this.kills.killPreviousAgentSessions((await this.options.secrets()).system.username);
+    await this.connectionKiller.killPreviousAgentSessions((await this.options.secrets()).system.username);
   }
 
   get configFile(): string {
-    return join(this.options.paths.run, "my.cnf");
+    return join(this.options.paths.runDirectory, "my.cnf");
   }
 
   /** Agents of every release write `configFile` only to start mysqld, and it is deleted with the pod. */
@@ -284,7 +284,7 @@ export class MysqldServer {
   }
 
   async writeConfig(userConfig: string): Promise<void> {
-    await mkdir(this.options.paths.run, { recursive: true });
+    await mkdir(this.options.paths.runDirectory, { recursive: true });
     await mkdir(getMysqldTmpdir(this.options.paths), { recursive: true });
     const { droppedLines } = filterUserMyCnf(userConfig, this.options);
     if (droppedLines.length > 0)
@@ -297,14 +297,14 @@ export class MysqldServer {
   /**
    * @throws Error if mysqld is already running or cannot be executed, or if the keyring cannot be decrypted
    */
-  async launch(kind: "serve" | "initialise", given: readonly string[]): Promise<void> {
-    const { command: words, args } = await this.buildCommandLine(kind, given);
-    const [command = "", ...leading] = words;
+  async launch(kind: "serve" | "initialise", requestedArgs: readonly string[]): Promise<void> {
+    const { command: commandLine, args } = await this.buildCommandLine(kind, requestedArgs);
+    const [command = "", ...leading] = commandLine;
     const { socket } = this.options.paths;
-    this.armedWith = -1;
-    this.quiesced = this.hasServed = this.isStartupComplete = false;
+    this.requiredAcks = -1;
+    this.quiesced = this.hasAgentLoggedIn = this.isStartupComplete = false;
     this.certificates = {};
-    this.certificateEndsAt = undefined;
+    this.certificateExpiresAt = undefined;
     this.oomKills.recordStart();
     const remove = [socket, `${socket}.lock`];
     const state = await this.supervisor.request({
@@ -395,8 +395,8 @@ export class MysqldServer {
 
   private onExit(exit: MysqldExit): void {
     this.pid = undefined;
-    this.armedWith = -1;
-    this.borrowed.clear();
+    this.requiredAcks = -1;
+    this.auditExclusions.clear();
     for (const session of this.sessions.values()) session.drop(new Error("mysqld exited"));
     const waiters = [...this.exitWaiters];
     this.exitWaiters.clear();

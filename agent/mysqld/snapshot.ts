@@ -14,20 +14,20 @@ export interface MysqldSnapshot {
   readonly pid?: number;
   readonly version?: string;
   readonly serverUuid?: string;
-  readonly executed?: string;
+  readonly executedGtids?: string;
   /** The GTIDs that are no longer in the binary logs. */
-  readonly purged?: string;
-  readonly received?: string;
+  readonly purgedGtids?: string;
+  readonly receivedGtids?: string;
   readonly lagMs?: number;
   /** The cause of the replication lag, as in MemberStatus. */
-  readonly lagsFor?: string;
+  readonly lagCause?: string;
   /** The replica has caught up at least once since it started. */
   readonly caughtUp?: boolean;
   /** Commits that wait for an acknowledgement. */
-  readonly waiting?: number;
-  readonly waits?: AcknowledgementWaits;
+  readonly waitingCommits?: number;
+  readonly acknowledgementWaits?: AcknowledgementWaits;
   /** On a primary, what is blocking all writes, and since when in Unix milliseconds. */
-  readonly blocked?: { readonly by: string; readonly since: number };
+  readonly writesBlocked?: { readonly blocker: string; readonly since: number };
   readonly diskProbe?: DiskProbeStatus;
   readonly writeProbe?: WriteProbeStatus;
   readonly unwritableTables?: MemberStatus["unwritableTables"];
@@ -40,7 +40,7 @@ export interface MysqldSnapshot {
   /** Set on the primary of a cluster that is paired with another for disaster recovery. */
   readonly site?: SiteReplicationStatus | undefined;
   /** A message that is set while a connection limit is reached. */
-  readonly crowd?: string;
+  readonly connectionLimitMessage?: string;
   /** See MemberStatus. */
   readonly dirtyBytes?: number;
   readonly options?: DynamicOptionsStatus;
@@ -50,16 +50,16 @@ export interface MysqldSnapshot {
   readonly startErrorReason?: MemberStatus["causeReason"];
   readonly corruption?: MemberStatus["corruption"];
   readonly clone?: MemberStatus["clone"];
-  readonly lastEnd?: MemberStatus["lastEnd"];
+  readonly lastCrash?: MemberStatus["lastEnd"];
   readonly certificates?: Omit<NonNullable<MemberStatus["certificates"]>, "agent">;
   /** When the server certificate expires, in Unix milliseconds. */
-  readonly certificateEndsAt?: number | undefined;
+  readonly certificateExpiresAt?: number | undefined;
   /** The port on which other members connect. `sourcePort` is the port that this member replicates from. */
   readonly membersPort?: number;
   readonly sourcePort?: number;
   /** See MemberStatus. */
   readonly reservedNames?: readonly string[];
-  readonly accountsDue?: true;
-  readonly isRootTaken?: true;
+  readonly needsAccountProvisioning?: true;
+  readonly hasRootConflict?: true;
   readonly replication?: { readonly receiver: string; readonly applier: string; readonly error?: string };
 }

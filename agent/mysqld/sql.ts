@@ -46,7 +46,7 @@ const buildPlaintextAuthClause = (password: string): string =>
   `IDENTIFIED WITH caching_sha2_password BY ${escape(password)}`;
 
 export const listAgentAccounts = (secrets: AccountSecrets): PolicyExemptAccounts => ({
-  own: true,
+  areAgentAccounts: true,
   accounts: [
     { username: secrets.system.username, host: "localhost" },
     { username: getReplicationAccount(secrets).username, host: "%" },
@@ -61,7 +61,7 @@ export const listRootAndAppAccounts = (
   { root, app }: AccountSecrets,
   rootHosts: readonly string[],
 ): PolicyExemptAccounts => ({
-  own: false,
+  areAgentAccounts: false,
   accounts: [
     ...(root === undefined ? [] : rootHosts.map((host) => ({ username: root.username, host }))),
     ...(app === undefined ? [] : [{ username: app.username, host: "%" }]),
@@ -125,8 +125,8 @@ export function buildExcludeAddressSql(
   member: string,
 ): string {
   const quotedAccount = quoteAccount(username, address);
-  const how = `${buildHashedAuthClause(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
-  return `CREATE USER IF NOT EXISTS ${quotedAccount} ${how}`;
+  const accountOptions = `${buildHashedAuthClause(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
+  return `CREATE USER IF NOT EXISTS ${quotedAccount} ${accountOptions}`;
 }
 export const buildMemberExclusionsQuery = (username: string, member: string): string =>
   `SELECT host host FROM information_schema.user_attributes WHERE user = ${escape(username)} AND attribute->>'$.comment' = ${escape(member)}`;
@@ -285,11 +285,11 @@ export function buildAppAccountSql(
 }
 
 function createOrAlter(quotedAccount: string, password: string): string[] {
-  const { first, second } = buildDualPasswordClauses(password);
+  const { firstClause, secondClause } = buildDualPasswordClauses(password);
   return [
-    `CREATE USER IF NOT EXISTS ${quotedAccount} ${first} ${SECRET_ACCOUNT_POLICIES}`,
-    `ALTER USER ${quotedAccount} ${first}`,
-    `ALTER USER ${quotedAccount} ${second}`,
+    `CREATE USER IF NOT EXISTS ${quotedAccount} ${firstClause} ${SECRET_ACCOUNT_POLICIES}`,
+    `ALTER USER ${quotedAccount} ${firstClause}`,
+    `ALTER USER ${quotedAccount} ${secondClause}`,
   ];
 }
 
@@ -299,13 +299,13 @@ function createOrAlter(quotedAccount: string, password: string): string[] {
  * discarded. Each clause needs its own statement.
  */
 export function buildDualPasswordClauses(password: string): {
-  readonly first: string;
-  readonly second: string;
+  readonly firstClause: string;
+  readonly secondClause: string;
 } {
   const bare = password.trim() || password;
-  const second =
+  const secondClause =
     bare === password ? "DISCARD OLD PASSWORD" : `${buildHashedAuthClause(password)} RETAIN CURRENT PASSWORD`;
-  return { first: buildHashedAuthClause(bare), second };
+  return { firstClause: buildHashedAuthClause(bare), secondClause };
 }
 
 /**
@@ -359,8 +359,8 @@ export const SCHEDULED_EVENTS_QUERY = `SELECT event_schema \`schema\`, event_nam
 export const SAVED_EVENT_STATES_QUERY =
   "SELECT `schema` `schema`, name name, enabled enabled, altered altered FROM porpoise.event";
 
-export function buildSaveEventStateSql({ schema, name, enabled, altered }: SavedEventState): string {
-  const values = `${escape(schema)}, ${escape(name)}, ${Number(enabled)}, ${altered}`;
+export function buildSaveEventStateSql({ schema, name, enabled, alteredAt }: SavedEventState): string {
+  const values = `${escape(schema)}, ${escape(name)}, ${Number(enabled)}, ${alteredAt}`;
   return `REPLACE INTO porpoise.event (\`schema\`, name, enabled, altered) VALUES (${values})`;
 }
 export function buildDeleteEventStateSql({ schema, name }: SavedEventState): string {

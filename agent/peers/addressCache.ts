@@ -31,44 +31,44 @@ export interface PeerAddressCache {
 
 export type HostResolver = (host: string) => Promise<string>;
 
-interface Entry {
+interface AddressCacheEntry {
   /** The last address from DNS, or the fallback that replaced it. */
-  good?: string;
+  lastGoodAddress?: string;
   /** The address that the leader reported. */
-  told?: string;
+  addressFromLeader?: string;
   /** The source address of the peer's own messages. */
-  seen?: string;
+  addressFromPeer?: string;
   /** The monotonic time at which the last lookup started. */
-  askedAt: number;
-  pending?: Promise<string>;
+  lookupStartedAt: number;
+  pendingLookup?: Promise<string>;
 }
 
 /**
  * Addresses are refreshed when they are older than `freshMs`, and at most every `retryMs` after a failure.
  */
 export function createAddressCache(resolve: HostResolver, freshMs = 10_000, retryMs = 250): PeerAddressCache {
-  const entries = new Map<string, Entry>();
-  const getOrCreateEntry = (host: string): Entry => {
-    const known = entries.get(host) ?? { askedAt: -Infinity };
+  const entries = new Map<string, AddressCacheEntry>();
+  const getOrCreateEntry = (host: string): AddressCacheEntry => {
+    const known = entries.get(host) ?? { lookupStartedAt: -Infinity };
     entries.set(host, known);
     return known;
   };
-  const lookUp = (host: string, entry: Entry): Promise<string> => {
-    entry.askedAt = performance.now();
-    entry.pending ??= resolve(host)
-      .then((address) => (entry.good = address))
-      .finally(() => (entry.pending = undefined));
-    return entry.pending;
+  const lookUp = (host: string, entry: AddressCacheEntry): Promise<string> => {
+    entry.lookupStartedAt = performance.now();
+    entry.pendingLookup ??= resolve(host)
+      .then((address) => (entry.lastGoodAddress = address))
+      .finally(() => (entry.pendingLookup = undefined));
+    return entry.pendingLookup;
   };
-  const refresh = (host: string, entry: Entry, olderThanMs: number): void => {
-    if (entry.pending || performance.now() - entry.askedAt < olderThanMs) return;
+  const refresh = (host: string, entry: AddressCacheEntry, olderThanMs: number): void => {
+    if (entry.pendingLookup || performance.now() - entry.lookupStartedAt < olderThanMs) return;
     lookUp(host, entry).catch(() => undefined); // Keep the last good address and retry later.
   };
   return {
     get(host) {
       if (isIP(host)) return host;
       const entry = getOrCreateEntry(host);
-      const address = entry.told ?? entry.good ?? entry.seen;
+      const address = entry.addressFromLeader ?? entry.lastGoodAddress ?? entry.addressFromPeer;
       refresh(host, entry, address === undefined ? retryMs : freshMs);
       return address;
     },
@@ -78,16 +78,17 @@ export function createAddressCache(resolve: HostResolver, freshMs = 10_000, retr
     reportFailure(host, address) {
       if (isIP(host)) return;
       const entry = getOrCreateEntry(host);
-      if (entry.told === address) delete entry.told;
+      if (entry.addressFromLeader === address) delete entry.addressFromLeader;
       // A restarted pod has a new address, and its messages show it before DNS does.
-      if (entry.good === address && entry.seen !== undefined) entry.good = entry.seen;
+      if (entry.lastGoodAddress === address && entry.addressFromPeer !== undefined)
+        entry.lastGoodAddress = entry.addressFromPeer;
       refresh(host, entry, retryMs);
     },
     setFromPeer(host, address) {
-      if (!isIP(host)) getOrCreateEntry(host).seen = address;
+      if (!isIP(host)) getOrCreateEntry(host).addressFromPeer = address;
     },
     setFromLeader(host, address) {
-      if (!isIP(host)) getOrCreateEntry(host).told = address;
+      if (!isIP(host)) getOrCreateEntry(host).addressFromLeader = address;
     },
   };
 }

@@ -37,7 +37,7 @@ export async function readCertificates(directory: string): Promise<AgentCertific
 export async function watchCertificates(
   directory: string,
   log: AgentLogger,
-  everyMs = 10_000,
+  intervalMs = 10_000,
 ): Promise<CertificateSource> {
   let current = await readCertificates(directory);
   const listeners: ((certificates: AgentCertificates) => void)[] = [];
@@ -52,7 +52,7 @@ export async function watchCertificates(
     reload().catch((error: unknown) =>
       log.warn({ directory, error: getErrorMessage(error) }, "failed to read the certificates"),
     );
-  }, everyMs);
+  }, intervalMs);
   timer.unref();
   return {
     current: () => current,

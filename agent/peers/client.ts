@@ -11,12 +11,12 @@ export interface PeerClientOptions {
   readonly port: number;
   readonly certificates: CertificateSource;
   /** The peer's certificate must have one of these subject alternative names. */
-  readonly names: readonly string[];
+  readonly subjectAltNames: readonly string[];
 }
 
 /** Call `reset` on the client after the certificates are renewed. */
-export function createPeerClient({ port, certificates, names }: PeerClientOptions): HttpsClient {
-  const newAgent = (): https.Agent => {
+export function createPeerClient({ port, certificates, subjectAltNames }: PeerClientOptions): HttpsClient {
+  const createHttpsAgent = (): https.Agent => {
     const { cert, key, ca } = certificates.current();
     return new https.Agent({
       keepAlive: true,
@@ -26,9 +26,9 @@ export function createPeerClient({ port, certificates, names }: PeerClientOption
       key,
       ca,
       minVersion: "TLSv1.3",
-      servername: names[0],
-      checkServerIdentity: (_host, certificate) => checkPeerIdentity(names, certificate),
+      servername: subjectAltNames[0],
+      checkServerIdentity: (_host, certificate) => checkPeerIdentity(subjectAltNames, certificate),
     });
   };
-  return createHttpsClient({ port, newAgent, resetOnFailure: false });
+  return createHttpsClient({ port, createHttpsAgent, resetOnFailure: false });
 }

@@ -38,10 +38,10 @@ afterAll(() => rm(directory, { recursive: true }));
 async function startProxy() {
   const sockets = new Set<Socket>();
   const ends = { to: 0 };
-  const server = createServer((near) => {
-    const far = connect(ends.to, "127.0.0.1");
-    for (const socket of [near, far]) sockets.add(socket.on("error", () => undefined));
-    near.pipe(far).pipe(near);
+  const server = createServer((clientSocket) => {
+    const serverSocket = connect(ends.to, "127.0.0.1");
+    for (const socket of [clientSocket, serverSocket]) sockets.add(socket.on("error", () => undefined));
+    clientSocket.pipe(serverSocket).pipe(clientSocket);
   });
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   open.push({ close: () => (sockets.forEach((socket) => socket.destroy()), server.close()) });
@@ -52,21 +52,38 @@ async function startProxy() {
 type Transport = "request" | "wire" | "answer";
 
 /** Starts an agent that replies to each `ask` immediately and records how each message arrived. */
-async function startAgent(self: string, port: number, { hasWires = true, certificates = agents } = {}) {
+async function startAgent(
+  ownInstance: string,
+  port: number,
+  { hasWires = true, certificates = agents } = {},
+) {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
-  const options = { self, certificates, addresses, port, timeoutMs: 1_500, log: silentLog, warmEveryMs: 0 };
-  const peers = createPeerNetwork({ ...options, hostOf: () => HOST });
-  const other = self === "shop-0" ? "shop-1" : "shop-0";
-  const heard: { way: Transport; ask?: number; reply?: number }[] = [];
-  const hear = (way: Transport, body: unknown) => {
+  const options = {
+    ownInstance,
+    certificates,
+    addresses,
+    port,
+    timeoutMs: 1_500,
+    log: silentLog,
+    keepAliveIntervalMs: 0,
+  };
+  const peers = createPeerNetwork({ ...options, getHost: () => HOST });
+  const other = ownInstance === "shop-0" ? "shop-1" : "shop-0";
+  const received: { transport: Transport; ask?: number; reply?: number }[] = [];
+  const onMessage = (transport: Transport, body: unknown) => {
     const { ask, reply } = body as { ask?: number; reply?: number };
-    heard.push({ way, ask, reply });
+    received.push({ transport, ask, reply });
     if (ask !== undefined) peers.sendByName(other, { reply: ask });
     return undefined;
   };
   if (hasWires)
-    peers.listen((body, { address }: PeerMessageSender) => hear(address === "" ? "answer" : "wire", body));
-  const api = { membersPort: () => undefined, raft: (body: unknown) => hear("request", body) };
+    peers.listen((body, { address }: PeerMessageSender) =>
+      onMessage(address === "" ? "answer" : "wire", body),
+    );
+  const api = {
+    membersPort: () => undefined,
+    handlePeerMessage: (body: unknown) => onMessage("request", body),
+  };
   const isAgent = createAgentIdentityCheck(() => [HOST]);
   const server = await listenWithMutualTls(
     createAgentApiApp(api as Partial<AgentApi> as AgentApi, isAgent),
@@ -74,7 +91,7 @@ async function startAgent(self: string, port: number, { hasWires = true, certifi
     {
       host: "127.0.0.1",
       port: 0,
-      ...(hasWires && { wires: { isAgent, peers } }),
+      ...(hasWires && { peerHandlers: { isAgent, peers } }),
     },
   );
   const close = () => (peers.close(), server.close());
@@ -84,9 +101,9 @@ async function startAgent(self: string, port: number, { hasWires = true, certifi
   const ask = async (): Promise<Transport> => {
     const ask = (asked += 1);
     peers.sendByName(other, { ask });
-    return (await vi.waitUntil(() => heard.find(({ reply }) => reply === ask), LONG_WAIT)).way;
+    return (await vi.waitUntil(() => received.find(({ reply }) => reply === ask), LONG_WAIT)).transport;
   };
-  return { peers, heard, port: server.port, ask, close };
+  return { peers, heard: received, port: server.port, ask, close };
 }
 
 async function startAgentPair(second = {}) {
@@ -104,7 +121,7 @@ test("a reply is carried in the response frame once its sender has used an outgo
   const { a, b } = await startAgentPair();
   expect(await a.ask()).toBe("request");
   await waitForPiggybackedReply(a);
-  expect(b.heard.at(-1)?.way).toBe("wire");
+  expect(b.heard.at(-1)?.transport).toBe("wire");
   expect(b.heard.map(({ ask }) => ask)).toEqual(a.heard.map(({ reply }) => reply));
 });
 
@@ -120,7 +137,7 @@ test("both sides learn each other's mysqld port from frames", async () => {
 test("an agent without frame channels sends and receives messages as HTTP requests", async () => {
   const { a, b } = await startAgentPair({ hasWires: false });
   for (let turn = 0; turn < 5; turn += 1) expect(await a.ask()).toBe("request");
-  expect(new Set(b.heard.map(({ way }) => way))).toEqual(new Set(["request"]));
+  expect(new Set(b.heard.map(({ transport }) => transport))).toEqual(new Set(["request"]));
 });
 
 test("messages bypass a hung frame channel, and a new channel replaces it", async () => {
@@ -130,7 +147,7 @@ test("messages bypass a hung frame channel, and a new channel replaces it", asyn
   a.peers.sendByName("shop-1", { ask: -1 });
   await sleep(150);
   await a.ask();
-  expect(b.heard.at(-1)?.way).toBe("request");
+  expect(b.heard.at(-1)?.transport).toBe("request");
   await waitForPiggybackedReply(a);
   expect(b.heard.map(({ ask }) => ask)).not.toContain(-1);
 });

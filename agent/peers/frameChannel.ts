@@ -19,7 +19,7 @@ export const CALLER_INSTANCE_HEADER = "x-instance";
 const MAX_RESPONSIVE_DELAY_MS = 100;
 
 interface PendingFrame {
-  readonly at: number;
+  readonly sentAt: number;
   readonly timer: NodeJS.Timeout;
   resolve(response: PeerFrame): void;
   reject(error: Error): void;
@@ -49,7 +49,7 @@ export class FrameChannel {
 
   /** Whether a frame that is sent now would not be stuck behind an earlier one. */
   get isResponsive(): boolean {
-    return performance.now() - (this.pending[0]?.at ?? Infinity) < MAX_RESPONSIVE_DELAY_MS && this.isOpen;
+    return performance.now() - (this.pending[0]?.sentAt ?? Infinity) < MAX_RESPONSIVE_DELAY_MS && this.isOpen;
   }
 
   /**
@@ -62,7 +62,7 @@ export class FrameChannel {
         () => this.close(createRequestTimeoutError(this.address, timeoutMs)),
         timeoutMs,
       );
-      this.pending.push({ at: performance.now(), timer, resolve, reject });
+      this.pending.push({ sentAt: performance.now(), timer, resolve, reject });
       this.socket.write(frame);
     });
   }

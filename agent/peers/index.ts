@@ -18,7 +18,7 @@ export { MEMBERS_PORT_HEADER } from "./peer";
 
 export interface PeerNetworkOptions extends PeerConnectionOptions {
   /** The interval between pings that keep idle connections and addresses fresh. 0 disables them. */
-  readonly warmEveryMs?: number;
+  readonly keepAliveIntervalMs?: number;
 }
 
 export interface PeerNetwork {
@@ -80,12 +80,13 @@ class PeerSet implements PeerNetwork {
   private readonly peers = new Map<string, PeerConnection>();
   private readonly memberAddresses = new MemberAddresses();
   private readonly keepAliveTimer: NodeJS.Timeout | undefined;
-  private readonly localAgent: LocalAgentCallbacks = { port: () => undefined };
+  private readonly localAgent: LocalAgentCallbacks = { getMysqldPort: () => undefined };
   private instances: readonly string[] = [];
 
   constructor(private readonly options: PeerNetworkOptions) {
-    const everyMs = options.warmEveryMs ?? 5_000;
-    if (everyMs > 0) this.keepAliveTimer = setInterval(() => this.keepConnectionsAlive(), everyMs).unref();
+    const intervalMs = options.keepAliveIntervalMs ?? 5_000;
+    if (intervalMs > 0)
+      this.keepAliveTimer = setInterval(() => this.keepConnectionsAlive(), intervalMs).unref();
     options.certificates.onChange(() => {
       for (const peer of this.peers.values()) peer.reset();
     });
@@ -96,13 +97,13 @@ class PeerSet implements PeerNetwork {
   }
 
   sendByName(instance: string, message: object, kind?: string): void {
-    if (instance === this.options.self) return;
+    if (instance === this.options.ownInstance) return;
     this.getOrCreatePeer(instance).send({ kind, body: JSON.stringify(message) });
   }
 
   async probe(member: MemberId, timeoutMs: number): Promise<HandshakeResult> {
-    const { addresses, hostOf, port } = this.options;
-    const address = addresses.get(hostOf(getInstanceName(member)));
+    const { addresses, getHost, port } = this.options;
+    const address = addresses.get(getHost(getInstanceName(member)));
     return address === undefined ? "unreachable" : probePeer(address, port, timeoutMs);
   }
 
@@ -110,8 +111,8 @@ class PeerSet implements PeerNetwork {
     return this.getOrCreatePeer(instance).request(request);
   }
 
-  listen(onMessage: LocalAgentCallbacks["hear"]): void {
-    this.localAgent.hear = onMessage;
+  listen(onMessage: LocalAgentCallbacks["onMessage"]): void {
+    this.localAgent.onMessage = onMessage;
   }
 
   accept(instance: string, socket: Socket): void {
@@ -119,30 +120,30 @@ class PeerSet implements PeerNetwork {
   }
 
   recordSender(id: MemberId, remoteAddress: string, port?: string): void {
-    const { addresses, hostOf } = this.options;
+    const { addresses, getHost } = this.options;
     this.getOrCreatePeer(getInstanceName(id)).learnPort(port);
     const address = parsePeerSourceAddress(remoteAddress);
     if (address === undefined) return;
-    addresses.setFromPeer(hostOf(getInstanceName(id)), address);
+    addresses.setFromPeer(getHost(getInstanceName(id)), address);
     this.memberAddresses.learn(id, address);
   }
 
   learnAddresses(known: Readonly<Record<MemberId, string>>): void {
-    const { addresses, hostOf } = this.options;
+    const { addresses, getHost } = this.options;
     for (const [id, address] of Object.entries(known)) {
-      addresses.setFromLeader(hostOf(getInstanceName(id)), address);
+      addresses.setFromLeader(getHost(getInstanceName(id)), address);
       this.memberAddresses.learn(id, address);
     }
   }
 
   addresses(): readonly string[] {
-    const { addresses, hostOf } = this.options;
-    return this.instances.flatMap((instance) => addresses.get(hostOf(instance)) ?? []);
+    const { addresses, getHost } = this.options;
+    return this.instances.flatMap((instance) => addresses.get(getHost(instance)) ?? []);
   }
 
   mysqldHost(instance: string): string {
-    const { addresses, certificates, hostOf } = this.options;
-    const host = hostOf(instance);
+    const { addresses, certificates, getHost } = this.options;
+    const host = getHost(instance);
     return isOperatorManagedCa(certificates.current().ca) ? (addresses.get(host) ?? host) : host;
   }
 
@@ -151,7 +152,7 @@ class PeerSet implements PeerNetwork {
   }
 
   advertisePort(getPort: () => number | undefined): void {
-    this.localAgent.port = getPort;
+    this.localAgent.getMysqldPort = getPort;
   }
 
   getLastAddress(id: MemberId): string | undefined {
@@ -163,7 +164,7 @@ class PeerSet implements PeerNetwork {
   }
 
   setInstances(instances: readonly string[]): void {
-    this.instances = instances.filter((instance) => instance !== this.options.self);
+    this.instances = instances.filter((instance) => instance !== this.options.ownInstance);
     this.keepConnectionsAlive();
   }
 

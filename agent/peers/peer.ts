@@ -24,22 +24,22 @@ import {
 
 export interface PeerConnectionOptions {
   /** This agent's instance name. Messages to it are dropped. */
-  readonly self: string;
+  readonly ownInstance: string;
   readonly certificates: CertificateSource;
   readonly addresses: PeerAddressCache;
   readonly port: number;
   /** The timeout for delivering a message. */
   readonly timeoutMs: number;
   /** Returns an instance's DNS name or address. */
-  readonly hostOf: (instance: string) => string;
+  readonly getHost: (instance: string) => string;
   readonly log: AgentLogger;
 }
 
 /** Callbacks into the local agent, which are set during startup. */
 export interface LocalAgentCallbacks {
   /** Returns the port on which the local mysqld accepts other members. */
-  port: () => number | undefined;
-  hear?: (body: unknown, caller: PeerMessageSender) => PeerMessageRejection | undefined;
+  getMysqldPort: () => number | undefined;
+  onMessage?: (body: unknown, caller: PeerMessageSender) => PeerMessageRejection | undefined;
 }
 
 /**
@@ -64,14 +64,14 @@ export class PeerConnection {
   private readonly host: string;
   private readonly client: HttpsClient;
   private readonly queue = createSendQueue({
-    inFlightMax: 4,
-    waitingMax: 16,
+    maxInFlight: 4,
+    maxWaiting: 16,
     deliver: ({ body }) => this.deliver(body),
   });
   private channel: FrameChannel | undefined;
   private channelRequestedAt = -Infinity;
   /** The peer's channels to this agent. */
-  private readonly accepted = new Set<Socket>();
+  private readonly incomingSockets = new Set<Socket>();
   /** While an incoming frame is being handled, collects the messages to send with the response. */
   private responseMessages: string[] | undefined;
   /** The send time of the last message that the peer accepted on an outgoing connection. */
@@ -83,9 +83,9 @@ export class PeerConnection {
     private readonly options: PeerConnectionOptions,
     private readonly localAgent: LocalAgentCallbacks,
   ) {
-    const { certificates, port, hostOf } = options;
-    this.host = hostOf(instance);
-    this.client = createPeerClient({ port, certificates, names: [this.host] });
+    const { certificates, port, getHost } = options;
+    this.host = getHost(instance);
+    this.client = createPeerClient({ port, certificates, subjectAltNames: [this.host] });
   }
 
   send(message: QueuedMessage): void {
@@ -100,10 +100,10 @@ export class PeerConnection {
     const address =
       addresses.get(this.host) ?? (await withTimeout(addresses.wait(this.host), request.timeoutMs, late));
     try {
-      const own = this.localAgent.port();
+      const ownPort = this.localAgent.getMysqldPort();
       const headers = {
         ...request.headers,
-        ...(own !== undefined && { [MEMBERS_PORT_HEADER]: String(own) }),
+        ...(ownPort !== undefined && { [MEMBERS_PORT_HEADER]: String(ownPort) }),
       };
       const reply = await this.client.request(address, { ...request, headers });
       this.learnPort(reply.headers[MEMBERS_PORT_HEADER]);
@@ -117,22 +117,24 @@ export class PeerConnection {
   accept(socket: Socket): void {
     const since = performance.now();
     const address = socket.remoteAddress ?? "";
-    this.accepted.add(socket.once("close", () => this.accepted.delete(socket)));
+    this.incomingSockets.add(socket.once("close", () => this.incomingSockets.delete(socket)));
     serveFrameChannel(socket, (frame) => {
       const answer: string[] = [];
       if (this.lastOutgoingAt > Math.max(since, performance.now() - OUTGOING_MESSAGE_INTERVAL_MS))
         this.responseMessages = answer;
       const refused = this.handleFrame(frame, address);
       this.responseMessages = undefined;
-      return serialisePeerFrame(answer, this.localAgent.port(), refused);
+      return serialisePeerFrame(answer, this.localAgent.getMysqldPort(), refused);
     });
   }
 
   /** Keeps a frame channel and an HTTP connection open. Never rejects. */
   async keepAlive(): Promise<void> {
     await (
-      this.getResponsiveChannel()?.send(serialisePeerFrame([], this.localAgent.port()), PING_TIMEOUT_MS) ??
-      this.connect()
+      this.getResponsiveChannel()?.send(
+        serialisePeerFrame([], this.localAgent.getMysqldPort()),
+        PING_TIMEOUT_MS,
+      ) ?? this.connect()
     ).catch(() => undefined);
     await this.request({ method: "GET", path: "/v1/ping", timeoutMs: PING_TIMEOUT_MS }).catch(
       () => undefined,
@@ -154,22 +156,22 @@ export class PeerConnection {
     this.channelRequestedAt = Infinity;
     this.client.close();
     this.channel?.close();
-    for (const socket of this.accepted) socket.destroy();
+    for (const socket of this.incomingSockets) socket.destroy();
   }
 
   /** Handles the frame's messages and returns the first rejection, if any. `address` is "" if unknown. */
   private handleFrame({ messages, port }: PeerFrame, address: string): string | undefined {
     this.learnPort(port);
-    const refusals = messages.map((body) => this.localAgent.hear?.(body, { address }));
-    const refusal = refusals.find((one) => one !== undefined);
-    return refusal && `${refusal.status}: ${refusal.refused}`;
+    const rejections = messages.map((body) => this.localAgent.onMessage?.(body, { address }));
+    const rejection = rejections.find((one) => one !== undefined);
+    return rejection && `${rejection.status}: ${rejection.reason}`;
   }
 
   private async deliver(body: string): Promise<void> {
     const sentAt = performance.now();
     try {
-      const wire = this.getResponsiveChannel();
-      const refused = await (wire ? this.sendOnChannel(wire, body) : this.sendAsRequest(body));
+      const channel = this.getResponsiveChannel();
+      const refused = await (channel ? this.sendOnChannel(channel, body) : this.sendAsRequest(body));
       if (refused === undefined) this.lastOutgoingAt = sentAt;
       this.logReachability(
         refused === undefined,
@@ -185,16 +187,17 @@ export class PeerConnection {
   }
 
   private getResponsiveChannel(): FrameChannel | undefined {
-    const { channel: wire } = this;
-    if (wire?.isOpen === true && wire.address !== this.options.addresses.get(this.host)) wire.close();
-    return wire?.isResponsive === true ? wire : undefined;
+    const { channel } = this;
+    if (channel?.isOpen === true && channel.address !== this.options.addresses.get(this.host))
+      channel.close();
+    return channel?.isResponsive === true ? channel : undefined;
   }
 
   /** Returns the peer's rejection, if any. @throws Error if the peer cannot be reached in time. */
   private async sendOnChannel(channel: FrameChannel, body: string): Promise<string | undefined> {
     const { timeoutMs, addresses } = this.options;
     const answer = await channel
-      .send(serialisePeerFrame([body], this.localAgent.port()), timeoutMs)
+      .send(serialisePeerFrame([body], this.localAgent.getMysqldPort()), timeoutMs)
       .catch((error: unknown) => {
         if ((error as { code?: unknown }).code !== "ETIMEDOUT") return undefined;
         addresses.reportFailure(this.host, channel.address);
@@ -222,7 +225,7 @@ export class PeerConnection {
   private async connect(): Promise<void> {
     const now = performance.now();
     if (
-      !this.localAgent.hear ||
+      !this.localAgent.onMessage ||
       this.channel?.isOpen === true ||
       now - this.channelRequestedAt < RECONNECT_INTERVAL_MS
     )
@@ -231,7 +234,7 @@ export class PeerConnection {
     const headers = {
       connection: "upgrade",
       upgrade: FRAME_CHANNEL_PROTOCOL,
-      [CALLER_INSTANCE_HEADER]: this.options.self,
+      [CALLER_INSTANCE_HEADER]: this.options.ownInstance,
     };
     const { socket, address } = await this.request({
       method: "GET",

@@ -85,9 +85,9 @@ async function startReceiver(port = 0, shown = certificates): Promise<Receiver> 
   const received: RaftMessage[] = [];
   const api = {
     membersPort: () => 3306,
-    raft: (body: unknown) => {
+    handlePeerMessage: (body: unknown) => {
       const parsed = parseRaftMessage(body, clusterId);
-      if ("refused" in parsed) return parsed;
+      if ("reason" in parsed) return parsed;
       received.push(parsed.message);
       return undefined;
     },
@@ -104,14 +104,14 @@ async function startReceiver(port = 0, shown = certificates): Promise<Receiver> 
 function createSender(port: number, shown = certificates, timeoutMs = LONG_WAIT.timeout): PeerNetwork {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
   const peers = createPeerNetwork({
-    self: "shop-0",
+    ownInstance: "shop-0",
     certificates: shown,
     addresses,
     port,
     timeoutMs,
-    hostOf: () => HOST,
+    getHost: () => HOST,
     log: silentLog,
-    warmEveryMs: 0,
+    keepAliveIntervalMs: 0,
   });
   open.push(peers);
   return peers;
@@ -272,13 +272,13 @@ test("the send queue keeps the newest message of each kind and drops the oldest 
   const ends: (() => void)[] = [];
   const deliver = ({ body }: { body: string }) =>
     new Promise<void>((resolve) => (delivered.push(body), ends.push(resolve)));
-  const queue = createSendQueue({ inFlightMax: 1, waitingMax: 2, deliver });
+  const queue = createSendQueue({ maxInFlight: 1, maxWaiting: 2, deliver });
   queue.put({ body: "first" });
   for (const body of ["h1", "h2", "h3"]) queue.put({ kind: "heartbeat", body });
-  expect(queue.load()).toEqual({ inFlight: 1, waiting: 1 });
+  expect(queue.getSize()).toEqual({ inFlight: 1, waiting: 1 });
   queue.put({ body: "v1" });
   queue.put({ body: "v2" });
-  expect(queue.load()).toEqual({ inFlight: 1, waiting: 2 });
+  expect(queue.getSize()).toEqual({ inFlight: 1, waiting: 2 });
   expect(delivered).toEqual(["first"]);
 });
 
@@ -383,16 +383,16 @@ test("an unknown lag survives JSON serialisation", () => {
 });
 
 test("mysqld connects to peers by address with an operator-managed CA, and otherwise by name", async () => {
-  const hostOf = (instance: string): string => `${instance}.shop`;
+  const getHost = (instance: string): string => `${instance}.shop`;
   const found = async (signer: string): Promise<string> => {
     const addresses = createAddressCache(() => Promise.reject(new Error("no DNS here")));
     const shown = await createCertificateSource(signer.replace("/", "."), [], await createTestCa(signer));
-    const options = { self: "shop-0", port: 1, timeoutMs: 1, warmEveryMs: 0 };
+    const options = { ownInstance: "shop-0", port: 1, timeoutMs: 1, keepAliveIntervalMs: 0 };
     const peers = createPeerNetwork({
       ...options,
       certificates: shown,
       addresses,
-      hostOf,
+      getHost,
       log: silentLog,
     });
     open.push(peers);

@@ -13,8 +13,8 @@ export interface QueuedMessage {
 }
 
 export interface SendQueueOptions {
-  readonly inFlightMax: number;
-  readonly waitingMax: number;
+  readonly maxInFlight: number;
+  readonly maxWaiting: number;
   /** Delivers one message. It must enforce its own timeout and handle its own errors. */
   readonly deliver: (message: QueuedMessage) => Promise<void>;
 }
@@ -22,10 +22,10 @@ export interface SendQueueOptions {
 export interface SendQueue {
   put(message: QueuedMessage): void;
   /** Returns the queue's size, for tests and metrics. */
-  load(): { readonly inFlight: number; readonly waiting: number };
+  getSize(): { readonly inFlight: number; readonly waiting: number };
 }
 
-export function createSendQueue({ inFlightMax, waitingMax, deliver }: SendQueueOptions): SendQueue {
+export function createSendQueue({ maxInFlight, maxWaiting, deliver }: SendQueueOptions): SendQueue {
   let inFlight = 0;
   let waiting: QueuedMessage[] = [];
   const start = (message: QueuedMessage): void => {
@@ -39,11 +39,11 @@ export function createSendQueue({ inFlightMax, waitingMax, deliver }: SendQueueO
   };
   return {
     put(message) {
-      if (inFlight < inFlightMax) return start(message);
+      if (inFlight < maxInFlight) return start(message);
       if (message.kind !== undefined) waiting = waiting.filter(({ kind }) => kind !== message.kind);
       waiting.push(message);
-      if (waiting.length > waitingMax) waiting.shift();
+      if (waiting.length > maxWaiting) waiting.shift();
     },
-    load: () => ({ inFlight, waiting: waiting.length }),
+    getSize: () => ({ inFlight, waiting: waiting.length }),
   };
 }

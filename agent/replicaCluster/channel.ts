@@ -12,29 +12,29 @@ import { SITE_CHANNEL_NAME } from "./sql";
 
 export interface SiteChannelState {
   /** True if the channel is connected and recently received transactions have been applied. */
-  readonly isCurrent: boolean;
+  readonly isCaughtUp: boolean;
   readonly lagMs?: number;
   /** True if a replication thread has stopped and will not restart automatically. */
-  readonly isEnded: boolean;
+  readonly isThreadStopped: boolean;
   readonly isApplierStopped: boolean;
   readonly problem?: string;
   /** A transaction has failed and is not executed yet (progress.ts). */
   readonly hasApplierError?: true;
   readonly failedGtid?: string;
   /** Transactions that the source is known to have and that are not executed here (progress.ts). */
-  readonly missing?: GtidSet;
+  readonly missingGtids?: GtidSet;
   /** The source has purged binary logs that this cluster needs. */
-  readonly isPurged?: true;
+  readonly isSourcePurged?: true;
   /** Retrieved_Gtid_Set at this poll. */
-  readonly came: GtidSet;
+  readonly retrievedGtids: GtidSet;
   /**
    * Retrieved_Gtid_Set at an earlier poll (at `behindSince`, in monotonic ms) that is not yet fully applied.
    */
-  readonly awaited?: GtidSet;
+  readonly awaitedGtids?: GtidSet;
   readonly behindSince?: number;
   /** The number of received transactions that the running applier has yet to apply. */
   readonly backlog: number;
-  readonly executed: GtidSet;
+  readonly executedGtids: GtidSet;
   readonly delayMs: number;
 }
 
@@ -54,40 +54,41 @@ export function parseSiteChannelState(
   if (row === undefined) return undefined;
   const threads = [row["Replica_IO_Running"], row["Replica_SQL_Running"]];
   const isConnected = threads.every((thread) => thread === "Yes");
-  const isEnded = threads.includes("No");
-  const came = parseGtidSet(stripGtidWhitespace(row["Retrieved_Gtid_Set"]));
-  const executed = parseGtidSet(stripGtidWhitespace(row["Executed_Gtid_Set"]));
-  const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtids(subtractGtidSet(came, executed)) : 0;
+  const isThreadStopped = threads.includes("No");
+  const retrievedGtids = parseGtidSet(stripGtidWhitespace(row["Retrieved_Gtid_Set"]));
+  const executedGtids = parseGtidSet(stripGtidWhitespace(row["Executed_Gtid_Set"]));
+  const backlog =
+    row["Replica_SQL_Running"] === "Yes" ? countGtids(subtractGtidSet(retrievedGtids, executedGtids)) : 0;
   const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
   const seen = {
-    isEnded,
+    isThreadStopped,
     isApplierStopped: row["Replica_SQL_Running"] === "No",
-    came,
-    executed,
+    retrievedGtids,
+    executedGtids,
     backlog,
     delayMs,
-    ...trackBacklogAge({ came, executed }, before, now),
+    ...trackBacklogAge({ came: retrievedGtids, executed: executedGtids }, before, now),
   };
   if (!isConnected)
     return {
       ...seen,
-      isCurrent: false,
+      isCaughtUp: false,
       ...readReceiverError(row),
-      ...(hasSourcePurgedBinlogs(row) && { isPurged: true }),
+      ...(hasSourcePurgedBinlogs(row) && { isSourcePurged: true }),
     };
   // A delayed replica always has a backlog.
   const lagMs = computeLagMs(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
-  return { ...seen, isCurrent: lagMs <= MAX_CAUGHT_UP_LAG_MS + delayMs, lagMs };
+  return { ...seen, isCaughtUp: lagMs <= MAX_CAUGHT_UP_LAG_MS + delayMs, lagMs };
 }
 
 /** What a leader has received from the source, across channel resets. Commit times are Unix milliseconds. */
 export interface SourceCommitTimes {
   /** When a new transaction last arrived, or when replication started, in monotonic milliseconds. */
-  readonly at: number;
+  readonly lastArrivalAt: number;
   /** The time of the newest received commit, and the GTIDs received up to it. */
-  readonly newest?: { readonly committedAt: number; readonly came: GtidSet };
+  readonly newestCommit?: { readonly committedAt: number; readonly retrievedGtids: GtidSet };
   /** The commit time up to which everything has been applied. */
-  readonly hasUntil?: number;
+  readonly appliedUntil?: number;
 }
 
 /**
@@ -95,27 +96,31 @@ export interface SourceCommitTimes {
  */
 export function updateSourceCommitTimes(
   before: SourceCommitTimes,
-  { came, executed }: SiteChannelState,
+  { retrievedGtids, executedGtids }: SiteChannelState,
   committedAt: number,
   now: number,
 ): SourceCommitTimes {
-  const isNew = committedAt > (before.newest?.committedAt ?? 0);
-  const times = isNew ? { ...before, at: now, newest: { committedAt, came } } : before;
-  const done = [times.newest, before.newest].find((one) => one && containsGtidSet(executed, one.came));
-  return done ? { ...times, hasUntil: done.committedAt } : times;
+  const isNew = committedAt > (before.newestCommit?.committedAt ?? 0);
+  const times = isNew
+    ? { ...before, lastArrivalAt: now, newestCommit: { committedAt, retrievedGtids } }
+    : before;
+  const done = [times.newestCommit, before.newestCommit].find(
+    (one) => one && containsGtidSet(executedGtids, one.retrievedGtids),
+  );
+  return done ? { ...times, appliedUntil: done.committedAt } : times;
 }
 
 function trackBacklogAge(
   { came, executed }: Readonly<Record<"came" | "executed", GtidSet>>,
   before: SiteChannelState | undefined,
   now: number,
-): Pick<SiteChannelState, "awaited" | "behindSince"> {
+): Pick<SiteChannelState, "awaitedGtids" | "behindSince"> {
   if (containsGtidSet(executed, came)) return {};
-  const { awaited, behindSince } = before ?? {};
+  const { awaitedGtids, behindSince } = before ?? {};
   // Once the awaited set is applied, only later transactions are waiting.
-  return awaited === undefined || containsGtidSet(executed, awaited)
-    ? { awaited: came, behindSince: now }
-    : { awaited, behindSince };
+  return awaitedGtids === undefined || containsGtidSet(executed, awaitedGtids)
+    ? { awaitedGtids: came, behindSince: now }
+    : { awaitedGtids, behindSince };
 }
 
 function computeLagMs(row: SqlRow, behindSince: number | undefined, now: number): number {

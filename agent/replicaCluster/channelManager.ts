@@ -37,10 +37,10 @@ const PROBE_MS = { current: 5_000, otherwise: 2_000 };
 export class SiteChannelManager {
   /** The state at the last poll, or undefined if there is no channel. */
   channel: SiteChannelState | undefined;
-  heard: SourceCommitTimes = { at: performance.now() };
+  commitTimes: SourceCommitTimes = { lastArrivalAt: performance.now() };
   /** Set while the link reads the source's binary log archive. */
   archive: LinkFeedStatus["archive"];
-  private link: string | undefined;
+  private linkAddress: string | undefined;
   private progress: ReplicationProgress | undefined;
   private probedAt = -Infinity;
   private isProbing = false;
@@ -60,7 +60,7 @@ export class SiteChannelManager {
     const progress = (this.progress ??= new ReplicationProgress(performance.now()));
     const channel = await this.readChannel(progress);
     void this.probeSource(progress);
-    if (channel?.isPurged)
+    if (channel?.isSourcePurged)
       await injectEmptyTransactions(this.session, parseGtidSet(skippableGtids), SKIP_BUDGET_MS);
     await this.ensureChannel(channel);
   }
@@ -72,9 +72,9 @@ export class SiteChannelManager {
 
   private async ensureChannel(channel: SiteChannelState | undefined): Promise<void> {
     const { server, session } = this;
-    const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};
-    const { agentTls: tls = "" } = server.options.paths;
-    if (channel && !channel.isEnded && channel.delayMs !== delayMs)
+    const { host, port, clusterId, delayMs = 0 } = server.sourceCluster ?? {};
+    const { agentTls: tlsDirectory = "" } = server.options.paths;
+    if (channel && !channel.isThreadStopped && channel.delayMs !== delayMs)
       return void (await session.batch(
         buildSetSiteDelaySql(delayMs, await this.readWorkerCount()),
         QUERY_TIMEOUT_MS,
@@ -85,14 +85,14 @@ export class SiteChannelManager {
     if (channel && (this.shouldKeepChannel(channel, link) || !this.takeRetry())) return;
     if (channel) await session.batch(REMOVE_SITE_CHANNEL_SQL, QUERY_TIMEOUT_MS);
     await session.query(INVALIDATE_PASSWORD_DIGESTS_SQL, QUERY_TIMEOUT_MS);
-    this.link = link;
+    this.linkAddress = link;
     const account = getReplicationAccount(await server.options.secrets());
     const workers = await this.readWorkerCount();
     await session.batch(
       buildStartSiteChannelSql({ host, port, delayMs }, account, {
-        tls,
+        tlsDirectory,
         workers,
-        outside: clusterId === EXTERNAL_SERVER_ID ? server.followedSite : undefined,
+        externalFilter: clusterId === EXTERNAL_SERVER_ID ? server.sourceCluster : undefined,
       }),
       QUERY_TIMEOUT_MS,
     );
@@ -101,9 +101,9 @@ export class SiteChannelManager {
 
   /** Runs in the background, so that an unreachable source does not delay a promotion. */
   private async probeSource(progress: ReplicationProgress): Promise<void> {
-    if (this.server.followedSite?.hasArchive !== true) this.archive = undefined;
+    if (this.server.sourceCluster?.hasArchive !== true) this.archive = undefined;
     const intervalMs =
-      this.channel?.isCurrent === true && !this.archive ? PROBE_MS.current : PROBE_MS.otherwise;
+      this.channel?.isCaughtUp === true && !this.archive ? PROBE_MS.current : PROBE_MS.otherwise;
     if (this.isProbing || performance.now() - this.probedAt < intervalMs) return;
     this.isProbing = true;
     this.probedAt = performance.now();
@@ -126,8 +126,8 @@ export class SiteChannelManager {
    * Received transactions are applied before a reset, because the source may never send them again. Delayed
    * replicas are the exception.
    */
-  private shouldKeepChannel({ isEnded, backlog, delayMs }: SiteChannelState, link: string): boolean {
-    return (this.link === link && !isEnded) || (backlog > 0 && delayMs === 0);
+  private shouldKeepChannel({ isThreadStopped, backlog, delayMs }: SiteChannelState, link: string): boolean {
+    return (this.linkAddress === link && !isThreadStopped) || (backlog > 0 && delayMs === 0);
   }
 
   private takeRetry(): boolean {
@@ -139,7 +139,7 @@ export class SiteChannelManager {
   }
 
   private async readChannel(progress: ReplicationProgress): Promise<SiteChannelState | undefined> {
-    const [[came] = [], status = []] = await this.session.batch(
+    const [[lastCommit] = [], status = []] = await this.session.batch(
       [SELECT_LAST_RECEIVED_COMMIT_TIME_SQL, "SHOW REPLICA STATUS"],
       QUERY_TIMEOUT_MS,
     );
@@ -148,10 +148,10 @@ export class SiteChannelManager {
     const error = await this.readApplierError(findSiteChannelRow(status));
     this.channel = channel && progress.assess(channel, error, now);
     if (this.channel)
-      this.heard = updateSourceCommitTimes(
-        this.heard,
+      this.commitTimes = updateSourceCommitTimes(
+        this.commitTimes,
         this.channel,
-        1_000 * Number(came?.["seconds"] ?? 0),
+        1_000 * Number(lastCommit?.["seconds"] ?? 0),
         now,
       );
     return this.channel;
@@ -169,6 +169,6 @@ export class SiteChannelManager {
     const { session } = this;
     if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
       await session.batch(REMOVE_SITE_CHANNEL_SQL, QUERY_TIMEOUT_MS);
-    this.channel = this.link = this.progress = undefined;
+    this.channel = this.linkAddress = this.progress = undefined;
   }
 }

@@ -11,10 +11,10 @@ const CLOSED: ExternalServerState = { gtids: "a", isWritable: false, isSealed: f
 
 /** Polls one state per second and returns the first second at which the source counts as final, or -1. */
 function finalAt(states: readonly ExternalServerState[]): number {
-  let still: SourceQuietPeriod | undefined;
+  let quietPeriod: SourceQuietPeriod | undefined;
   return states.findIndex((state, second) => {
-    still = trackSourceQuietPeriod(still, state, 1_000 * second);
-    return hasSourceStoppedCommitting(state, still, 1_000 * second);
+    quietPeriod = trackSourceQuietPeriod(quietPeriod, state, 1_000 * second);
+    return hasSourceStoppedCommitting(state, quietPeriod, 1_000 * second);
   });
 }
 

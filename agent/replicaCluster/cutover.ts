@@ -85,7 +85,7 @@ export interface CutoverDependencies {
 
 /** One instance lasts for one leadership term. */
 export class MigrationCutover {
-  private until = 0;
+  private requestExpiresAt = 0;
   private quietPeriod: SourceQuietPeriod | undefined;
   private isWatching = false;
 
@@ -93,7 +93,7 @@ export class MigrationCutover {
 
   /** Keeps the cutover request active for `forMs`. The controller renews it repeatedly. */
   requestFor(forMs: number): void {
-    this.until = performance.now() + forMs;
+    this.requestExpiresAt = performance.now() + forMs;
     if (!this.isWatching) void this.watch();
   }
 
@@ -119,7 +119,7 @@ export class MigrationCutover {
   }
 
   private async watch(): Promise<void> {
-    const isRequested = (): boolean => performance.now() < this.until;
+    const isRequested = (): boolean => performance.now() < this.requestExpiresAt;
     for (this.isWatching = true; isRequested(); await sleep(POLL_INTERVAL_MS)) {
       try {
         const state = await this.readQuietSource();

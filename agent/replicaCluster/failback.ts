@@ -44,19 +44,19 @@ const MAX_GTID_TEXT_LENGTH = 400;
 
 export class SiteFailback {
   /** The reason why the cluster cannot rejoin, without a final full stop. */
-  obstacle: string | undefined;
+  blocker: string | undefined;
   /**
    * The GTID sets that the writer must skip, in order. It must never skip the rollback without the
    * rolled-back transactions.
    */
-  toNote: readonly string[] | undefined;
+  gtidsToSkip: readonly string[] | undefined;
   private writer: WriterState | undefined;
   private retryAt = 0;
-  private isClean = false;
+  private canReplicate = false;
 
   constructor(
     private readonly server: MysqldServer,
-    readonly word: DemotionNotice,
+    readonly demotionNotice: DemotionNotice,
   ) {}
 
   setWriterState(writer: WriterState): void {
@@ -65,8 +65,9 @@ export class SiteFailback {
 
   /** Runs the next step, and returns whether the cluster may start replicating. */
   async advance(session: MysqlSession, rows: readonly WriterHistoryRow[]): Promise<boolean> {
-    const { writer, server, word } = this;
-    if (this.isClean || writer === undefined || performance.now() < this.retryAt) return this.isClean;
+    const { writer, server, demotionNotice } = this;
+    if (this.canReplicate || writer === undefined || performance.now() < this.retryAt)
+      return this.canReplicate;
     try {
       const executed = parseGtidSet(
         stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, QUERY_TIMEOUT_MS))["executed"]),
@@ -77,66 +78,70 @@ export class SiteFailback {
           "the other cluster has purged binary logs written since its promotion",
         );
       const undone = findLatestSiteRowByKind("undone", rows, server.clusterIds);
-      if (undone?.epoch !== word.epoch)
+      if (undone?.epoch !== demotionNotice.epoch)
         await this.undo(session, subtractGtidSet(executed, parseGtidSet(writer.gtids)));
       else {
-        this.toNote ??= [undone.gtids ?? "", formatGtidSet(executed)];
-        const isSkipped = containsGtidSet(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
+        this.gtidsToSkip ??= [undone.gtids ?? "", formatGtidSet(executed)];
+        const isSkipped = containsGtidSet(
+          parseGtidSet(writer.gtids),
+          parseGtidSet(this.gtidsToSkip.join(",")),
+        );
         // Skip the purged transactions that the other cluster's agents wrote while it was a replica.
-        this.isClean = isSkipped && (await injectEmptyTransactions(session, purged, QUERY_TIMEOUT_MS)) === 0;
+        this.canReplicate =
+          isSkipped && (await injectEmptyTransactions(session, purged, QUERY_TIMEOUT_MS)) === 0;
       }
-      this.obstacle = undefined;
+      this.blocker = undefined;
     } catch (error) {
       if (!(error instanceof RollbackImpossibleError)) throw error;
-      this.obstacle = `${error.message}. This cluster's data is unchanged`;
+      this.blocker = `${error.message}. This cluster's data is unchanged`;
       this.retryAt = performance.now() + RETRY_INTERVAL_MS;
     }
-    return this.isClean;
+    return this.canReplicate;
   }
 
   /** @throws RollbackImpossibleError */
   private async undo(session: MysqlSession, gtids: GtidSet): Promise<void> {
-    const { server, word } = this;
+    const { server, demotionNotice } = this;
     const [former = ""] = server.clusterIds;
     const keys = await server.keyring?.loadBinlogKeys();
-    const found = await locateTransactions(this.index, gtids, keys);
-    if (found.missing > 0)
+    const found = await locateTransactions(this.binlogIndexPath, gtids, keys);
+    if (found.missingCount > 0)
       throw new RollbackImpossibleError(
-        `only this cluster has ${describeTransactions(gtids)}, and its binary logs are missing ${found.missing} of them`,
+        `only this cluster has ${describeTransactions(gtids)}, and its binary logs are missing ${found.missingCount} of them`,
       );
-    const [accounts, cascades] = [
+    const [accounts, cascadingForeignKeys] = [
       await readAgentUsernames(server),
       await session.query(SELECT_FOREIGN_KEY_RULES_SQL, QUERY_TIMEOUT_MS),
     ];
-    const extra = await buildRollbackPlan(found.pieces, { keys, accounts, cascades });
-    const changing = subtractGtidSet(gtids, extra.idle);
+    const extra = await buildRollbackPlan(found.ranges, { keys, accounts, cascadingForeignKeys });
+    const changing = subtractGtidSet(gtids, extra.noOpGtids);
     const description = changing.size === 0 ? undefined : await this.saveTransactions(changing);
     const note =
       description === undefined ? "Nothing: the other cluster had every change." : `${description}.`;
     try {
-      if (extra.obstacle !== undefined) throw new RollbackImpossibleError(extra.obstacle);
+      if (extra.blocker !== undefined) throw new RollbackImpossibleError(extra.blocker);
       await session.query(CREATE_SITE_TABLE_SQL, QUERY_TIMEOUT_MS);
       server.hasSiteTable = true;
       const row = buildInsertSiteRowSql({
-        ...word,
+        ...demotionNotice,
         former,
         how: "undone",
         gtids: formatGtidSet(gtids),
         note,
       });
-      await rollBackRowChanges(session, extra.changes, { first: row, keys });
+      await rollBackRowChanges(session, extra.changes, { initialStatement: row, keys });
     } catch (error) {
       if (!(error instanceof RollbackImpossibleError) && getMysqlErrorNumber(error) === undefined)
         throw error;
-      const why = redactMysqlError(getErrorMessage(error)).replace(/\.$/, "");
+      const reason = redactMysqlError(getErrorMessage(error)).replace(/\.$/, "");
       throw new RollbackImpossibleError(
-        `only this cluster has ${description ?? describeTransactions(gtids)}; automatic rollback is not possible: ${why}`,
+        `only this cluster has ${description ?? describeTransactions(gtids)}; automatic rollback is not possible: ${reason}`,
       );
     }
     server.options.log("rolled back the transactions that the other cluster does not have", { note });
   }
 
-  private get index(): string {
+  private get binlogIndexPath(): string {
     return join(this.server.options.paths.datadir, "binlog.index");
   }
 
@@ -146,16 +151,23 @@ export class SiteFailback {
    */
   private async saveTransactions(gtids: GtidSet): Promise<string> {
     const { options, keyring } = this.server;
-    const { datadir, discarded: directory } = options.paths;
+    const { datadir, discardedDirectory: directory } = options.paths;
     const keys = await keyring?.loadBinlogKeys();
-    const { pieces, missing } = await locateTransactions(this.index, gtids, keys);
+    const { ranges, missingCount } = await locateTransactions(this.binlogIndexPath, gtids, keys);
     const discard = {
       gtids: formatGtidSet(gtids),
-      pieces,
-      ...(missing > 0 && { lacks: `the binary logs are missing ${formatCount(missing, "transaction")}` }),
+      ranges,
+      ...(missingCount > 0 && {
+        incompleteReason: `the binary logs are missing ${formatCount(missingCount, "transaction")}`,
+      }),
     };
-    const place = { directory, serverUuid: await readSavedServerUuid(datadir), at: new Date(), keys };
-    const saved = await saveDiscardedTransactions(discard, place);
+    const destination = {
+      directory,
+      serverUuid: await readSavedServerUuid(datadir),
+      discardedAt: new Date(),
+      keys,
+    };
+    const saved = await saveDiscardedTransactions(discard, destination);
     const description = `${describeTransactions(gtids)} on ${getInstanceName(options.memberId)}, ${saved.kept}`;
     if (!isDiscardFullySaved(saved))
       throw new RollbackImpossibleError(`only this cluster has ${description}`);

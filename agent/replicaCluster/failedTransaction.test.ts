@@ -7,20 +7,20 @@ const SOURCE = "aaaaaaaa-0000-4000-8000-000000000001";
 const upTo = (last: number) => parseGtidSet(`${SOURCE}:1-${last}`);
 const REQUEST = { do: "skip", id: "a", gtid: `${SOURCE}:7`, statements: [], mayStart: true } as const;
 const STOPPED = {
-  came: upTo(9),
-  executed: upTo(6),
+  retrievedGtids: upTo(9),
+  executedGtids: upTo(6),
   failedGtid: REQUEST.gtid,
   isApplierStopped: true,
-  isCurrent: false,
+  isCaughtUp: false,
 };
 
 test.each([
   ["starts when the applier has stopped at the transaction", {}, undefined],
   ["waits while a retry is running", { isApplierStopped: false }, "waiting"],
-  ["waits for an earlier transaction that was rolled back", { executed: upTo(5) }, "waiting"],
+  ["waits for an earlier transaction that was rolled back", { executedGtids: upTo(5) }, "waiting"],
   ["is rejected when another transaction has failed", { failedGtid: `${SOURCE}:8` }, "rejected"],
-  ["is rejected when replication is healthy", { failedGtid: undefined, isCurrent: true }, "rejected"],
-  ["does nothing when the transaction is executed", { executed: upTo(7) }, "executed"],
+  ["is rejected when replication is healthy", { failedGtid: undefined, isCaughtUp: true }, "rejected"],
+  ["does nothing when the transaction is executed", { executedGtids: upTo(7) }, "executed"],
 ])("a skip %s", (_, change, state) => {
   expect(findSkipBlocker(REQUEST, { ...STOPPED, ...change })?.state).toBe(state);
 });

@@ -13,7 +13,7 @@ import type { SiteChannelState } from "./channel";
 
 type Channel = Pick<
   SiteChannelState,
-  "came" | "executed" | "failedGtid" | "isApplierStopped" | "isCurrent" | "problem"
+  "retrievedGtids" | "executedGtids" | "failedGtid" | "isApplierStopped" | "isCaughtUp" | "problem"
 >;
 
 /** Returns the report for a request that cannot start now, or undefined if it can. Pure. */
@@ -24,8 +24,8 @@ export function findSkipBlocker(
   const [invalid] = findReplacementProblems(statements);
   if (invalid) return { state: "rejected", detail: `statement ${invalid.index + 1} ${invalid.cause}` };
   if (!channel) return { state: "waiting", detail: "replication to start" };
-  if (hasGtid(channel.executed, gtid)) return { state: "executed" };
-  if (channel.isCurrent) return { state: "rejected", detail: "no transaction has failed" };
+  if (hasGtid(channel.executedGtids, gtid)) return { state: "executed" };
+  if (channel.isCaughtUp) return { state: "rejected", detail: "no transaction has failed" };
   if (channel.failedGtid === undefined || !channel.isApplierStopped)
     return { state: "waiting", detail: `the applier to stop at ${gtid}` };
   if (channel.failedGtid !== gtid)
@@ -34,7 +34,8 @@ export function findSkipBlocker(
   // number and would never send those again.
   const split = gtid.lastIndexOf(":");
   const firstPending =
-    subtractGtidSet(channel.came, channel.executed).get(gtid.slice(0, split))?.[0]?.[0] ?? Infinity;
+    subtractGtidSet(channel.retrievedGtids, channel.executedGtids).get(gtid.slice(0, split))?.[0]?.[0] ??
+    Infinity;
   return firstPending < Number(gtid.slice(split + 1))
     ? { state: "waiting", detail: `the transactions before ${gtid} to be applied` }
     : undefined;

@@ -27,7 +27,7 @@ interface Site {
   readonly log: readonly Entry[];
   readonly phase: SiteRolePhase;
   /** Written by the leader, and not acknowledged by any other member yet. */
-  readonly coming?: WriterHistoryRow;
+  readonly pendingRow?: WriterHistoryRow;
 }
 type ModelState = Readonly<Record<Id, Site>>;
 
@@ -37,58 +37,61 @@ const MAX_WRITES = 2;
 const MAX_EPOCHS = 3;
 
 const INITIAL_STATE: ModelState = {
-  a: { log: [], phase: { is: "writes" } },
+  a: { log: [], phase: { kind: "writes" } },
   // b starts as a replica cluster because of INITIAL_ROW.
-  b: { log: [], phase: { is: "follows" } },
+  b: { log: [], phase: { kind: "follows" } },
 };
 const INITIAL_ROW: WriterHistoryRow = { epoch: 0, writer: "a", former: "b" };
 
-function listTransitions(world: ModelState): ModelState[] {
-  return IDS.flatMap((id) => listTransitionsAt(world, id));
+function listTransitions(state: ModelState): ModelState[] {
+  return IDS.flatMap((id) => listTransitionsAt(state, id));
 }
 
-function listTransitionsAt(world: ModelState, id: Id): ModelState[] {
-  const [site, other] = [world[id], world[getPeerId(id)]];
-  const { log, phase, coming } = site;
+function listTransitionsAt(state: ModelState, id: Id): ModelState[] {
+  const [site, other] = [state[id], state[getPeerId(id)]];
+  const { log, phase, pendingRow } = site;
   // b wrote the initial row itself, so it is not in the replicated log.
   const rows = [...getRows(site), INITIAL_ROW];
-  const to = (next: Site): ModelState => ({ ...world, [id]: next });
+  const to = (next: Site): ModelState => ({ ...state, [id]: next });
   const accepts = (order: SiteSwitchoverCommand): boolean =>
     findSiteCommandBlocker(phase, order) === undefined;
   const writes = log.filter((entry) => typeof entry === "number").length;
   const found: ModelState[] = [];
-  if (phase.is === "writes" && writes < MAX_WRITES) found.push(to({ ...site, log: [...log, writes] }));
-  if (accepts("close")) found.push(to({ ...site, phase: { is: "closed", until: 1 } }));
+  if (phase.kind === "writes" && writes < MAX_WRITES) found.push(to({ ...site, log: [...log, writes] }));
+  if (accepts("close")) found.push(to({ ...site, phase: { kind: "closed", resumesAt: 1 } }));
   if (accepts("reopen") || hasWritePauseExpired(phase, 1))
-    found.push(to({ ...site, phase: { is: "writes" } }));
+    found.push(to({ ...site, phase: { kind: "writes" } }));
   if (accepts("give") && getRows(site).length < MAX_EPOCHS)
     found.push(
-      to({ ...site, phase: { is: "gives" }, coming: buildSiteSwitchoverRow(rows, id, getPeerId(id)) }),
+      to({ ...site, phase: { kind: "gives" }, pendingRow: buildSiteSwitchoverRow(rows, id, getPeerId(id)) }),
     );
-  if (coming) found.push(to({ log: [...log, coming], phase }));
+  if (pendingRow) found.push(to({ log: [...log, pendingRow], phase }));
   // The leader polls only committed rows.
   found.push(to({ ...site, phase: advanceSitePhase(phase, rows, [id]) }));
   // The leader fails. An unacknowledged row may or may not survive.
-  for (const survived of coming ? [[], [coming]] : [[]]) {
+  for (const survived of pendingRow ? [[], [pendingRow]] : [[]]) {
     const kept = { log: [...log, ...survived] };
     found.push(
       to({ ...kept, phase: deriveSitePhase([...getRows({ ...site, ...kept }), INITIAL_ROW], [id]) }),
     );
   }
   const next = other.log[log.length];
-  if (phase.is === "follows" && next !== undefined) found.push(to({ ...site, log: [...log, next] }));
+  if (phase.kind === "follows" && next !== undefined) found.push(to({ ...site, log: [...log, next] }));
   return found;
 }
 
-const serialiseState = (world: ModelState): string => JSON.stringify(world);
+const serialiseState = (state: ModelState): string => JSON.stringify(state);
 
-function exploreStates(): Map<string, { readonly world: ModelState; readonly nexts: readonly string[] }> {
-  const all = new Map<string, { world: ModelState; nexts: string[] }>();
+function exploreStates(): Map<
+  string,
+  { readonly state: ModelState; readonly nextStates: readonly string[] }
+> {
+  const all = new Map<string, { state: ModelState; nextStates: string[] }>();
   const left = [INITIAL_STATE];
-  for (let world = left.pop(); world; world = left.pop()) {
-    if (all.has(serialiseState(world))) continue;
-    const after = listTransitions(world);
-    all.set(serialiseState(world), { world, nexts: after.map(serialiseState) });
+  for (let state = left.pop(); state; state = left.pop()) {
+    if (all.has(serialiseState(state))) continue;
+    const after = listTransitions(state);
+    all.set(serialiseState(state), { state, nextStates: after.map(serialiseState) });
     left.push(...after);
   }
   return all;
@@ -96,37 +99,39 @@ function exploreStates(): Map<string, { readonly world: ModelState; readonly nex
 
 describe("in every interleaving of a switchover between two clusters", () => {
   const all = exploreStates();
-  const worlds = [...all.values()].map(({ world }) => world);
+  const modelStates = [...all.values()].map(({ state }) => state);
 
   test("the model reaches more than 300 states", () => {
     expect(all.size).toBeGreaterThan(300);
   });
 
   test("at most one cluster accepts writes", () => {
-    expect(worlds.filter(({ a, b }) => a.phase.is === "writes" && b.phase.is === "writes")).toEqual([]);
+    expect(modelStates.filter(({ a, b }) => a.phase.kind === "writes" && b.phase.kind === "writes")).toEqual(
+      [],
+    );
   });
 
   test("the clusters' histories never diverge", () => {
     const isPrefix = (one: readonly Entry[], of: readonly Entry[]): boolean =>
       JSON.stringify(of.slice(0, one.length)) === JSON.stringify(one);
-    expect(worlds.filter(({ a, b }) => !isPrefix(a.log, b.log) && !isPrefix(b.log, a.log))).toEqual([]);
+    expect(modelStates.filter(({ a, b }) => !isPrefix(a.log, b.log) && !isPrefix(b.log, a.log))).toEqual([]);
   });
 
   test("the writable cluster has every committed write", () => {
     const lacks = (site: Site, other: Site): boolean =>
-      site.phase.is === "writes" && site.log.length < other.log.length;
-    expect(worlds.filter(({ a, b }) => lacks(a, b) || lacks(b, a))).toEqual([]);
+      site.phase.kind === "writes" && site.log.length < other.log.length;
+    expect(modelStates.filter(({ a, b }) => lacks(a, b) || lacks(b, a))).toEqual([]);
   });
 
   test("a state with a writable cluster remains reachable", () => {
     const ends = new Set(
-      [...all].flatMap(([key, { world }]) =>
-        IDS.some((id) => world[id].phase.is === "writes") ? [key] : [],
+      [...all].flatMap(([key, { state }]) =>
+        IDS.some((id) => state[id].phase.kind === "writes") ? [key] : [],
       ),
     );
     for (let size = 0; size < ends.size;) {
       size = ends.size;
-      for (const [key, { nexts: after }] of all) if (after.some((next) => ends.has(next))) ends.add(key);
+      for (const [key, { nextStates: after }] of all) if (after.some((next) => ends.has(next))) ends.add(key);
     }
     expect(all.size - ends.size).toBe(0);
   });

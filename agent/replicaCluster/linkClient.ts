@@ -15,14 +15,14 @@ import { withTimeout } from "../runtime/timeout";
 
 const RESPONSE_TIMEOUT_MS = 12_000;
 
-type LinkContext = Pick<MysqldServer, "followedSite" | "options">;
+type LinkContext = Pick<MysqldServer, "sourceCluster" | "options">;
 
 export class ReplicationLinkSession {
   private constructor(private readonly connection: Connection) {}
 
   /** @throws if the link does not respond. */
-  static async open({ followedSite, options }: LinkContext): Promise<ReplicationLinkSession> {
-    const { host, port } = followedSite ?? {};
+  static async open({ sourceCluster, options }: LinkContext): Promise<ReplicationLinkSession> {
+    const { host, port } = sourceCluster ?? {};
     if (host === undefined) throw new Error("the cluster has no replication link");
     const { username: user, password } = getReplicationAccount(await options.secrets());
     const [ca, cert, key] = await Promise.all(

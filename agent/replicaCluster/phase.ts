@@ -6,29 +6,29 @@ import type { DemotionNotice } from "../../api/wire/site";
 import { findPendingSiteDemotion, findLatestSiteRow, isWriterCluster, type WriterHistoryRow } from "./writer";
 
 export type SiteRolePhase =
-  | { readonly is: "writes" }
+  | { readonly kind: "writes" }
   /**
    * Writes are paused while the other cluster catches up. Without another command, they resume at `until`.
    */
-  | { readonly is: "closed"; readonly until: number }
+  | { readonly kind: "closed"; readonly resumesAt: number }
   /**
    * The row that promotes the other cluster is being written. It may have committed, so there is no rollback.
    */
-  | { readonly is: "gives" }
-  | { readonly is: "follows" }
+  | { readonly kind: "gives" }
+  | { readonly kind: "follows" }
   /** The rows name this cluster but may be outdated. It is read-only until the controller confirms its role. */
-  | { readonly is: "unconfirmed" }
+  | { readonly kind: "unconfirmed" }
   /**
    * The other cluster was promoted by force. This one rolls back its unreplicated transactions and then
    * replicates (failback.ts).
    */
-  | { readonly is: "returns" };
+  | { readonly kind: "returns" };
 
 /**
  * What the controller knows beyond the rows. It can keep a cluster read-only, but never makes one writable.
  */
 interface RoleLimits {
-  readonly deposed?: DemotionNotice | undefined;
+  readonly demotionNotice?: DemotionNotice | undefined;
   readonly minimumWriterEpoch?: number;
 }
 
@@ -38,24 +38,25 @@ export function deriveSitePhase(
   ids: readonly string[],
   limits: RoleLimits = {},
 ): SiteRolePhase {
-  const { deposed, minimumWriterEpoch = 0 } = limits;
-  if (findPendingSiteDemotion(rows, ids, deposed)) return { is: "returns" };
-  if (!isWriterCluster(rows, ids)) return { is: "follows" };
+  const { demotionNotice, minimumWriterEpoch = 0 } = limits;
+  if (findPendingSiteDemotion(rows, ids, demotionNotice)) return { kind: "returns" };
+  if (!isWriterCluster(rows, ids)) return { kind: "follows" };
   return (findLatestSiteRow(rows, ids)?.epoch ?? 0) < minimumWriterEpoch
-    ? { is: "unconfirmed" }
-    : { is: "writes" };
+    ? { kind: "unconfirmed" }
+    : { kind: "writes" };
 }
 
-export const isReplicaClusterPhase = ({ is }: SiteRolePhase): boolean => is === "follows" || is === "returns";
+export const isReplicaClusterPhase = ({ kind }: SiteRolePhase): boolean =>
+  kind === "follows" || kind === "returns";
 
 export type SiteSwitchoverCommand = "close" | "reopen" | "give";
 
 /** Returns the reason why the command is not allowed in this phase, if there is one. */
 export function findSiteCommandBlocker(
-  { is }: SiteRolePhase,
+  { kind }: SiteRolePhase,
   command: SiteSwitchoverCommand,
 ): string | undefined {
-  const isAllowed = is === "closed" || (command === "close" && is === "writes");
+  const isAllowed = kind === "closed" || (command === "close" && kind === "writes");
   if (isAllowed) return undefined;
   return {
     writes: "the cluster is accepting writes and has not paused them for a switchover",
@@ -64,12 +65,12 @@ export function findSiteCommandBlocker(
     returns: "the other cluster was promoted by force",
     unconfirmed: "the cluster's role is not confirmed yet",
     closed: "",
-  }[is];
+  }[kind];
 }
 
 /** True if the controller did not continue the switchover in time. */
 export const hasWritePauseExpired = (phase: SiteRolePhase, now: number): boolean =>
-  phase.is === "closed" && now >= phase.until;
+  phase.kind === "closed" && now >= phase.resumesAt;
 
 /**
  * Returns the phase after reading the rows. Only the rows turn a replica cluster into the writer, or complete

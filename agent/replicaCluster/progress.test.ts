@@ -24,25 +24,25 @@ function channel(executed: number, columns = {}) {
 function caughtUp(): ReplicationProgress {
   const progress = new ReplicationProgress(0);
   progress.recordSource(upTo(5), 0);
-  expect(progress.assess(channel(5), undefined, 0)).toMatchObject({ isCurrent: true, lagMs: 0 });
+  expect(progress.assess(channel(5), undefined, 0)).toMatchObject({ isCaughtUp: true, lagMs: 0 });
   return progress;
 }
 
 describe("replication progress", () => {
   test("a new primary is not current before it has reached a GTID set of the source", () => {
     const progress = new ReplicationProgress(0);
-    expect(progress.assess(channel(5), undefined, 0)).toMatchObject({ isCurrent: false, lagMs: undefined });
+    expect(progress.assess(channel(5), undefined, 0)).toMatchObject({ isCaughtUp: false, lagMs: undefined });
     progress.recordSource(upTo(6), 0);
-    expect(progress.assess(channel(5), undefined, 1).isCurrent).toBe(false);
+    expect(progress.assess(channel(5), undefined, 1).isCaughtUp).toBe(false);
   });
 
   test("lag grows while an idle channel receives nothing of what the source commits", () => {
     const progress = caughtUp();
     for (let second = 1; second <= 1_000; second++) progress.recordSource(upTo(5 + second), second * 1_000);
     expect(progress.assess(channel(5), undefined, 1_001_000)).toMatchObject({
-      isCurrent: false,
+      isCaughtUp: false,
       lagMs: 1_000_000,
-      missing: parseGtidSet(`${UUID}:6-1005`),
+      missingGtids: parseGtidSet(`${UUID}:6-1005`),
     });
     expect(progress.assess(channel(1_005), undefined, 1_002_000).lagMs).toBe(0);
   });
@@ -51,10 +51,10 @@ describe("replication progress", () => {
     const progress = caughtUp();
     progress.assess(channel(5, { Replica_SQL_Running: "No" }), ERROR, 1);
     expect(progress.assess(channel(5), undefined, 2)).toMatchObject({
-      isCurrent: false,
+      isCaughtUp: false,
       problem: "it failed",
     });
-    expect(progress.assess(channel(6), undefined, 3)).toMatchObject({ isCurrent: true, problem: undefined });
+    expect(progress.assess(channel(6), undefined, 3)).toMatchObject({ isCaughtUp: true, problem: undefined });
   });
 
   test.each([ERROR.gtid, undefined])("retries back off to one a minute (failed GTID: %s)", (gtid) => {
@@ -79,21 +79,21 @@ describe("replication progress", () => {
   test("an unreachable source is reported, but a single failed probe is not", () => {
     const progress = caughtUp();
     progress.recordSource({ error: "timed out" }, 5_000);
-    expect(progress.assess(channel(5), undefined, 5_000).isCurrent).toBe(true);
+    expect(progress.assess(channel(5), undefined, 5_000).isCaughtUp).toBe(true);
     expect(progress.assess(channel(5), undefined, 15_000).problem).toContain("timed out");
   });
 
   test("a delayed replica is current within its delay", () => {
     const progress = new ReplicationProgress(0);
     progress.recordSource(upTo(9), 0);
-    expect(progress.assess(channel(5, { SQL_Delay: 60 }), undefined, 60_000).isCurrent).toBe(true);
-    expect(progress.assess(channel(5, { SQL_Delay: 60 }), undefined, 70_000).isCurrent).toBe(false);
+    expect(progress.assess(channel(5, { SQL_Delay: 60 }), undefined, 60_000).isCaughtUp).toBe(true);
+    expect(progress.assess(channel(5, { SQL_Delay: 60 }), undefined, 70_000).isCaughtUp).toBe(false);
   });
 
   test("only the channel counts when the link does not report the source's GTID set", () => {
     const progress = new ReplicationProgress(0);
     progress.recordSource(undefined, 0);
-    expect(progress.assess(channel(5), undefined, 1)).toMatchObject({ isCurrent: true, lagMs: 0 });
+    expect(progress.assess(channel(5), undefined, 1)).toMatchObject({ isCaughtUp: true, lagMs: 0 });
   });
 });
 

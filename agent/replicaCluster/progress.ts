@@ -39,7 +39,7 @@ export class ReplicationProgress {
   private sourceError: string | undefined;
   private applierFailure: Failure | undefined;
   private receiverFailure:
-    | { readonly message: string; readonly had: GtidSet; readonly at: number }
+    | { readonly message: string; readonly knownGtids: GtidSet; readonly at: number }
     | undefined;
 
   constructor(private readonly startedAt: number) {}
@@ -65,7 +65,7 @@ export class ReplicationProgress {
 
   /** Returns the channel with its state, lag and problem corrected by what is known beyond this one reading. */
   assess(channel: SiteChannelState, error: ApplierError | undefined, now: number): SiteChannelState {
-    this.dropReachedSamples(channel.executed);
+    this.dropReachedSamples(channel.executedGtids);
     this.trackApplier(channel, error, now);
     this.trackReceiver(channel, now);
     const problem = (this.applierFailure ?? this.receiverFailure)?.message ?? this.sourceProblem(now);
@@ -75,20 +75,20 @@ export class ReplicationProgress {
     const lagMs = Math.max(channel.lagMs ?? 0, Math.round(now - (this.samples[0]?.at ?? now)));
     return {
       ...channel,
-      isCurrent: isHealthy && lagMs <= MAX_CAUGHT_UP_LAG_MS + channel.delayMs,
+      isCaughtUp: isHealthy && lagMs <= MAX_CAUGHT_UP_LAG_MS + channel.delayMs,
       lagMs: isHealthy || lagMs > 0 ? lagMs : undefined,
       problem,
       ...(this.applierFailure && { hasApplierError: true, failedGtid: this.applierFailure.gtid }),
-      missing: this.findMissing(channel),
+      missingGtids: this.findMissing(channel),
     };
   }
 
-  private findMissing({ came, executed }: SiteChannelState): GtidSet {
+  private findMissing({ retrievedGtids, executedGtids }: SiteChannelState): GtidSet {
     const known = unionGtidSets(
       this.lastSample?.gtids ?? EMPTY_GTID_SET,
       this.applierFailure?.gtids ?? EMPTY_GTID_SET,
     );
-    return subtractGtidSet(unionGtidSets(known, came), executed);
+    return subtractGtidSet(unionGtidSets(known, retrievedGtids), executedGtids);
   }
 
   /** A later sample supersedes earlier ones, which may name GTIDs that the source lost in a failover. */
@@ -99,12 +99,12 @@ export class ReplicationProgress {
   }
 
   private trackApplier(
-    { came, executed }: SiteChannelState,
+    { retrievedGtids, executedGtids }: SiteChannelState,
     error: ApplierError | undefined,
     now: number,
   ): void {
     if (!error) {
-      if (containsGtidSet(executed, this.applierFailure?.gtids ?? EMPTY_GTID_SET))
+      if (containsGtidSet(executedGtids, this.applierFailure?.gtids ?? EMPTY_GTID_SET))
         this.applierFailure = undefined;
       return;
     }
@@ -114,24 +114,26 @@ export class ReplicationProgress {
       ...this.applierFailure,
       message: error.message,
       gtid: error.gtid,
-      gtids: error.gtid === undefined ? came : parseGtidSet(error.gtid),
+      gtids: error.gtid === undefined ? retrievedGtids : parseGtidSet(error.gtid),
     };
   }
 
   /** A receiver's error ends when something new arrives, or when the source confirms that nothing is missing. */
-  private trackReceiver({ problem, came, executed }: SiteChannelState, now: number): void {
-    const had = unionGtidSets(came, executed);
-    const { receiverFailure: failure, lastSample: lastAnswer } = this;
-    if (problem !== undefined) this.receiverFailure = { message: problem, had, at: now };
+  private trackReceiver({ problem, retrievedGtids, executedGtids }: SiteChannelState, now: number): void {
+    const knownGtids = unionGtidSets(retrievedGtids, executedGtids);
+    const { receiverFailure: failure, lastSample } = this;
+    if (problem !== undefined) this.receiverFailure = { message: problem, knownGtids, at: now };
     else if (failure) {
-      const isComplete = lastAnswer && lastAnswer.at > failure.at && containsGtidSet(had, lastAnswer.gtids);
-      if (isComplete === true || !containsGtidSet(failure.had, came)) this.receiverFailure = undefined;
+      const isComplete =
+        lastSample && lastSample.at > failure.at && containsGtidSet(knownGtids, lastSample.gtids);
+      if (isComplete === true || !containsGtidSet(failure.knownGtids, retrievedGtids))
+        this.receiverFailure = undefined;
     }
   }
 
   private sourceProblem(now: number): string | undefined {
-    const isSilent = now - (this.lastSample?.at ?? this.startedAt) >= SOURCE_SILENCE_MS;
-    return isSilent && this.sourceError !== undefined
+    const isUnresponsive = now - (this.lastSample?.at ?? this.startedAt) >= SOURCE_SILENCE_MS;
+    return isUnresponsive && this.sourceError !== undefined
       ? `the source's GTID set cannot be read: ${this.sourceError}`
       : undefined;
   }

@@ -17,8 +17,8 @@ const read = (rows: ReturnType<typeof row>[], more = {}) =>
     { gtids: `${A}:1-7`, purged: "", rows, asks: [], isReadOnly: false, ...more },
     `${A}:1-9`,
     {
-      ids: [A],
-      other: B,
+      localIds: [A],
+      remoteId: B,
     },
   );
 
@@ -47,7 +47,7 @@ test("skips a remote cluster's rolled-back GTIDs first, and none once it replica
 
 test("only a forced promotion in a later epoch demotes the writer", () => {
   const findDemotion = (rows: ReturnType<typeof row>[], epoch: number) =>
-    detectForcedDemotion(read(rows).status, { ids: [A], epoch });
+    detectForcedDemotion(read(rows).status, { clusterIds: [A], epoch });
   expect(findDemotion([row(1, B, "taken")], 0)).toEqual({ epoch: 1, writer: B });
   expect(findDemotion([row(1, B, "taken")], 2)).toBeUndefined();
   expect(findDemotion([row(1, B, "taken"), row(2, A)], 0)).toBeUndefined();

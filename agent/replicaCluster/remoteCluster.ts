@@ -30,21 +30,21 @@ const CREATE_REQUEST_TABLE_SQL =
 
 export interface SitePairClusterIds {
   /** The IDs of this cluster. `other` is the remote cluster's ID according to the spec. */
-  readonly ids: readonly string[];
-  readonly other: string;
+  readonly localIds: readonly string[];
+  readonly remoteId: string;
 }
 
 /** Derives from the remote primary's data the response that its agent would give to `await`. */
 export function buildRemoteSiteResponse(
   remote: RemotePrimaryState,
   requiredGtids: string,
-  { ids, other }: SitePairClusterIds,
+  { localIds, remoteId }: SitePairClusterIds,
 ): WriterRoleResponse {
   const rows = remote.rows.map(parseSiteRow);
-  const { epoch = 0, writer } = findLatestSiteRow(rows, ids) ?? {};
-  const isNamed = writer === undefined || !ids.includes(writer);
-  const taken = findLatestSiteRowByKind("taken", rows, ids);
-  const toNote = findGtidsToSkip(remote, rows, ids);
+  const { epoch = 0, writer } = findLatestSiteRow(rows, localIds) ?? {};
+  const isNamed = writer === undefined || !localIds.includes(writer);
+  const taken = findLatestSiteRowByKind("taken", rows, localIds);
+  const toNote = findGtidsToSkip(remote, rows, localIds);
   const status: SiteReplicationStatus = {
     phase: isNamed ? (remote.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
     epoch,
@@ -53,7 +53,7 @@ export function buildRemoteSiteResponse(
   };
   const missing = countGtids(subtractGtidSet(parseGtidSet(requiredGtids), parseGtidSet(remote.gtids)));
   const { gtids, purged } = remote;
-  return { status, gtids, purged, base: taken?.gtids, missing, toNote, asks: remote.asks.includes(other) };
+  return { status, gtids, purged, base: taken?.gtids, missing, toNote, asks: remote.asks.includes(remoteId) };
 }
 
 /**
@@ -67,31 +67,31 @@ function findGtidsToSkip(
 ): string[] | undefined {
   const undone = findLatestSiteRowByKind("undone", rows, ids);
   if (undone === undefined || !ids.includes(undone.writer)) return undefined;
-  const ends = ({ epoch, how }: WriterHistoryRow): boolean =>
+  const endsFailback = ({ epoch, how }: WriterHistoryRow): boolean =>
     epoch > undone.epoch || (epoch === undone.epoch && how === "taken");
-  return rows.some(ends) ? undefined : [undone.gtids ?? "", remote.gtids];
+  return rows.some(endsFailback) ? undefined : [undone.gtids ?? "", remote.gtids];
 }
 
 /** One instance lasts for one leadership term. */
 export class RemoteClusterMonitor {
   /** The remote cluster's status when the writable cluster last polled it. */
-  seen: SiteReplicationStatus["far"];
+  remoteStatus: SiteReplicationStatus["far"];
   /** Monotonic milliseconds. */
-  asksUntil = 0;
+  promotionRequestedUntil = 0;
   private nextPollAt = 0;
-  private isReadable = false;
+  private hasGrantedAccess = false;
 
   constructor(private readonly server: MysqldServer) {}
 
   /** @throws if the link or the remote primary does not respond. */
   async waitForGtids(gtids: string, forMs: number): Promise<WriterRoleResponse> {
-    const { clusterIds: ids, followedSite } = this.server;
+    const { clusterIds: localIds, sourceCluster } = this.server;
     const remote = await queryReplicationLink(
       this.server,
       { about: "far", gtids, forMs },
       REMOTE_PRIMARY_STATE_SCHEMA,
     );
-    return buildRemoteSiteResponse(remote, gtids, { ids, other: followedSite?.clusterId ?? "" });
+    return buildRemoteSiteResponse(remote, gtids, { localIds, remoteId: sourceCluster?.clusterId ?? "" });
   }
 
   /** Starts a background poll if one is due. `epoch` is that of this cluster's latest row. */
@@ -100,23 +100,23 @@ export class RemoteClusterMonitor {
     this.nextPollAt = Infinity;
     void this.waitForGtids("", 0)
       .then(({ status, asks = false }) => {
-        this.seen = { phase: status.phase, asks };
-        onDemotion(detectForcedDemotion(status, { ids: this.server.clusterIds, epoch }));
+        this.remoteStatus = { phase: status.phase, asks };
+        onDemotion(detectForcedDemotion(status, { clusterIds: this.server.clusterIds, epoch }));
       })
-      .catch((error: unknown) => (this.seen = { problem: getErrorMessage(error) }))
+      .catch((error: unknown) => (this.remoteStatus = { problem: getErrorMessage(error) }))
       .finally(() => (this.nextPollAt = performance.now() + POLL_INTERVAL_MS));
   }
 
   /** The remote cluster's link logs in with the replication account to read which cluster is the writer. */
   async grantReadAccess(session: MysqlSession): Promise<void> {
-    if (this.isReadable) return;
+    if (this.hasGrantedAccess) return;
     const user = escape(getReplicationAccount(await this.server.options.secrets()).username);
     const grantQuery = `SELECT 1 FROM mysql.db WHERE user = ${user} AND db = 'porpoise' AND select_priv = 'Y'`;
     if ((await session.query(grantQuery, QUERY_TIMEOUT_MS)).length === 0) {
       await assertReplicasCanAcknowledge(this.server, session);
       await session.query(`GRANT SELECT ON porpoise.* TO ${user}@'%'`, QUERY_TIMEOUT_MS);
     }
-    this.isReadable = true;
+    this.hasGrantedAccess = true;
   }
 
   /**
@@ -129,6 +129,6 @@ export class RemoteClusterMonitor {
       [CREATE_REQUEST_TABLE_SQL, `REPLACE INTO porpoise.ask VALUES ${rows}`],
       QUERY_TIMEOUT_MS,
     );
-    this.asksUntil = performance.now() + forMs;
+    this.promotionRequestedUntil = performance.now() + forMs;
   }
 }

@@ -62,9 +62,9 @@ export interface SiteRoleHooks {
   /** Returns the term in which this member is the active leader, if it is. */
   openTerm(): LeadershipEpoch | undefined;
   /** Called when clients gain or lose the ability to write. */
-  changed(writes: boolean): void;
+  onWritableChange(writes: boolean): void;
   /** Lets the topology prepare before the cluster starts or stops accepting writes. */
-  prepare(session: MysqlSession, writes: boolean): Promise<void>;
+  beforeWritableChange(session: MysqlSession, writes: boolean): Promise<void>;
 }
 
 export class SiteCommandRejectedError extends Error {}
@@ -80,7 +80,7 @@ export class SiteRoleManager {
   private switchoverRow: WriterHistoryRow | undefined;
   /** Set once this leader has blocked writes for a failback. */
   private failback: SiteFailback | undefined;
-  private cutOver: MigrationCutover | undefined;
+  private cutover: MigrationCutover | undefined;
   /** The consent of the latest cutover request. */
   private acceptSourceWrites = false;
   private skipper: FailedTransactionSkipper | undefined;
@@ -91,7 +91,7 @@ export class SiteRoleManager {
 
   constructor(
     private readonly server: MysqldServer,
-    private readonly events: SiteRoleHooks,
+    private readonly hooks: SiteRoleHooks,
   ) {
     this.channelManager = new SiteChannelManager(server);
     this.remoteCluster = new RemoteClusterMonitor(server);
@@ -99,25 +99,29 @@ export class SiteRoleManager {
   }
 
   /** True if the cluster's role prevents clients from writing. */
-  get isClosed(): boolean {
-    return this.phase !== undefined && this.phase.is !== "writes";
+  get blocksWrites(): boolean {
+    return this.phase !== undefined && this.phase.kind !== "writes";
   }
 
   get status(): SiteReplicationStatus | undefined {
     const { phase, rows, server } = this;
-    const { channel, heard, archive } = this.channelManager;
-    if (phase === undefined || this.events.openTerm() !== this.term) return undefined;
-    const problem = this.failback?.obstacle ?? this.problem;
-    const far = server.followedSite?.isFar === true ? this.remoteCluster.seen : undefined;
-    const clock = { now: performance.now(), wall: Date.now() };
-    return buildSiteStatus({ phase, rows, channel, heard, problem, archive, far }, server, clock);
+    const { channel, commitTimes, archive } = this.channelManager;
+    if (phase === undefined || this.hooks.openTerm() !== this.term) return undefined;
+    const problem = this.failback?.blocker ?? this.problem;
+    const remoteStatus = server.sourceCluster?.isFar === true ? this.remoteCluster.remoteStatus : undefined;
+    const clock = { now: performance.now(), wallClockMs: Date.now() };
+    return buildSiteStatus(
+      { phase, rows, channel, commitTimes, problem, archive, remoteStatus },
+      server,
+      clock,
+    );
   }
 
   /** Records that the other cluster was promoted by force, and blocks writes immediately. */
   recordDemotion(demotion: DemotionNotice | undefined): void {
-    const { deposed } = this.server;
-    this.server.deposed = pickLatestDemotion(deposed, demotion);
-    if (this.server.deposed !== deposed) this.tick();
+    const { demotionNotice } = this.server;
+    this.server.demotionNotice = pickLatestDemotion(demotionNotice, demotion);
+    if (this.server.demotionNotice !== demotionNotice) this.tick();
   }
 
   private derivePhase(): SiteRolePhase {
@@ -128,20 +132,20 @@ export class SiteRoleManager {
    * Called when this member has become the active leader. actions/open.ts has already decided whether clients
    * may write.
    */
-  opened(): void {
+  onBecamePrimary(): void {
     const { siteRows: rows } = this.server;
     this.reset();
-    this.term = this.events.openTerm();
+    this.term = this.hooks.openTerm();
     if (!isSourceOrReplicaCluster(this.server)) return;
     this.rows = rows;
-    this.phase = isNewReplicaCluster(this.server, rows) ? { is: "follows" } : this.derivePhase();
+    this.phase = isNewReplicaCluster(this.server, rows) ? { kind: "follows" } : this.derivePhase();
     this.tick();
   }
 
   /** Called when this member is no longer the leader. The caller must have killed the site session. */
   reset(): void {
-    this.cutOver?.requestFor(0);
-    this.phase = this.term = this.problem = this.failback = this.cutOver = this.skipper = undefined;
+    this.cutover?.requestFor(0);
+    this.phase = this.term = this.problem = this.failback = this.cutover = this.skipper = undefined;
     this.channelManager = new SiteChannelManager(this.server);
     this.remoteCluster = new RemoteClusterMonitor(this.server);
     this.rows = [];
@@ -149,7 +153,7 @@ export class SiteRoleManager {
 
   /** @throws SiteCommandRejectedError, or another error if mysqld does not respond. */
   async handleCommand(request: WriterRoleRequest): Promise<WriterRoleResponse> {
-    if (this.events.openTerm() === undefined)
+    if (this.hooks.openTerm() === undefined)
       throw new SiteCommandRejectedError("this member is not the primary");
     if (request.do === "await") return this.waitForGtids(request);
     if (request.do === "return") return this.handleFailbackCommand(request);
@@ -199,10 +203,10 @@ export class SiteRoleManager {
   }
 
   private tick(): void {
-    const term = this.events.openTerm();
+    const term = this.hooks.openTerm();
     if (term === undefined || term !== this.term) return;
     // A source has a phase as soon as the controller has read its GTIDs, but no table to poll.
-    if ((!this.isClosed && !isSourceOrReplicaCluster(this.server)) || this.isPolling) return;
+    if ((!this.blocksWrites && !isSourceOrReplicaCluster(this.server)) || this.isPolling) return;
     this.isPolling = true;
     void this.enqueue(() => this.reconcile())
       .then(
@@ -215,38 +219,38 @@ export class SiteRoleManager {
         this.isPolling = false;
         // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
         // waiting to write.
-        if (this.phase?.is === "follows" && performance.now() < this.remoteCluster.asksUntil)
+        if (this.phase?.kind === "follows" && performance.now() < this.remoteCluster.promotionRequestedUntil)
           setTimeout(() => this.tick(), PROMOTION_POLL_INTERVAL_MS).unref();
       });
   }
 
   /** Reads `porpoise.site` and acts on the role that it assigns to this cluster. */
   private async reconcile(): Promise<void> {
-    const { server, events } = this;
+    const { server, hooks } = this;
     if (this.phase && isReplicaClusterPhase(this.phase)) await loadSiteDemotion(server);
-    if (events.openTerm() === undefined) return;
+    if (hooks.openTerm() === undefined) return;
     this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
     // A leader without a phase opened as a cluster on its own, so clients can write.
-    const before = this.phase ?? { is: "writes" };
+    const before = this.phase ?? { kind: "writes" };
     // A new replica cluster has no row yet that records its role.
     const phase = isNewReplicaCluster(server, this.rows)
       ? before
       : advanceSitePhase(before, this.rows, server.clusterIds, server);
-    if (phase.is !== "returns") this.failback = undefined;
-    const isNamed = isReplicaClusterPhase(before) && phase.is === "writes";
+    if (phase.kind !== "returns") this.failback = undefined;
+    const isNamed = isReplicaClusterPhase(before) && phase.kind === "writes";
     if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
     // The phase changes afterwards, so that a failure to close is retried.
-    if (phase.is === "follows" && ["writes", "closed"].includes(before.is)) await this.blockWrites();
+    if (phase.kind === "follows" && ["writes", "closed"].includes(before.kind)) await this.blockWrites();
     this.phase = phase;
     await this.runPhase(phase);
-    if (server.followedSite?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
+    if (server.sourceCluster?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
   }
 
-  private async runPhase({ is: phase }: SiteRolePhase): Promise<void> {
+  private async runPhase({ kind: phase }: SiteRolePhase): Promise<void> {
     const { server, rows } = this;
     if (phase === "gives") return this.retryTransfer();
     if (phase === "returns") return this.advanceFailback();
-    if (phase === "writes" && server.followedSite?.isFar === true)
+    if (phase === "writes" && server.sourceCluster?.isFar === true)
       this.remoteCluster.watch(findLatestSiteRow(rows, server.clusterIds)?.epoch ?? 0, (demotion) =>
         this.recordDemotion(demotion),
       );
@@ -265,7 +269,7 @@ export class SiteRoleManager {
   }
 
   private async requestPromotion(forMs: number): Promise<WriterRoleResponse> {
-    if (this.phase?.is === "follows")
+    if (this.phase?.kind === "follows")
       await this.remoteCluster.requestPromotion(this.session, getHighestSiteEpoch(this.rows), forMs);
     return this.buildResponse();
   }
@@ -273,9 +277,9 @@ export class SiteRoleManager {
   /** Replication resumes only after every transaction that exists only here has been rolled back. */
   private async advanceFailback(): Promise<void> {
     const { server, session, term } = this;
-    const demotion = findPendingSiteDemotion(this.rows, server.clusterIds, server.deposed);
+    const demotion = findPendingSiteDemotion(this.rows, server.clusterIds, server.demotionNotice);
     if (demotion === undefined) return;
-    if (this.failback?.word.epoch !== demotion.epoch) {
+    if (this.failback?.demotionNotice.epoch !== demotion.epoch) {
       await this.blockWrites();
       await this.channelManager.removeChannel();
       if (this.term !== term) return;
@@ -285,28 +289,28 @@ export class SiteRoleManager {
       });
     }
     const isClean = await this.failback.advance(session, this.rows);
-    if (isClean && this.events.openTerm() === term) await this.channelManager.reconcile();
+    if (isClean && this.hooks.openTerm() === term) await this.channelManager.reconcile();
   }
 
   private async handleFailbackCommand(
     request: Extract<WriterRoleRequest, { do: "return" }>,
   ): Promise<WriterRoleResponse> {
-    const { failback: returning } = this;
-    returning?.setWriterState(request);
+    const { failback } = this;
+    failback?.setWriterState(request);
     this.tick();
-    const needsCopy = returning?.obstacle !== undefined;
-    return { ...(await this.buildResponse()), toNote: returning?.toNote, needsCopy };
+    const needsCopy = failback?.blocker !== undefined;
+    return { ...(await this.buildResponse()), toNote: failback?.gtidsToSkip, needsCopy };
   }
 
   /** Returns the number of received transactions that must be applied first, or 0 once promoted. */
   private async forcePromotion(epoch: number, { ignoresBacklog = false } = {}): Promise<number> {
     const { server, session } = this;
-    const { clusterIds: ids, deposed: told } = server;
+    const { clusterIds: ids, demotionNotice } = server;
     await this.reconcile();
-    const phase = this.phase?.is;
+    const phase = this.phase?.kind;
     if (phase === "closed" || phase === "gives")
       throw new SiteCommandRejectedError("the cluster is switching over to the other cluster");
-    const row = buildForcedPromotionRow(this.rows, ids, { epoch, told });
+    const row = buildForcedPromotionRow(this.rows, ids, { epoch, demotionNotice });
     if (typeof row === "string") throw new SiteCommandRejectedError(row);
     if (findLatestSiteRowByKind("taken", this.rows, ids)?.epoch === epoch) return 0;
     const { backlog = 0 } = this.channelManager.channel ?? {};
@@ -358,21 +362,21 @@ export class SiteRoleManager {
     acceptSourceWrites = false,
   }: Extract<WriterRoleRequest, { do: "cutOver" }>): Promise<WriterRoleResponse> {
     this.acceptSourceWrites = acceptSourceWrites;
-    const take = async (isWanted: () => boolean, ignoresBacklog: boolean): Promise<void> => {
-      if (isWanted() && this.phase?.is === "follows")
+    const promote = async (isRequested: () => boolean, ignoresBacklog: boolean): Promise<void> => {
+      if (isRequested() && this.phase?.kind === "follows")
         await this.forcePromotion((this.status?.epoch ?? 0) + 1, { ignoresBacklog });
-      if (this.phase?.is !== "follows") this.cutOver?.requestFor(0);
+      if (this.phase?.kind !== "follows") this.cutover?.requestFor(0);
     };
-    this.cutOver ??= new MigrationCutover({
+    this.cutover ??= new MigrationCutover({
       readSource: () => queryExternalSource(this.server, { acceptSourceWrites: this.acceptSourceWrites }),
       countMissing: (gtids) => this.countMissing(gtids),
-      promote: (isWanted, ignoresBacklog) => this.enqueue(() => take(isWanted, ignoresBacklog)),
+      promote: (isRequested, ignoresBacklog) => this.enqueue(() => promote(isRequested, ignoresBacklog)),
       onError: (error) =>
         this.server.options.log("cutover attempt failed; retrying", { error: getErrorMessage(error) }),
     });
-    this.cutOver.requestFor(forMs);
+    this.cutover.requestFor(forMs);
     await this.enqueue(() => this.reconcile());
-    return forMs > 0 && this.phase?.is === "follows"
+    return forMs > 0 && this.phase?.kind === "follows"
       ? this.reportExternalSource({ acceptSourceWrites })
       : this.buildResponse();
   }
@@ -384,7 +388,7 @@ export class SiteRoleManager {
       session: () => this.session,
       removeChannel: () => channelManager.removeChannel(),
       readChannel: async () => {
-        if (this.phase?.is !== "follows" || this.server.followedSite?.clusterId !== EXTERNAL_SERVER_ID)
+        if (this.phase?.kind !== "follows" || this.server.sourceCluster?.clusterId !== EXTERNAL_SERVER_ID)
           throw new SiteCommandRejectedError("the cluster does not replicate from an external server");
         const channel = await channelManager.refresh();
         this.assertLeader();
@@ -396,7 +400,7 @@ export class SiteRoleManager {
   }
 
   private async skipGtids(gtids: string, forMs: number): Promise<number> {
-    if (this.phase?.is !== "writes")
+    if (this.phase?.kind !== "writes")
       throw new SiteCommandRejectedError("the cluster cannot skip transactions because it is not writable");
     return injectEmptyTransactions(this.session, parseGtidSet(gtids), forMs);
   }
@@ -407,7 +411,7 @@ export class SiteRoleManager {
    */
   private async recordInitialRole(): Promise<void> {
     const [former = ""] = this.server.clusterIds;
-    const { clusterId: writer } = this.server.followedSite ?? {};
+    const { clusterId: writer } = this.server.sourceCluster ?? {};
     if (writer === undefined) return;
     await this.session.batch(
       [CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ epoch: 0, writer, former })],
@@ -421,15 +425,15 @@ export class SiteRoleManager {
     // Create the table before clients have to wait, since the switchover row will need it.
     await session.query(CREATE_SITE_TABLE_SQL, STEP_TIMEOUT_MS);
     server.hasSiteTable = true;
-    this.phase = { is: "closed", until: performance.now() + forMs };
+    this.phase = { kind: "closed", resumesAt: performance.now() + forMs };
     await this.blockWrites();
     setTimeout(() => this.tick(), forMs + 1).unref();
   }
 
   /** Disconnects all clients, as a local switchover does, so that no transaction can delay read_only. */
   private async blockWrites(): Promise<void> {
-    this.events.changed(false);
-    await this.events.prepare(this.session, false);
+    this.hooks.onWritableChange(false);
+    await this.hooks.beforeWritableChange(this.session, false);
     await closeMysqldToClients(this.server, SITE_SESSION_NAME, STEP_TIMEOUT_MS);
     this.assertLeader();
     await this.session.batch(
@@ -440,23 +444,23 @@ export class SiteRoleManager {
 
   /** Call this before any statement that admits clients or writes (I5). */
   private assertLeader(): void {
-    const term = this.events.openTerm();
+    const term = this.hooks.openTerm();
     if (term === undefined || term !== this.term) throw new Error("this member is no longer the primary");
   }
 
   private async allowWrites(): Promise<void> {
-    const { server, session, events } = this;
+    const { server, session, hooks } = this;
     await this.channelManager.removeChannel();
-    await events.prepare(session, true);
+    await hooks.beforeWritableChange(session, true);
     this.assertLeader();
     // A `blockWrites` that failed partway has left offline_mode on.
     await session.batch(
       [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"],
       QUERY_TIMEOUT_MS,
     );
-    this.phase = { is: "writes" };
+    this.phase = { kind: "writes" };
     server.options.log("this cluster is now the writable cluster", {});
-    events.changed(true);
+    hooks.onWritableChange(true);
   }
 
   private async transferWriterRole({
@@ -471,7 +475,7 @@ export class SiteRoleManager {
       ...buildSiteSwitchoverRow(this.rows, own, to),
       ...(gtids !== undefined && { gtids }),
     };
-    this.phase = { is: "gives" };
+    this.phase = { kind: "gives" };
     try {
       await session.query(buildInsertSiteRowSql(this.switchoverRow), STEP_TIMEOUT_MS);
     } catch (error) {

@@ -8,21 +8,24 @@ import { findLatestSiteRow, pickLatestDemotion, type WriterHistoryRow } from "./
 
 const NO_SUCH_TABLE = 1146;
 
-type SiteContext = Pick<MysqldServer, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
+type SiteContext = Pick<
+  MysqldServer,
+  "sourceCluster" | "clusterIds" | "demotionNotice" | "minimumWriterEpoch"
+>;
 
 /** False for most clusters, whose leaders then run none of these queries. */
 export const isSourceOrReplicaCluster = ({
-  followedSite,
+  sourceCluster,
   hasSiteTable,
-  deposed,
+  demotionNotice,
   minimumWriterEpoch,
 }: MysqldServer): boolean =>
-  hasSiteTable || followedSite !== undefined || deposed !== undefined || minimumWriterEpoch > 0;
+  hasSiteTable || sourceCluster !== undefined || demotionNotice !== undefined || minimumWriterEpoch > 0;
 
 /** Reads whether the cluster was deposed, or may have been. A new pod has my.cnf before it has an intent. */
 export async function loadSiteDemotion(server: MysqldServer): Promise<void> {
   const myCnf = await server.userConfig();
-  server.deposed = pickLatestDemotion(server.deposed, parseDemotionLine(myCnf));
+  server.demotionNotice = pickLatestDemotion(server.demotionNotice, parseDemotionLine(myCnf));
   server.minimumWriterEpoch = parseWriterEpochLine(myCnf);
 }
 
@@ -41,10 +44,10 @@ export async function readSiteWriterRows(
 
 /** True for a cluster that starts as a replica and has not recorded that in its data yet. */
 export const isNewReplicaCluster = (
-  { followedSite, clusterIds }: SiteContext,
+  { sourceCluster, clusterIds }: SiteContext,
   rows: readonly WriterHistoryRow[],
-): boolean => followedSite?.begins === true && findLatestSiteRow(rows, clusterIds) === undefined;
+): boolean => sourceCluster?.begins === true && findLatestSiteRow(rows, clusterIds) === undefined;
 
 /** True if a new leader must keep clients from writing. */
 export const isReadOnlyBySiteRole = (context: SiteContext, rows: readonly WriterHistoryRow[]): boolean =>
-  isNewReplicaCluster(context, rows) || deriveSitePhase(rows, context.clusterIds, context).is !== "writes";
+  isNewReplicaCluster(context, rows) || deriveSitePhase(rows, context.clusterIds, context).kind !== "writes";

@@ -119,20 +119,24 @@ export function buildStartSiteChannelSql(
   { host, port, delayMs }: ReplicationLinkEndpoint,
   { username, password }: MysqlCredentials,
   {
-    tls,
+    tlsDirectory,
     workers,
-    outside,
-  }: { readonly tls: string; readonly workers: number; readonly outside?: ExternalSourceFilter | undefined },
+    externalFilter,
+  }: {
+    readonly tlsDirectory: string;
+    readonly workers: number;
+    readonly externalFilter?: ExternalSourceFilter | undefined;
+  },
 ): string[] {
   const source = [
     `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1, SOURCE_DELAY=${toSourceDelaySeconds(delayMs)}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
-    `SOURCE_SSL=1, SOURCE_SSL_CA='${tls}/ca.crt', SOURCE_SSL_CERT='${tls}/tls.crt', SOURCE_SSL_KEY='${tls}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
+    `SOURCE_SSL=1, SOURCE_SSL_CA='${tlsDirectory}/ca.crt', SOURCE_SSL_CERT='${tlsDirectory}/tls.crt', SOURCE_SSL_KEY='${tlsDirectory}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
   ];
   const login = `USER=${escape(username)} PASSWORD=${escape(password)}`;
   return [
     `CHANGE REPLICATION SOURCE TO ${source.join(", ")} ${ON_CHANNEL}`,
-    ...(outside ? [buildFilterSql(outside)] : []),
+    ...(externalFilter ? [buildFilterSql(externalFilter)] : []),
     ...withWorkers(`START REPLICA ${login} ${ON_CHANNEL}`, workers),
   ];
 }

@@ -15,53 +15,56 @@ import {
 interface Clock {
   /** `now` is in monotonic milliseconds and `wall` in Unix milliseconds. */
   readonly now: number;
-  readonly wall: number;
+  readonly wallClockMs: number;
 }
 
 export interface SiteStatusInput {
   readonly phase: SiteRolePhase;
   readonly rows: readonly WriterHistoryRow[];
   readonly channel: SiteChannelState | undefined;
-  readonly heard: SourceCommitTimes;
+  readonly commitTimes: SourceCommitTimes;
   readonly problem: string | undefined;
   readonly archive?: SiteReplicationStatus["archive"];
-  readonly far?: SiteReplicationStatus["far"];
+  readonly remoteStatus?: SiteReplicationStatus["far"];
 }
 
 export function buildSiteStatus(
   input: SiteStatusInput,
-  { clusterIds: ids, deposed }: Pick<MysqldServer, "clusterIds" | "deposed">,
+  { clusterIds: ids, demotionNotice }: Pick<MysqldServer, "clusterIds" | "demotionNotice">,
   clock: Clock,
 ): SiteReplicationStatus {
   const { phase, rows } = input;
   const { epoch = 0, writer } =
-    findPendingSiteDemotion(rows, ids, deposed) ?? findLatestSiteRow(rows, ids) ?? {};
-  const taken = findLatestSiteRowByKind("taken", rows, ids);
+    findPendingSiteDemotion(rows, ids, demotionNotice) ?? findLatestSiteRow(rows, ids) ?? {};
+  const forcedPromotion = findLatestSiteRowByKind("taken", rows, ids);
   const undone = findLatestSiteRowByKind("undone", rows, ids);
   const successor = findReplacementWriterCluster(rows, ids);
   return {
-    phase: phase.is,
+    phase: phase.kind,
     epoch,
     writer,
     ...(successor !== undefined && { successor }),
-    ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
+    ...(forcedPromotion && { taken: { epoch: forcedPromotion.epoch, former: forcedPromotion.former } }),
     ...(undone?.epoch === epoch && ids.includes(undone.former) && { givenUp: undone.note }),
-    ...((phase.is === "follows" || phase.is === "returns") && buildReplicaStatus(input, clock)),
-    ...(phase.is === "writes" && input.far && { far: input.far }),
+    ...((phase.kind === "follows" || phase.kind === "returns") && buildReplicaStatus(input, clock)),
+    ...(phase.kind === "writes" && input.remoteStatus && { far: input.remoteStatus }),
   };
 }
 
-function buildReplicaStatus(input: SiteStatusInput, { now, wall }: Clock): Partial<SiteReplicationStatus> {
-  const { phase, channel, heard, problem, archive } = input;
+function buildReplicaStatus(
+  input: SiteStatusInput,
+  { now, wallClockMs }: Clock,
+): Partial<SiteReplicationStatus> {
+  const { phase, channel, commitTimes, problem, archive } = input;
   const hasUntil = computeAppliedUntil(input);
   const until = hasUntil === undefined ? undefined : new Date(hasUntil).toISOString();
   return {
-    isCurrent: phase.is === "follows" && channel?.isCurrent === true,
-    lagMs: archive ? hasUntil && Math.max(0, wall - hasUntil) : channel?.lagMs,
+    isCurrent: phase.kind === "follows" && channel?.isCaughtUp === true,
+    lagMs: archive ? hasUntil && Math.max(0, wallClockMs - hasUntil) : channel?.lagMs,
     backlog: channel?.backlog,
     problem: problem ?? channel?.problem,
     ...(channel && describeGap(channel)),
-    silentMs: Math.round(now - heard.at),
+    silentMs: Math.round(now - commitTimes.lastArrivalAt),
     hasUntil: until,
     ...(archive && { archive: { until } }),
   };
@@ -70,15 +73,15 @@ function buildReplicaStatus(input: SiteStatusInput, { now, wall }: Clock): Parti
 const describeGap = ({
   hasApplierError,
   failedGtid,
-  missing,
+  missingGtids,
 }: SiteChannelState): Partial<SiteReplicationStatus> => ({
   hasApplierError,
   failedGtid,
-  missingGtids: missing?.size ? formatGtidSet(missing) : undefined,
+  missingGtids: missingGtids?.size ? formatGtidSet(missingGtids) : undefined,
 });
 
 /** The link's position in the archive counts only once everything received has been applied. */
-function computeAppliedUntil({ channel, heard, archive }: SiteStatusInput): number | undefined {
+function computeAppliedUntil({ channel, commitTimes, archive }: SiteStatusInput): number | undefined {
   const archived = channel?.lagMs === 0 ? Date.parse(archive?.until ?? "") || 0 : 0;
-  return Math.floor(Math.max(heard.hasUntil ?? 0, archived)) || undefined;
+  return Math.floor(Math.max(commitTimes.appliedUntil ?? 0, archived)) || undefined;
 }

@@ -13,23 +13,28 @@ const begun: WriterHistoryRow = { epoch: 0, writer: "a", former: "b" };
 const given: WriterHistoryRow = { epoch: 1, writer: "b", former: "a" };
 const back: WriterHistoryRow = { epoch: 2, writer: "a", former: "b" };
 
-const cases: { name: string; rows: WriterHistoryRow[]; writers: string[]; others: string[] }[] = [
-  { name: "without any rows", rows: [], writers: ["a", "b"], others: [] },
-  { name: "after a replica cluster is created", rows: [begun], writers: ["a"], others: ["b"] },
-  { name: "after a switchover", rows: [begun, given], writers: ["b"], others: ["a"] },
-  { name: "after a failback", rows: [back, begun, given], writers: ["a"], others: ["b"] },
-  { name: "after a restore from either cluster's backup", rows: [begun, given], writers: ["c"], others: [] },
+const cases: { name: string; rows: WriterHistoryRow[]; writers: string[]; nonWriters: string[] }[] = [
+  { name: "without any rows", rows: [], writers: ["a", "b"], nonWriters: [] },
+  { name: "after a replica cluster is created", rows: [begun], writers: ["a"], nonWriters: ["b"] },
+  { name: "after a switchover", rows: [begun, given], writers: ["b"], nonWriters: ["a"] },
+  { name: "after a failback", rows: [back, begun, given], writers: ["a"], nonWriters: ["b"] },
+  {
+    name: "after a restore from either cluster's backup",
+    rows: [begun, given],
+    writers: ["c"],
+    nonWriters: [],
+  },
   {
     name: "after a switchover to a third cluster",
     rows: [begun, given, { epoch: 2, writer: "c", former: "b" }],
     writers: ["c"],
-    others: ["a", "b"],
+    nonWriters: ["a", "b"],
   },
 ];
 
-test.each(cases)("identifies the writable cluster $name", ({ rows, writers, others }) => {
+test.each(cases)("identifies the writable cluster $name", ({ rows, writers, nonWriters }) => {
   for (const id of writers) expect(isWriterCluster(rows, [id])).toBe(true);
-  for (const id of others) expect(isWriterCluster(rows, [id])).toBe(false);
+  for (const id of nonWriters) expect(isWriterCluster(rows, [id])).toBe(false);
 });
 
 test("a cluster keeps its role after a recovery gives it a new ID", () => {
@@ -53,15 +58,18 @@ test.each<[string, WriterHistoryRow[], typeof demotion | undefined, boolean]>([
   ["it has applied the other cluster's promotion row", [undone, taken], demotion, false],
   ["it has since been promoted by force", [undone, { ...back, how: "taken" }], demotion, false],
   ["it was demoted again", [undone, taken, back], { epoch: 3, writer: "b" }, true],
-])("decides whether a cluster must rejoin when %s", (_, rows, told, returns) => {
-  expect(findPendingSiteDemotion(rows, ["a"], told) !== undefined).toBe(returns);
+])("decides whether a cluster must rejoin when %s", (_, rows, demotionNotice, returns) => {
+  expect(findPendingSiteDemotion(rows, ["a"], demotionNotice) !== undefined).toBe(returns);
 });
 
 test("a forced promotion replaces the latest writer and is rejected for a past epoch", () => {
   expect(buildForcedPromotionRow([begun], ["b"], { epoch: 1 })).toEqual(taken);
   expect(buildForcedPromotionRow([begun, given], ["b"], { epoch: 1 })).toEqual(taken);
-  expect(buildForcedPromotionRow([], ["a"], { epoch: 2, told: demotion })).toEqual({ ...back, how: "taken" });
-  expect(buildForcedPromotionRow([], ["a"], { epoch: 1, told: demotion })).toMatch(
+  expect(buildForcedPromotionRow([], ["a"], { epoch: 2, demotionNotice: demotion })).toEqual({
+    ...back,
+    how: "taken",
+  });
+  expect(buildForcedPromotionRow([], ["a"], { epoch: 1, demotionNotice: demotion })).toMatch(
     /another promotion has taken place/,
   );
   expect(buildForcedPromotionRow([begun, given, back], ["b"], { epoch: 1 })).toMatch(

@@ -79,9 +79,9 @@ export function findPendingSiteDemotion(
   const undone = findLatestSiteRowByKind("undone", rows, ids);
   const demotion = pickLatestDemotion(reported, undone && ids.includes(undone.former) ? undone : undefined);
   if (demotion === undefined) return undefined;
-  const ends = ({ epoch, how }: WriterHistoryRow): boolean =>
+  const endsDemotion = ({ epoch, how }: WriterHistoryRow): boolean =>
     epoch > demotion.epoch || (epoch === demotion.epoch && how === "taken");
-  return filterByCluster(rows, ids).some(ends)
+  return filterByCluster(rows, ids).some(endsDemotion)
     ? undefined
     : { epoch: demotion.epoch, writer: demotion.writer };
 }
@@ -98,11 +98,11 @@ export const pickLatestDemotion = (
 export function buildForcedPromotionRow(
   rows: readonly WriterHistoryRow[],
   ids: readonly string[],
-  { epoch, told }: { readonly epoch: number; readonly told?: DemotionNotice | undefined },
+  { epoch, demotionNotice }: { readonly epoch: number; readonly demotionNotice?: DemotionNotice | undefined },
 ): WriterHistoryRow | string {
   const [own = ""] = ids;
   const last = findLatestSiteRow(rows, ids);
-  const named = findPendingSiteDemotion(rows, ids, told) ?? last;
+  const named = findPendingSiteDemotion(rows, ids, demotionNotice) ?? last;
   if (named === undefined) return "the cluster has never replicated from another cluster";
   const isOwn = ids.includes(named.writer);
   if (named.epoch > epoch || (named.epoch === epoch && !isOwn))

@@ -43,10 +43,10 @@ export interface AgentPaths {
   readonly data: string;
   readonly datadir: string;
   readonly agentState: string;
-  readonly discarded: string;
-  readonly prepared: string;
-  readonly preparedNote: string;
-  readonly former: string;
+  readonly discardedDirectory: string;
+  readonly preparedDatadir: string;
+  readonly preparedMarker: string;
+  readonly formerDatadir: string;
   readonly run: string;
   readonly mysqlSocket: string;
   readonly supervisorSocket: string;
@@ -69,15 +69,15 @@ export interface AgentEnv {
   /** The memory limit, if one is known. */
   readonly memoryBytes?: number;
   readonly paths: AgentPaths;
-  readonly listen?: string;
+  readonly listenAddress?: string;
   readonly agentPort: number;
   readonly healthPort: number;
   readonly mysqlPort: number;
-  readonly hosts: Readonly<Record<string, string>>;
+  readonly hostOverrides: Readonly<Record<string, string>>;
   readonly publishDir?: string;
   readonly peerTimeoutMs: number;
   readonly logLevel: string;
-  readonly mysqld: readonly string[];
+  readonly mysqldCommand: readonly string[];
   readonly durability: "process" | "disk";
   /** Absent if the data is not encrypted. */
   readonly encryption?: EncryptionEnv;
@@ -107,15 +107,15 @@ export function readAgentEnv(env: EnvVariables): AgentEnv {
     serverId: readOptionalNumber(env, POD_ENV.serverId) ?? throwMissingVariable(POD_ENV.serverId),
     memoryBytes: memory || undefined,
     paths: readPaths(env),
-    listen: env[AGENT_OVERRIDE_ENV.listen] || undefined,
+    listenAddress: env[AGENT_OVERRIDE_ENV.listen] || undefined,
     agentPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.agentPort) ?? AGENT_PORT,
     healthPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.healthPort) ?? AGENT_HEALTH_PORT,
     mysqlPort: readOptionalNumber(env, AGENT_OVERRIDE_ENV.mysqlPort) ?? MYSQL_PORT,
-    hosts: readHosts(env),
+    hostOverrides: readHosts(env),
     publishDir: env[AGENT_OVERRIDE_ENV.publishDir] || undefined,
     peerTimeoutMs: readOptionalNumber(env, AGENT_OVERRIDE_ENV.peerTimeoutMs) ?? 500,
     logLevel: env[AGENT_OVERRIDE_ENV.logLevel] ?? "info",
-    mysqld: readCommand(env[AGENT_OVERRIDE_ENV.mysqld]),
+    mysqldCommand: readCommand(env[AGENT_OVERRIDE_ENV.mysqld]),
     durability: readDurability(env[POD_ENV.durability]),
     encryption: readEncryption(env[POD_ENV.encryption]),
     dataless: readRole(env[POD_ENV.role]) === "witness",
@@ -126,18 +126,21 @@ export function readAgentEnv(env: EnvVariables): AgentEnv {
 }
 
 /** Combines the encryption settings with the paths of the keys. */
-export const buildEncryptionOptions = ({ encryption, paths }: AgentEnv, rotation: () => string | undefined) =>
+export const buildEncryptionOptions = (
+  { encryption, paths }: AgentEnv,
+  getRotationRequest: () => string | undefined,
+) =>
   encryption && {
     ...encryption,
     secret: paths.keyringSecret,
     folder: paths.keyring,
-    rotation,
-    beside: [paths.former, paths.prepared],
+    getRotationRequest,
+    otherDatadirs: [paths.formerDatadir, paths.preparedDatadir],
   };
 
 /** Returns the instance's address override, or its pod's DNS name if there is none. */
 export function getPeerHost(env: AgentEnv, instance: string): string {
-  return env.hosts[instance] ?? buildInstanceHostname(env.cluster, instance, env.namespace);
+  return env.hostOverrides[instance] ?? buildInstanceHostname(env.cluster, instance, env.namespace);
 }
 
 function readPaths(env: EnvVariables): AgentPaths {
@@ -148,10 +151,10 @@ function readPaths(env: EnvVariables): AgentPaths {
     data,
     datadir: onVolume(POD_PATHS.datadir),
     agentState: onVolume(POD_PATHS.agentState),
-    discarded: onVolume(POD_PATHS.discarded),
-    prepared: onVolume(POD_PATHS.prepared),
-    preparedNote: onVolume(POD_PATHS.preparedNote),
-    former: onVolume(POD_PATHS.former),
+    discardedDirectory: onVolume(POD_PATHS.discarded),
+    preparedDatadir: onVolume(POD_PATHS.prepared),
+    preparedMarker: onVolume(POD_PATHS.preparedNote),
+    formerDatadir: onVolume(POD_PATHS.former),
     run,
     mysqlSocket: path.join(run, path.basename(POD_PATHS.mysqlSocket)),
     supervisorSocket:
@@ -194,10 +197,10 @@ function readTopology(text: string | undefined): "group" | undefined {
 
 function readCommand(text: string | undefined): readonly string[] {
   if (!text) return ["mysqld"];
-  const words: unknown = JSON.parse(text);
-  if (!Array.isArray(words) || words.length === 0)
+  const args: unknown = JSON.parse(text);
+  if (!Array.isArray(args) || args.length === 0)
     throw new Error(`${AGENT_OVERRIDE_ENV.mysqld} is not a JSON array: ${text}`);
-  return words.map(String);
+  return args.map(String);
 }
 
 function readRequired(env: EnvVariables, name: string): string {

@@ -28,7 +28,7 @@ const MAX_ESTIMATE_RATIO = 1.2;
 const LOG_FILE = /\/(binlog|relay)\.\d+$/;
 
 /** Samples the volume that contains `directory`, and the memory of the parent process. */
-export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
+export function watchHostStats(directory: string, intervalMs = 10_000): HostStats {
   let disk: MemberStatus["disk"];
   let supervisor: number | undefined;
   const datadir = join(directory, relative(POD_PATHS.data, POD_PATHS.datadir));
@@ -57,7 +57,7 @@ export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
     supervisor = pages === undefined ? undefined : Number(pages) * PAGE_BYTES;
   };
   void sample();
-  const timer = setInterval(() => void sample(), everyMs).unref();
+  const timer = setInterval(() => void sample(), intervalMs).unref();
   return { disk: () => disk, supervisorRssBytes: () => supervisor, close: () => clearInterval(timer) };
 }
 

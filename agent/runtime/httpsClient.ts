@@ -24,7 +24,7 @@ export interface HttpsClient {
 
 export interface HttpsClientOptions {
   readonly port: number;
-  readonly newAgent: () => https.Agent;
+  readonly createHttpsAgent: () => https.Agent;
   /**
    * Whether a failure closes all connections. With a server that gets one request at a time, each dead
    * connection would otherwise cost a timeout. Do not set this for peers: they stall on a busy machine, and
@@ -36,11 +36,15 @@ export interface HttpsClientOptions {
 /** How often a request is retried when a reused connection turns out to be closed. */
 const MAX_STALE_RETRIES = 3;
 
-export function createHttpsClient({ port, newAgent, resetOnFailure }: HttpsClientOptions): HttpsClient {
-  let agent = newAgent();
+export function createHttpsClient({
+  port,
+  createHttpsAgent,
+  resetOnFailure,
+}: HttpsClientOptions): HttpsClient {
+  let agent = createHttpsAgent();
   const reset = (): void => {
     agent.destroy();
-    agent = newAgent();
+    agent = createHttpsAgent();
   };
   return {
     async request(address, request) {

@@ -5,15 +5,15 @@ import type { AgentLogger } from "./log";
 
 /** Totals since the process started. Times are in milliseconds. */
 interface ProcessTimes {
-  readonly at: number;
-  readonly user: number;
-  readonly system: number;
+  readonly sampledAt: number;
+  readonly userMs: number;
+  readonly systemMs: number;
   /** Time spent runnable but waiting for a CPU. */
-  readonly queued: number;
+  readonly queuedMs: number;
   /** The number of times that a page, usually of program code, had to be read from a disk. */
   readonly majorFaults: number;
   /** Time that the main thread waited for block I/O. It stays 0 unless `kernel.task_delayacct` is 1. */
-  readonly blockIo: number;
+  readonly blockIoMs: number;
 }
 
 /**
@@ -24,31 +24,31 @@ interface ProcessTimes {
 export function watchEventLoopStalls(
   log: AgentLogger,
   limitMs = 100,
-  everyMs = SHARED_POLL_INTERVAL_MS,
+  intervalMs = SHARED_POLL_INTERVAL_MS,
 ): () => void {
   let last = readProcessTimes();
   return pollOnSharedTimer(() => {
     const now = readProcessTimes();
-    const stalledMs = Math.round(now.at - last.at - everyMs);
+    const stalledMs = Math.round(now.sampledAt - last.sampledAt - intervalMs);
     if (stalledMs > limitMs) {
       const since = (key: keyof ProcessTimes): number => Math.round(now[key] - last[key]);
-      const where = { userMs: since("user"), systemMs: since("system"), queuedMs: since("queued") };
-      const disk = { majorFaults: since("majorFaults"), blockIoMs: since("blockIo") };
+      const where = { userMs: since("userMs"), systemMs: since("systemMs"), queuedMs: since("queuedMs") };
+      const disk = { majorFaults: since("majorFaults"), blockIoMs: since("blockIoMs") };
       log.warn({ stalledMs, ...where, ...disk }, "the event loop stalled");
     }
     last = now;
-  }, everyMs);
+  }, intervalMs);
 }
 
 function readProcessTimes(): ProcessTimes {
   const { userCPUTime, systemCPUTime, majorPageFault } = process.resourceUsage();
   return {
-    at: performance.now(),
-    user: userCPUTime / 1_000,
-    system: systemCPUTime / 1_000,
-    queued: readRunQueueMs(),
+    sampledAt: performance.now(),
+    userMs: userCPUTime / 1_000,
+    systemMs: systemCPUTime / 1_000,
+    queuedMs: readRunQueueMs(),
     majorFaults: majorPageFault,
-    blockIo: parseBlockIoMs(readStat()),
+    blockIoMs: parseBlockIoMs(readStat()),
   };
 }
 

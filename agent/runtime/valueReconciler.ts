@@ -13,13 +13,13 @@ export interface ValueReconciler<T> {
 
 export interface ValueReconcilerOptions<T> {
   readonly apply: (value: T) => Promise<void>;
-  readonly same: (a: T, b: T) => boolean;
+  readonly isEqual: (a: T, b: T) => boolean;
   /** The minimum time between the starts of two attempts with different values. */
-  readonly everyMs: number;
+  readonly minIntervalMs: number;
   /** How long to wait for a newer value before applying one. Defaults to 0. */
-  readonly settleMs?: number;
+  readonly debounceMs?: number;
   /** How long to wait before reapplying a value that was found missing. Defaults to 0. */
-  readonly missingMs?: number;
+  readonly reapplyDelayMs?: number;
   readonly onError: (error: unknown, tries: number) => void;
   readonly retryMaxMs?: number;
 }
@@ -42,7 +42,7 @@ export function createValueReconciler<T>(options: ValueReconcilerOptions<T>): Va
   const attempt = async (): Promise<void> => {
     timer = undefined;
     const target = desired;
-    if (!target || closed || (applied && options.same(applied.value, target.value))) return;
+    if (!target || closed || (applied && options.isEqual(applied.value, target.value))) return;
     busy = true;
     lastStart = performance.now();
     const error = await options.apply(target.value).then(
@@ -60,21 +60,22 @@ export function createValueReconciler<T>(options: ValueReconcilerOptions<T>): Va
       return schedule(
         computeBackoffMs({ initialMs: INITIAL_RETRY_MS, maxMs: options.retryMaxMs ?? 10_000 }, tries - 1),
       );
-    if (desired && !options.same(desired.value, target.value)) schedule(getRateLimitDelayMs());
+    if (desired && !options.isEqual(desired.value, target.value)) schedule(getRateLimitDelayMs());
   };
-  const getRateLimitDelayMs = (): number => Math.max(0, lastStart + options.everyMs - performance.now());
+  const getRateLimitDelayMs = (): number =>
+    Math.max(0, lastStart + options.minIntervalMs - performance.now());
   return {
     setDesired(value) {
       desired = { value };
-      if (applied && options.same(applied.value, value)) return;
-      schedule(Math.max(getRateLimitDelayMs(), options.settleMs ?? 0));
+      if (applied && options.isEqual(applied.value, value)) return;
+      schedule(Math.max(getRateLimitDelayMs(), options.debounceMs ?? 0));
     },
     async reapplyIfMissing(isInEffect) {
       const found = applied;
       if (!found || (await isInEffect(found.value))) return;
       if (applied !== found || busy) return; // The checked value has been superseded.
       applied = undefined;
-      schedule(Math.max(getRateLimitDelayMs(), options.missingMs ?? 0));
+      schedule(Math.max(getRateLimitDelayMs(), options.reapplyDelayMs ?? 0));
     },
     close() {
       closed = true;

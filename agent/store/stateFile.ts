@@ -36,7 +36,7 @@ export class AtomicStateFile {
       return;
     }
     written?.handle.close().catch(() => undefined);
-    await replaceFileAtomically(this.path, bytes, { synced: "contentAndName" });
+    await replaceFileAtomically(this.path, bytes, { durability: "contentAndName" });
     this.written = { handle: await open(this.path, constants.O_WRONLY | constants.O_DSYNC), bytes };
   }
 

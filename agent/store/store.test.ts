@@ -38,7 +38,7 @@ test("concurrent saves of the Raft state and the host record do not overwrite ea
   const host = { bootId: "b1", relaxed: true, running: true };
   await Promise.all([store.save({ ...store.durable, term: 4 }), store.saveHost(host)]);
   const again = await openAgentStateStore(directory, "shop-0");
-  expect([again.durable.term, again.host]).toEqual([4, host]);
+  expect([again.durable.term, again.bootRecord]).toEqual([4, host]);
 });
 
 test("the restore marker applies only until the member first joins a cluster", async () => {
@@ -46,49 +46,53 @@ test("the restore marker applies only until the member first joins a cluster", a
   await writeFile(join(directory, "restored.json"), "{}");
   const store = await openAgentStateStore(state, "shop-0");
   await store.save({ ...store.durable, term: 1 });
-  expect([store.restored, (await openAgentStateStore(state, "shop-0")).restored]).toEqual([true, true]);
+  expect([store.isRestored, (await openAgentStateStore(state, "shop-0")).isRestored]).toEqual([true, true]);
   await store.save({
     ...store.durable,
     config: { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 },
   });
-  expect([store.restored, await readdir(directory)]).toEqual([false, ["agent"]]);
+  expect([store.isRestored, await readdir(directory)]).toEqual([false, ["agent"]]);
   await store.save({ ...store.durable, config: undefined });
-  expect((await openAgentStateStore(state, "shop-0")).restored).toBe(false);
+  expect((await openAgentStateStore(state, "shop-0")).isRestored).toBe(false);
 });
 
-const damaged: { name: string; change: (text: string) => string; says: RegExp }[] = [
-  { name: "empty file", change: () => "", says: /not JSON/ },
-  { name: "half a file", change: (text) => text.slice(0, 80), says: /not JSON/ },
-  { name: "a later format", change: (text) => text.replace('"format": 1', '"format": 2'), says: /format 2/ },
+const damaged: { name: string; change: (text: string) => string; expectedMessage: RegExp }[] = [
+  { name: "empty file", change: () => "", expectedMessage: /not JSON/ },
+  { name: "half a file", change: (text) => text.slice(0, 80), expectedMessage: /not JSON/ },
+  {
+    name: "a later format",
+    change: (text) => text.replace('"format": 1', '"format": 2'),
+    expectedMessage: /format 2/,
+  },
   {
     name: "no term",
     change: (text) => text.replace('"term"', '"trem"'),
-    says: /"term", expected a non-negative integer/,
+    expectedMessage: /"term", expected a non-negative integer/,
   },
   {
     name: "a negative term",
     change: (text) => text.replace('"term": 0', '"term": -1'),
-    says: /-1 in "term"/,
+    expectedMessage: /-1 in "term"/,
   },
   {
     name: "no member id",
     change: (text) => text.replace(/"memberId": "[^"]*"/, '"memberId": ""'),
-    says: /memberId/,
+    expectedMessage: /memberId/,
   },
   {
     name: "no GTID set",
     change: (text) => text.replace('"quarantined": ""', '"quarantined": "x"'),
-    says: /quarantined/,
+    expectedMessage: /quarantined/,
   },
-  { name: "a list", change: () => "[]", says: /no object "state"/ },
+  { name: "a list", change: () => "[]", expectedMessage: /no object "state"/ },
 ];
 test.each(damaged)(
   "a corrupt state.json ($name) prevents startup and is left unchanged",
-  async ({ change, says }) => {
+  async ({ change, expectedMessage }) => {
     await openAgentStateStore(directory, "shop-0");
     const broken = change(await readFile(file(), "utf8"));
     await writeFile(file(), broken);
-    await expect(openAgentStateStore(directory, "shop-0")).rejects.toThrow(says);
+    await expect(openAgentStateStore(directory, "shop-0")).rejects.toThrow(expectedMessage);
     expect(await readFile(file(), "utf8")).toBe(broken);
   },
 );
@@ -101,12 +105,12 @@ test("state.json from the first release is read and rewritten without loss", asy
   const { openedTerm, relinquished, ...stored } = JSON.parse(text).durable;
   expect([openedTerm, relinquished]).toEqual([0, 0]);
   expect(store.durable).toEqual(stored);
-  expect(store.host).toEqual({
+  expect(store.bootRecord).toEqual({
     bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a",
     relaxed: true,
     running: true,
   });
-  await store.saveHost(store.host);
+  await store.saveHost(store.bootRecord);
   expect(JSON.parse(await readFile(file(), "utf8")).durable).toEqual(stored);
 });
 

@@ -23,11 +23,11 @@ import { AtomicStateFile } from "./stateFile";
 
 export interface AgentStateStore {
   readonly durable: DurableRaftState;
-  readonly host: HostBootRecord;
+  readonly bootRecord: HostBootRecord;
   /** See `mustVolumeHaveData` in record.ts. */
   readonly mustHaveData: boolean;
   /** The data comes from a backup, and the member has not joined a cluster since. */
-  readonly restored: boolean;
+  readonly isRestored: boolean;
   /** Resolves once the state is on disk (I3, I4). If it rejects, the agent must not continue. */
   save(durable: DurableRaftState): Promise<void>;
   saveHost(host: HostBootRecord): Promise<void>;
@@ -44,7 +44,7 @@ export async function openAgentStateStore(directory: string, instance: string): 
     directory,
     found ?? createAgentStateRecord(instance, randomBytes(4).toString("hex")),
   );
-  if (found === undefined) await store.saveHost(store.host);
+  if (found === undefined) await store.saveHost(store.bootRecord);
   return store;
 }
 
@@ -59,7 +59,7 @@ export async function updateAgentStateFile(
   const found = await readRecord(directory);
   if (found === undefined) throw new Error(`${directory} has no state.json`);
   await replaceFileAtomically(getStatePath(directory), formatAgentStateRecord(change(found)), {
-    synced: "contentAndName",
+    durability: "contentAndName",
   });
 }
 
@@ -93,7 +93,7 @@ class FileStore implements AgentStateStore {
   get durable(): DurableRaftState {
     return this.record.durable;
   }
-  get host(): HostBootRecord {
+  get bootRecord(): HostBootRecord {
     return this.record.host;
   }
 
@@ -101,7 +101,7 @@ class FileStore implements AgentStateStore {
     return mustVolumeHaveData(this.record);
   }
 
-  get restored(): boolean {
+  get isRestored(): boolean {
     return this.hasRestoreMarker && this.record.durable.config === undefined;
   }
 

@@ -21,16 +21,16 @@ import { getCanaryBundlePath } from "./protocol";
 export class AgentChildProcess {
   private child: ChildProcess | undefined;
   private backOff: AgentRestartBackoff = INITIAL_AGENT_RESTART_BACKOFF;
-  private timer: NodeJS.Timeout | undefined;
+  private restartTimer: NodeJS.Timeout | undefined;
   /** Times a canary bundle: first the deadline to connect, then the period before its promotion. */
   private canaryTimer: NodeJS.Timeout | undefined;
   private isShuttingDown = false;
   private bundles: AgentBundleState | undefined;
 
   constructor(
-    private readonly command: AgentCommand & { readonly printed: PodLogFormatter },
+    private readonly command: AgentCommand & { readonly logFormatter: PodLogFormatter },
     private readonly env: Readonly<Record<string, string>>,
-    private readonly onEnd: () => void,
+    private readonly onExit: () => void,
     private readonly log: (text: string) => void,
   ) {
     if (command.bundle === undefined) return;
@@ -44,12 +44,12 @@ export class AgentChildProcess {
 
   /** Why the last bundle that was sent is not in use. */
   get rejectionReason(): string | undefined {
-    return this.bundles?.refused;
+    return this.bundles?.rejectionReason;
   }
 
   start(): void {
-    this.timer = undefined;
-    const [program = "", ...args] = this.command.words;
+    this.restartTimer = undefined;
+    const [program = "", ...args] = this.command.args;
     this.bundles = this.bundles && recordAgentStart(this.bundles);
     const bundle = this.bundles === undefined ? [] : [selectBundleToRun(this.bundles)];
     const startedAt = performance.now();
@@ -59,21 +59,21 @@ export class AgentChildProcess {
       stdio: ["ignore", "pipe", "pipe"],
     });
     this.child = child;
-    const { printed } = this.command;
-    forwardOutputLines(child.stdout, createPodLogPrinter(printed, "agent", process.stdout));
-    forwardOutputLines(child.stderr, createPodLogPrinter(printed, "agent", process.stderr));
+    const { logFormatter } = this.command;
+    forwardOutputLines(child.stdout, createPodLogPrinter(logFormatter, "agent", process.stdout));
+    forwardOutputLines(child.stderr, createPodLogPrinter(logFormatter, "agent", process.stderr));
     const handleExit = (exitStatus: string): void => {
       if (this.child !== child) return;
       this.child = undefined;
       this.log(`agent ${child.pid ?? "?"} exited: ${exitStatus}`);
       this.recordExit(exitStatus);
-      this.onEnd();
+      this.onExit();
       if (!this.isShuttingDown) this.restart(performance.now() - startedAt);
     };
     child.once("error", (error) => handleExit(error.message));
     child.once("exit", (code, signal) => handleExit(signal ?? `code ${code}`));
     this.log(`agent started, pid ${child.pid ?? "?"}`);
-    if (this.bundles?.trial !== undefined)
+    if (this.bundles?.canaryPath !== undefined)
       this.setCanaryTimer(CANARY_CONNECT_TIMEOUT_MS, () => child.kill("SIGKILL"));
   }
 
@@ -87,26 +87,26 @@ export class AgentChildProcess {
   }
 
   onConnected(): void {
-    if (this.bundles?.trial !== undefined && this.canaryTimer !== undefined)
+    if (this.bundles?.canaryPath !== undefined && this.canaryTimer !== undefined)
       this.setCanaryTimer(CANARY_STABLE_AFTER_MS, () => this.promoteCanary());
   }
 
-  private setCanaryTimer(ms: number, then: () => void): void {
+  private setCanaryTimer(ms: number, callback: () => void): void {
     clearTimeout(this.canaryTimer);
-    this.canaryTimer = setTimeout(then, ms);
+    this.canaryTimer = setTimeout(callback, ms);
   }
 
   private promoteCanary(): void {
     this.canaryTimer = undefined;
     const { bundles } = this;
-    if (bundles?.trial === undefined) return;
+    if (bundles?.canaryPath === undefined) return;
     try {
-      renameSync(bundles.trial, bundles.proven);
+      renameSync(bundles.canaryPath, bundles.stablePath);
       this.bundles = promoteCanaryBundle(bundles);
-      this.log(`agent update: ${bundles.trial} is stable and has replaced ${bundles.proven}`);
+      this.log(`agent update: ${bundles.canaryPath} is stable and has replaced ${bundles.stablePath}`);
     } catch (error) {
       this.log(
-        `agent update: ${bundles.trial} is stable, but failed to replace ${bundles.proven}: ${String(error)}`,
+        `agent update: ${bundles.canaryPath} is stable, but failed to replace ${bundles.stablePath}: ${String(error)}`,
       );
     }
   }
@@ -117,20 +117,20 @@ export class AgentChildProcess {
     const before = this.bundles;
     if (before === undefined) return;
     this.bundles = recordAgentExit(before, exitStatus);
-    if (before.trial === undefined || this.bundles.trial !== undefined) return;
+    if (before.canaryPath === undefined || this.bundles.canaryPath !== undefined) return;
     this.backOff = INITIAL_AGENT_RESTART_BACKOFF;
-    rmSync(before.trial, { force: true });
-    this.log(`agent update: rolled back to ${before.proven}: ${this.bundles.refused}`);
+    rmSync(before.canaryPath, { force: true });
+    this.log(`agent update: rolled back to ${before.stablePath}: ${this.bundles.rejectionReason}`);
   }
 
   private restart(livedMs: number): void {
     const { waitMs, next } = planAgentRestart(this.backOff, livedMs);
     this.backOff = next;
-    this.timer = setTimeout(() => this.start(), waitMs);
+    this.restartTimer = setTimeout(() => this.start(), waitMs);
   }
 
   /** Restarts the agent so that it loads a new bundle. mysqld keeps serving. */
-  renew(): void {
+  restartWithNewBundle(): void {
     this.child?.kill("SIGTERM");
   }
 
@@ -139,8 +139,8 @@ export class AgentChildProcess {
    * shutdown.
    */
   disableRestarts(): void {
-    if (this.timer !== undefined) {
-      clearTimeout(this.timer);
+    if (this.restartTimer !== undefined) {
+      clearTimeout(this.restartTimer);
       this.start();
     }
     this.isShuttingDown = true;

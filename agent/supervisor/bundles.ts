@@ -5,14 +5,14 @@
  * run for a while. If it exits too often before that, or never connects, the stable bundle is used again.
  */
 export interface AgentBundleState {
-  readonly proven: string;
-  readonly trial?: string;
+  readonly stablePath: string;
+  readonly canaryPath?: string;
   /** The running agent was started from the canary. The exit of an older agent does not count against it. */
-  readonly tried: boolean;
+  readonly isCanaryRunning: boolean;
   /** How often the canary has exited. */
-  readonly failures: number;
+  readonly canaryFailures: number;
   /** Why the last canary was rejected. */
-  readonly refused?: string;
+  readonly rejectionReason?: string;
 }
 
 const MAX_ATTEMPTS = 3;
@@ -20,31 +20,32 @@ const MAX_ATTEMPTS = 3;
 export const CANARY_STABLE_AFTER_MS = 5_000;
 export const CANARY_CONNECT_TIMEOUT_MS = 20_000;
 
-export const createStableBundleState = (proven: string): AgentBundleState => ({
-  proven,
-  tried: false,
-  failures: 0,
+export const createStableBundleState = (stablePath: string): AgentBundleState => ({
+  stablePath,
+  isCanaryRunning: false,
+  canaryFailures: 0,
 });
 
-export const selectBundleToRun = ({ proven, trial }: AgentBundleState): string => trial ?? proven;
+export const selectBundleToRun = ({ stablePath, canaryPath }: AgentBundleState): string =>
+  canaryPath ?? stablePath;
 
-export function stageCanaryBundle({ proven }: AgentBundleState, trial: string): AgentBundleState {
-  return { proven, trial, tried: false, failures: 0 };
+export function stageCanaryBundle({ stablePath }: AgentBundleState, canaryPath: string): AgentBundleState {
+  return { stablePath, canaryPath, isCanaryRunning: false, canaryFailures: 0 };
 }
 
 export const recordAgentStart = (bundles: AgentBundleState): AgentBundleState => ({
   ...bundles,
-  tried: bundles.trial !== undefined,
+  isCanaryRunning: bundles.canaryPath !== undefined,
 });
 
 export function recordAgentExit(bundles: AgentBundleState, exitStatus: string): AgentBundleState {
-  if (!bundles.tried) return bundles;
-  const failures = bundles.failures + 1;
-  if (failures < MAX_ATTEMPTS) return { ...bundles, failures };
-  const refused = `the new agent exited shortly after starting on all ${MAX_ATTEMPTS} attempts; last exit: ${exitStatus}`;
-  return { ...createStableBundleState(bundles.proven), refused };
+  if (!bundles.isCanaryRunning) return bundles;
+  const canaryFailures = bundles.canaryFailures + 1;
+  if (canaryFailures < MAX_ATTEMPTS) return { ...bundles, canaryFailures };
+  const rejectionReason = `the new agent exited shortly after starting on all ${MAX_ATTEMPTS} attempts; last exit: ${exitStatus}`;
+  return { ...createStableBundleState(bundles.stablePath), rejectionReason };
 }
 
 /** The caller has already moved the canary's file to the stable path. */
-export const promoteCanaryBundle = ({ proven }: AgentBundleState): AgentBundleState =>
-  createStableBundleState(proven);
+export const promoteCanaryBundle = ({ stablePath }: AgentBundleState): AgentBundleState =>
+  createStableBundleState(stablePath);

@@ -22,8 +22,8 @@ test("records a crash with its last errors, and reports it in the next container
     how: "exited unexpectedly: SIGSEGV",
     errors: [2, 3, 4, 5, 6].map((i) => `[ERROR] ${i}`),
   };
-  expect(recorder.end).toEqual(end);
-  expect(new MysqldCrashRecorder(file(), LATER).end).toEqual(end);
+  expect(recorder.lastCrash).toEqual(end);
+  expect(new MysqldCrashRecorder(file(), LATER).lastCrash).toEqual(end);
 });
 
 test("a requested exit does not replace the previous crash report", async () => {
@@ -34,7 +34,10 @@ test("a requested exit does not replace the previous crash report", async () => 
   recorder.recordError("[ERROR] while it stops");
   recorder.recordExit(undefined, LATER);
   await recorder.waitUntilSaved();
-  expect(new MysqldCrashRecorder(file(), LATER).end).toMatchObject({ at: NOON.toISOString(), errors: [] });
+  expect(new MysqldCrashRecorder(file(), LATER).lastCrash).toMatchObject({
+    at: NOON.toISOString(),
+    errors: [],
+  });
 });
 
 test("reports the last errors of a mysqld that was terminated with its container", async () => {
@@ -42,7 +45,7 @@ test("reports the last errors of a mysqld that was terminated with its container
   recorder.recordStart();
   recorder.recordError("[ERROR] out of memory");
   await recorder.waitUntilSaved();
-  expect(new MysqldCrashRecorder(file(), LATER).end).toEqual({
+  expect(new MysqldCrashRecorder(file(), LATER).lastCrash).toEqual({
     at: LATER.toISOString(),
     errors: ["[ERROR] out of memory"],
     how: "was terminated together with its container; the cause was not recorded",
@@ -50,7 +53,7 @@ test("reports the last errors of a mysqld that was terminated with its container
 });
 
 test("reports no crash if the state file cannot be read", () =>
-  expect(new MysqldCrashRecorder(folder).end).toBeUndefined());
+  expect(new MysqldCrashRecorder(folder).lastCrash).toBeUndefined());
 
 test.each([
   ["is observed", true],
@@ -66,5 +69,5 @@ test.each([
   vi.advanceTimersByTime(3_000);
   if (isObserved) recorder.recordExit("exited unexpectedly: SIGKILL", NOON);
   await recorder.waitUntilSaved();
-  expect(new MysqldCrashRecorder(file(), LATER).end?.errors).toEqual(["[ERROR] recent"]);
+  expect(new MysqldCrashRecorder(file(), LATER).lastCrash?.errors).toEqual(["[ERROR] recent"]);
 });

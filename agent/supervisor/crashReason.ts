@@ -29,14 +29,14 @@ const MAX_ERROR_AGE_MS = 10_000;
 interface LoggedError {
   readonly line: string;
   /** Monotonic time in milliseconds. */
-  readonly at: number;
+  readonly loggedAt: number;
 }
 
 export class MysqldCrashRecorder {
   private state: StoredState;
   private readonly writer: BackgroundJsonWriter;
-  private recent: readonly LoggedError[] = [];
-  private expiry: NodeJS.Timeout | undefined;
+  private recentErrors: readonly LoggedError[] = [];
+  private expiryTimer: NodeJS.Timeout | undefined;
 
   constructor(file: string, now = new Date()) {
     this.writer = new BackgroundJsonWriter(file);
@@ -49,24 +49,24 @@ export class MysqldCrashRecorder {
     this.state = { ...found, runs: false, ...(end && { end }) };
   }
 
-  get end(): MysqldCrashReport | undefined {
+  get lastCrash(): MysqldCrashReport | undefined {
     return this.state.end;
   }
 
   recordStart(): void {
-    this.recent = [];
+    this.recentErrors = [];
     this.save({ ...this.state, runs: true, errors: [] });
   }
 
   recordError(line: string): void {
-    const error = { line: line.slice(0, MAX_ERROR_LENGTH), at: performance.now() };
-    this.recent = [...this.recent, error].slice(-MAX_ERRORS);
+    const error = { line: line.slice(0, MAX_ERROR_LENGTH), loggedAt: performance.now() };
+    this.recentErrors = [...this.recentErrors, error].slice(-MAX_ERRORS);
     this.saveRecentErrors();
   }
 
   /** `how` is undefined for a requested exit. */
   recordExit(how: string | undefined, now = new Date()): void {
-    clearTimeout(this.expiry);
+    clearTimeout(this.expiryTimer);
     const errors = this.listRecentErrors().map(({ line }) => line);
     const end = how === undefined ? this.state.end : { at: now.toISOString(), how, errors };
     this.save({ runs: false, errors, ...(end && { end }) });
@@ -78,18 +78,18 @@ export class MysqldCrashRecorder {
   }
 
   private listRecentErrors(): readonly LoggedError[] {
-    return this.recent.filter(({ at }) => performance.now() - at < MAX_ERROR_AGE_MS);
+    return this.recentErrors.filter(({ loggedAt }) => performance.now() - loggedAt < MAX_ERROR_AGE_MS);
   }
 
   /** Errors are removed from the file as they expire, because the next supervisor cannot date the exit. */
   private saveRecentErrors(): void {
-    clearTimeout(this.expiry);
+    clearTimeout(this.expiryTimer);
     const recent = this.listRecentErrors();
     this.save({ ...this.state, errors: recent.map(({ line }) => line) });
     const [oldest] = recent;
     if (oldest === undefined) return;
-    const remainingMs = oldest.at + MAX_ERROR_AGE_MS - performance.now();
-    this.expiry = setTimeout(() => this.saveRecentErrors(), remainingMs).unref();
+    const remainingMs = oldest.loggedAt + MAX_ERROR_AGE_MS - performance.now();
+    this.expiryTimer = setTimeout(() => this.saveRecentErrors(), remainingMs).unref();
   }
 
   private save(state: StoredState): void {

@@ -13,19 +13,21 @@ const ERROR =
   "2026-11-21T09:41:07.512340Z 0 [ERROR] [MY-010131] [Server] TCP/IP, --shared-memory, or --named-pipe should be configured";
 
 test("the text format prefixes each line with the name of its process or log", () => {
-  const printed = new PodLogFormatter(names, file);
-  expect(printed.line("mysqld", ERROR)).toBe(`mysqld | ${ERROR}`);
-  expect(printed.line("agent", '{"level":"info"}')).toBe('agent | {"level":"info"}');
-  expect(printed.line("agent", '{"log":"slow","seconds":2}')).toBe('slow | {"log":"slow","seconds":2}');
+  const formatter = new PodLogFormatter(names, file);
+  expect(formatter.formatLine("mysqld", ERROR)).toBe(`mysqld | ${ERROR}`);
+  expect(formatter.formatLine("agent", '{"level":"info"}')).toBe('agent | {"level":"info"}');
+  expect(formatter.formatLine("agent", '{"log":"slow","seconds":2}')).toBe(
+    'slow | {"log":"slow","seconds":2}',
+  );
 });
 
 test("the JSON format applies to every process and survives a restart", async () => {
   const first = new PodLogFormatter(names, file);
   first.set({ json: true, errorsOff: false });
   await first.waitUntilSaved();
-  const printed = new PodLogFormatter(names, file);
+  const formatter = new PodLogFormatter(names, file);
   const parsed = (program: "mysqld" | "agent" | "supervisor", line: string): unknown =>
-    JSON.parse(printed.line(program, line) ?? "");
+    JSON.parse(formatter.formatLine(program, line) ?? "");
   expect(parsed("mysqld", ERROR)).toEqual({
     log: "error",
     time: "2026-11-21T09:41:07.512340Z",
@@ -47,16 +49,16 @@ test("the JSON format applies to every process and survives a restart", async ()
     level: "info",
     msg: "x",
   });
-  expect(printed.line("agent", '{"log":"slow","seconds":2}')).toBe('{"log":"slow","seconds":2}');
+  expect(formatter.formatLine("agent", '{"log":"slow","seconds":2}')).toBe('{"log":"slow","seconds":2}');
   expect(parsed("agent", "TypeError: x")).toMatchObject({ log: "agent", msg: "TypeError: x" });
 });
 
 test("suppresses only the MySQL error log, and returns to the defaults when the settings are cleared", async () => {
-  const printed = new PodLogFormatter(names, file);
-  printed.set({ json: false, errorsOff: true });
-  expect(printed.line("mysqld", ERROR)).toBeUndefined();
-  expect(printed.line("supervisor", "x")).toBe("supervisor | x");
-  printed.set({ json: false, errorsOff: false });
-  await printed.waitUntilSaved();
+  const formatter = new PodLogFormatter(names, file);
+  formatter.set({ json: false, errorsOff: true });
+  expect(formatter.formatLine("mysqld", ERROR)).toBeUndefined();
+  expect(formatter.formatLine("supervisor", "x")).toBe("supervisor | x");
+  formatter.set({ json: false, errorsOff: false });
+  await formatter.waitUntilSaved();
   expect(new PodLogFormatter(names, file).current).toEqual({ json: false, errorsOff: false });
 });

@@ -61,7 +61,7 @@ export class PodLogFormatter {
   }
 
   /** Formats a line. Returns undefined if the line is suppressed. */
-  line(program: ProcessName, line: string): string | undefined {
+  formatLine(program: ProcessName, line: string): string | undefined {
     if (program === "mysqld" && this.settings.errorsOff) return undefined;
     if (!this.settings.json) return `${QUERY_LOG_LINE.exec(line)?.[1] ?? program} | ${line}`;
     if (program === "agent" && line.startsWith("{") && line.endsWith("}")) return this.formatAgentLine(line);

@@ -21,14 +21,14 @@ import { readSupervisorOptions, type SupervisorOptions } from "./options";
 import type { SupervisorResponse, SupervisorRequest, SupervisorState, MessageToSupervisor } from "./protocol";
 
 const { PORPOISE_CLUSTER: cluster, PORPOISE_INSTANCE: instance, PORPOISE_DATA: data = "/data" } = process.env;
-const printed = new PodLogFormatter(
+const logFormatter = new PodLogFormatter(
   { ...(cluster !== undefined && { cluster }), ...(instance !== undefined && { instance }) },
   `${data}/agent/output.json`,
 );
 
-const lastWords = new MysqldCrashRecorder(`${data}/agent/last-end.json`);
+const crashRecorder = new MysqldCrashRecorder(`${data}/agent/last-end.json`);
 
-const log = createPodLogPrinter(printed, "supervisor", process.stderr);
+const log = createPodLogPrinter(logFormatter, "supervisor", process.stderr);
 
 /** How long the supervisor waits for killed processes after the shutdown deadline. */
 const FORCED_EXIT_DELAY_MS = 5_000;
@@ -43,9 +43,11 @@ class Supervisor {
   private shutdownDeadline: number | undefined;
 
   constructor(private readonly options: SupervisorOptions) {
-    const holder = options.isHeld ? installMemoryHolderLibrary(dirname(options.socket)) : undefined;
+    const memoryHolderPath = options.usesMemoryHolder
+      ? installMemoryHolderLibrary(dirname(options.socket))
+      : undefined;
     this.mysqld = new MysqldChildProcess(
-      { ...options, holder, printed, lastWords },
+      { ...options, memoryHolderPath, logFormatter, crashRecorder },
       (exit) => {
         this.socketServer.send({ notice: "exit", exit });
         this.exitIfShutdownComplete();
@@ -66,18 +68,23 @@ class Supervisor {
       PORPOISE_SUPERVISOR_SOCKET: options.socket,
       ...(bundle !== undefined && { PORPOISE_AGENT_BUNDLE: bundle }),
     };
-    this.agent = new AgentChildProcess({ ...options.agent, printed }, env, () => this.onAgentExit(), log);
+    this.agent = new AgentChildProcess(
+      { ...options.agent, logFormatter },
+      env,
+      () => this.onAgentExit(),
+      log,
+    );
     // During a node shutdown the readers of these streams may exit first. The supervisor must still stop
     // mysqld.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     process.on("SIGTERM", () => this.shutdown());
     process.on("SIGINT", () => this.shutdown());
-    process.on("SIGHUP", () => this.agent.renew());
+    process.on("SIGHUP", () => this.agent.restartWithNewBundle());
     this.socketServer.onListening(() => this.agent.start());
   }
 
   private async onMessage(message: MessageToSupervisor, isCurrent: () => boolean): Promise<void> {
-    if (message.do === "beat") return this.mysqld.beat(message.forMs, message.suspendMs);
+    if (message.do === "beat") return this.mysqld.renewLease(message.forMs, message.suspendMs);
     if (message.do === "suspend") return this.mysqld.endLease();
     const { id } = message;
     const response = await this.execute(message, isCurrent).then(
@@ -100,13 +107,13 @@ class Supervisor {
         if (!this.mysqld.signal(request.signal)) throw new Error("mysqld is not running");
         return;
       case "arm":
-        return this.mysqld.arm(request.armed);
+        return this.mysqld.setWatchdogArmed(request.armed);
       case "gone":
         return this.mysqld.waitUntilExited();
       case "bundle":
         return this.agent.tryBundle(request.path);
       case "output":
-        return printed.set(request.settings);
+        return logFormatter.set(request.settings);
       case "state":
         return;
     }
@@ -116,8 +123,15 @@ class Supervisor {
     const shuttingDown = this.shutdownDeadline !== undefined;
     const refusedBundle = this.agent.rejectionReason;
     const rssBytes = process.memoryUsage.rss();
-    const { end: lastEnd } = lastWords;
-    return { ...this.mysqld.state, shuttingDown, rssBytes, refusedBundle, lastEnd, output: printed.current };
+    const { lastCrash: lastEnd } = crashRecorder;
+    return {
+      ...this.mysqld.state,
+      shuttingDown,
+      rssBytes,
+      refusedBundle,
+      lastEnd,
+      output: logFormatter.current,
+    };
   }
 
   private shutdown(): void {
@@ -162,7 +176,7 @@ class Supervisor {
     this.socketServer.close();
     // An unresponsive volume must not delay the exit.
     setTimeout(() => process.exit(0), WRITE_TIMEOUT_MS);
-    void lastWords.waitUntilSaved().then(() => process.exit(0));
+    void crashRecorder.waitUntilSaved().then(() => process.exit(0));
   }
 }
 

@@ -21,7 +21,7 @@ import {
 import { suspendProcess, type ProcessSuspension } from "./suspension";
 import {
   DISARMED_WATCHDOG,
-  judgeLease,
+  evaluateLease,
   armWatchdog,
   extendWatchdogLease,
   type LeaseWatchdog,
@@ -58,11 +58,11 @@ type Pipes = readonly [null, stdout: Readable, stderr: Readable, held: Readable]
 interface RunningMysqld {
   readonly child: ChildProcess;
   /** Resolves when the process has been reaped and its memory is free. */
-  readonly left: Promise<void>;
+  readonly fullyExited: Promise<void>;
   readonly pid: number;
   readonly kind: MysqldRunKind;
-  wanted: boolean;
-  watchdog: boolean;
+  isExitRequested: boolean;
+  isKilledByWatchdog: boolean;
   suspension?: ProcessSuspension;
 }
 
@@ -70,19 +70,19 @@ export class MysqldChildProcess {
   private running: RunningMysqld | undefined;
   private lastExit: MysqldExit | undefined;
   private watchdog: LeaseWatchdog = DISARMED_WATCHDOG;
-  private timer: NodeJS.Timeout | undefined;
+  private leaseTimer: NodeJS.Timeout | undefined;
   private exitPollTimer: NodeJS.Timeout | undefined;
   /** Processes that can no longer do anything but are not reaped yet, or still hold memory. */
-  private readonly exiting = new Set<Promise<void>>();
-  private holders = 0;
-  private complaints: readonly string[] = [];
+  private readonly exitingProcesses = new Set<Promise<void>>();
+  private memoryHolderCount = 0;
+  private loggedErrors: readonly string[] = [];
 
   constructor(
-    private readonly options: Pick<SupervisorOptions, "graceMs"> & {
+    private readonly options: Pick<SupervisorOptions, "watchdogGraceMs"> & {
       /** The path of the memory holder library (holder.c). If it is undefined, mysqld gets no holder. */
-      readonly holder?: string;
-      readonly printed: PodLogFormatter;
-      readonly lastWords: MysqldCrashRecorder;
+      readonly memoryHolderPath?: string;
+      readonly logFormatter: PodLogFormatter;
+      readonly crashRecorder: MysqldCrashRecorder;
     },
     private readonly onExit: (exit: MysqldExit) => void,
     /** Called when a mysqld that was reported dead has released all its resources. */
@@ -97,24 +97,24 @@ export class MysqldChildProcess {
       armed: this.watchdog.armed,
       canSuspend: true,
       lastExit: this.lastExit,
-      complaints: this.complaints,
+      complaints: this.loggedErrors,
     };
   }
 
   /** Whether a mysqld process exists, even a dying one. */
   get isPresent(): boolean {
-    return this.running !== undefined || this.exiting.size > 0;
+    return this.running !== undefined || this.exitingProcesses.size > 0;
   }
 
   /** Resolves when no dead mysqld holds file locks or memory any longer. @throws Error after 60 s */
   async waitUntilExited(): Promise<void> {
-    if (this.exiting.size === 0) return;
+    if (this.exitingProcesses.size === 0) return;
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<never>((_, reject) => {
-      const why = `the previous mysqld process has not finished exiting after ${EXIT_TIMEOUT_MS / 1000} s; check whether its volume is unresponsive`;
-      timer = setTimeout(() => reject(new Error(why)), EXIT_TIMEOUT_MS);
+      const reason = `the previous mysqld process has not finished exiting after ${EXIT_TIMEOUT_MS / 1000} s; check whether its volume is unresponsive`;
+      timer = setTimeout(() => reject(new Error(reason)), EXIT_TIMEOUT_MS);
     });
-    await Promise.race([Promise.all(this.exiting), timeout]).finally(() => clearTimeout(timer));
+    await Promise.race([Promise.all(this.exitingProcesses), timeout]).finally(() => clearTimeout(timer));
   }
 
   /**
@@ -139,25 +139,32 @@ export class MysqldChildProcess {
       stdio: ["ignore", "pipe", "pipe", "pipe"],
     });
     const [, stdout, stderr, held] = child.stdio as unknown as Pipes;
-    const left = waitForFullExit(child, held);
+    const fullyExited = waitForFullExit(child, held);
     const { pid } = child;
     if (pid !== undefined) {
       // Record the process synchronously. Other requests that waited for the same exit run next, and must not
       // start a second mysqld that no agent can fence.
-      this.running = { child, left, pid, kind: request.kind, wanted: false, watchdog: false };
+      this.running = {
+        child,
+        fullyExited,
+        pid,
+        kind: request.kind,
+        isExitRequested: false,
+        isKilledByWatchdog: false,
+      };
       yieldToAgent(pid);
     }
-    const complaints: string[] = [];
-    this.complaints = complaints;
-    const { printed, lastWords } = this.options;
-    if (request.kind === "serve") lastWords.recordStart();
+    const loggedErrors: string[] = [];
+    this.loggedErrors = loggedErrors;
+    const { logFormatter, crashRecorder } = this.options;
+    if (request.kind === "serve") crashRecorder.recordStart();
     const recordError = (line: string): void => {
       if (!ERROR_LINE.test(line)) return;
-      if (complaints.length < MAX_ERROR_LINES) complaints.push(line.slice(0, 1_000));
-      if (request.kind === "serve") lastWords.recordError(line);
+      if (loggedErrors.length < MAX_ERROR_LINES) loggedErrors.push(line.slice(0, 1_000));
+      if (request.kind === "serve") crashRecorder.recordError(line);
     };
-    forwardOutputLines(stdout, createPodLogPrinter(printed, "mysqld", process.stdout));
-    forwardOutputLines(stderr, createPodLogPrinter(printed, "mysqld", process.stderr), recordError);
+    forwardOutputLines(stdout, createPodLogPrinter(logFormatter, "mysqld", process.stdout));
+    forwardOutputLines(stderr, createPodLogPrinter(logFormatter, "mysqld", process.stderr), recordError);
     // Register before the next await, so that the exit of a short-lived process is not missed.
     child.once("exit", (code, signal) => this.handleExit(child, code, signal));
     await new Promise<void>((resolve, reject) => {
@@ -172,32 +179,32 @@ export class MysqldChildProcess {
    * first.
    */
   private buildPreloadEnv(kind: MysqldRunKind): NodeJS.ProcessEnv {
-    const { holder } = this.options;
-    if (holder === undefined || kind !== "serve") return {};
-    this.holders += 1;
-    if (this.holders > MAX_HOLDERS) {
+    const { memoryHolderPath } = this.options;
+    if (memoryHolderPath === undefined || kind !== "serve") return {};
+    this.memoryHolderCount += 1;
+    if (this.memoryHolderCount > MAX_HOLDERS) {
       this.log(
         `mysqld has been started more than ${MAX_HOLDERS} times in this container; until the pod is restarted, clients will take longer to notice a crash`,
       );
       return {};
     }
     const { LD_PRELOAD: others } = process.env;
-    return { LD_PRELOAD: others ? `${others}:${holder}` : holder };
+    return { LD_PRELOAD: others ? `${others}:${memoryHolderPath}` : memoryHolderPath };
   }
 
   /** Returns false if mysqld is not running. */
   signal(signal: NodeJS.Signals): boolean {
     if (this.running === undefined) return false;
-    this.running.wanted = true;
+    this.running.isExitRequested = true;
     this.running.child.kill(signal);
     return true;
   }
 
   /** Only a renewed lease resumes a suspended mysqld (I7). */
-  beat(forMs: number, suspendMs = 0): void {
+  renewLease(forMs: number, maxSuspendMs = 0): void {
     if (forMs <= 0) return;
-    this.watchdog = { ...extendWatchdogLease(this.watchdog, performance.now(), forMs), suspendMs };
-    if (this.running?.suspension === undefined) this.schedule();
+    this.watchdog = { ...extendWatchdogLease(this.watchdog, performance.now(), forMs), maxSuspendMs };
+    if (this.running?.suspension === undefined) this.scheduleLeaseCheck();
     else this.checkLease();
   }
 
@@ -205,28 +212,29 @@ export class MysqldChildProcess {
   endLease(): void {
     // The agent has sent SIGSTOP, and without an armed watchdog nothing would ever resume or kill mysqld.
     if (!this.watchdog.armed) return this.killByWatchdog("its lease has expired");
-    this.watchdog = { ...this.watchdog, until: Math.min(this.watchdog.until, performance.now()) };
+    this.watchdog = { ...this.watchdog, expiresAt: Math.min(this.watchdog.expiresAt, performance.now()) };
     // A renewal that was read late may have resumed mysqld after the agent's signal, so it is sent again.
     this.checkLease();
   }
 
   /** A new agent never resumes leadership, so its predecessor's lease cannot be renewed. */
   forbidSuspension(): void {
-    this.watchdog = { ...this.watchdog, suspendMs: 0 };
+    this.watchdog = { ...this.watchdog, maxSuspendMs: 0 };
     if (this.running?.suspension !== undefined) this.checkLease();
   }
 
-  arm(armed: boolean): void {
+  setWatchdogArmed(armed: boolean): void {
     if (!armed && this.running?.suspension !== undefined)
       this.killByWatchdog("the agent stepped down while mysqld was suspended");
     this.watchdog = armed
-      ? armWatchdog(this.watchdog, performance.now(), this.options.graceMs)
+      ? armWatchdog(this.watchdog, performance.now(), this.options.watchdogGraceMs)
       : DISARMED_WATCHDOG;
-    this.schedule();
+    this.scheduleLeaseCheck();
     clearInterval(this.exitPollTimer);
-    const isHeld = this.options.holder !== undefined && this.holders <= MAX_HOLDERS;
-    const everyMs = isHeld ? EXIT_POLL_MS.held : EXIT_POLL_MS.alone;
-    this.exitPollTimer = armed ? setInterval(() => this.detectEarlyExit(), everyMs) : undefined;
+    const hasMemoryHolder =
+      this.options.memoryHolderPath !== undefined && this.memoryHolderCount <= MAX_HOLDERS;
+    const intervalMs = hasMemoryHolder ? EXIT_POLL_MS.held : EXIT_POLL_MS.alone;
+    this.exitPollTimer = armed ? setInterval(() => this.detectEarlyExit(), intervalMs) : undefined;
   }
 
   /**
@@ -239,33 +247,33 @@ export class MysqldChildProcess {
     if (running === undefined || !isProcessDying(running.pid)) return;
     const { child } = running;
     child.kill("SIGKILL");
-    this.handleExit(child, null, running.watchdog ? "SIGKILL" : "dying");
+    this.handleExit(child, null, running.isKilledByWatchdog ? "SIGKILL" : "dying");
   }
 
   /** The timer is reset only when it fires, so a heartbeat does not cost a timer. */
-  private schedule(): void {
-    const verdict = judgeLease(this.watchdog, performance.now());
+  private scheduleLeaseCheck(): void {
+    const verdict = evaluateLease(this.watchdog, performance.now());
     if (!this.watchdog.armed) this.clearTimer();
-    else this.checkLeaseAfter(verdict.mysqld === "run" ? (verdict.forMs ?? 0) : 0);
+    else this.checkLeaseAfter(verdict.action === "run" ? (verdict.recheckAfterMs ?? 0) : 0);
   }
 
   private checkLeaseAfter(ms: number): void {
     // If this process was delayed, renewals may be waiting in its socket. Node.js reads them after the timers.
-    this.timer ??= setTimeout(() => setImmediate(() => this.checkLease()), ms);
+    this.leaseTimer ??= setTimeout(() => setImmediate(() => this.checkLease()), ms);
   }
 
   private clearTimer(): void {
-    clearTimeout(this.timer);
-    this.timer = undefined;
+    clearTimeout(this.leaseTimer);
+    this.leaseTimer = undefined;
   }
 
   private checkLease(): void {
     this.clearTimer();
-    const verdict = judgeLease(this.watchdog, performance.now());
-    if (verdict.mysqld === "kill") return this.killByWatchdog("its lease was not renewed in time");
-    if (verdict.mysqld === "suspend") this.suspend();
+    const verdict = evaluateLease(this.watchdog, performance.now());
+    if (verdict.action === "kill") return this.killByWatchdog("its lease was not renewed in time");
+    if (verdict.action === "suspend") this.suspend();
     else this.resume();
-    if (verdict.forMs !== undefined) this.checkLeaseAfter(verdict.forMs);
+    if (verdict.recheckAfterMs !== undefined) this.checkLeaseAfter(verdict.recheckAfterMs);
   }
 
   private suspend(): void {
@@ -285,13 +293,13 @@ export class MysqldChildProcess {
     this.log(`watchdog: resumed mysqld ${running.pid} after ${Math.round(ms)} ms, with a renewed lease`);
   }
 
-  private killByWatchdog(why: string): void {
+  private killByWatchdog(reason: string): void {
     this.watchdog = DISARMED_WATCHDOG;
     const { running } = this;
     if (running === undefined) return;
     running.suspension = running.suspension?.abandon();
-    running.watchdog = true;
-    this.log(`watchdog: killing mysqld ${running.pid} because ${why}`);
+    running.isKilledByWatchdog = true;
+    this.log(`watchdog: killing mysqld ${running.pid} because ${reason}`);
     running.child.kill("SIGKILL");
   }
 
@@ -300,19 +308,19 @@ export class MysqldChildProcess {
     if (running?.child !== child) return;
     this.running = undefined;
     running.suspension?.abandon();
-    const { left } = running;
-    this.exiting.add(left);
-    void left.then(() => {
-      this.exiting.delete(left);
+    const { fullyExited } = running;
+    this.exitingProcesses.add(fullyExited);
+    void fullyExited.then(() => {
+      this.exitingProcesses.delete(fullyExited);
       this.onFullyExited();
     });
-    this.arm(false);
-    const { pid, kind, wanted, watchdog } = running;
-    this.lastExit = { pid, kind, code, signal, wanted, watchdog };
-    const isPlanned = wanted || code === MYSQLD_RESTART_EXIT_CODE;
+    this.setWatchdogArmed(false);
+    const { pid, kind, isExitRequested, isKilledByWatchdog } = running;
+    this.lastExit = { pid, kind, code, signal, wanted: isExitRequested, watchdog: isKilledByWatchdog };
+    const isPlanned = isExitRequested || code === MYSQLD_RESTART_EXIT_CODE;
     if (kind === "serve")
-      this.options.lastWords.recordExit(isPlanned ? undefined : describeExit(this.lastExit));
-    this.log(`mysqld ${pid} exited: ${signal ?? `code ${code}`}${wanted ? " (requested)" : ""}`);
+      this.options.crashRecorder.recordExit(isPlanned ? undefined : describeExit(this.lastExit));
+    this.log(`mysqld ${pid} exited: ${signal ?? `code ${code}`}${isExitRequested ? " (requested)" : ""}`);
     this.onExit(this.lastExit);
   }
 }

@@ -1,6 +1,6 @@
 /** The agent's command line: `words`, followed by the bundle if it runs from one. */
 export interface AgentCommand {
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly bundle?: string;
 }
 
@@ -11,9 +11,9 @@ export interface SupervisorOptions {
   /** How long a shutdown may take before mysqld is killed. Below the pod's terminationGracePeriodSeconds. */
   readonly shutdownLimitMs: number;
   /** The length of the lease when the watchdog is armed before the first heartbeat. */
-  readonly graceMs: number;
+  readonly watchdogGraceMs: number;
   /** Whether mysqld gets a memory holder (holder.c). */
-  readonly isHeld: boolean;
+  readonly usesMemoryHolder: boolean;
 }
 
 /**
@@ -32,12 +32,12 @@ export function readSupervisorOptions(
   return {
     socket: env["PORPOISE_SUPERVISOR_SOCKET"] ?? "/run/mysqld/supervisor.sock",
     agent: parseAgentCommand(env["PORPOISE_AGENT_COMMAND"]) ?? {
-      words: [execPath, ...AGENT_HEAP_FLAGS],
+      args: [execPath, ...AGENT_HEAP_FLAGS],
       bundle: `${directory}/agent.js`,
     },
     shutdownLimitMs: readMilliseconds(env, "PORPOISE_SHUTDOWN_LIMIT_MS", 50_000),
-    graceMs: readMilliseconds(env, "PORPOISE_WATCHDOG_GRACE_MS", 1_000),
-    isHeld: env["PORPOISE_HOLDER"] !== "off",
+    watchdogGraceMs: readMilliseconds(env, "PORPOISE_WATCHDOG_GRACE_MS", 1_000),
+    usesMemoryHolder: env["PORPOISE_HOLDER"] !== "off",
   };
 }
 
@@ -45,11 +45,9 @@ export function readSupervisorOptions(
 function parseAgentCommand(text: string | undefined): AgentCommand | undefined {
   if (text === undefined) return undefined;
   const parsed: unknown = JSON.parse(text);
-  const words = Array.isArray(parsed)
-    ? parsed.filter((word): word is string => typeof word === "string")
-    : [];
-  if (words.length === 0) throw new Error("PORPOISE_AGENT_COMMAND must be a JSON array of strings");
-  return { words };
+  const args = Array.isArray(parsed) ? parsed.filter((arg): arg is string => typeof arg === "string") : [];
+  if (args.length === 0) throw new Error("PORPOISE_AGENT_COMMAND must be a JSON array of strings");
+  return { args };
 }
 
 function readMilliseconds(env: NodeJS.ProcessEnv, name: string, fallback: number): number {

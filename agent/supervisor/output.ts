@@ -31,8 +31,12 @@ export function forwardOutputLines(
 }
 
 export const createPodLogPrinter =
-  (formatter: PodLogFormatter, name: Parameters<PodLogFormatter["line"]>[0], to: NodeJS.WritableStream) =>
+  (
+    formatter: PodLogFormatter,
+    name: Parameters<PodLogFormatter["formatLine"]>[0],
+    to: NodeJS.WritableStream,
+  ) =>
   (line: string): void => {
-    const text = formatter.line(name, line);
+    const text = formatter.formatLine(name, line);
     if (text !== undefined) to.write(`${text}\n`);
   };

@@ -43,7 +43,8 @@ export interface AwaitMysqldExitRequest {
   readonly do: "gone";
 }
 /** A new bundle is stored next to the stable one until it is promoted or rejected. */
-export const getCanaryBundlePath = (proven: string): string => proven.replace(/[^/]*$/, "agent.next.js");
+export const getCanaryBundlePath = (stablePath: string): string =>
+  stablePath.replace(/[^/]*$/, "agent.next.js");
 
 /** Starts the next agent from this bundle, as a canary. Fails if the agent does not run from a bundle. */
 export interface TryAgentBundleRequest {

@@ -5,8 +5,8 @@
 import { rename, rm, writeFile } from "node:fs/promises";
 
 export class BackgroundJsonWriter {
-  private saving: Promise<void> = Promise.resolve();
-  private waiting: { content: object | undefined } | undefined;
+  private currentWrite: Promise<void> = Promise.resolve();
+  private queuedWrite: { content: object | undefined } | undefined;
 
   constructor(private readonly path: string) {}
 
@@ -15,14 +15,14 @@ export class BackgroundJsonWriter {
    * its volume logs errors faster than they can be saved.
    */
   save(content: object | undefined): void {
-    if (this.waiting) {
-      this.waiting.content = content;
+    if (this.queuedWrite) {
+      this.queuedWrite.content = content;
       return;
     }
-    const next = (this.waiting = { content });
-    this.saving = this.saving
+    const next = (this.queuedWrite = { content });
+    this.currentWrite = this.currentWrite
       .then(() => {
-        this.waiting = undefined;
+        this.queuedWrite = undefined;
         return next.content ? this.replace(JSON.stringify(next.content)) : rm(this.path, { force: true });
       })
       .catch(() => undefined);
@@ -30,7 +30,7 @@ export class BackgroundJsonWriter {
 
   /** Resolves when all pending writes have finished or failed. */
   waitUntilSaved(): Promise<void> {
-    return this.saving;
+    return this.currentWrite;
   }
 
   private async replace(text: string): Promise<void> {

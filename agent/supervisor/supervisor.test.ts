@@ -12,15 +12,15 @@ import {
 import { readSupervisorOptions } from "./options";
 import { createLineSplitter } from "./protocol";
 import { parseProcessActivity } from "./suspension";
-import { DISARMED_WATCHDOG, judgeLease, armWatchdog, extendWatchdogLease } from "./watchdog";
+import { DISARMED_WATCHDOG, evaluateLease, armWatchdog, extendWatchdogLease } from "./watchdog";
 
-const getWatchdogRemainingMs = (watchdog, now) => judgeLease(watchdog, now).forMs;
+const getWatchdogRemainingMs = (watchdog, now) => evaluateLease(watchdog, now).recheckAfterMs;
 
 test("I7: the watchdog suspends mysqld when its lease expires, and kills it when that has lasted too long", () => {
-  const armed = { armed: true, until: 1_000, suspendMs: 3_000 };
-  expect(judgeLease(armed, 999)).toEqual({ mysqld: "run", forMs: 1 });
-  expect(judgeLease(armed, 1_000)).toEqual({ mysqld: "suspend", forMs: 3_000 });
-  expect(judgeLease(armed, 4_000)).toEqual({ mysqld: "kill" });
+  const armed = { armed: true, expiresAt: 1_000, maxSuspendMs: 3_000 };
+  expect(evaluateLease(armed, 999)).toEqual({ action: "run", recheckAfterMs: 1 });
+  expect(evaluateLease(armed, 1_000)).toEqual({ action: "suspend", recheckAfterMs: 3_000 });
+  expect(evaluateLease(armed, 4_000)).toEqual({ action: "kill" });
 });
 
 test.each([
@@ -37,7 +37,7 @@ test("I7: for an older agent, the watchdog kills an armed mysqld when its lease 
   const armed = armWatchdog(extendWatchdogLease(DISARMED_WATCHDOG, 1_000, 600), 1_100, 200);
   expect(getWatchdogRemainingMs(armed, 1_100)).toBe(500);
   expect(getWatchdogRemainingMs(armed, 1_599)).toBe(1);
-  expect(judgeLease(armed, 1_600)).toEqual({ mysqld: "kill" });
+  expect(evaluateLease(armed, 1_600)).toEqual({ action: "kill" });
 });
 
 test("a heartbeat extends the lease and never shortens it", () => {
@@ -80,12 +80,12 @@ test("reverts to the stable bundle and records why after a canary bundle exits t
     expect(selectBundleToRun(bundles)).toBe("next.js");
   }
   bundles = recordAgentExit(recordAgentStart(bundles), "code 3");
-  expect([selectBundleToRun(bundles), bundles.refused]).toEqual([
+  expect([selectBundleToRun(bundles), bundles.rejectionReason]).toEqual([
     "agent.js",
     "the new agent exited shortly after starting on all 3 attempts; last exit: code 3",
   ]);
   expect(recordAgentExit(bundles, "SIGTERM")).toBe(bundles);
-  expect(stageCanaryBundle(bundles, "other.js").refused).toBeUndefined();
+  expect(stageCanaryBundle(bundles, "other.js").rejectionReason).toBeUndefined();
 });
 
 test("a canary bundle that keeps running replaces the stable one", () => {
@@ -106,10 +106,10 @@ test("reassembles protocol lines from chunks", () => {
 });
 
 test("reads the supervisor's options from the environment and rejects malformed values", () => {
-  const { words, bundle } = readSupervisorOptions({}, "/porpoise/node", "/porpoise").agent;
-  expect([words[0], bundle]).toEqual(["/porpoise/node", "/porpoise/agent.js"]);
+  const { args, bundle } = readSupervisorOptions({}, "/porpoise/node", "/porpoise").agent;
+  expect([args[0], bundle]).toEqual(["/porpoise/node", "/porpoise/agent.js"]);
   const given = readSupervisorOptions({ PORPOISE_AGENT_COMMAND: '["a","b"]' }, "n", "d").agent;
-  expect(given).toEqual({ words: ["a", "b"] });
+  expect(given).toEqual({ args: ["a", "b"] });
   expect(() => readSupervisorOptions({ PORPOISE_SHUTDOWN_LIMIT_MS: "5s" }, "n", "d")).toThrow(
     /PORPOISE_SHUTDOWN_LIMIT_MS/,
   );

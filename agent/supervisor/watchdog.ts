@@ -8,19 +8,19 @@
 export interface LeaseWatchdog {
   readonly armed: boolean;
   /** When the lease expires. It has no effect while the watchdog is disarmed. */
-  readonly until: number;
+  readonly expiresAt: number;
   /** How long after `until` mysqld may stay suspended before it is killed. Defaults to 0. */
-  readonly suspendMs?: number;
+  readonly maxSuspendMs?: number;
 }
 
-export const DISARMED_WATCHDOG: LeaseWatchdog = { armed: false, until: 0 };
+export const DISARMED_WATCHDOG: LeaseWatchdog = { armed: false, expiresAt: 0 };
 
 /**
  * Never shortens a lease. A heartbeat also counts before arming, because the agent sends them as soon as it
  * holds a lease.
  */
 export function extendWatchdogLease(watchdog: LeaseWatchdog, now: number, forMs: number): LeaseWatchdog {
-  return { ...watchdog, until: Math.max(watchdog.until, now + forMs) };
+  return { ...watchdog, expiresAt: Math.max(watchdog.expiresAt, now + forMs) };
 }
 
 /**
@@ -28,17 +28,22 @@ export function extendWatchdogLease(watchdog: LeaseWatchdog, now: number, forMs:
  */
 export function armWatchdog(watchdog: LeaseWatchdog, now: number, graceMs: number): LeaseWatchdog {
   if (watchdog.armed) return watchdog;
-  return { ...watchdog, armed: true, until: Math.max(watchdog.until, now + graceMs) };
+  return { ...watchdog, armed: true, expiresAt: Math.max(watchdog.expiresAt, now + graceMs) };
 }
 
 /** What mysqld may do now, and for how long. A disarmed watchdog sets no limit. */
 export type WatchdogVerdict =
-  | { readonly mysqld: "run"; readonly forMs?: number }
-  | { readonly mysqld: "suspend"; readonly forMs: number }
-  | { readonly mysqld: "kill" };
+  | { readonly action: "run"; readonly recheckAfterMs?: number }
+  | { readonly action: "suspend"; readonly recheckAfterMs: number }
+  | { readonly action: "kill" };
 
-export function judgeLease({ armed, until, suspendMs = 0 }: LeaseWatchdog, now: number): WatchdogVerdict {
-  if (!armed) return { mysqld: "run" };
-  if (now < until) return { mysqld: "run", forMs: until - now };
-  return now < until + suspendMs ? { mysqld: "suspend", forMs: until + suspendMs - now } : { mysqld: "kill" };
+export function evaluateLease(
+  { armed, expiresAt, maxSuspendMs = 0 }: LeaseWatchdog,
+  now: number,
+): WatchdogVerdict {
+  if (!armed) return { action: "run" };
+  if (now < expiresAt) return { action: "run", recheckAfterMs: expiresAt - now };
+  return now < expiresAt + maxSuspendMs
+    ? { action: "suspend", recheckAfterMs: expiresAt + maxSuspendMs - now }
+    : { action: "kill" };
 }

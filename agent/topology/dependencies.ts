@@ -22,18 +22,18 @@ export interface TopologyPublisher {
    * Tries once to write the primary's EndpointSlice. This member is closed and about to succeed the leader of
    * `epoch`.
    */
-  publishAhead(epoch: LeadershipEpoch): void;
+  publishBeforeSwitchover(epoch: LeadershipEpoch): void;
   announce(event: KubernetesEventText): void;
   /** Returns how long clients would now wait for the node proxies to apply a change to the Services. */
-  busyMs(): number;
+  getProxyDelayMs(): number;
   /** Called when `ReplicationTopology.member` may have changed. It is cheap if nothing has. */
-  follow(): void;
+  onMemberChange(): void;
 }
 
 export interface TopologyMetricsRecorder {
-  message(type: string, direction: "in" | "out"): void;
+  recordMessage(type: string, direction: "in" | "out"): void;
   /** Records a finished mysqld action. */
-  verb(name: string, result: "ok" | "failed", seconds: number): void;
+  recordAction(name: string, result: "ok" | "failed", seconds: number): void;
 }
 
 /** Moves clients away before planned work. agent/routing/drain/ implements and documents it. No method rejects. */

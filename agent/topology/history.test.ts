@@ -5,103 +5,129 @@ type Step = readonly [now: number, LeadershipSnapshot["leadership"], Partial<Lea
 
 function replay(...steps: readonly Step[]) {
   let history = EMPTY_MEMBER_HISTORY;
-  let before: LeadershipSnapshot = { id: "a", epoch: 2, leadership: "none", stage: "none", writers: [] };
+  let before: LeadershipSnapshot = { id: "a", epoch: 2, leadership: "none", stage: "none", knownLeaders: [] };
   for (const [now, leadership, more] of steps) {
-    const after = { id: "a", epoch: 2, leadership, stage: leadership, writers: [], ...more };
-    history = recordLeadershipTransition(history, { before, after, now, wall: new Date(now).toISOString() });
+    const after = { id: "a", epoch: 2, leadership, stage: leadership, knownLeaders: [], ...more };
+    history = recordLeadershipTransition(history, {
+      before,
+      after,
+      now,
+      wallClockTime: new Date(now).toISOString(),
+    });
     before = after;
   }
   return history;
 }
 
 test("the outage includes elections that failed", () => {
-  const following: Step = [100, "none", { writers: ["b"], answeredAt: 100 }];
-  const history = replay(following, [900, "asks"], [1_000, "none"], [120_000, "asks"], [120_100, "open"]);
+  const following: Step = [100, "none", { knownLeaders: ["b"], lastReplyAt: 100 }];
+  const history = replay(
+    following,
+    [900, "preCandidate"],
+    [1_000, "none"],
+    [120_000, "preCandidate"],
+    [120_100, "open"],
+  );
   expect(history.lastFailover?.outageMs).toBe(120_000);
 });
 
 test("the outage of a re-elected primary starts when it stopped accepting writes", () => {
-  const history = replay([0, "open"], [1_000, "none"], [9_000, "asks"], [9_500, "open"]);
+  const history = replay([0, "open"], [1_000, "none"], [9_000, "preCandidate"], [9_500, "open"]);
   expect(history.lastFailover?.outageMs).toBe(8_500);
   expect(history.lastWritable).toEqual({ term: 2, at: "1970-01-01T00:00:01.000Z" });
 });
 
 test("the outage is unknown if another member was the primary until an unknown time", () => {
-  const history = replay([0, "open"], [1, "none"], [2, "none", { writers: ["b"] }], [8, "won"], [9, "open"]);
+  const history = replay(
+    [0, "open"],
+    [1, "none"],
+    [2, "none", { knownLeaders: ["b"] }],
+    [8, "won"],
+    [9, "open"],
+  );
   expect(history.lastFailover).toMatchObject({ from: "b", outageMs: undefined });
 });
 
 const configure = (...voters: string[]) => ({ term: 2, version: 1, voters, witnesses: [], k: 1 });
 const configuration = configure("a", "b", "c");
 
-type Cause = LeadershipSnapshot["cause"];
-const hear = (now: number, leader: string, epoch: number, isLeaderOpen: boolean): Step => [
+type Cause = LeadershipSnapshot["promotionCause"];
+const followLeader = (now: number, leader: string, epoch: number, isLeaderOpen: boolean): Step => [
   now,
   "none",
-  { writers: [leader], epoch, answeredAt: now, isLeaderOpen },
+  { knownLeaders: [leader], epoch, lastReplyAt: now, isLeaderOpen },
 ];
 const vote = (now: number, epoch: number, electionCause: Cause): Step => [
   now,
   "none",
   { epoch, electionCause },
 ];
-const win = (now: number, epoch: number, cause: Cause, more = { configuration }): Step[] => [
-  [now - 100, "stands", { epoch, electionCause: cause }],
-  [now, "open", { epoch, writers: ["a"], electionCause: cause, cause, ...more }],
+const win = (now: number, epoch: number, promotionCause: Cause, more = { configuration }): Step[] => [
+  [now - 100, "candidate", { epoch, electionCause: promotionCause }],
+  [now, "open", { epoch, knownLeaders: ["a"], electionCause: promotionCause, promotionCause, ...more }],
 ];
-const lead = (leaseUntil: number): Step => [0, "open", { writers: ["a"], leaseUntil }];
+const lead = (leaseUntil: number): Step => [0, "open", { knownLeaders: ["a"], leaseUntil }];
 
 describe("an outage that takes several elections", () => {
   test.each<[string, Step[], Cause, Cause]>([
     ["a stall whose election fails", [vote(200, 3, "stalled")], "leader-silent", "stalled"],
     [
       "a stall that is first taken for silence",
-      [[150, "asks", { electionCause: "leader-silent" }], vote(200, 3, "stalled")],
+      [[150, "preCandidate", { electionCause: "leader-silent" }], vote(200, 3, "stalled")],
       "leader-silent",
       "stalled",
     ],
     [
       "a crash whose successor never opens",
-      [vote(200, 3, "mysqld-died"), hear(5_000, "c", 3, false)],
+      [vote(200, 3, "mysqld-died"), followLeader(5_000, "c", 3, false)],
       "transfer",
       "mysqld-died",
     ],
     [
       "a lost node whose successor crashes",
-      [vote(900, 3, "leader-silent"), hear(5_000, "c", 3, false)],
+      [vote(900, 3, "leader-silent"), followLeader(5_000, "c", 3, false)],
       "mysqld-died",
       "leader-silent",
     ],
     [
       "a switchover whose target is lost",
-      [hear(150, "b", 2, false), vote(200, 3, "transfer"), hear(300, "c", 3, false)],
+      [followLeader(150, "b", 2, false), vote(200, 3, "transfer"), followLeader(300, "c", 3, false)],
       "leader-silent",
       "leader-silent",
     ],
   ])("is reported in full after %s", (...[, steps, lastCause, reason]) => {
-    const { lastFailover } = replay(hear(100, "b", 2, true), ...steps, ...win(6_100, 4, lastCause));
+    const { lastFailover } = replay(followLeader(100, "b", 2, true), ...steps, ...win(6_100, 4, lastCause));
     expect(lastFailover).toMatchObject({ from: "b", fromTerm: 2, reason, outageMs: 6_000 });
     expect(lastFailover?.outageIsMinimum).toBeUndefined();
   });
 
   test("is a minimum if the winner missed the first election", () => {
     const history = replay(
-      hear(100, "b", 2, true),
-      hear(900, "c", 3, false),
+      followLeader(100, "b", 2, true),
+      followLeader(900, "c", 3, false),
       ...win(3_100, 4, "leader-silent"),
     );
     expect(history.lastFailover).toMatchObject({ from: "b", outageMs: 3_000, outageIsMinimum: true });
   });
 
   test("ends when another leader opens", () => {
-    const steps = [hear(100, "b", 2, true), vote(200, 3, "stalled"), hear(5_000, "c", 3, true)];
+    const steps = [
+      followLeader(100, "b", 2, true),
+      vote(200, 3, "stalled"),
+      followLeader(5_000, "c", 3, true),
+    ];
     const { lastFailover } = replay(...steps, ...win(6_000, 4, "leader-silent"));
     expect(lastFailover).toMatchObject({ from: "c", reason: "leader-silent", outageMs: 1_000 });
   });
 
   test("can end with the same primary, after its mysqld has restarted", () => {
     const crash: Step = [100, "none", { isMysqldDown: true }];
-    const history = replay(lead(500), crash, hear(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
+    const history = replay(
+      lead(500),
+      crash,
+      followLeader(6_000, "b", 3, false),
+      ...win(6_600, 4, "mysqld-died"),
+    );
     expect(history.lastFailover).toMatchObject({
       from: "a",
       to: "a",
@@ -111,7 +137,7 @@ describe("an outage that takes several elections", () => {
   });
 
   test("has no known start or previous primary if the winner never saw an open primary", () => {
-    const { lastFailover } = replay(hear(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
+    const { lastFailover } = replay(followLeader(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
     expect(lastFailover).toMatchObject({ from: undefined, reason: "mysqld-died", outageMs: undefined });
   });
 });

@@ -13,14 +13,14 @@ export type LeadershipSnapshot = Pick<
   | "epoch"
   | "leadership"
   | "stage"
-  | "writers"
-  | "answeredAt"
-  | "cause"
+  | "knownLeaders"
+  | "lastReplyAt"
+  | "promotionCause"
   | "isLeaderOpen"
   | "leaseUntil"
   | "isMysqldDown"
   | "electionCause"
-  | "handsOver"
+  | "isSwitchingOver"
   | "configuration"
 >;
 
@@ -30,7 +30,7 @@ export interface LeadershipTransition {
   /** Monotonic time in milliseconds. */
   readonly now: number;
   /** Wall-clock time in RFC 3339 format. */
-  readonly wall: string;
+  readonly wallClockTime: string;
 }
 
 interface Election {
@@ -51,7 +51,7 @@ interface LastPrimary {
   readonly id: string;
   readonly epoch: number;
   /** When it was last known to be open, in monotonic milliseconds. */
-  readonly seenAt?: number;
+  readonly lastOpenAt?: number;
   /** Why it is being replaced. */
   readonly cause?: FailoverReason;
   /** A leader has been elected since, so a later cause describes that leader instead. */
@@ -62,7 +62,7 @@ interface LastPrimary {
 
 export interface MemberHistory {
   /** The election that is in progress. */
-  readonly race?: Election;
+  readonly currentElection?: Election;
   /** The last known leader other than this member, whether or not it opened. */
   readonly previousLeader?: string;
   readonly lastFailover?: FailoverRecord;
@@ -74,7 +74,7 @@ export interface MemberHistory {
   readonly electionsWon: number;
   readonly discarded?: MemberStatus["discarded"];
   /** The monotonic time at which this member last stopped being the leader. */
-  readonly ledUntil?: number;
+  readonly steppedDownAt?: number;
 }
 
 export const EMPTY_MEMBER_HISTORY: MemberHistory = { electionsStarted: 0, electionsWon: 0 };
@@ -90,13 +90,15 @@ export function recordLeadershipTransition(
   );
   if (before.stage === after.stage && before.epoch === after.epoch) return known;
   if (after.leadership === "none" || after.leadership === "ending")
-    return known.race ? { ...known, race: undefined } : known;
+    return known.currentElection ? { ...known, currentElection: undefined } : known;
   if (before.leadership === "open") return known;
-  const election = known.race ? enterPhase(known.race, after.stage, now) : startElection(after.stage, now);
+  const election = known.currentElection
+    ? enterPhase(known.currentElection, after.stage, now)
+    : startElection(after.stage, now);
   const counted = {
     ...known,
-    race: election,
-    electionsStarted: known.electionsStarted + (known.race ? 0 : 1),
+    currentElection: election,
+    electionsStarted: known.electionsStarted + (known.currentElection ? 0 : 1),
     electionsWon: known.electionsWon + (!isElectedLeader(before) && isElectedLeader(after) ? 1 : 0),
   };
   return after.leadership === "open" ? recordFailover(counted, transition) : counted;
@@ -108,8 +110,8 @@ export const recordDiscardedTransactions = (
   discarded: NonNullable<MemberStatus["discarded"]>,
 ): MemberHistory => (discarded.gtids === "" ? history : { ...history, discarded });
 
-function rememberLeader(history: MemberHistory, { id, writers }: LeadershipSnapshot): MemberHistory {
-  const leader = writers.find((writer) => writer !== id);
+function rememberLeader(history: MemberHistory, { id, knownLeaders }: LeadershipSnapshot): MemberHistory {
+  const leader = knownLeaders.find((writer) => writer !== id);
   if (leader === undefined || leader === history.previousLeader) return history;
   return { ...history, previousLeader: leader };
 }
@@ -118,31 +120,31 @@ function rememberLeadership(
   history: MemberHistory,
   { before, after, now }: LeadershipTransition,
 ): MemberHistory {
-  return isElectedLeader(before) && !isElectedLeader(after) ? { ...history, ledUntil: now } : history;
+  return isElectedLeader(before) && !isElectedLeader(after) ? { ...history, steppedDownAt: now } : history;
 }
 
 function rememberLastPrimary(history: MemberHistory, transition: LeadershipTransition): MemberHistory {
   const { before, after } = transition;
   if (before.leadership === "open")
     return after.leadership === "open" ? history : rememberOwnClosing(history, transition);
-  const leader = after.writers.find((id) => id !== after.id);
+  const leader = after.knownLeaders.find((id) => id !== after.id);
   if (leader !== undefined && after.isLeaderOpen !== false)
-    return { ...history, lastPrimary: { id: leader, epoch: after.epoch, seenAt: after.answeredAt } };
+    return { ...history, lastPrimary: { id: leader, epoch: after.epoch, lastOpenAt: after.lastReplyAt } };
   const { lastPrimary } = history;
   return lastPrimary ? { ...history, lastPrimary: trackReplacement(lastPrimary, after) } : history;
 }
 
 /** A primary serves no clients after its lease has expired, even if it steps down only later. */
 function rememberOwnClosing(history: MemberHistory, transition: LeadershipTransition): MemberHistory {
-  const { before, now, wall } = transition;
-  const seenAt = Math.min(now, before.leaseUntil ?? now);
-  const at = new Date(Date.parse(wall) - (now - seenAt)).toISOString();
+  const { before, now, wallClockTime } = transition;
+  const lastOpenAt = Math.min(now, before.leaseUntil ?? now);
+  const at = new Date(Date.parse(wallClockTime) - (now - lastOpenAt)).toISOString();
   const cause = getClosingCause(transition);
   // Commits already wait for acknowledgements while the lease is running out.
   const isStartUncertain = cause === "leader-silent";
   return {
     ...history,
-    lastPrimary: { id: before.id, epoch: before.epoch, seenAt, cause, isStartUncertain },
+    lastPrimary: { id: before.id, epoch: before.epoch, lastOpenAt, cause, isStartUncertain },
     lastWritable: { term: before.epoch, at, cause },
   };
 }
@@ -151,14 +153,14 @@ function rememberOwnClosing(history: MemberHistory, transition: LeadershipTransi
 function getClosingCause({ before, after, now }: LeadershipTransition): LastWritable["cause"] {
   if (before.leaseUntil === undefined) return undefined;
   if (before.leaseUntil <= now) return "leader-silent";
-  if (after.leadership === "ending" || before.handsOver === true) return undefined;
+  if (after.leadership === "ending" || before.isSwitchingOver === true) return undefined;
   if (after.isMysqldDown === true) return "mysqld-died";
   return after.epoch > before.epoch ? "leader-silent" : "stalled";
 }
 
 function trackReplacement(primary: LastPrimary, member: LeadershipSnapshot): LastPrimary {
   const cause = isCauseFinal(primary) ? primary.cause : (member.electionCause ?? primary.cause);
-  const hasSuccessor = member.writers.length > 0 && member.epoch > primary.epoch;
+  const hasSuccessor = member.knownLeaders.length > 0 && member.epoch > primary.epoch;
   if (primary.isReplaced === true || !hasSuccessor) return { ...primary, cause };
   // A member that missed the first election does not know whether the primary had stalled.
   const isStartUncertain = primary.isStartUncertain === true || cause === undefined;
@@ -187,15 +189,18 @@ function enterPhase(election: Election, phase: string, now: number): Election {
   };
 }
 
-function recordFailover(history: MemberHistory, { after, now, wall }: LeadershipTransition): MemberHistory {
-  const election = history.race;
+function recordFailover(
+  history: MemberHistory,
+  { after, now, wallClockTime }: LeadershipTransition,
+): MemberHistory {
+  const election = history.currentElection;
   if (!election) return history;
   const { lastPrimary } = history;
-  const outageMs = lastPrimary?.seenAt === undefined ? undefined : round(now - lastPrimary.seenAt);
+  const outageMs = lastPrimary?.lastOpenAt === undefined ? undefined : round(now - lastPrimary.lastOpenAt);
   const reason = getFailoverReason(history, after);
   const previous = reason === "restart" ? undefined : lastPrimary;
   const record: FailoverRecord = {
-    at: wall,
+    at: wallClockTime,
     term: after.epoch,
     from: previous?.id,
     fromTerm: previous?.epoch,
@@ -205,7 +210,7 @@ function recordFailover(history: MemberHistory, { after, now, wall }: Leadership
     outageMs,
     outageIsMinimum: (outageMs !== undefined && lastPrimary?.isStartUncertain) || undefined,
   };
-  return { ...history, race: undefined, lastFailover: record, outageMs };
+  return { ...history, currentElection: undefined, lastFailover: record, outageMs };
 }
 
 /**
@@ -217,7 +222,7 @@ function getFailoverReason(
   winner: LeadershipSnapshot,
 ): FailoverReason {
   const voters = winner.configuration?.voters.length ?? 0;
-  const cause = voters === 1 ? winner.cause : (lastPrimary?.cause ?? winner.cause);
+  const cause = voters === 1 ? winner.promotionCause : (lastPrimary?.cause ?? winner.promotionCause);
   if (cause !== undefined && cause !== "leader-silent") return cause;
   if (previousLeader !== undefined || (voters > 2 && lastPrimary?.isStartUncertain === true))
     return "leader-silent";

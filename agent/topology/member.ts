@@ -14,7 +14,7 @@ export type LeadershipEpoch = number;
  * The stages in order: none, asks (pre-vote), stands (candidate), won (mysqld is being promoted), open
  * (accepting writes), and ending (a switchover is waiting for pending commits).
  */
-export type LeadershipStage = "none" | "asks" | "stands" | "won" | "open" | "ending";
+export type LeadershipStage = "none" | "preCandidate" | "candidate" | "won" | "open" | "ending";
 
 /** A member's current state. It is cheap to compute, because some callers read it after every event. */
 export interface MemberSummary {
@@ -29,12 +29,12 @@ export interface MemberSummary {
   /** The leadership stage in the topology's own terms, which name the phases of a failover. */
   readonly stage: string;
   /** The leader of this epoch as far as this member knows, whether or not it is open yet. */
-  readonly writers: readonly MemberId[];
+  readonly knownLeaders: readonly MemberId[];
   /**
    * The monotonic time of the member's last reply to its leader. Undefined if it has no leader or has never
    * replied.
    */
-  readonly answeredAt?: number;
+  readonly lastReplyAt?: number;
   /** Whether the leader that this member follows last reported being open. Absent if leaders do not report it. */
   readonly isLeaderOpen?: boolean;
   /** On a leader that needs a lease: the monotonic time until which it may serve clients. */
@@ -44,13 +44,13 @@ export interface MemberSummary {
   /** The stated cause of the election in which this member is a candidate, a voter or the winner. */
   readonly electionCause?: FailoverRecord["reason"];
   /** Why this member became the leader, if it is one. */
-  readonly cause?: FailoverRecord["reason"];
+  readonly promotionCause?: FailoverRecord["reason"];
   /** The member is the leader, or its mysqld has not been closed yet. */
   readonly mayWrite: boolean;
   /** The member is open and has started a switchover. */
-  readonly handsOver?: boolean;
+  readonly isSwitchingOver?: boolean;
   /** The member is shutting down. The agent exits once mysqld has stopped. */
-  readonly isEnding: boolean;
+  readonly isShuttingDown: boolean;
   /** Absent until the member belongs to a cluster. */
   readonly configuration?: MemberStatus["configuration"];
   /** The member is following a leader and its mysqld accepts reads (I9). */
@@ -96,7 +96,7 @@ export interface ReadEndpointCandidate {
   readonly serving: boolean;
   readonly lagMs: number;
   /** The member replicates from this one, whether or not it accepts clients. */
-  readonly follows: boolean;
+  readonly isReplicating: boolean;
   /** The member also accepts writes. Defaults to false. */
-  readonly writes?: boolean;
+  readonly acceptsWrites?: boolean;
 }

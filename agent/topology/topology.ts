@@ -15,22 +15,22 @@ export type SwitchoverTargetResult = { readonly to: string } | { readonly reason
 /** Whether the data directory may be swapped for an in-place restore. */
 export interface DataSwapReadiness {
   /** Why it may not, as text that follows the instance name. Undefined if no member can accept writes. */
-  readonly whyOpen?: string;
+  readonly blockedReason?: string;
   /** This member was the last leader, so it has every committed transaction. */
-  readonly ledLast: boolean;
+  readonly wasLastLeader: boolean;
 }
 
 /** What this member could continue with if the others were permanently lost. */
 export interface SurvivorState {
   /** Why this member cannot be the survivor, regardless of which other members respond. */
-  readonly obstacle?: { readonly reason: string; readonly code?: RecoveryRejectionCode };
+  readonly blocker?: { readonly reason: string; readonly code?: RecoveryRejectionCode };
   /** The only blocker is that mysqld is waiting for the other members, which `begin` resolves. */
   readonly waitsForOthers: boolean;
   /**
    * Even a responsive majority would not end the wait, because the unavailable members may have more
    * transactions. Defaults to false.
    */
-  readonly isStuck?: boolean;
+  readonly needsAllMembers?: boolean;
   readonly received: GtidText;
   /** The latest epoch that has transactions in `received`. */
   readonly lastEpoch: LeadershipEpoch;
@@ -42,11 +42,11 @@ export interface SurvivorState {
 export interface QuorumLossRecovery {
   getSurvivorState(): SurvivorState;
   /** Starts a mysqld that is waiting for the other members, so that it can report its GTIDs. */
-  begin(): void;
+  startDeferredMysqld(): void;
   /**
    * Makes this the only member of a new cluster. That is complete when `member().clusterId` has the new ID.
    */
-  continueAs(clusterId: string): void;
+  becomeSoleMember(clusterId: string): void;
 }
 
 /** The sender of a message, and the mysqld port that it reported (MEMBERS_PORT_HEADER in agent/peers). */
@@ -57,7 +57,7 @@ export interface PeerMessageSender {
 
 export interface PeerMessageRejection {
   readonly status: number;
-  readonly refused: string;
+  readonly reason: string;
 }
 
 export interface ReplicationTopology {
@@ -85,7 +85,7 @@ export interface ReplicationTopology {
    * Starts a switchover once the Services can be updated without delay. `member()` shows the progress. Clients
    * are drained first, except in a request without a target, which comes from an agent that is about to exit.
    */
-  transfer(request: { readonly to?: string; readonly reason: string }): void;
+  startSwitchover(request: { readonly to?: string; readonly reason: string }): void;
   getSwapReadiness(): DataSwapReadiness;
   /** Switches over if possible, stops mysqld and exits the agent. */
   close(): void;

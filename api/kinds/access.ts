@@ -4,7 +4,7 @@
  */
 import {
   formatQualifiedName,
-  judgeApprovals,
+  evaluateApprovals,
   type AccessParty,
   type AccessTarget,
   type ApprovalVerdict,
@@ -90,11 +90,11 @@ export function findAccessDenial(
   if (isIn(target.spec?.trustedNamespaces)) return undefined;
   const isAllowed = isIn(target.spec?.allowedNamespaces);
   if (level !== "approved") return findListDenial({ namespace, name }, isAllowed, level === "trusted");
-  const verdict = judgeApprovals(requester, action, target);
-  if (verdict.is === "valid" || verdict.is === "absent")
-    return findListDenial({ namespace, name }, isAllowed, verdict.is === "absent");
+  const verdict = evaluateApprovals(requester, action, target);
+  if (verdict.kind === "valid" || verdict.kind === "absent")
+    return findListDenial({ namespace, name }, isAllowed, verdict.kind === "absent");
   // A namespace that is not listed learns nothing about the cluster's identity.
-  return describeUnusableApproval({ namespace, name }, isAllowed ? verdict : { is: "revoked" });
+  return describeUnusableApproval({ namespace, name }, isAllowed ? verdict : { kind: "revoked" });
 }
 
 /** The requester's namespace and the target's qualified name. */
@@ -127,7 +127,7 @@ function describeUnusableApproval(
   { namespace, name }: AccessRequestNames,
   verdict: ApprovalVerdict,
 ): AccessDenial {
-  if (verdict.is === "unidentified")
+  if (verdict.kind === "unidentified")
     return {
       reason: "NotIdentified",
       cause: `${name} has no cluster ID yet`,
@@ -135,7 +135,7 @@ function describeUnusableApproval(
       waitsFor: `cluster ${name}, which is still being created`,
     };
   const cause =
-    verdict.is === "replaced"
+    verdict.kind === "replaced"
       ? `${verdict.cluster} was replaced by an unrelated cluster, which ended the approval`
       : `${name} stopped listing namespace ${namespace}, which ended the approval`;
   const remedy = `Make sure that spec.allowedNamespaces of ${name} lists ${namespace}. Then, as a user who may edit both clusters, set the annotation ${ANNOTATION.renewApproval} of the replica cluster or clone to a new value`;

@@ -23,8 +23,8 @@ export function checkClusterNamespaceAccess(
   const namespace = getClusterNamespace(object);
   if (namespace === ownNamespace || (cluster && allowsNamespace(cluster, ownNamespace))) return undefined;
   const name = `${namespace}/${object.spec.cluster}`;
-  const problem = (what: string, remedy: string): ValidationProblem =>
-    rejectField(["spec", "clusterNamespace"], what, { remedy });
+  const problem = (message: string, remedy: string): ValidationProblem =>
+    rejectField(["spec", "clusterNamespace"], message, { remedy });
   if (cluster)
     return problem(
       `${name} does not allow namespace ${ownNamespace}`,

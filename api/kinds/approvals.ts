@@ -39,10 +39,10 @@ export interface AccessParty {
 export interface AccessTarget extends AccessParty, Pick<NamespaceLists, "spec"> {}
 
 export type ApprovalVerdict =
-  | { readonly is: "valid"; readonly approval: AccessApproval }
+  | { readonly kind: "valid"; readonly approval: AccessApproval }
   /** `unidentified`: the target was re-created and has no cluster ID yet, so it may be unrelated. */
-  | { readonly is: "absent" | "revoked" | "unidentified" }
-  | { readonly is: "replaced"; readonly cluster: string };
+  | { readonly kind: "absent" | "revoked" | "unidentified" }
+  | { readonly kind: "replaced"; readonly cluster: string };
 
 export const formatQualifiedName = ({ metadata }: Pick<AccessParty, "metadata">): string =>
   `${metadata.namespace ?? ""}/${metadata.name ?? ""}`;
@@ -79,37 +79,37 @@ export function isGrantRevoked(grant: AccessGrant, grantor: AccessTarget, namesp
 }
 
 /** An approval to replicate covers both directions, whichever cluster records it. One to clone does not. */
-export function judgeApprovals(
+export function evaluateApprovals(
   requester: AccessParty,
   action: string,
   target: AccessTarget,
 ): ApprovalVerdict {
-  const judgeRecords = (holder: AccessParty, other: AccessParty) =>
+  const evaluateRecords = (holder: AccessParty, other: AccessParty) =>
     (getStatus(holder)?.access?.approvals ?? [])
       .filter((one) => one.action === action && one.cluster === formatQualifiedName(other))
-      .map((approval) => ({ approval, verdict: judgeRecord(approval, other, { requester, target }) }));
+      .map((approval) => ({ approval, verdict: evaluateRecord(approval, other, { requester, target }) }));
   const records = [
-    ...judgeRecords(requester, target),
-    ...(action === "replicate" ? judgeRecords(target, requester) : []),
+    ...evaluateRecords(requester, target),
+    ...(action === "replicate" ? evaluateRecords(target, requester) : []),
   ];
-  const ended = records.filter(({ verdict }) => verdict.is !== "valid");
+  const ended = records.filter(({ verdict }) => verdict.kind !== "valid");
   // Both clusters may record the same approval, and one of them may not have noticed its end yet.
   const valid = records.find(({ approval }) =>
     ended.every((one) => one.approval.approvedAt !== approval.approvedAt),
   );
-  return (valid ?? ended[0])?.verdict ?? { is: "absent" };
+  return (valid ?? ended[0])?.verdict ?? { kind: "absent" };
 }
 
-function judgeRecord(
+function evaluateRecord(
   approval: AccessApproval,
   other: AccessParty,
   { requester, target }: { readonly requester: AccessParty; readonly target: AccessTarget },
 ): ApprovalVerdict {
-  if (isApprovedClusterReplaced(approval, other)) return { is: "replaced", cluster: approval.cluster };
+  if (isApprovedClusterReplaced(approval, other)) return { kind: "replaced", cluster: approval.cluster };
   const grant = approval.grants?.find(({ by }) => by === formatQualifiedName(target));
-  if (grant && isGrantRevoked(grant, target, requester.metadata.namespace ?? "")) return { is: "revoked" };
+  if (grant && isGrantRevoked(grant, target, requester.metadata.namespace ?? "")) return { kind: "revoked" };
   // Only admission sees a requester without an ID. The controller assigns one before it hands anything out.
   if (approval.clusterId !== undefined && listKnownClusterIds(target).length === 0)
-    return { is: "unidentified" };
-  return { is: "valid", approval };
+    return { kind: "unidentified" };
+  return { kind: "valid", approval };
 }

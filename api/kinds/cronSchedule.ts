@@ -4,9 +4,9 @@ import type { MySQLBackupScheduleSpec } from "./mysqlbackupschedule";
 
 export interface CronSchedule {
   /** Returns the first run after the given time, or undefined if there is none, as for 30 February. */
-  next(after: Date): Date | undefined;
+  nextRun(after: Date): Date | undefined;
   /** Returns the last `count` runs at or before the given time, newest first. */
-  last(count: number, until: Date): readonly Date[];
+  lastRuns(count: number, until: Date): readonly Date[];
 }
 
 export type CronScheduleSpec = Pick<MySQLBackupScheduleSpec, "schedule" | "timeZone">;
@@ -16,8 +16,8 @@ export function parseCronSchedule({ schedule, timeZone = "UTC" }: CronScheduleSp
   // As in cron, 5/15 means 5-59/15.
   const cron = new Cron(schedule, { timezone: timeZone, mode: "5-part", sloppyRanges: true, paused: true });
   return {
-    next: (after) => cron.nextRun(after) ?? undefined,
-    last: (count, until) => cron.previousRuns(count, new Date(until.getTime() + 1_000)),
+    nextRun: (after) => cron.nextRun(after) ?? undefined,
+    lastRuns: (count, until) => cron.previousRuns(count, new Date(until.getTime() + 1_000)),
   };
 }
 
@@ -27,7 +27,7 @@ const REFERENCE_DATE = new Date(Date.UTC(2026, 0, 1));
 export interface CronScheduleProblem {
   readonly field: "schedule" | "timeZone";
   /** What is wrong with the field. */
-  readonly what: string;
+  readonly message: string;
 }
 
 /** Returns the cron library's error without its prefix, or undefined if the schedule is valid. */
@@ -37,16 +37,16 @@ export function validateCronSchedule({
 }: CronScheduleSpec): CronScheduleProblem | undefined {
   const parseError = findParseError({ schedule });
   if (parseError !== undefined) {
-    const what = parseError.replace(/^CronPattern: (Syntax error, )?/, "").replace(/\.$/, "");
-    return { field: "schedule", what };
+    const message = parseError.replace(/^CronPattern: (Syntax error, )?/, "").replace(/\.$/, "");
+    return { field: "schedule", message };
   }
   if (timeZone === undefined || findParseError({ schedule, timeZone }) === undefined) return undefined;
-  return { field: "timeZone", what: "unknown time zone" };
+  return { field: "timeZone", message: "unknown time zone" };
 }
 
 function findParseError(times: CronScheduleSpec): string | undefined {
   try {
-    parseCronSchedule(times).next(REFERENCE_DATE);
+    parseCronSchedule(times).nextRun(REFERENCE_DATE);
     return undefined;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -61,7 +61,7 @@ export function computeShortestRunIntervalMs(times: CronScheduleSpec): number | 
   const clock = parseCronSchedule(times);
   const runs: Date[] = [];
   for (let at: Date | undefined = REFERENCE_DATE; at && runs.length < 4;) {
-    at = clock.next(at);
+    at = clock.nextRun(at);
     if (at) runs.push(at);
   }
   if (runs.length === 0) return undefined;

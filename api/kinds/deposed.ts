@@ -9,11 +9,11 @@ export interface ForcedDemotion {
   readonly epoch: number;
   /** The new writer's cluster ID. `by` is its name, in the format of `status.replicaOf.source`. */
   readonly writer: string;
-  readonly by: string;
+  readonly writerName: string;
 }
 
-export const formatForcedDemotion = ({ epoch, writer, by }: ForcedDemotion): string =>
-  `${by} ${writer} ${epoch}`;
+export const formatForcedDemotion = ({ epoch, writer, writerName }: ForcedDemotion): string =>
+  `${writerName} ${writer} ${epoch}`;
 
 /** A malformed annotation is ignored. */
 export function readForcedDemotion({
@@ -22,6 +22,7 @@ export function readForcedDemotion({
   readonly metadata: KubernetesMetadata;
 }): ForcedDemotion | undefined {
   const text = metadata.annotations?.[ANNOTATION.deposed] ?? "";
-  const [, by, writer = "", epoch] = /^([^\s/@]+[/@][^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
-  return by === undefined ? undefined : { epoch: Number(epoch), writer, by };
+  const [, writerName, writer = "", epoch] =
+    /^([^\s/@]+[/@][^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
+  return writerName === undefined ? undefined : { epoch: Number(epoch), writer, writerName };
 }

@@ -44,9 +44,9 @@ export const formatRemoteSourceName = ({ replicaOf }: Spec): string =>
  */
 export function parseRemoteSourceName(
   source = "",
-): { readonly clusterId: string; readonly isReached: boolean } | undefined {
-  const [, clusterId, place = ""] = /^([0-9a-f-]{36})@(.+)$/.exec(source) ?? [];
-  return clusterId === undefined ? undefined : { clusterId, isReached: place.includes(":") };
+): { readonly clusterId: string; readonly hasAddress: boolean } | undefined {
+  const [, clusterId, location = ""] = /^([0-9a-f-]{36})@(.+)$/.exec(source) ?? [];
+  return clusterId === undefined ? undefined : { clusterId, hasAddress: location.includes(":") };
 }
 
 export const isExternalSourceName = (source: string | undefined): boolean =>

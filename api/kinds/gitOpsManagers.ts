@@ -16,17 +16,17 @@ interface Fields {
   readonly [key: string]: Fields;
 }
 
-interface Managed {
+interface ManagedFieldsMetadata {
   readonly managedFields?: readonly { readonly manager?: string; readonly fieldsV1?: Fields }[];
 }
 
-interface Owned {
+interface ObjectWithMetadata {
   readonly metadata: KubernetesMetadata;
 }
 
 /** Returns the GitOps tool that manages any part of the object, if there is one. */
-export function findGitOpsTool({ metadata }: Owned): string | undefined {
-  const { managedFields = [] } = metadata as Managed;
+export function findGitOpsTool({ metadata }: ObjectWithMetadata): string | undefined {
+  const { managedFields = [] } = metadata as ManagedFieldsMetadata;
   return managedFields.flatMap(({ manager = "" }) => identifyTool(manager) ?? [])[0];
 }
 
@@ -34,8 +34,8 @@ const identifyTool = (manager: string): string | undefined =>
   TOOLS.find(([pattern]) => pattern.test(manager))?.[1];
 
 /** Maps each managed leaf of the spec, such as "spec.config.max_connections", to the tool that owns it. */
-export function mapFieldsToGitOpsTools({ metadata }: Owned): ReadonlyMap<string, string> {
-  const { managedFields = [] } = metadata as Managed;
+export function mapFieldsToGitOpsTools({ metadata }: ObjectWithMetadata): ReadonlyMap<string, string> {
+  const { managedFields = [] } = metadata as ManagedFieldsMetadata;
   return new Map(
     managedFields.flatMap(({ manager = "", fieldsV1 }) => {
       const tool = identifyTool(manager);
@@ -49,11 +49,11 @@ export function mapFieldsToGitOpsTools({ metadata }: Owned): ReadonlyMap<string,
 
 /** Returns managedFields in which `manager` owns no part of `spec.<field>`, or undefined if that is already so. */
 export function withoutSpecFieldOwner(
-  { metadata }: Owned,
+  { metadata }: ObjectWithMetadata,
   field: string,
   manager: string,
-): Managed["managedFields"] {
-  const { managedFields = [] } = metadata as Managed;
+): ManagedFieldsMetadata["managedFields"] {
+  const { managedFields = [] } = metadata as ManagedFieldsMetadata;
   const next = managedFields.map((entry) => {
     const { "f:spec": spec = {}, ...others } = entry.fieldsV1 ?? {};
     const { [`f:${field}`]: owned, ...rest } = spec;

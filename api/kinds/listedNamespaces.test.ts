@@ -34,14 +34,14 @@ test("an edit that leaves the lists unchanged adds no annotation", () => {
 
 test("any text in the annotation is read without an error, and is stable once it has been rewritten", () => {
   const random = createSeededRandom(2);
-  const pieces = ["a", "b", "*", "=", ",", "\n", "__proto__", "2026", "x".repeat(70)];
+  const fragments = ["a", "b", "*", "=", ",", "\n", "__proto__", "2026", "x".repeat(70)];
   const build = (text = "") => ({
     metadata: { annotations: { [ANNOTATION.listedSince]: text } },
     spec: { allowedNamespaces: ["a", "*"] },
   });
   const rewrite = (text?: string) => formatListingTimes(build(), build(text), new Date());
   for (let round = 0; round < 500; round += 1) {
-    const text = Array.from({ length: 8 }, () => pieces[Math.floor(random() * pieces.length)]).join("");
+    const text = Array.from({ length: 8 }, () => fragments[Math.floor(random() * fragments.length)]).join("");
     expect(rewrite(rewrite(text))).toBe(rewrite(text));
     expect(getListedSince(build(rewrite(text)), "a")).toBe(getListedSince(build(text), "a"));
   }

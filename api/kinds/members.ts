@@ -13,15 +13,15 @@ import { resourceNames } from "./names";
 export type MemberKind = "voter" | "witness" | "learner";
 
 /** "" for spec.instances, "witness", or the name of a pool. Members of a group share a pod template. */
-export type MemberGroupName = string;
-export const INSTANCES_GROUP: MemberGroupName = "";
-export const WITNESS_GROUP: MemberGroupName = "witness";
+export type PodTemplateGroup = string;
+export const INSTANCES_GROUP: PodTemplateGroup = "";
+export const WITNESS_GROUP: PodTemplateGroup = "witness";
 
 export interface DeclaredMember {
   /** Instance name: "shop-0", "shop-witness", "shop-reports-0". */
   readonly name: string;
   readonly kind: MemberKind;
-  readonly group: MemberGroupName;
+  readonly group: PodTemplateGroup;
   /** The member's ordinal within its group. */
   readonly ordinal: number;
   /** The replication delay of a read replica, or "0s" for none. */

@@ -10,14 +10,14 @@ export const EXCLUSION_FIELD = {
   EVENT: "events",
 } as const;
 
-export type ExcludableKind = keyof typeof EXCLUSION_FIELD;
-export type ExclusionField = (typeof EXCLUSION_FIELD)[ExcludableKind];
+export type SchemaObjectKind = keyof typeof EXCLUSION_FIELD;
+export type ExclusionField = (typeof EXCLUSION_FIELD)[SchemaObjectKind];
 
 /** Each entry is `database.name`, without quotes or wildcards. */
 export type MigrationExclusions = { readonly [field in ExclusionField]?: readonly string[] };
 
 export interface ExcludableObject {
-  readonly kind: ExcludableKind;
+  readonly kind: SchemaObjectKind;
   readonly db: string;
   readonly name: string;
   /** The table of a trigger. Excluding a table also excludes its triggers. */

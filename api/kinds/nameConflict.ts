@@ -8,6 +8,6 @@ import { LABEL } from "./labels";
 export function describeNameConflict(object: string, owner: string | undefined, cluster: string): string {
   if (owner !== undefined)
     return `${object} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`;
-  const what = `${object} is not managed by Porpoise (it has no label ${LABEL.cluster}: ${cluster}) and was not modified.`;
-  return `${what} Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster.`;
+  const problem = `${object} is not managed by Porpoise (it has no label ${LABEL.cluster}: ${cluster}) and was not modified.`;
+  return `${problem} Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster.`;
 }

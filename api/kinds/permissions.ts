@@ -10,7 +10,7 @@ export interface RbacPermission {
   readonly apiVersion: string;
   readonly kinds: readonly string[];
   /** Restricts the permission to a subresource. */
-  readonly part?: "status" | "resize" | "finalizers" | "restricted";
+  readonly subresource?: "status" | "resize" | "finalizers" | "restricted";
   /** Restricts the permission to these objects. Except for the request history, they belong to the installation. */
   readonly names?: readonly string[];
   /**
@@ -19,7 +19,7 @@ export interface RbacPermission {
    */
   readonly verbs: readonly RbacVerb[];
   /** Why the permission is needed. It completes a sentence in docs/rbac.md that starts with "The account". */
-  readonly why: string;
+  readonly reason: string;
 }
 
 /** The verbs for objects that the controller applies, watches, and deletes when they are no longer needed. */

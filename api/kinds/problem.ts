@@ -20,11 +20,11 @@ export interface ValidationProblem {
 /** Creates an error for a field. `got` is the user's value, if it helps. `remedy` is a complete sentence. */
 export function rejectField(
   path: FieldPath,
-  what: string,
+  description: string,
   { got, remedy }: { got?: unknown; remedy: string },
 ): ValidationProblem {
   const received = got === undefined ? "" : `; got ${formatValue(got)}`;
-  return { severity: "error", path, message: `${what}${received}. ${remedy}` };
+  return { severity: "error", path, message: `${description}${received}. ${remedy}` };
 }
 
 /** Creates a warning about a field. The message states both the problem and the remedy. */

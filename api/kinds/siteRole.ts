@@ -18,14 +18,15 @@ export const readMinimumWriterEpoch = ({ metadata }: Annotated): number =>
 /** A forced promotion, recorded on the promoted cluster because the lost one may have no object. */
 export interface ForcedTakeover {
   /** The cluster ID of the former writer. */
-  readonly former: string;
+  readonly formerWriterId: string;
   readonly epoch: number;
 }
 
-export const formatForcedTakeover = ({ former, epoch }: ForcedTakeover): string => `${former} ${epoch}`;
+export const formatForcedTakeover = ({ formerWriterId, epoch }: ForcedTakeover): string =>
+  `${formerWriterId} ${epoch}`;
 
 export function readForcedTakeover({ metadata }: Annotated): ForcedTakeover | undefined {
   const text = metadata.annotations?.[ANNOTATION.tookOver] ?? "";
-  const [, former, epoch] = /^([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
-  return former === undefined ? undefined : { former, epoch: Number(epoch) };
+  const [, formerWriterId, epoch] = /^([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
+  return formerWriterId === undefined ? undefined : { formerWriterId, epoch: Number(epoch) };
 }

@@ -80,24 +80,24 @@ export const parseGtidEvent = withTruncationError((type: number, body: Buffer): 
 /** Each field is preceded by its ID: 0 flags, 1 UUID (16 integers), 2 transaction number, 3 tag. */
 function parseTaggedGtid(body: Buffer): string {
   const read = createReader(body);
-  read.number(); // version
-  read.number(); // length of the message
-  read.number(); // last field that must be understood
-  expectField(read.number(), 0);
-  read.number();
-  expectField(read.number(), 1);
-  const uuid = Buffer.from(Array.from({ length: 16 }, () => Number(read.number())));
-  expectField(read.number(), 2);
-  const zigzag = read.number();
+  read.readNumber(); // version
+  read.readNumber(); // length of the message
+  read.readNumber(); // last field that must be understood
+  expectField(read.readNumber(), 0);
+  read.readNumber();
+  expectField(read.readNumber(), 1);
+  const uuid = Buffer.from(Array.from({ length: 16 }, () => Number(read.readNumber())));
+  expectField(read.readNumber(), 2);
+  const zigzag = read.readNumber();
   const gno = (zigzag >> 1n) ^ -(zigzag & 1n);
-  expectField(read.number(), 3);
-  const tag = read.bytes(Number(read.number())).toString("latin1");
+  expectField(read.readNumber(), 3);
+  const tag = read.readBytes(Number(read.readNumber())).toString("latin1");
   return [formatUuid(uuid), ...(tag === "" ? [] : [tag]), gno.toString()].join(":");
 }
 
-function expectField(got: bigint, wanted: number): void {
-  if (got !== BigInt(wanted))
-    throw new Error(`invalid GTID event: expected field ${wanted}, got field ${got}`);
+function expectField(got: bigint, expected: number): void {
+  if (got !== BigInt(expected))
+    throw new Error(`invalid GTID event: expected field ${expected}, got field ${got}`);
 }
 
 /** `body` excludes the checksum. @throws Error if the event is malformed. */
@@ -107,13 +107,13 @@ export const parsePreviousGtidsEvent = withTruncationError((body: Buffer): GtidS
   const read = createReader(body, 8);
   const parts: string[] = [];
   for (let source = 0; source < sources; source += 1) {
-    const uuid = formatUuid(read.bytes(16));
-    const tag = tagged ? read.bytes(Number(read.number())).toString("latin1") : "";
+    const uuid = formatUuid(read.readBytes(16));
+    const tag = tagged ? read.readBytes(Number(read.readNumber())).toString("latin1") : "";
     const name = tag === "" ? uuid : `${uuid}:${tag}`;
-    const intervals = readSafeInteger(read.bytes(8), 0);
+    const intervals = readSafeInteger(read.readBytes(8), 0);
     for (let interval = 0; interval < intervals; interval += 1) {
-      const first = readSafeInteger(read.bytes(8), 0);
-      const end = readSafeInteger(read.bytes(8), 0); // Exclusive.
+      const first = readSafeInteger(read.readBytes(8), 0);
+      const end = readSafeInteger(read.readBytes(8), 0); // Exclusive.
       parts.push(`${name}:${first}-${end - 1}`);
     }
   }
@@ -125,7 +125,7 @@ export interface TransactionHeader {
   /** The total size of the transaction's events, including the GTID event and all checksums. */
   readonly bytes: number;
   /** Microseconds since 1970, by the clock of the server that committed it first. */
-  readonly committed: number;
+  readonly committedMicros: number;
 }
 
 /** Parses a GTID event. `body` starts after the header. @throws Error if the event is malformed. */
@@ -148,8 +148,8 @@ const ORIGINAL_FOLLOWS = 0x80;
 function parseTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
   const hasOriginal = (body.readUInt8(TIMESTAMPS_OFFSET + 6) & ORIGINAL_FOLLOWS) !== 0;
   const at = hasOriginal ? TIMESTAMPS_OFFSET + 7 : TIMESTAMPS_OFFSET;
-  const committed = body.readUIntLE(at, 4) + body.readUIntLE(at + 4, 3) * 2 ** 32;
-  return { committed, bytes: readPackedNumber(body, at + 7) };
+  const committedMicros = body.readUIntLE(at, 4) + body.readUIntLE(at + 4, 3) * 2 ** 32;
+  return { committedMicros, bytes: readPackedNumber(body, at + 7) };
 }
 
 /** Values up to 250 take one byte. Otherwise, the first byte encodes how many bytes follow. */
@@ -163,14 +163,15 @@ export function readPackedNumber(body: Buffer, at: number): number {
 function parseTaggedTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
   const read = createReader(body);
   const found = new Map<number, number>();
-  for (let skipped = 0; skipped < 3; skipped += 1) read.number();
+  for (let skipped = 0; skipped < 3; skipped += 1) read.readNumber();
   while (!found.has(8)) {
-    const field = Number(read.number());
-    if (field === 3) read.bytes(Number(read.number()));
+    const field = Number(read.readNumber());
+    if (field === 3) read.readBytes(Number(read.readNumber()));
     else
-      for (let count = field === 1 ? 16 : 1; count > 0; count -= 1) found.set(field, Number(read.number()));
+      for (let count = field === 1 ? 16 : 1; count > 0; count -= 1)
+        found.set(field, Number(read.readNumber()));
   }
-  return { committed: found.get(7) ?? found.get(6) ?? 0, bytes: found.get(8) ?? 0 };
+  return { committedMicros: found.get(7) ?? found.get(6) ?? 0, bytes: found.get(8) ?? 0 };
 }
 
 /**
@@ -182,29 +183,29 @@ export const hasEventChecksums = withTruncationError(
     formatDescriptionBody.readUInt8(formatDescriptionBody.length - 5) === 1,
 );
 
-interface Reader {
-  number(): bigint;
-  bytes(count: number): Buffer;
+interface EventBodyReader {
+  readNumber(): bigint;
+  readBytes(count: number): Buffer;
 }
 
-function createReader(buffer: Buffer, start = 0): Reader {
+function createReader(buffer: Buffer, start = 0): EventBodyReader {
   let at = start;
-  const bytes = (count: number): Buffer => {
+  const readBytes = (count: number): Buffer => {
     if (count < 0 || at + count > buffer.length) throw new Error("the binary log event is truncated");
     at += count;
     return buffer.subarray(at - count, at);
   };
   return {
-    bytes,
+    readBytes,
     /**
      * The number of trailing 1 bits in the first byte is the number of extra bytes. The higher bits hold the
      * value.
      */
-    number() {
-      const first = bytes(1)[0] ?? 0;
+    readNumber() {
+      const first = readBytes(1)[0] ?? 0;
       let extra = 0;
       while (extra < 8 && ((first >> extra) & 1) === 1) extra += 1;
-      const rest = bytes(extra);
+      const rest = readBytes(extra);
       if (extra === 8) return rest.readBigUInt64LE(0);
       const all = Buffer.concat([Buffer.from([first]), rest, Buffer.alloc(8 - rest.length - 1)]);
       return all.readBigUInt64LE(0) >> BigInt(extra + 1);

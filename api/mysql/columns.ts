@@ -35,15 +35,15 @@ const [ENUM, SET] = [247, 248];
 
 interface ColumnType {
   /** The number of metadata bytes that the table map has for such a column. */
-  readonly about: number;
+  readonly metadataBytes: number;
   createReader(first: number, second: number): ColumnLengthReader;
 }
 
-const plain = (bytes: number): ColumnType => ({ about: 0, createReader: () => fixed(bytes) });
-const FLOATING: ColumnType = { about: 1, createReader: fixed };
-const LARGE: ColumnType = { about: 1, createReader: lengthPrefixed };
+const plain = (bytes: number): ColumnType => ({ metadataBytes: 0, createReader: () => fixed(bytes) });
+const FLOATING: ColumnType = { metadataBytes: 1, createReader: fixed };
+const LARGE: ColumnType = { metadataBytes: 1, createReader: lengthPrefixed };
 const time = (bytes: number): ColumnType => ({
-  about: 1,
+  metadataBytes: 1,
   createReader: (digits) => fixed(bytes + Math.ceil(digits / 2)),
 });
 
@@ -57,8 +57,8 @@ const TYPES: readonly (readonly [name: string, type: number, ColumnType])[] = [
   ["MEDIUMINT", 9, plain(3)],
   ["DATE", 10, plain(3)],
   ["YEAR", 13, plain(1)],
-  ["VARCHAR", 15, { about: 2, createReader: (low, high) => upTo(low + 256 * high) }],
-  ["BIT", 16, { about: 2, createReader: (bits, bytes) => fixed(bytes + Math.sign(bits)) }],
+  ["VARCHAR", 15, { metadataBytes: 2, createReader: (low, high) => upTo(low + 256 * high) }],
+  ["BIT", 16, { metadataBytes: 2, createReader: (bits, bytes) => fixed(bytes + Math.sign(bits)) }],
   ["TIMESTAMP", 17, time(4)],
   ["DATETIME", 18, time(5)],
   ["TIME", 19, time(3)],
@@ -67,14 +67,14 @@ const TYPES: readonly (readonly [name: string, type: number, ColumnType])[] = [
   [
     "DECIMAL",
     246,
-    { about: 2, createReader: (all, scale) => fixed(digitBytes(all - scale) + digitBytes(scale)) },
+    { metadataBytes: 2, createReader: (all, scale) => fixed(digitBytes(all - scale) + digitBytes(scale)) },
   ],
   ["BLOB and TEXT", 252, LARGE],
   [
     "CHAR, ENUM and SET",
     254,
     {
-      about: 2,
+      metadataBytes: 2,
       // Two more bits of the length are stored, inverted, in the real type.
       createReader: (real, length) =>
         real === ENUM || real === SET ? fixed(length) : upTo(((~real & 0x30) << 4) + length),
@@ -87,7 +87,7 @@ const KINDS = new Map(TYPES.map(([, type, kind]) => [type, kind]));
 /** The metadata of an array is its element type and that type's metadata, which is longer for VARCHAR. */
 const ARRAY_ELEMENT_METADATA_BYTES: Readonly<Record<number, number>> = { 15: 3, 17: 1, 18: 1, 19: 1, 246: 2 };
 const typedArray = (elementType: number): ColumnType => ({
-  about: 1 + (ARRAY_ELEMENT_METADATA_BYTES[elementType] ?? 0),
+  metadataBytes: 1 + (ARRAY_ELEMENT_METADATA_BYTES[elementType] ?? 0),
   createReader: () => lengthPrefixed(4),
 });
 
@@ -108,7 +108,7 @@ export function parseTableMapColumns(map: Buffer): readonly MappedColumn[] | und
     const kind = type === TYPED_ARRAY_COLUMN_TYPE ? typedArray(map.readUInt8(at)) : KINDS.get(type);
     if (kind === undefined) return undefined;
     columns.push({ type, readLength: kind.createReader(map[at] ?? 0, map[at + 1] ?? 0) });
-    at += kind.about;
+    at += kind.metadataBytes;
   }
   return columns;
 }

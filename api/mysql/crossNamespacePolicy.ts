@@ -18,11 +18,11 @@ import { ACCOUNT_DATABASES, scopeTouchesDatabase, GLOBAL_SCOPE } from "./scopes"
 export interface PrivilegedRequest {
   readonly action: CrossNamespaceAction;
   readonly path: FieldPath;
-  readonly got: unknown;
+  readonly value: unknown;
   /** The complete request, if `got` shows only part of it. */
-  readonly whole?: unknown;
+  readonly fullValue?: unknown;
   /** An alternative that needs no trust, such as "Limit the scope to application databases". */
-  readonly instead: string;
+  readonly alternative: string;
 }
 
 type ClusterDependent = PorpoiseResource<string, ClusterRef>;
@@ -31,7 +31,7 @@ interface AccessContext {
   /** Null if the cluster does not exist, undefined if it could not be read. */
   readonly cluster: NamespaceRestrictedObject | null | undefined;
   /** The object's previous requests, which are not checked again. */
-  readonly had?: readonly PrivilegedRequest[];
+  readonly previousRequests?: readonly PrivilegedRequest[];
   /** For a new object, the controller repeats the check once the cluster is known. */
   readonly isNew: boolean;
 }
@@ -42,26 +42,26 @@ export function checkCrossNamespaceRequests(
   requests: readonly PrivilegedRequest[],
   context: AccessContext,
 ): ValidationProblem[] {
-  const { cluster, had = [], isNew } = context;
+  const { cluster, previousRequests = [], isNew } = context;
   const ownNamespace = object.metadata.namespace;
   const namespace = getClusterNamespace(object);
   if (namespace === ownNamespace || (!cluster && isNew)) return [];
-  const before = new Set(had.map(buildRequestKey));
+  const before = new Set(previousRequests.map(buildRequestKey));
   const name = `${namespace}/${object.spec.cluster}`;
   return requests
     .filter((one) => !before.has(buildRequestKey(one)))
     .filter(({ action }) => !cluster || findAccessDenial(object, action, cluster) !== undefined)
-    .map(({ path, got, instead }) =>
+    .map(({ path, value, alternative }) =>
       rejectField(path, "requires a namespace that the cluster trusts", {
-        got,
-        remedy: `${instead}, or add ${ownNamespace} to trustedNamespaces of ${name}.`,
+        got: value,
+        remedy: `${alternative}, or add ${ownNamespace} to trustedNamespaces of ${name}.`,
       }),
     );
 }
 
 /** The key ignores list positions. */
-const buildRequestKey = ({ path, got, whole = got }: PrivilegedRequest): string =>
-  JSON.stringify([path.filter((part) => typeof part === "string"), whole]);
+const buildRequestKey = ({ path, value, fullValue = value }: PrivilegedRequest): string =>
+  JSON.stringify([path.filter((part) => typeof part === "string"), fullValue]);
 
 // The following functions list the privileged requests of each kind.
 
@@ -75,17 +75,22 @@ export const listPrivilegedUserRequests = ({ spec }: MySQLUser): PrivilegedReque
           {
             action: "grantOnServer" as const,
             path: ["spec", "grants", i, "scope"],
-            got: grant.scope,
-            whole: [grant.scope, grant.preset, normalisePrivileges(grant).sort(), grant.grantOption === true],
-            instead: "Limit the scope to application databases",
+            value: grant.scope,
+            fullValue: [
+              grant.scope,
+              grant.preset,
+              normalisePrivileges(grant).sort(),
+              grant.grantOption === true,
+            ],
+            alternative: "Limit the scope to application databases",
           },
         ],
   ),
-  ...(spec.roles ?? []).map((got, i) => ({
+  ...(spec.roles ?? []).map((value, i) => ({
     action: "grantRole" as const,
     path: ["spec", "roles", i],
-    got,
-    instead: "List the role's privileges in spec.grants",
+    value,
+    alternative: "List the role's privileges in spec.grants",
   })),
   ...listAdoptionRequests(spec.adopt),
 ];
@@ -98,8 +103,8 @@ export const listPrivilegedRestoreRequests = ({ spec }: ClusterDependent): Privi
   {
     action: "restore",
     path: ["spec", "clusterNamespace"],
-    got: spec.clusterNamespace,
-    instead: "Create the restore in the cluster's namespace",
+    value: spec.clusterNamespace,
+    alternative: "Create the restore in the cluster's namespace",
   },
 ];
 
@@ -111,30 +116,40 @@ export function checkCrossNamespaceOperation(
   const { type, upgrade, failover, rebuild, promote } = operation.spec;
   const isCheck =
     type === "promote" && promote?.checkOnly === true && replicatesFromExternalServer(cluster.spec);
-  const instead = "Create it in the cluster's namespace";
+  const alternative = "Create it in the cluster's namespace";
   const fields: PrivilegedRequest[] = [
-    { action: isCheck ? "checkPromotion" : `operation:${type}`, path: ["spec", "type"], got: type, instead },
-    { action: "chooseImage", path: ["spec", "upgrade", "image"], got: upgrade?.image, instead },
+    {
+      action: isCheck ? "checkPromotion" : `operation:${type}`,
+      path: ["spec", "type"],
+      value: type,
+      alternative,
+    },
+    { action: "chooseImage", path: ["spec", "upgrade", "image"], value: upgrade?.image, alternative },
     {
       action: "acceptDataLoss",
       path: ["spec", "failover", "acceptDataLoss"],
-      got: failover?.acceptDataLoss,
-      instead,
+      value: failover?.acceptDataLoss,
+      alternative,
     },
-    { action: "acceptDataLoss", path: ["spec", "rebuild", "acceptLoss"], got: rebuild?.acceptLoss, instead },
+    {
+      action: "acceptDataLoss",
+      path: ["spec", "rebuild", "acceptLoss"],
+      value: rebuild?.acceptLoss,
+      alternative,
+    },
     {
       action: "acceptDataLoss",
       path: ["spec", "promote", "acceptDataLoss"],
-      got: promote?.acceptDataLoss,
-      instead,
+      value: promote?.acceptDataLoss,
+      alternative,
     },
   ];
-  const requests = fields.filter(({ got }) => got !== undefined && got !== false);
+  const requests = fields.filter(({ value }) => value !== undefined && value !== false);
   return checkCrossNamespaceRequests(operation, requests, { cluster, isNew: true });
 }
 
 const listAdoptionRequests = (adopt = false): PrivilegedRequest[] =>
-  adopt ? [{ action: "adopt", path: ["spec", "adopt"], got: true, instead: "Remove it" }] : [];
+  adopt ? [{ action: "adopt", path: ["spec", "adopt"], value: true, alternative: "Remove it" }] : [];
 
 /** The privileges of an exporter (the monitor preset). */
 const MONITORING_PRIVILEGES = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;

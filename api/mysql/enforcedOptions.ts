@@ -12,15 +12,15 @@ interface EnforcedOption {
    * Makes `value` a maximum or a minimum. Values within the bound are allowed, as is 0, which disables the
    * setting.
    */
-  readonly bound?: "most" | "least";
-  readonly why: string;
+  readonly bound?: "max" | "min";
+  readonly reason: string;
   /** my.cnf keeps the user's value, and the agents enforce this one at run time. */
-  readonly byAgents?: true;
+  readonly isSetByAgents?: true;
 }
 
 const REPLICA_PACKET_SIZE: EnforcedOption = {
   value: "1073741824",
-  why: "a replica stops at any row that exceeds this limit",
+  reason: "a replica stops at any row that exceeds this limit",
 };
 
 /**
@@ -29,8 +29,8 @@ const REPLICA_PACKET_SIZE: EnforcedOption = {
  */
 const MAX_APPLIER_WORKERS: EnforcedOption = {
   value: "64",
-  bound: "most",
-  why: "more workers delay every failover",
+  bound: "max",
+  reason: "more workers delay every failover",
 };
 
 /**
@@ -39,15 +39,15 @@ const MAX_APPLIER_WORKERS: EnforcedOption = {
  */
 const MIN_BINLOG_RETENTION: EnforcedOption = {
   value: "600",
-  bound: "least",
-  why: "a member that was offline needs the binary logs to catch up",
+  bound: "min",
+  reason: "a member that was offline needs the binary logs to catch up",
 };
 
 /** A donor rejects a clone if the value is smaller (error 3957). */
 const MIN_PACKET_SIZE: EnforcedOption = {
   value: "2097152",
-  bound: "least",
-  why: "cloning a member fails with a smaller value",
+  bound: "min",
+  reason: "cloning a member fails with a smaller value",
 };
 
 /**
@@ -55,7 +55,11 @@ const MIN_PACKET_SIZE: EnforcedOption = {
  * whole tables (measured on 9.7.4). A server that last started with OFF must therefore start with OFF again
  * (agent/mysqld/config/redoChecksums.ts).
  */
-const REDO_CHECKSUMS: EnforcedOption = { value: "ON", why: "a crash could lose commits", byAgents: true };
+const REDO_CHECKSUMS: EnforcedOption = {
+  value: "ON",
+  reason: "a crash could lose commits",
+  isSetByAgents: true,
+};
 
 const ENFORCED: Readonly<Record<string, EnforcedOption>> = {
   binlog_expire_logs_seconds: MIN_BINLOG_RETENTION,
@@ -64,7 +68,7 @@ const ENFORCED: Readonly<Record<string, EnforcedOption>> = {
   // With ON, the process list omits sessions for which the performance schema has no capacity.
   performance_schema_show_processlist: {
     value: "OFF",
-    why: "the agents need a complete process list to find writing sessions",
+    reason: "the agents need a complete process list to find writing sessions",
   },
   replica_max_allowed_packet: REPLICA_PACKET_SIZE,
   replica_parallel_workers: MAX_APPLIER_WORKERS,
@@ -75,7 +79,7 @@ const ENFORCED: Readonly<Record<string, EnforcedOption>> = {
 /** Returns the value that replaces `value` in my.cnf, or undefined if it is not replaced. */
 export function getEnforcedConfigValue(option: string, value: string): string | undefined {
   const enforced = findEnforcedOption(option, value);
-  return enforced?.byAgents === true ? undefined : enforced?.value;
+  return enforced?.isSetByAgents === true ? undefined : enforced?.value;
 }
 
 /** Returns the override and its reason, or undefined if `value` (in my.cnf syntax) is allowed. */
@@ -83,8 +87,8 @@ export function findEnforcedOption(option: string, value: string): EnforcedOptio
   const enforced = ENFORCED[toBareOptionName(option)];
   if (enforced === undefined || normaliseValue(enforced.value) === normaliseValue(value)) return undefined;
   const [requested, bound] = [Number(normaliseValue(value)), Number(enforced.value)];
-  if (enforced.bound === "most") return requested > bound ? enforced : undefined;
-  if (enforced.bound === "least") return requested > 0 && requested < bound ? enforced : undefined;
+  if (enforced.bound === "max") return requested > bound ? enforced : undefined;
+  if (enforced.bound === "min") return requested > 0 && requested < bound ? enforced : undefined;
   return enforced;
 }
 

@@ -58,6 +58,6 @@ export const readQueryText = (event: Buffer): string =>
  */
 export function isInternalAccountStatement(text: string, accounts: InternalAccountNames): boolean {
   if (!/^\s*((CREATE|ALTER|DROP|RENAME)\s+USER|GRANT|REVOKE|SET\s+PASSWORD)\b/i.test(text)) return false;
-  const named = text.match(/(['`])((?:(?!\1).)*)\1@(['`])/g)?.map((who) => who.slice(1, -3)) ?? [];
+  const named = text.match(/(['`])((?:(?!\1).)*)\1@(['`])/g)?.map((account) => account.slice(1, -3)) ?? [];
   return named.length > 0 && named.every((name) => name === LINK_USERNAME || accounts.includes(name));
 }

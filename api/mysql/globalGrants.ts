@@ -24,7 +24,7 @@ const NON_WRITING = splitPrivilegeList("SELECT, SHOW VIEW, LOCK TABLES, EXECUTE,
 
 interface DeclaredGrants {
   readonly privileges: PrivilegesByScope;
-  readonly dynamic: ReadonlyMap<string, boolean>;
+  readonly dynamicPrivileges: ReadonlyMap<string, boolean>;
 }
 
 /**
@@ -34,25 +34,26 @@ interface DeclaredGrants {
  */
 export function resolveEffectiveGrants(
   declared: DeclaredGrants,
-  { databases, withRoles }: { readonly databases: readonly string[]; readonly withRoles: boolean },
+  { databases, usesRoles }: { readonly databases: readonly string[]; readonly usesRoles: boolean },
 ): PrivilegesByScope {
-  const spread = withRoles ? declared.privileges : rewriteGlobalGrants(declared);
+  const spread = usesRoles ? declared.privileges : rewriteGlobalGrants(declared);
   const all = mergeOverlappingGrants(spread, databases);
   if (spread === declared.privileges) return all;
-  const ofAccounts = ACCOUNT_DATABASES.map(
+  const accountGrants = ACCOUNT_DATABASES.map(
     (name) => [formatExactDatabaseScope(name), listAccountDatabasePrivileges(name, declared)] as const,
   );
-  return new Map([...all, ...ofAccounts]);
+  return new Map([...all, ...accountGrants]);
 }
 
 /**
  * The grants of an administrator, who has global privileges beyond data access, are unchanged
  * (docs/security.md).
  */
-export function rewriteGlobalGrants({ privileges, dynamic }: DeclaredGrants): PrivilegesByScope {
+export function rewriteGlobalGrants({ privileges, dynamicPrivileges }: DeclaredGrants): PrivilegesByScope {
   const server = [...(privileges.get(GLOBAL_SCOPE) ?? [])];
   const data = server.filter((name) => !KEPT_GLOBAL.includes(name));
-  const isAdministrator = dynamic.size > 0 || data.some((name) => !DATABASE_PRIVILEGES.includes(name));
+  const isAdministrator =
+    dynamicPrivileges.size > 0 || data.some((name) => !DATABASE_PRIVILEGES.includes(name));
   if (data.length === 0 || isAdministrator) return privileges;
   const rest = server.filter((name) => !data.includes(name));
   return new Map([

@@ -14,15 +14,15 @@ interface ImageFields {
   readonly version: string | number;
 }
 
-interface ImageRow {
+interface ComponentImage {
   /** The environment variable that sets the image for the whole installation. */
-  readonly variable: string;
+  readonly envVariable: string;
   /** The equivalent chart value. */
-  readonly value: string;
+  readonly chartValue: string;
   /** The default image. */
-  readonly standard: string;
+  readonly defaultImage: string;
   /** Resolves the image for a cluster whose spec can influence it. `set` is the installation's image. */
-  readonly ofCluster?: (fields: ImageFields, set: string) => string;
+  readonly resolveForCluster?: (fields: ImageFields, set: string) => string;
 }
 
 /** A registry port does not count as a tag. */
@@ -33,12 +33,12 @@ export const COMPONENT_IMAGES = {
    * An optional image with Porpoise's bundles and Node.js, on which the controller also runs. Without it, the
    * bundles are delivered in ConfigMaps and run on the `node` image (api/wire/packages.ts).
    */
-  porpoise: { variable: "PORPOISE_IMAGE", value: "image", standard: "" },
+  porpoise: { envVariable: "PORPOISE_IMAGE", chartValue: "image", defaultImage: "" },
   /** Runs our programs if there is no Porpoise image: Node.js 22 or 24, linked with glibc (nodeVersion.ts). */
   node: {
-    variable: "PORPOISE_NODE_IMAGE",
-    value: "nodeImage",
-    standard: "docker.io/library/node:24-slim",
+    envVariable: "PORPOISE_NODE_IMAGE",
+    chartValue: "nodeImage",
+    defaultImage: "docker.io/library/node:24-slim",
   },
   /**
    * The MySQL image. A series and its shipped patch resolve to the same tag, so there is one tag to publish
@@ -46,51 +46,51 @@ export const COMPONENT_IMAGES = {
    * here, because nodes do not pull a tag that they already have.
    */
   engine: {
-    variable: "PORPOISE_MYSQL_IMAGE",
-    value: "mysqlImage",
-    standard: "docker.io/library/mysql",
+    envVariable: "PORPOISE_MYSQL_IMAGE",
+    chartValue: "mysqlImage",
+    defaultImage: "docker.io/library/mysql",
     // An image with a tag or digest comes from a catalog (catalog.ts).
-    ofCluster: ({ image, version }, set) =>
+    resolveForCluster: ({ image, version }, set) =>
       image ?? (hasTagOrDigest(set) ? set : `${set}:${getMysqlSeriesName(version)}`),
   },
   /** mysqld_exporter, the version that the tests run. */
   exporter: {
-    variable: "PORPOISE_EXPORTER_IMAGE",
-    value: "exporterImage",
-    standard: "docker.io/prom/mysqld-exporter:v0.19.0",
+    envVariable: "PORPOISE_EXPORTER_IMAGE",
+    chartValue: "exporterImage",
+    defaultImage: "docker.io/prom/mysqld-exporter:v0.19.0",
   },
   /** For clusters with spec.proxy.type haproxy or router. */
   haproxy: {
-    variable: "PORPOISE_HAPROXY_IMAGE",
-    value: "haproxyImage",
-    standard: "docker.io/library/haproxy:3.2",
+    envVariable: "PORPOISE_HAPROXY_IMAGE",
+    chartValue: "haproxyImage",
+    defaultImage: "docker.io/library/haproxy:3.2",
   },
   /** For clusters with spec.proxy.type router. A Router refuses servers of a later series than its own. */
   router: {
-    variable: "PORPOISE_ROUTER_IMAGE",
-    value: "routerImage",
-    standard: "container-registry.oracle.com/mysql/community-router:9.7",
+    envVariable: "PORPOISE_ROUTER_IMAGE",
+    chartValue: "routerImage",
+    defaultImage: "container-registry.oracle.com/mysql/community-router:9.7",
   },
   /** For clusters with spec.proxy.type proxysql: 3.0 or later, whose accounts can have two passwords. */
   proxysql: {
-    variable: "PORPOISE_PROXYSQL_IMAGE",
-    value: "proxysqlImage",
-    standard: "docker.io/proxysql/proxysql:3.0.11",
+    envVariable: "PORPOISE_PROXYSQL_IMAGE",
+    chartValue: "proxysqlImage",
+    defaultImage: "docker.io/proxysql/proxysql:3.0.11",
   },
-} as const satisfies Readonly<Record<string, ImageRow>>;
+} as const satisfies Readonly<Record<string, ComponentImage>>;
 
 export type ImageComponent = keyof typeof COMPONENT_IMAGES;
 export type InstallationImages = Readonly<Record<ImageComponent, string>>;
 /** The images that the user has overridden, keyed by chart value. */
 export type ImageChartValues = {
-  readonly [Part in ImageComponent as (typeof COMPONENT_IMAGES)[Part]["value"]]?: string;
+  readonly [Part in ImageComponent as (typeof COMPONENT_IMAGES)[Part]["chartValue"]]?: string;
 };
 
-const ROWS: readonly (readonly [part: string, row: ImageRow])[] = Object.entries(COMPONENT_IMAGES);
+const ROWS: readonly (readonly [part: string, row: ComponentImage])[] = Object.entries(COMPONENT_IMAGES);
 
 export function readInstallationImages(environment: Environment): InstallationImages {
   return Object.fromEntries(
-    ROWS.map(([part, { variable, standard }]) => [part, environment[variable] ?? standard]),
+    ROWS.map(([part, { envVariable, defaultImage }]) => [part, environment[envVariable] ?? defaultImage]),
   ) as InstallationImages;
 }
 
@@ -105,14 +105,16 @@ export const readPinnedMysqlRepository = ({
 }) => metadata.annotations?.[ANNOTATION.engine];
 
 export function readImageOverrides(environment: Environment): ImageChartValues {
-  const entries = ROWS.map(([, { variable, value }]) => [value, environment[variable]] as const);
+  const entries = ROWS.map(
+    ([, { envVariable, chartValue }]) => [chartValue, environment[envVariable]] as const,
+  );
   return Object.fromEntries(entries.filter(([, image]) => image !== undefined));
 }
 
 /** The inverse of `readImageOverrides`. */
 export function buildImageEnvironment(options: ImageChartValues): Environment {
   const all: Environment = options;
-  return Object.fromEntries(ROWS.map(([, { variable, value }]) => [variable, all[value]]));
+  return Object.fromEntries(ROWS.map(([, { envVariable, chartValue }]) => [envVariable, all[chartValue]]));
 }
 
 export function resolveComponentImage<Part extends ImageComponent>(
@@ -120,6 +122,6 @@ export function resolveComponentImage<Part extends ImageComponent>(
   fields: ImageFields,
   images: Readonly<Record<Part, string>>,
 ): string {
-  const { ofCluster }: ImageRow = COMPONENT_IMAGES[part];
-  return ofCluster ? ofCluster(fields, images[part]) : images[part];
+  const { resolveForCluster }: ComponentImage = COMPONENT_IMAGES[part];
+  return resolveForCluster ? resolveForCluster(fields, images[part]) : images[part];
 }

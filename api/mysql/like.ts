@@ -58,20 +58,20 @@ const accepts = (one: Token | undefined, other: Token | undefined): boolean =>
 
 /** Backtracks only to the most recent %, because what an earlier % matched never needs to change. */
 function covers(wide: readonly Token[], narrow: readonly Token[]): boolean {
-  let at = 0;
-  let read = 0;
-  let last: { readonly at: number; readonly read: number } | undefined;
-  while (read < narrow.length) {
-    if (at < wide.length && wide[at] === ANY) {
-      at += 1;
-      last = { at, read };
-    } else if (at < wide.length && accepts(wide[at], narrow[read])) {
-      at += 1;
-      read += 1;
+  let patternIndex = 0;
+  let inputIndex = 0;
+  let last: { readonly patternIndex: number; readonly inputIndex: number } | undefined;
+  while (inputIndex < narrow.length) {
+    if (patternIndex < wide.length && wide[patternIndex] === ANY) {
+      patternIndex += 1;
+      last = { patternIndex, inputIndex };
+    } else if (patternIndex < wide.length && accepts(wide[patternIndex], narrow[inputIndex])) {
+      patternIndex += 1;
+      inputIndex += 1;
     } else if (last) {
-      last = { at: last.at, read: last.read + 1 };
-      ({ at, read } = last);
+      last = { patternIndex: last.patternIndex, inputIndex: last.inputIndex + 1 };
+      ({ patternIndex, inputIndex } = last);
     } else return false;
   }
-  return wide.slice(at).every((token) => token === ANY);
+  return wide.slice(patternIndex).every((token) => token === ANY);
 }

@@ -19,8 +19,8 @@ export function findNodeVersionProblem(
   if (parseInt(version, 10) < FIRST_MAJOR_WITH_LIBATOMIC) return undefined;
   return {
     message:
-      `${COMPONENT_IMAGES.node.variable}: ${images.node} contains Node.js ${version}, which needs libatomic.so.1. ` +
+      `${COMPONENT_IMAGES.node.envVariable}: ${images.node} contains Node.js ${version}, which needs libatomic.so.1. ` +
       "The official MySQL image lacks that library, so MySQL pods would not start. Use an image of Node.js 22 or 24.",
-    isFatal: images.engine === COMPONENT_IMAGES.engine.standard,
+    isFatal: images.engine === COMPONENT_IMAGES.engine.defaultImage,
   };
 }

@@ -26,8 +26,8 @@ test("reads the server's option groups and lists the other groups", () => {
       { line: 8, name: "sort_buffer_size", value: "1M" },
       { line: 10, name: "wait_timeout", value: "60" },
     ],
-    left: [],
-    others: ["client", "mysqld-8.0", "mysqldump"],
+    ignoredLines: [],
+    otherGroups: ["client", "mysqld-8.0", "mysqldump"],
   });
 });
 
@@ -44,23 +44,23 @@ describe("option file lines", () => {
     ["loose-no_such_thing = 1", { loose_no_such_thing: "1" }],
     ["ft_stopword_file = C:\\\\words", { ft_stopword_file: "C:\\words" }],
     ["; max_connections=1", {}],
-  ])("parses %s", (line, says) => expect(options("[mysqld]", line)).toEqual(says));
+  ])("parses %s", (line, expected) => expect(options("[mysqld]", line)).toEqual(expected));
 
   test.each<[string, string]>([
     ["max_connections 500", 'has no "=" after its name'],
     ["max_connections", "has no value"],
     ["!includedir /etc/mysql/conf.d/", "included files are not read: list them in configFrom"],
     ["[mysqld", 'is missing the closing "]"'],
-  ])("ignores and reports %s", (line, why) => {
-    const { left } = read("[mysqld]", line);
-    expect(left).toEqual([expect.objectContaining({ line: 2, why })]);
+  ])("ignores and reports %s", (line, reason) => {
+    const { ignoredLines } = read("[mysqld]", line);
+    expect(ignoredLines).toEqual([expect.objectContaining({ line: 2, reason })]);
   });
 });
 
 test("accepts a fragment without groups, but ignores options before the first group", () => {
   expect(options("max_connections=500")).toEqual({ max_connections: "500" });
-  expect(read("max_connections=500", "[mysqld]").left).toEqual([
-    { line: 1, name: "max_connections", why: "appears before any group: add [mysqld] above it" },
+  expect(read("max_connections=500", "[mysqld]").ignoredLines).toEqual([
+    { line: 1, name: "max_connections", reason: "appears before any group: add [mysqld] above it" },
   ]);
 });
 

@@ -17,15 +17,15 @@ export interface IgnoredOptionLine {
   readonly line: number;
   /** The option name as written. */
   readonly name: string;
-  readonly why: string;
+  readonly reason: string;
 }
 
 export interface ParsedOptionFile {
   /** The options in file order. If an option is repeated, the last one wins. */
   readonly options: readonly OptionFileEntry[];
-  readonly left: readonly IgnoredOptionLine[];
+  readonly ignoredLines: readonly IgnoredOptionLine[];
   /** Groups with options for other programs or versions, such as "client" or "mysqld-8.0". */
-  readonly others: readonly string[];
+  readonly otherGroups: readonly string[];
 }
 
 /** @param series the server's series, such as 9.7 */
@@ -46,11 +46,11 @@ export function parseOptionFile(text: string, series: string): ParsedOptionFile 
       others.add(group);
     else {
       const option = readLine(content, group);
-      if (typeof option === "string") ignored.push({ line, name: extractName(content), why: option });
+      if (typeof option === "string") ignored.push({ line, name: extractName(content), reason: option });
       else options.push({ line, ...option });
     }
   }
-  return { options, left: ignored, others: [...others] };
+  return { options, ignoredLines: ignored, otherGroups: [...others] };
 }
 
 /** Returns the option, or the reason why the line is ignored. */

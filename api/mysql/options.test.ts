@@ -3,13 +3,13 @@ import { toBareOptionName, canonicaliseOptionName, findMysqlOptionInfo } from ".
 import { MYSQL_SERIES } from "./series";
 
 test.each([
-  ["max_connections", { online: true, type: "int" }],
-  ["max-connections", { online: true, type: "int" }],
-  ["loose_innodb_page_cleaners", { online: false, type: "int" }],
-  ["lower_case_table_names", { online: false, type: "int" }],
-  ["general_log", { online: true, type: "bool" }],
-  ["sql_mode", { online: true, type: "set" }],
-  ["clone_buffer_size", { online: true, type: "int" }],
+  ["max_connections", { isDynamic: true, type: "int" }],
+  ["max-connections", { isDynamic: true, type: "int" }],
+  ["loose_innodb_page_cleaners", { isDynamic: false, type: "int" }],
+  ["lower_case_table_names", { isDynamic: false, type: "int" }],
+  ["general_log", { isDynamic: true, type: "bool" }],
+  ["sql_mode", { isDynamic: true, type: "set" }],
+  ["clone_buffer_size", { isDynamic: true, type: "int" }],
   ["innodb_log_file_size", undefined],
   ["max_connection", undefined],
 ])("describes option %s as %j", (key, info) => {
@@ -34,14 +34,15 @@ test.each<[string, readonly string[]]>([
 });
 
 test("an option's allowed values can differ between series", () => {
-  const words = (version: string) => findMysqlOptionInfo("terminology_use_previous", version)?.words;
-  expect(words("8.0")).toEqual(["NONE", "BEFORE_8_0_26"]);
-  expect(words("9.7")).toEqual(["NONE", "BEFORE_8_0_26", "BEFORE_8_2_0"]);
+  const getAllowedValues = (version: string) =>
+    findMysqlOptionInfo("terminology_use_previous", version)?.allowedValues;
+  expect(getAllowedValues("8.0")).toEqual(["NONE", "BEFORE_8_0_26"]);
+  expect(getAllowedValues("9.7")).toEqual(["NONE", "BEFORE_8_0_26", "BEFORE_8_2_0"]);
 });
 
 test("reports an option's range or allowed values", () => {
-  expect(findMysqlOptionInfo("max_connections")?.range).toEqual({ least: "1", most: "100000" });
-  expect(findMysqlOptionInfo("binlog_row_image")?.words).toEqual(["MINIMAL", "NOBLOB", "FULL"]);
+  expect(findMysqlOptionInfo("max_connections")?.range).toEqual({ min: "1", max: "100000" });
+  expect(findMysqlOptionInfo("binlog_row_image")?.allowedValues).toEqual(["MINIMAL", "NOBLOB", "FULL"]);
 });
 
 test("canonicalises option names with and without the loose_ prefix", () => {

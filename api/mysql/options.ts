@@ -11,12 +11,12 @@ export type MysqlOptionType = "bool" | "int" | "number" | "enum" | "set" | "text
 
 export interface MysqlOptionInfo {
   /** True if SET GLOBAL changes the option, false if it needs a restart. */
-  readonly online: boolean;
+  readonly isDynamic: boolean;
   readonly type: MysqlOptionType;
   /** The minimum and maximum of a numeric option. They are strings because they can reach 2^64 - 1. */
-  readonly range?: { readonly least: string; readonly most: string };
+  readonly range?: { readonly min: string; readonly max: string };
   /** The allowed values of an enum or set, in MySQL's order. */
-  readonly words?: readonly string[];
+  readonly allowedValues?: readonly string[];
 }
 
 interface SeriesOptions {
@@ -27,14 +27,14 @@ interface SeriesOptions {
 
 const NEWEST: SeriesOptions = { version: newest.version, options: parseOptions(newest.options) };
 
-interface Difference {
+interface SeriesOptionDiff {
   readonly version: string;
   /** The options of the newest series that this series does not have. */
   readonly without: readonly string[];
   readonly options: Readonly<Record<string, string>>;
 }
 
-function applyDifference({ version, without, options }: Difference): SeriesOptions {
+function applyDifference({ version, without, options }: SeriesOptionDiff): SeriesOptions {
   const missing = new Set(without);
   const same = [...NEWEST.options].filter(([name]) => !missing.has(name));
   return { version, options: new Map([...same, ...parseOptions(options)]) };
@@ -61,11 +61,11 @@ function parseOptions(options: Readonly<Record<string, string>>): Map<string, My
 
 /** "online int 1 100000", "restart bool", "online enum NO,YES". */
 function parseInfo(text: string): MysqlOptionInfo {
-  const [when, type = "text", first, most] = text.split(" ");
-  const online = when === "online";
-  if (first === undefined) return { online, type: type as MysqlOptionType };
-  if (most === undefined) return { online, type: type as MysqlOptionType, words: first.split(",") };
-  return { online, type: type as MysqlOptionType, range: { least: first, most } };
+  const [when, type = "text", first, max] = text.split(" ");
+  const isDynamic = when === "online";
+  if (first === undefined) return { isDynamic, type: type as MysqlOptionType };
+  if (max === undefined) return { isDynamic, type: type as MysqlOptionType, allowedValues: first.split(",") };
+  return { isDynamic, type: type as MysqlOptionType, range: { min: first, max } };
 }
 
 /** Returns the canonical names of all options in the series of this version. */

@@ -9,31 +9,31 @@ import { formatExactDatabaseScope, extractDatabasePattern } from "./scopes";
 /** The keys are scopes as written in GRANT and REVOKE. */
 export type PrivilegesByScope = ReadonlyMap<string, ReadonlySet<string>>;
 
-interface Pattern {
-  readonly place: string;
+interface GrantPattern {
+  readonly scope: string;
   readonly pattern: string;
-  readonly names: ReadonlySet<string>;
+  readonly privileges: ReadonlySet<string>;
   /** The length of the literal prefix, or Infinity for an exact name. */
-  readonly fixed: number;
+  readonly prefixLength: number;
 }
 
-const listPatterns = (privileges: PrivilegesByScope): Pattern[] =>
-  [...privileges].flatMap(([place, names]) => {
-    const pattern = extractDatabasePattern(place);
+const listPatterns = (privileges: PrivilegesByScope): GrantPattern[] =>
+  [...privileges].flatMap(([scope, privileges]) => {
+    const pattern = extractDatabasePattern(scope);
     return pattern === undefined
       ? []
-      : [{ place, pattern, names, fixed: measureLiteralPrefix(pattern) ?? Infinity }];
+      : [{ scope, pattern, privileges, prefixLength: measureLiteralPrefix(pattern) ?? Infinity }];
   });
 
-const unionPrivileges = (all: readonly Pattern[]): ReadonlySet<string> =>
-  new Set(all.flatMap(({ names }) => [...names]));
+const unionPrivileges = (all: readonly GrantPattern[]): ReadonlySet<string> =>
+  new Set(all.flatMap(({ privileges }) => [...privileges]));
 
 const PERFORMANCE_SCHEMA = formatExactDatabaseScope("performance_schema");
 const PERFORMANCE_SCHEMA_PRIVILEGES = /^(SELECT|INSERT|UPDATE|DELETE|DROP|LOCK TABLES|GRANT OPTION)$/;
 
 /** MySQL rejects other privileges in a grant that names performance_schema exactly. */
-const filterGrantable = (place: string, names: ReadonlySet<string>): ReadonlySet<string> =>
-  place === PERFORMANCE_SCHEMA
+const filterGrantable = (scope: string, names: ReadonlySet<string>): ReadonlySet<string> =>
+  scope === PERFORMANCE_SCHEMA
     ? new Set([...names].filter((name) => PERFORMANCE_SCHEMA_PRIVILEGES.test(name)))
     : names;
 
@@ -49,20 +49,20 @@ export function mergeOverlappingGrants(
   const patterns = listPatterns(declared);
   if (patterns.length < 2) return declared;
   const all = new Map(declared);
-  for (const { place, pattern } of patterns)
+  for (const { scope, pattern } of patterns)
     all.set(
-      place,
+      scope,
       filterGrantable(
-        place,
+        scope,
         unionPrivileges(patterns.filter((one) => likePatternIncludes(one.pattern, pattern))),
       ),
     );
   for (const database of databases) {
     const matching = patterns.filter(({ pattern }) => matchesLikePattern(pattern, database));
     const combined = filterGrantable(formatExactDatabaseScope(database), unionPrivileges(matching));
-    const fixed = Math.max(...matching.map((one) => one.fixed));
-    const preferred = matching.filter((one) => one.fixed === fixed);
-    if (preferred.some(({ place }) => all.get(place)?.size !== combined.size))
+    const fixed = Math.max(...matching.map((one) => one.prefixLength));
+    const preferred = matching.filter((one) => one.prefixLength === fixed);
+    if (preferred.some(({ scope }) => all.get(scope)?.size !== combined.size))
       all.set(formatExactDatabaseScope(database), combined);
   }
   return all;
@@ -73,16 +73,16 @@ export function mergeOverlappingGrants(
  * other. The grants then depend on which databases exist.
  */
 export function hasAmbiguousGrantPatterns(declared: PrivilegesByScope): boolean {
-  const patterns = listPatterns(declared).filter(({ fixed }) => fixed < Infinity);
+  const patterns = listPatterns(declared).filter(({ prefixLength }) => prefixLength < Infinity);
   return patterns.some((one, at) => patterns.slice(at + 1).some((other) => !areUnambiguous(one, other)));
 }
 
-function areUnambiguous(one: Pattern, other: Pattern): boolean {
-  const [wide, narrow] = one.fixed <= other.fixed ? [one, other] : [other, one];
-  const beginning = getLiteralPrefix(narrow).slice(0, wide.fixed);
+function areUnambiguous(one: GrantPattern, other: GrantPattern): boolean {
+  const [wide, narrow] = one.prefixLength <= other.prefixLength ? [one, other] : [other, one];
+  const beginning = getLiteralPrefix(narrow).slice(0, wide.prefixLength);
   if (beginning.join("") !== getLiteralPrefix(wide).join("")) return true; // No name matches both.
-  return wide.fixed < narrow.fixed && likePatternIncludes(wide.pattern, narrow.pattern);
+  return wide.prefixLength < narrow.prefixLength && likePatternIncludes(wide.pattern, narrow.pattern);
 }
 
-const getLiteralPrefix = ({ pattern, fixed }: Pattern): readonly string[] =>
-  [...pattern.replace(/\\([^])/gu, "$1")].slice(0, fixed);
+const getLiteralPrefix = ({ pattern, prefixLength }: GrantPattern): readonly string[] =>
+  [...pattern.replace(/\\([^])/gu, "$1")].slice(0, prefixLength);

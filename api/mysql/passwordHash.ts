@@ -39,24 +39,24 @@ export function computeShaCryptDigest(password: string, salt: string): string {
   const rounds = Array.from({ length: 42 }, (_, round) => buildRoundInput(round, pBytes, sBytes));
   let digest = first;
   for (let round = 0; round < ROUNDS; round += 1) {
-    const { parts, at } = rounds[round % 42] as Round;
-    digest.copy(parts, at);
-    digest = hash("sha256", parts, "buffer");
+    const { input, digestOffset } = rounds[round % 42] as HashRound;
+    digest.copy(input, digestOffset);
+    digest = hash("sha256", input, "buffer");
   }
   return encode(digest);
 }
 
-interface Round {
-  readonly parts: Buffer;
-  readonly at: number;
+interface HashRound {
+  readonly input: Buffer;
+  readonly digestOffset: number;
 }
 
 /** Builds a round's input with a slot for the previous digest. The inputs repeat every 42 rounds. */
-function buildRoundInput(round: number, p: Buffer, s: Buffer): Round {
+function buildRoundInput(round: number, p: Buffer, s: Buffer): HashRound {
   const digestSlot = Buffer.alloc(32);
   const middle = [...(round % 3 === 0 ? [] : [s]), ...(round % 7 === 0 ? [] : [p])];
-  const parts = Buffer.concat(round % 2 === 1 ? [p, ...middle, digestSlot] : [digestSlot, ...middle, p]);
-  return { parts, at: round % 2 === 1 ? parts.length - digestSlot.length : 0 };
+  const input = Buffer.concat(round % 2 === 1 ? [p, ...middle, digestSlot] : [digestSlot, ...middle, p]);
+  return { input, digestOffset: round % 2 === 1 ? input.length - digestSlot.length : 0 };
 }
 
 function sha256(...parts: readonly Buffer[]): Buffer {

@@ -9,7 +9,7 @@ type Row = Readonly<Record<string, unknown>>;
 export interface UpgradeIncompatibility {
   /** The first series that is affected. */
   readonly series: string;
-  readonly what: string;
+  readonly description: string;
   /** Returns a column `name`, and `code` if the rule has `isAffected`. */
   readonly sql: string;
   /** Absent if every row is affected. */
@@ -70,7 +70,7 @@ export function buildHashFunctionCheck(version: string): UpgradeIncompatibility 
   ];
   return {
     series: "9.7",
-    what: "MD5(), SHA() or SHA1() in table definitions, which makes the tables unusable",
+    description: "MD5(), SHA() or SHA1() in table definitions, which makes the tables unusable",
     sql: queries.filter(Boolean).join(" UNION ALL "),
     isAffected: (code) => /\b(md5|sha1?)\s*\(/i.test(code.replace(QUOTED, " ")),
     remedy: "use SHA2(), or an ordinary column that the application or a trigger fills",
@@ -81,7 +81,7 @@ export function buildHashFunctionCheck(version: string): UpgradeIncompatibility 
 export const listUpgradeIncompatibilities = (version: string): readonly UpgradeIncompatibility[] => [
   {
     series: "8.4",
-    what: "stored programs that use removed statements such as SHOW MASTER STATUS or START SLAVE",
+    description: "stored programs that use removed statements such as SHOW MASTER STATUS or START SLAVE",
     sql: PROGRAMS,
     isAffected: (code) => REMOVED_STATEMENT.test(code),
     isHeuristic: true,
@@ -89,21 +89,21 @@ export const listUpgradeIncompatibilities = (version: string): readonly UpgradeI
   },
   {
     series: "8.4",
-    what: "accounts with mysql_native_password, which is disabled by default",
+    description: "accounts with mysql_native_password, which is disabled by default",
     sql: NATIVE_ACCOUNTS,
     remedy: `${CHANGE_PLUGIN}, or edit spec.version and add mysql_native_password: "ON" to spec.config in the same change`,
     unlessOption: "mysql_native_password",
   },
   {
     series: "8.4",
-    what: "AUTO_INCREMENT on FLOAT or DOUBLE columns",
+    description: "AUTO_INCREMENT on FLOAT or DOUBLE columns",
     sql: `SELECT CONCAT(table_schema, '.', table_name, '.', column_name) name FROM information_schema.columns
       WHERE extra LIKE '%auto_increment%' AND data_type IN ('float', 'double')`,
     remedy: "change them to an integer type",
   },
   {
     series: "9.7",
-    what: "accounts with mysql_native_password, which would no longer be able to log in",
+    description: "accounts with mysql_native_password, which would no longer be able to log in",
     sql: NATIVE_ACCOUNTS,
     remedy: CHANGE_PLUGIN,
   },
@@ -115,7 +115,7 @@ const MAX_LISTED_OBJECTS = 10;
 
 /** Names the affected objects among the rows of the rule's query, with the remedy. Undefined if there are none. */
 export function describeIncompatibleObjects(
-  { what, isAffected, remedy }: UpgradeIncompatibility,
+  { description, isAffected, remedy }: UpgradeIncompatibility,
   rows: readonly Row[],
 ): string | undefined {
   const names = rows
@@ -124,5 +124,5 @@ export function describeIncompatibleObjects(
     .sort();
   if (names.length === 0) return undefined;
   const more = names.length > MAX_LISTED_OBJECTS ? ` and ${names.length - MAX_LISTED_OBJECTS} more` : "";
-  return `${what}: ${names.slice(0, MAX_LISTED_OBJECTS).join(", ")}${more} (${remedy})`;
+  return `${description}: ${names.slice(0, MAX_LISTED_OBJECTS).join(", ")}${more} (${remedy})`;
 }

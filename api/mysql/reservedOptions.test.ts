@@ -23,8 +23,8 @@ test.each([
   ["loose_replica_exec_mode", /must not skip rows that differ/],
   ["slave_exec_mode", /must not skip rows that differ/],
   ["slave_net_timeout", /in this release: replicas use it to detect an unresponsive primary/],
-])("%s is reserved, and is ignored in an existing spec", (name, why) => {
-  expect(describeReservedOption(name)).toMatch(why);
+])("%s is reserved, and is ignored in an existing spec", (name, reason) => {
+  expect(describeReservedOption(name)).toMatch(reason);
   expect(isIgnoredLegacyOption(name)).toBe(true);
 });
 

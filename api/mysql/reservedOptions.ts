@@ -56,16 +56,16 @@ const RELATED_OPTIONS = [
 interface ReservedOption {
   readonly name: RegExp;
   /** The reason shown to the user, if the option's name does not make it obvious. */
-  readonly why?: string;
+  readonly reason?: string;
   /**
    * Users may have a valid use for the option, but it is not supported yet: the agent would overwrite their
    * value.
    */
-  readonly forNow?: true;
+  readonly isNotYetSupported?: true;
   /**
    * Release 0.1.0 accepted the option. A cluster may keep it in its spec, but mysqld uses Porpoise's value.
    */
-  readonly wasTaken?: true;
+  readonly isLegacyAccepted?: true;
 }
 
 /**
@@ -75,31 +75,31 @@ interface ReservedOption {
 const EXPLAINED: readonly ReservedOption[] = [
   // A primary accepts writes only with both set to 1. The agents relax them on replicas, which acknowledge a
   // transaction on receipt.
-  { name: /^(sync_binlog|innodb_flush_log_at_trx_commit)$/, why: "acknowledged commits depend on it" },
-  { name: /^innodb_doublewrite$/, why: "it repairs partially written pages after a power failure" },
-  { name: /^binlog_checksum$/, why: "it prevents corrupt events from being replicated" },
-  { name: /^clone$/, why: "it is needed to clone members" },
+  { name: /^(sync_binlog|innodb_flush_log_at_trx_commit)$/, reason: "acknowledged commits depend on it" },
+  { name: /^innodb_doublewrite$/, reason: "it repairs partially written pages after a power failure" },
+  { name: /^binlog_checksum$/, reason: "it prevents corrupt events from being replicated" },
+  { name: /^clone$/, reason: "it is needed to clone members" },
   {
     name: /^disabled_storage_engines$/,
-    why: "discarding unacknowledged transactions requires transactional tables",
-    forNow: true,
+    reason: "discarding unacknowledged transactions requires transactional tables",
+    isNotYetSupported: true,
   },
   {
     name: /^replica_net_timeout$/,
-    why: "replicas use it to detect an unresponsive primary",
-    forNow: true,
-    wasTaken: true, // It was accepted as slave_net_timeout.
+    reason: "replicas use it to detect an unresponsive primary",
+    isNotYetSupported: true,
+    isLegacyAccepted: true, // It was accepted as slave_net_timeout.
   },
   // The applier runs these statements regardless of privileges and super_read_only.
-  { name: /^init_replica$/, why: "each replica would run it with all privileges", wasTaken: true },
+  { name: /^init_replica$/, reason: "each replica would run it with all privileges", isLegacyAccepted: true },
   // With IDEMPOTENT, a replica would silently serve wrong data.
-  { name: /^replica_exec_mode$/, why: "a replica must not skip rows that differ", wasTaken: true },
+  { name: /^replica_exec_mode$/, reason: "a replica must not skip rows that differ", isLegacyAccepted: true },
   // A `loose_` option needs a restart, which a line that earlier releases skipped in an option file must not cause.
-  { name: /^group_replication_transaction_size_limit$/, why: "you can set it only without a prefix" },
+  { name: /^group_replication_transaction_size_limit$/, reason: "you can set it only without a prefix" },
   // Fencing cannot disconnect X Protocol clients (mysql.md, Waiting commits).
   {
     name: /^mysqlx(_|$)/,
-    why: "the X Protocol is disabled because its clients cannot be disconnected during a failover",
+    reason: "the X Protocol is disabled because its clients cannot be disconnected during a failover",
   },
 ];
 
@@ -120,12 +120,12 @@ export const isReservedOption = (key: string): boolean => describeReservedOption
 /** Returns the validation message for a reserved option, or undefined if the option is not reserved. */
 export function describeReservedOption(key: string): string | undefined {
   const found = find(key);
-  if (found?.why === undefined) return found && "is managed by Porpoise";
-  return `is managed by Porpoise${found.forNow ? " in this release" : ""}: ${found.why}`;
+  if (found?.reason === undefined) return found && "is managed by Porpoise";
+  return `is managed by Porpoise${found.isNotYetSupported ? " in this release" : ""}: ${found.reason}`;
 }
 
 /** Returns true for an option that a spec may have kept from 0.1.0, but that is not passed to mysqld. */
-export const isIgnoredLegacyOption = (key: string): boolean => find(key)?.wasTaken === true;
+export const isIgnoredLegacyOption = (key: string): boolean => find(key)?.isLegacyAccepted === true;
 
 function find(key: string): ReservedOption | undefined {
   let name = moderniseName(canonicaliseOptionName(key));

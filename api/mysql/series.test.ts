@@ -16,7 +16,7 @@ test("the MySQL series are listed oldest first", () => {
 /** Includes a hypothetical series that is numbered by year. */
 const LATER: readonly MysqlSeries[] = [
   ...MYSQL_SERIES,
-  { name: "28.4", supported: true, ends: "2036-04-30" },
+  { name: "28.4", supported: true, endOfLife: "2036-04-30" },
 ];
 
 test.each<[string, string, string, readonly string[]]>([
@@ -40,11 +40,11 @@ test("finds the next series, except after the newest or an unknown one", () => {
 });
 
 test.each([
-  ["8.0", "2025-10-31", "lasting"],
+  ["8.0", "2025-10-31", "supported"],
   ["8.0", "2025-11-05", "ending"],
   ["8.0", "2026-04-30T23:59:59Z", "ending"],
   ["8.0", "2026-05-01", "ended"],
-  ["5.7", "2030-01-01", "lasting"],
+  ["5.7", "2030-01-01", "supported"],
 ])("the support status of %s on %s is %s", (name, day, state) =>
   expect(getSeriesSupportStatus(name, new Date(day))).toBe(state),
 );

@@ -9,21 +9,21 @@ export interface MysqlSeries {
   /** Whether admission accepts the series. Unsupported series are listed only to define upgrade paths. */
   readonly supported: boolean;
   /** The patch version for which this release of Porpoise publishes an image, if any. */
-  readonly shipped?: string;
+  readonly shippedVersion?: string;
   /** The last day of Oracle's support, including extended support. */
-  readonly ends: string;
+  readonly endOfLife: string;
   /**
    * The privileges needed to create views and stored programs with any definer, including a nonexistent one.
    */
-  readonly anyDefiner: readonly string[];
+  readonly definerPrivileges: readonly string[];
   /** Whether an account that may set any definer may also set a nonexistent one, with at most a warning. */
-  readonly takesLostDefiners?: boolean;
+  readonly allowsMissingDefiners?: boolean;
   /**
    * Authentication plugins that later series removed. `by` is the option that enables one, if that is needed.
    */
-  readonly formerLogins?: Readonly<Record<string, { readonly by?: string }>>;
+  readonly legacyAuthPlugins?: Readonly<Record<string, { readonly enablingOption?: string }>>;
   /** The statement that deletes the server's binary logs and GTID history. */
-  readonly resetLogs: string;
+  readonly resetBinlogSql: string;
   /** Column types that only later series have. */
   readonly lacksTypes?: readonly string[];
   /**
@@ -32,7 +32,7 @@ export interface MysqlSeries {
    */
   readonly jsonHoursMax?: number;
   /** Variables that are set on the running server unless the user configures them. */
-  readonly online?: Readonly<Record<string, string>>;
+  readonly runtimeDefaults?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -45,30 +45,33 @@ export const DEFINER_PRIVILEGES = {
 } as const;
 
 const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31 };
-const SINCE_8_4 = { anyDefiner: DEFINER_PRIVILEGES.now, resetLogs: "RESET BINARY LOGS AND GTIDS" };
+const SINCE_8_4 = {
+  definerPrivileges: DEFINER_PRIVILEGES.now,
+  resetBinlogSql: "RESET BINARY LOGS AND GTIDS",
+};
 
 export const MYSQL_SERIES: readonly MysqlSeries[] = [
   {
     name: "8.0",
     supported: true,
-    ends: "2026-04-30",
+    endOfLife: "2026-04-30",
     ...BEFORE_9,
-    anyDefiner: [DEFINER_PRIVILEGES.before],
-    takesLostDefiners: true,
-    resetLogs: "RESET MASTER",
-    formerLogins: { mysql_native_password: {} },
+    definerPrivileges: [DEFINER_PRIVILEGES.before],
+    allowsMissingDefiners: true,
+    resetBinlogSql: "RESET MASTER",
+    legacyAuthPlugins: { mysql_native_password: {} },
     // 8.4 and later always do this. Otherwise replicas parallelise only transactions that committed together.
-    online: { binlog_transaction_dependency_tracking: "WRITESET" },
+    runtimeDefaults: { binlog_transaction_dependency_tracking: "WRITESET" },
   },
   {
     name: "8.4",
     supported: true,
-    ends: "2032-04-30",
+    endOfLife: "2032-04-30",
     ...BEFORE_9,
     ...SINCE_8_4,
-    formerLogins: { mysql_native_password: { by: "mysql_native_password" } },
+    legacyAuthPlugins: { mysql_native_password: { enablingOption: "mysql_native_password" } },
   },
-  { name: "9.7", supported: true, shipped: "9.7.4", ends: "2034-04-21", ...SINCE_8_4 },
+  { name: "9.7", supported: true, shippedVersion: "9.7.4", endOfLife: "2034-04-21", ...SINCE_8_4 },
 ];
 
 export const findMysqlSeries = (name: string, table = MYSQL_SERIES): MysqlSeries | undefined =>
@@ -110,10 +113,10 @@ export function getSeriesSupportStatus(
   name: string,
   now: Date,
   table = MYSQL_SERIES,
-): "lasting" | "ending" | "ended" {
-  const ends = findMysqlSeries(name, table)?.ends;
-  if (ends === undefined) return "lasting";
-  const days = (Date.parse(ends) - now.getTime()) / 86_400_000 + 1;
+): "supported" | "ending" | "ended" {
+  const endOfLife = findMysqlSeries(name, table)?.endOfLife;
+  if (endOfLife === undefined) return "supported";
+  const days = (Date.parse(endOfLife) - now.getTime()) / 86_400_000 + 1;
   if (days <= 0) return "ended";
-  return days <= END_OF_LIFE_WARNING_DAYS ? "ending" : "lasting";
+  return days <= END_OF_LIFE_WARNING_DAYS ? "ending" : "supported";
 }

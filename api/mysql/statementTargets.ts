@@ -1,9 +1,9 @@
 /** Determines what a MySQL or MariaDB statement changes, by reading only as much of it as necessary. Pure. */
-import type { ExcludableKind } from "../kinds/migrationExclusions";
+import type { SchemaObjectKind } from "../kinds/migrationExclusions";
 import { SqlTokenCursor, unquoteSqlName } from "./sqlTokens";
 
 export interface StatementTarget {
-  readonly kind: ExcludableKind | "DATABASE";
+  readonly kind: SchemaObjectKind | "DATABASE";
   /** Absent if the statement relies on the default database. */
   readonly db: string | undefined;
   readonly name: string;

@@ -33,12 +33,12 @@ export function suggestOptionRemedy(name: string): string {
 }
 
 /** Returns the closest word within MAX_EDIT_DISTANCE. */
-export function findClosestSpelling(name: string, words: readonly string[]): string | undefined {
-  let [best, least] = [undefined as string | undefined, MAX_EDIT_DISTANCE + 1];
-  for (const candidate of words) {
-    if (Math.abs(candidate.length - name.length) >= least) continue;
+export function findClosestSpelling(name: string, candidates: readonly string[]): string | undefined {
+  let [best, minDistance] = [undefined as string | undefined, MAX_EDIT_DISTANCE + 1];
+  for (const candidate of candidates) {
+    if (Math.abs(candidate.length - name.length) >= minDistance) continue;
     const distance = computeEditDistance(name, candidate);
-    if (distance < least) [best, least] = [candidate, distance];
+    if (distance < minDistance) [best, minDistance] = [candidate, distance];
   }
   return best;
 }

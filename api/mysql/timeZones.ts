@@ -40,7 +40,8 @@ export function buildTimeZoneStatements(): string[] {
       "time_zone_transition_type (time_zone_id, transition_type_id, offset, is_dst, abbreviation)",
       zones.flatMap(({ types }, at) =>
         types.map(
-          ({ offset, abbreviation }, type) => `${at + 1},${type},${offset},0,${quoted(abbreviation)}`,
+          ({ offsetSeconds, abbreviation }, type) =>
+            `${at + 1},${type},${offsetSeconds},0,${quoted(abbreviation)}`,
         ),
       ),
     ),
@@ -66,7 +67,7 @@ export function listTimeZoneOffsets(
     ],
     offsets: instants.map((instant) => {
       const type = transitions.reduce((last, [from, next]) => (from <= instant ? next : last), 0);
-      return types[type]?.offset ?? 0;
+      return types[type]?.offsetSeconds ?? 0;
     }),
   }));
 }
@@ -82,11 +83,11 @@ function insert(into: string, rows: readonly string[]): string[] {
 
 interface TransitionType {
   /** Seconds east of UTC. */
-  readonly offset: number;
+  readonly offsetSeconds: number;
   readonly abbreviation: string;
 }
 
-interface Zone {
+interface TimeZone {
   readonly name: string;
   /** The first type is the one in effect in 1970. */
   readonly types: readonly TransitionType[];
@@ -95,11 +96,11 @@ interface Zone {
 }
 
 /** `name|abbreviations|offsets|types|untils|…`: the type of each period, and when it ended. */
-function unpack(packed: string): Zone {
+function unpack(packed: string): TimeZone {
   const [name = "", abbreviations = "", offsets = "", types = "", untils = ""] = packed.split("|");
   const all = offsets.split(" ").map((offset, at): TransitionType => {
     return {
-      offset: Math.round(-60 * parseBase60(offset)),
+      offsetSeconds: Math.round(-60 * parseBase60(offset)),
       abbreviation: abbreviations.split(" ")[at] ?? "",
     };
   });

@@ -27,7 +27,9 @@ test.each([
   ["9.7.4", "9.7.4"],
   ["9.7", undefined],
   [undefined, undefined],
-])("server version %s has patch version %s", (said, patch) => expect(extractPatchVersion(said)).toBe(patch));
+])("server version %s has patch version %s", (reported, patch) =>
+  expect(extractPatchVersion(reported)).toBe(patch),
+);
 
 test.each([
   ["9.7", "9.7"],

@@ -8,7 +8,7 @@ export const SUPPORTED_MYSQL_SERIES: readonly string[] = MYSQL_SERIES.filter(
 
 /** Returns "9.7.4" for "9.7", or undefined if this release ships no image for the series. */
 export const getShippedPatchVersion = (series: string): string | undefined =>
-  findMysqlSeries(series)?.shipped;
+  findMysqlSeries(series)?.shippedVersion;
 
 export interface MysqlVersion {
   /** "9.7" */

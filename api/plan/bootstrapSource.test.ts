@@ -76,10 +76,10 @@ const CASES: readonly (readonly [
   ],
 ];
 
-test.each(CASES)("%s", (...[, restore, backups, what, newer]) => {
+test.each(CASES)("%s", (...[, restore, backups, summary, newerBackup]) => {
   expect(describeRestoreSource({ name: "again", restore, backups })).toEqual({
-    what,
-    ...(newer !== undefined && { newer }),
+    summary,
+    ...(newerBackup !== undefined && { newerBackup }),
   });
 });
 
@@ -92,7 +92,7 @@ test.each([
   ],
 ])("does not suggest %s as a newer alternative", (_, other) => {
   expect(
-    describeRestoreSource({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newer,
+    describeRestoreSource({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newerBackup,
   ).toBeUndefined();
 });
 
@@ -101,8 +101,8 @@ test("dates a backup by its data, not by its completion", () => {
   const describeSource = (name: string) =>
     describeRestoreSource({ name: "again", restore: { backup: name }, backups: [COPY, slow] });
   expect(describeSource("later")).toEqual({
-    what: "backup later from 2025-12-31T02:00:00Z",
-    newer: formatNameAndTime(COPY),
+    summary: "backup later from 2025-12-31T02:00:00Z",
+    newerBackup: formatNameAndTime(COPY),
   });
-  expect(describeSource("copy").newer).toBeUndefined();
+  expect(describeSource("copy").newerBackup).toBeUndefined();
 });

@@ -17,9 +17,9 @@ export type { BackupResourceView };
 
 export interface RestoreSourceDescription {
   /** The data to restore, for example "backup nightly from 2026-11-21T02:35:00Z". */
-  readonly what: string;
+  readonly summary: string;
   /** A newer backup that is not used, for example "nightly-12 from 2026-12-21T02:35:00Z". */
-  readonly newer?: string;
+  readonly newerBackup?: string;
 }
 
 interface RestoreSourceInput {
@@ -35,16 +35,16 @@ export function describeRestoreSource({
   restore,
   backups,
 }: RestoreSourceInput): RestoreSourceDescription {
-  const chosen = backups.find((candidate) => matchesSource(candidate, restore));
-  const time =
-    (chosen && isBackupAvailable(chosen) ? getBackupDataTime(chosen) : undefined) ??
+  const backup = backups.find((candidate) => matchesSource(candidate, restore));
+  const dataTime =
+    (backup && isBackupAvailable(backup) ? getBackupDataTime(backup) : undefined) ??
     parseTimeFromPath(restore.path);
   const [newer] = sortBackupsNewestFirst(
-    backups.filter((candidate) => isNewerAlternative(candidate, { name, restore, chosen, time })),
+    backups.filter((candidate) => isNewerAlternative(candidate, { name, restore, backup, dataTime })),
   );
   return {
-    what: `${describeBackup(restore, time)}${describeRecoveryTarget(restore)}`,
-    ...(newer && { newer: formatNameAndTime(newer) }),
+    summary: `${describeBackup(restore, dataTime)}${describeRecoveryTarget(restore)}`,
+    ...(newer && { newerBackup: formatNameAndTime(newer) }),
   };
 }
 
@@ -61,9 +61,9 @@ function parseTimeFromPath(path = ""): string | undefined {
 }
 
 function describeBackup({ backup, path = "" }: BootstrapRestoreSpec, time: string | undefined): string {
-  const of = time === undefined ? "" : ` from ${time}`;
-  if (backup !== undefined) return `backup ${backup}${of}`;
-  if (time !== undefined) return `a backup${of}`;
+  const timeSuffix = time === undefined ? "" : ` from ${time}`;
+  if (backup !== undefined) return `backup ${backup}${timeSuffix}`;
+  if (time !== undefined) return `a backup${timeSuffix}`;
   const folder = path.replace(/\/base$/, "");
   return folder.includes("/") ? `the backup at ${path}` : `the most suitable backup of cluster ${folder}`;
 }
@@ -75,8 +75,8 @@ function describeRecoveryTarget({ to }: BootstrapRestoreSpec): string {
 }
 
 interface SelectedBackup extends Pick<RestoreSourceInput, "name" | "restore"> {
-  readonly chosen: BackupResourceView | undefined;
-  readonly time: string | undefined;
+  readonly backup: BackupResourceView | undefined;
+  readonly dataTime: string | undefined;
 }
 
 /**
@@ -85,12 +85,12 @@ interface SelectedBackup extends Pick<RestoreSourceInput, "name" | "restore"> {
  */
 function isNewerAlternative(
   candidate: BackupResourceView,
-  { name, restore: { to }, chosen, time = "" }: SelectedBackup,
+  { name, restore: { to }, backup, dataTime = "" }: SelectedBackup,
 ): boolean {
-  const isNewer = Date.parse(getBackupDataTime(candidate) ?? "") > Date.parse(to?.time ?? time);
+  const isNewer = Date.parse(getBackupDataTime(candidate) ?? "") > Date.parse(to?.time ?? dataTime);
   if (!isCompleteBackup(candidate) || !isNewer) return false;
   const isOwn = candidate.spec.cluster === name;
-  const isOfSource = chosen !== undefined && getFolder(candidate) === getFolder(chosen);
+  const isOfSource = backup !== undefined && getFolder(candidate) === getFolder(backup);
   return isOfSource ? to === undefined || (isOwn && to.time !== undefined) : isOwn;
 }
 

@@ -155,7 +155,7 @@ const STARTUP_ONLY_OPTIONS: readonly string[] = ["innodb_commit_concurrency"];
 export function isDynamicOption(name: string): boolean {
   // SET GLOBAL does not support the "loose_" prefix.
   if (name.startsWith("loose_") || STARTUP_ONLY_OPTIONS.includes(name)) return false;
-  return findMysqlOptionInfo(name)?.online === true;
+  return findMysqlOptionInfo(name)?.isDynamic === true;
 }
 
 /** Returns the options that the agents set online, formatted for SET GLOBAL. */

@@ -2,7 +2,7 @@
 import {
   INSTANCES_GROUP,
   WITNESS_GROUP,
-  type MemberGroupName,
+  type PodTemplateGroup,
   type ReadReplicaPoolSpec,
   type DeclaredMember,
 } from "../kinds/members";
@@ -45,7 +45,7 @@ function getWitnessVolumeSize({ storage, witness }: DefaultedMySQLClusterSpec): 
  */
 export function resolveGroupSpec(
   spec: DefaultedMySQLClusterSpec,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
   ordinal?: number,
 ): DefaultedMySQLClusterSpec {
   return withInheritedMetadata(
@@ -103,7 +103,7 @@ function withInheritedMetadata(spec: DefaultedMySQLClusterSpec): DefaultedMySQLC
 
 function resolvePoolOrWitnessSpec(
   spec: DefaultedMySQLClusterSpec,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
 ): DefaultedMySQLClusterSpec {
   if (group === WITNESS_GROUP) {
     const storage = { ...spec.storage, size: getWitnessVolumeSize(spec), extra: [] };
@@ -121,7 +121,7 @@ function resolvePoolOrWitnessSpec(
 
 export function findReadPool(
   spec: DefaultedMySQLClusterSpec,
-  name: MemberGroupName,
+  name: PodTemplateGroup,
 ): ReadReplicaPoolSpec | undefined {
   return spec.readReplicas?.find((pool) => pool.name === name);
 }
@@ -136,7 +136,7 @@ export const getPoolMaxUnavailable = ({ instances = 1, maxUnavailable = 1 }: Rea
 /** Returns the fields of the spec that restart the group's members when they change. */
 export function selectGroupRestartFields(
   spec: DefaultedMySQLClusterSpec,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
   ordinal?: number,
 ): Readonly<Record<string, unknown>> {
   return selectPodTemplateFields(resolveGroupSpec(spec, group, ordinal));
@@ -145,7 +145,7 @@ export function selectGroupRestartFields(
 /** Returns the memory that my.cnf is sized for: the MySQL container's limit, or else its request. */
 export function getGroupMemoryBytes(
   spec: DefaultedMySQLClusterSpec,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
   ordinal?: number,
 ): number {
   const { limits, requests } = resolveGroupSpec(spec, group, ordinal).resources;

@@ -12,7 +12,7 @@ import {
   needsSmallerVolume,
   type VolumeExpansionStep,
 } from "./volumeChanges";
-import type { MemberGroupName } from "../kinds/members";
+import type { PodTemplateGroup } from "../kinds/members";
 import { usesEphemeralStorage } from "../kinds/ephemeralStorage";
 import { listInstanceOrdinals, type DefaultedMySQLClusterSpec } from "../kinds/mysqlcluster";
 import {
@@ -42,12 +42,12 @@ export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology"
 /** A member whose pod must be recreated, and the reason. */
 export interface OutdatedMember {
   readonly name: string;
-  readonly group: MemberGroupName;
-  readonly need: PodRestartReason;
+  readonly group: PodTemplateGroup;
+  readonly restartReason: PodRestartReason;
 }
 
-interface RollingSequence<Do extends string> {
-  readonly steps: readonly { readonly do: Do | "switchover"; readonly name: string }[];
+interface RollingSequence<Action extends string> {
+  readonly steps: readonly { readonly action: Action | "switchover"; readonly name: string }[];
   /** The future primary is not known. Whichever instance it is goes last, after a switchover. */
   readonly leaderUnknown: boolean;
 }
@@ -61,18 +61,18 @@ export interface ReplacementVolume {
 
 export type ChangePlanStep =
   /** The following steps wait until the cluster is resumed or started. */
-  | { readonly do: "wait"; readonly field: "paused" | "stopped" }
-  | { readonly do: "pause" | "resume" }
+  | { readonly action: "wait"; readonly field: "paused" | "stopped" }
+  | { readonly action: "pause" | "resume" }
   /** Deletes pods, one wave at a time. Their volumes are kept. */
-  | { readonly do: "stop"; readonly waves: readonly (readonly string[])[] }
-  | { readonly do: "start"; readonly members: readonly string[] }
+  | { readonly action: "stop"; readonly waves: readonly (readonly string[])[] }
+  | { readonly action: "start"; readonly members: readonly string[] }
   | {
-      readonly do: "add";
+      readonly action: "add";
       /** All members belong to the same group. */
       readonly members: readonly PlanMemberState[];
     }
   | {
-      readonly do: "remove";
+      readonly action: "remove";
       /** All members belong to the same group. */
       readonly members: readonly PlanMemberState[];
       /** "none" means that the data is in emptyDir volumes. */
@@ -81,11 +81,11 @@ export type ChangePlanStep =
       readonly switchover: boolean;
     }
   /** The cluster has no pods, so these steps take effect when it starts. */
-  | { readonly do: "atStart"; readonly steps: readonly ChangePlanStep[] }
+  | { readonly action: "atStart"; readonly steps: readonly ChangePlanStep[] }
   /** Creates or deletes a Service. */
-  | { readonly do: "serve" | "unserve"; readonly service: string }
+  | { readonly action: "createService" | "deleteService"; readonly service: string }
   | {
-      readonly do: "online";
+      readonly action: "online";
       /** Canonical option name. */
       readonly option: string;
       /** Instances on which the option is set. */
@@ -94,40 +94,43 @@ export type ChangePlanStep =
   /** Volumes are enlarged while MySQL runs. */
   | VolumeExpansionStep
   /** Gives each member a new volume and clones the data onto it. */
-  | ({ readonly do: "exchange" } & ReplacementVolume & RollingSequence<"exchange">)
+  | ({ readonly action: "replaceVolume" } & ReplacementVolume & RollingSequence<"replaceVolume">)
   /** Any other field, which the agents or the controller apply without a restart. */
-  | ({ readonly do: "set" } & FieldChange)
+  | ({ readonly action: "set" } & FieldChange)
   /** Changes the pods' CPU and memory in place while MySQL keeps running. */
-  | { readonly do: "resize"; readonly members: readonly Pick<PlanMemberState, "name" | "group">[] }
+  | { readonly action: "resize"; readonly members: readonly Pick<PlanMemberState, "name" | "group">[] }
   | ({
-      readonly do: "restart";
-      readonly outdated: readonly OutdatedMember[];
+      readonly action: "restart";
+      readonly outdatedMembers: readonly OutdatedMember[];
       /** The user deletes the pods (update strategy onDelete). */
-      readonly byHand: boolean;
+      readonly isOnDelete: boolean;
     } & RollingSequence<"restart">)
   /** Replaces agents of an older release in place while MySQL keeps running. */
-  | ({ readonly do: "renew" } & RollingSequence<"renew">);
+  | ({ readonly action: "renew" } & RollingSequence<"renew">);
 
-export type PlanStepOfKind<Do extends ChangePlanStep["do"]> = Extract<ChangePlanStep, { readonly do: Do }>;
+export type PlanStepOfKind<Action extends ChangePlanStep["action"]> = Extract<
+  ChangePlanStep,
+  { readonly action: Action }
+>;
 
-export function findPlanStep<Do extends ChangePlanStep["do"]>(
+export function findPlanStep<Action extends ChangePlanStep["action"]>(
   steps: readonly ChangePlanStep[],
-  kind: Do,
-): PlanStepOfKind<Do> | undefined {
-  return steps.find((step): step is PlanStepOfKind<Do> => step.do === kind);
+  kind: Action,
+): PlanStepOfKind<Action> | undefined {
+  return steps.find((step): step is PlanStepOfKind<Action> => step.action === kind);
 }
 
 export interface ChangePlanInput {
-  readonly found: PlanClusterState;
-  readonly wanted: PlanClusterState;
+  readonly observed: PlanClusterState;
+  readonly desired: PlanClusterState;
   /** The current primary. Undefined if there is none or it is unknown. */
   readonly primary?: string | undefined;
 }
 
 /** Returns the steps from the observed state (`found`) to the desired state (`wanted`). */
 export function computeChangePlan(input: ChangePlanInput): readonly ChangePlanStep[] {
-  const { found, wanted } = input;
-  const hasPods = found.stopped !== true && wanted.stopped !== true;
+  const { observed, desired } = input;
+  const hasPods = observed.stopped !== true && desired.stopped !== true;
   const settings = [...planOnlineOptions(input), ...planFieldChanges(input)];
   const pods = [...planResize(input), ...planRestart(input)];
   const members = planMembership(input);
@@ -138,40 +141,41 @@ export function computeChangePlan(input: ChangePlanInput): readonly ChangePlanSt
     // A PVC can be expanded without a pod.
     ...planVolumeExpansion(listRemainingMembers(input)),
     ...(hasPods ? settings : deferUntilStart([...settings, ...pods])),
-    ...(wanted.stopped ? prependWait("stopped", members) : members),
+    ...(desired.stopped ? prependWait("stopped", members) : members),
     ...(hasPods ? [...pods, ...planAgentUpdate(input), ...planVolumeReplacement(input)] : []),
   ];
-  return [...planPauseOrResume(input), ...(wanted.paused ? prependWait("paused", steps) : steps)];
+  return [...planPauseOrResume(input), ...(desired.paused ? prependWait("paused", steps) : steps)];
 }
 
 const prependWait = (
   field: "paused" | "stopped",
   steps: readonly ChangePlanStep[],
-): readonly ChangePlanStep[] => (steps.length === 0 ? [] : [{ do: "wait", field }, ...steps]);
+): readonly ChangePlanStep[] => (steps.length === 0 ? [] : [{ action: "wait", field }, ...steps]);
 
-function planPauseOrResume({ found, wanted }: ChangePlanInput): ChangePlanStep[] {
-  if (found.paused === undefined || wanted.paused === undefined || found.paused === wanted.paused) return [];
-  return [{ do: wanted.paused ? "pause" : "resume" }];
+function planPauseOrResume({ observed, desired }: ChangePlanInput): ChangePlanStep[] {
+  if (observed.paused === undefined || desired.paused === undefined || observed.paused === desired.paused)
+    return [];
+  return [{ action: desired.paused ? "pause" : "resume" }];
 }
 
-function planStopOrStart({ found, wanted, primary }: ChangePlanInput): ChangePlanStep[] {
-  const { members = [], stopped } = found;
-  if (stopped === undefined || wanted.stopped === undefined || stopped === wanted.stopped) return [];
-  if (stopped) return [{ do: "start", members: members.map(({ name }) => name) }];
+function planStopOrStart({ observed, desired, primary }: ChangePlanInput): ChangePlanStep[] {
+  const { members = [], stopped } = observed;
+  if (stopped === undefined || desired.stopped === undefined || stopped === desired.stopped) return [];
+  if (stopped) return [{ action: "start", members: members.map(({ name }) => name) }];
   const waves = planShutdownWaves(members, primary);
-  return [{ do: "stop", waves: waves.map((wave) => wave.map(({ name }) => name)) }];
+  return [{ action: "stop", waves: waves.map((wave) => wave.map(({ name }) => name)) }];
 }
 
-function planServices({ found, wanted }: ChangePlanInput): ChangePlanStep[] {
-  if (!found.services || !wanted.services) return [];
-  const [present, desired] = [new Set(found.services), new Set(wanted.services)];
+function planServices({ observed, desired: wanted }: ChangePlanInput): ChangePlanStep[] {
+  if (!observed.services || !wanted.services) return [];
+  const [present, desired] = [new Set(observed.services), new Set(wanted.services)];
   return [
     ...wanted.services
       .filter((service) => !present.has(service))
-      .map((service): ChangePlanStep => ({ do: "serve", service })),
-    ...found.services
+      .map((service): ChangePlanStep => ({ action: "createService", service })),
+    ...observed.services
       .filter((service) => !desired.has(service))
-      .map((service): ChangePlanStep => ({ do: "unserve", service })),
+      .map((service): ChangePlanStep => ({ action: "deleteService", service })),
   ];
 }
 
@@ -184,18 +188,17 @@ function findMissingMembers(
   return candidates.filter(({ name }) => !known.has(name));
 }
 
-function planMembership({ found, wanted, primary }: ChangePlanInput): ChangePlanStep[] {
-  if (!found.members || !wanted.members) return [];
-  const { settings } = wanted;
-  const volumes =
-    settings && usesEphemeralStorage(settings) ? "none" : (settings?.storage.scaleIn ?? "retain");
-  const adds = splitByGroup(findMissingMembers(found.members, wanted.members));
-  const removes = splitByGroup(findMissingMembers(wanted.members, found.members));
+function planMembership({ observed, desired, primary }: ChangePlanInput): ChangePlanStep[] {
+  if (!observed.members || !desired.members) return [];
+  const { spec } = desired;
+  const volumes = spec && usesEphemeralStorage(spec) ? "none" : (spec?.storage.scaleIn ?? "retain");
+  const adds = splitByGroup(findMissingMembers(observed.members, desired.members));
+  const removes = splitByGroup(findMissingMembers(desired.members, observed.members));
   return [
-    ...adds.map((members): ChangePlanStep => ({ do: "add", members })),
+    ...adds.map((members): ChangePlanStep => ({ action: "add", members })),
     ...removes.map((members): ChangePlanStep => {
       const switchover = members.some(({ name }) => name === primary);
-      return { do: "remove", members, volumes, switchover };
+      return { action: "remove", members, volumes, switchover };
     }),
   ];
 }
@@ -207,16 +210,16 @@ function splitByGroup(members: readonly PlanMemberState[]): PlanMemberState[][] 
 }
 
 interface MemberChange {
-  readonly was: PlanMemberState;
-  readonly is: PlanMemberState;
+  readonly observed: PlanMemberState;
+  readonly desired: PlanMemberState;
 }
 
 /** Pairs the observed and desired state of each member that is neither added nor removed. */
-function listRemainingMembers({ found, wanted }: ChangePlanInput): readonly MemberChange[] {
-  const present = new Map(found.members?.map((member) => [member.name, member]));
-  return (wanted.members ?? []).flatMap((is) => {
+function listRemainingMembers({ observed, desired }: ChangePlanInput): readonly MemberChange[] {
+  const present = new Map(observed.members?.map((member) => [member.name, member]));
+  return (desired.members ?? []).flatMap((is) => {
     const was = present.get(is.name);
-    return was ? [{ was, is }] : [];
+    return was ? [{ observed: was, desired: is }] : [];
   });
 }
 
@@ -225,23 +228,26 @@ const AGENT_FIELDS = /^topology$|^(failover|group|services\.replicas|readReplica
 
 /** Changes to pods or agents take effect when the cluster has pods again. */
 function deferUntilStart(steps: readonly ChangePlanStep[]): readonly ChangePlanStep[] {
-  const isNow = (step: ChangePlanStep): boolean => step.do === "set" && !AGENT_FIELDS.test(step.field);
+  const isNow = (step: ChangePlanStep): boolean => step.action === "set" && !AGENT_FIELDS.test(step.field);
   const later = steps.filter((step) => !isNow(step));
-  return [...steps.filter(isNow), ...(later.length > 0 ? [{ do: "atStart", steps: later } as const] : [])];
+  return [
+    ...steps.filter(isNow),
+    ...(later.length > 0 ? [{ action: "atStart", steps: later } as const] : []),
+  ];
 }
 
 function planOnlineOptions(input: ChangePlanInput): ChangePlanStep[] {
   const membersByOption = new Map<string, readonly string[]>();
-  for (const { was, is } of listRemainingMembers(input)) {
-    const [before, after] = [was.online, is.online];
+  for (const { observed, desired } of listRemainingMembers(input)) {
+    const [before, after] = [observed.onlineOptions, desired.onlineOptions];
     if (!before || !after) continue;
     const options = new Set([...Object.keys(before), ...Object.keys(after)]);
     // A removed option returns to its default.
     const changed = [...options].filter((option) => before[option] !== after[option]).sort();
     for (const option of changed)
-      membersByOption.set(option, [...(membersByOption.get(option) ?? []), is.name]);
+      membersByOption.set(option, [...(membersByOption.get(option) ?? []), desired.name]);
   }
-  return [...membersByOption].map(([option, members]) => ({ do: "online", option, members }));
+  return [...membersByOption].map(([option, members]) => ({ action: "online", option, members }));
 }
 
 /** Fields with their own steps: membership, options, pods, volumes, pausing and stopping. */
@@ -254,8 +260,8 @@ const REPLICATION_PORT_FIELDS = /^tls\.(issuer|secretName)(\.|$)/;
 const KEY_PROVIDER_FIELDS = /^keyProvider\.(?!serviceAccountName$)/;
 const POOL_FIELDS_WITH_OWN_STEP = /^(instances|resources|pod|storage\.size|storage\.storageClass)(\.|$)/;
 
-function planFieldChanges({ found, wanted }: ChangePlanInput): ChangePlanStep[] {
-  const [before, after] = [found.settings, wanted.settings];
+function planFieldChanges({ observed, desired }: ChangePlanInput): ChangePlanStep[] {
+  const [before, after] = [observed.spec, desired.spec];
   if (!before || !after) return [];
   const isRestarted = usesReplicationPort(before) !== usesReplicationPort(after);
   const readsKeyFile = [before, after].some(({ encryption }) => encryption?.keyring.file !== undefined);
@@ -274,7 +280,10 @@ function planFieldChanges({ found, wanted }: ChangePlanInput): ChangePlanStep[] 
         path: ["readReplicas"],
       })),
   );
-  return [...own, ...pools, ...listWeightChanges(before, after)].map((change) => ({ do: "set", ...change }));
+  return [...own, ...pools, ...listWeightChanges(before, after)].map((change) => ({
+    action: "set",
+    ...change,
+  }));
 }
 
 /** The weight is the only field of `overrides` that no other step covers. */
@@ -302,78 +311,84 @@ export function listReadPoolChanges(
 }
 
 /** Returns the primary after the membership changes, or undefined if it cannot be predicted. */
-function predictPrimary({ wanted, primary }: ChangePlanInput): string | undefined {
-  const voters = (wanted.members ?? []).filter(({ kind }) => kind === "voter");
-  const isThere = voters.some(({ name }) => name === primary);
+function predictPrimary({ desired, primary }: ChangePlanInput): string | undefined {
+  const voters = (desired.members ?? []).filter(({ kind }) => kind === "voter");
+  const keepsPrimary = voters.some(({ name }) => name === primary);
   // If only one instance remains, it becomes the primary before the others leave.
-  return isThere ? primary : voters.length === 1 ? voters[0]?.name : undefined;
+  return keepsPrimary ? primary : voters.length === 1 ? voters[0]?.name : undefined;
 }
 
 /** Orders the members so that the predicted primary is last. */
-function buildRollingSequence<Do extends string>(
+function buildRollingSequence<Action extends string>(
   input: ChangePlanInput,
   members: readonly PlanMemberState[],
-  kind: Do,
-): RollingSequence<Do> {
+  kind: Action,
+): RollingSequence<Action> {
   const leader = predictPrimary(input);
-  const steps = planRollingRestart(members, { all: input.wanted.members ?? [], primary: leader });
+  const steps = planRollingRestart(members, { members: input.desired.members ?? [], primary: leader });
   return {
-    steps: steps.map(({ do: act, member }) => ({ do: act === "restart" ? kind : act, name: member.name })),
+    steps: steps.map(({ action: act, member }) => ({
+      action: act === "restart" ? kind : act,
+      name: member.name,
+    })),
     leaderUnknown: leader === undefined && members.some(({ kind }) => kind === "voter"),
   };
 }
 
 /** Returns why the member's pod must be recreated, or undefined if it is up to date. */
-function findMemberRestartReason({ was, is }: MemberChange): PodRestartReason | undefined {
-  if (!was.made || !is.made) return undefined;
-  const need = findPodRestartReason(was.made, is.made);
-  return need ?? (is.restart === true ? { template: false, options: [] } : undefined);
+function findMemberRestartReason({ observed, desired }: MemberChange): PodRestartReason | undefined {
+  if (!observed.podConfig || !desired.podConfig) return undefined;
+  const need = findPodRestartReason(observed.podConfig, desired.podConfig);
+  return (
+    need ??
+    (desired.isRestartRequested === true ? { hasTemplateChanged: false, changedOptions: [] } : undefined)
+  );
 }
 
 function planResize(input: ChangePlanInput): ChangePlanStep[] {
   const members = listRemainingMembers(input).flatMap((change) => {
-    const { was, is } = change;
+    const { observed, desired } = change;
     const isDue =
-      was.made &&
-      is.made &&
-      needsOnlyInPlaceResize(was.made, is.made) &&
+      observed.podConfig &&
+      desired.podConfig &&
+      needsOnlyInPlaceResize(observed.podConfig, desired.podConfig) &&
       findMemberRestartReason(change) === undefined;
-    return isDue ? [{ name: is.name, group: is.group }] : [];
+    return isDue ? [{ name: desired.name, group: desired.group }] : [];
   });
-  return members.length === 0 ? [] : [{ do: "resize", members }];
+  return members.length === 0 ? [] : [{ action: "resize", members }];
 }
 
 function planRestart(input: ChangePlanInput): ChangePlanStep[] {
   const old = listRemainingMembers(input).flatMap((change) => {
     const need = findMemberRestartReason(change);
-    return need ? [{ ...change.is, need }] : [];
+    return need ? [{ ...change.desired, need }] : [];
   });
   if (old.length === 0) return [];
-  const outdated = old.map(({ name, group, need }) => ({ name, group, need }));
-  const byHand = input.wanted.settings?.update.strategy === "onDelete";
-  return [{ do: "restart", outdated, byHand, ...buildRollingSequence(input, old, "restart") }];
+  const outdatedMembers = old.map(({ name, group, need: restartReason }) => ({ name, group, restartReason }));
+  const isOnDelete = input.desired.spec?.update.strategy === "onDelete";
+  return [{ action: "restart", outdatedMembers, isOnDelete, ...buildRollingSequence(input, old, "restart") }];
 }
 
 /** Volumes are replaced after every other step that restarts pods. */
 function planVolumeReplacement(input: ChangePlanInput): ChangePlanStep[] {
   const byVolume = new Map<
     string,
-    { readonly next: ReplacementVolume; readonly members: readonly PlanMemberState[] }
+    { readonly volume: ReplacementVolume; readonly members: readonly PlanMemberState[] }
   >();
   for (const change of listRemainingMembers(input)) {
-    const { storageClass, askedBytes } = change.is;
-    const next: ReplacementVolume = {
+    const { storageClass, requestedBytes } = change.desired;
+    const volume: ReplacementVolume = {
       ...(changesStorageClass(change) && storageClass !== undefined && { storageClass }),
-      ...(needsSmallerVolume(change) && askedBytes !== undefined && { toBytes: askedBytes }),
+      ...(needsSmallerVolume(change) && requestedBytes !== undefined && { toBytes: requestedBytes }),
     };
-    if (Object.keys(next).length === 0) continue;
-    const key = JSON.stringify(next);
-    byVolume.set(key, { next, members: [...(byVolume.get(key)?.members ?? []), change.is] });
+    if (Object.keys(volume).length === 0) continue;
+    const key = JSON.stringify(volume);
+    byVolume.set(key, { volume, members: [...(byVolume.get(key)?.members ?? []), change.desired] });
   }
-  return [...byVolume.values()].map(({ next, members }) => ({
-    do: "exchange" as const,
-    ...next,
-    ...buildRollingSequence(input, members, "exchange"),
+  return [...byVolume.values()].map(({ volume, members }) => ({
+    action: "replaceVolume" as const,
+    ...volume,
+    ...buildRollingSequence(input, members, "replaceVolume"),
   }));
 }
 
@@ -381,11 +396,11 @@ function planVolumeReplacement(input: ChangePlanInput): ChangePlanStep[] {
 function planAgentUpdate(input: ChangePlanInput): ChangePlanStep[] {
   const old = listRemainingMembers(input).filter(
     (change) =>
-      change.was.agent === "former" &&
-      change.is.agent === "present" &&
+      change.observed.agentRelease === "outdated" &&
+      change.desired.agentRelease === "current" &&
       findMemberRestartReason(change) === undefined,
   );
   if (old.length === 0) return [];
-  const members = old.map(({ is }) => is);
-  return [{ do: "renew", ...buildRollingSequence(input, members, "renew") }];
+  const members = old.map(({ desired }) => desired);
+  return [{ action: "renew", ...buildRollingSequence(input, members, "renew") }];
 }

@@ -6,45 +6,45 @@ import { haveOverlappingGrantPatterns, resolvePrivileges } from "./privileges";
 const grant = (scope: string, ...privileges: string[]): DesiredGrant => ({ scope, privileges });
 
 const CASES: {
-  what: string;
+  title: string;
   grants: DesiredGrant[];
   databases?: string[];
-  places: Record<string, string>;
+  expectedByScope: Record<string, string>;
 }[] = [
   {
-    what: "gives a named database the privileges of a matching pattern as well",
+    title: "gives a named database the privileges of a matching pattern as well",
     grants: [
       { scope: "tenant_%.*", preset: "readOnly" },
       grant("tenant_a.*", "INSERT"),
       grant("b.*", "DROP"),
     ],
-    places: {
+    expectedByScope: {
       "`tenant\\_%`.*": "SELECT,SHOW VIEW",
       "`tenant\\_a`.*": "SELECT,SHOW VIEW,INSERT",
       "`b`.*": "DROP",
     },
   },
   {
-    what: "gives a narrower pattern the privileges of a wider one, in any order",
+    title: "gives a narrower pattern the privileges of a wider one, in any order",
     grants: [grant("ab%.*", "INSERT"), grant("a%.*", "SELECT")],
-    places: { "`ab%`.*": "INSERT,SELECT", "`a%`.*": "SELECT" },
+    expectedByScope: { "`ab%`.*": "INSERT,SELECT", "`a%`.*": "SELECT" },
   },
   {
-    what: "resolves overlapping patterns for each database that matches both",
+    title: "resolves overlapping patterns for each database that matches both",
     grants: [grant("a%.*", "SELECT"), grant("%z.*", "INSERT")],
     databases: ["a", "z", "a_z", "other"],
-    places: { "`a%`.*": "SELECT", "`%z`.*": "INSERT", "`a\\_z`.*": "SELECT,INSERT" },
+    expectedByScope: { "`a%`.*": "SELECT", "`%z`.*": "INSERT", "`a\\_z`.*": "SELECT,INSERT" },
   },
   {
-    what: "resolves patterns with the same prefix, between which MySQL chooses arbitrarily",
+    title: "resolves patterns with the same prefix, between which MySQL chooses arbitrarily",
     grants: [grant("a%.*", "SELECT"), grant("a%z.*", "INSERT")],
     databases: ["a1", "a1z"],
-    places: { "`a%`.*": "SELECT", "`a%z`.*": "SELECT,INSERT", "`a1z`.*": "SELECT,INSERT" },
+    expectedByScope: { "`a%`.*": "SELECT", "`a%z`.*": "SELECT,INSERT", "`a1z`.*": "SELECT,INSERT" },
   },
   {
-    what: "excludes the grant tables from global write privileges",
+    title: "excludes the grant tables from global write privileges",
     grants: [{ scope: "*.*", preset: "readWrite" }, grant("shop.*", "CREATE")],
-    places: {
+    expectedByScope: {
       "*.*": "SELECT,SHOW VIEW",
       "`%`.*": "INSERT,UPDATE,DELETE,EXECUTE,CREATE TEMPORARY TABLES,LOCK TABLES",
       "`shop`.*": "CREATE,INSERT,UPDATE,DELETE,EXECUTE,CREATE TEMPORARY TABLES,LOCK TABLES",
@@ -53,46 +53,51 @@ const CASES: {
     },
   },
   {
-    what: "always gives the mysql and porpoise databases their own entries",
+    title: "always gives the mysql and porpoise databases their own entries",
     grants: [grant("*.*", "INSERT", "PROCESS")],
-    places: { "*.*": "PROCESS", "`%`.*": "INSERT", "`mysql`.*": "SHOW VIEW", "`porpoise`.*": "SHOW VIEW" },
+    expectedByScope: {
+      "*.*": "PROCESS",
+      "`%`.*": "INSERT",
+      "`mysql`.*": "SHOW VIEW",
+      "`porpoise`.*": "SHOW VIEW",
+    },
   },
   {
-    what: "keeps an administrator's privileges global, where tools look for them",
+    title: "keeps an administrator's privileges global, where tools look for them",
     grants: [grant("*.*", "INSERT", "REPLICATION SLAVE")],
-    places: { "*.*": "INSERT,REPLICATION SLAVE" },
+    expectedByScope: { "*.*": "INSERT,REPLICATION SLAVE" },
   },
   {
-    what: "keeps privileges with the grant option global",
+    title: "keeps privileges with the grant option global",
     grants: [{ scope: "*.*", privileges: ["INSERT"], grantOption: true }],
-    places: { "*.*": "INSERT,GRANT OPTION" },
+    expectedByScope: { "*.*": "INSERT,GRANT OPTION" },
   },
   {
-    what: "does not merge table and global privileges, which MySQL combines itself",
+    title: "does not merge table and global privileges, which MySQL combines itself",
     grants: [grant("*.*", "PROCESS"), grant("a%.*", "SELECT"), grant("ab.t", "INSERT")],
-    places: { "*.*": "PROCESS", "`a%`.*": "SELECT", "`ab`.`t`": "INSERT" },
+    expectedByScope: { "*.*": "PROCESS", "`a%`.*": "SELECT", "`ab`.`t`": "INSERT" },
   },
 ];
 
-test.each(CASES)("$what", ({ grants, databases, places }) => {
+test.each(CASES)("$what", ({ grants, databases, expectedByScope }) => {
   const { privileges } = resolvePrivileges(grants, { ...(databases && { databases }) });
-  expect(Object.fromEntries([...privileges].map(([place, names]) => [place, [...names].join()]))).toEqual(
-    places,
+  expect(Object.fromEntries([...privileges].map(([scope, names]) => [scope, [...names].join()]))).toEqual(
+    expectedByScope,
   );
   expect(haveOverlappingGrantPatterns(grants)).toBe(databases !== undefined);
 });
 
 test("treats names literally and merges nothing with partial_revokes", () => {
   const { privileges } = resolvePrivileges([grant("a%.*", "SELECT"), grant("ab.*", "INSERT")], {
-    literal: true,
+    partialRevokes: true,
   });
-  expect([...privileges].map(([place, names]) => [place, [...names]])).toEqual([
+  expect([...privileges].map(([scope, names]) => [scope, [...names]])).toEqual([
     ["`a%`.*", ["SELECT"]],
     ["`ab`.*", ["INSERT"]],
   ]);
 });
 
 test("keeps privileges global when roles are involved, because another grant can hide a pattern", () => {
-  const { privileges } = resolvePrivileges([grant("*.*", "INSERT")], { withRoles: true });
+  const { privileges } = resolvePrivileges([grant("*.*", "INSERT")], { usesRoles: true });
   expect([...privileges.keys()]).toEqual(["*.*"]);
 });

@@ -15,26 +15,26 @@ import { scopeContainsScope, parseGrantScope, GLOBAL_SCOPE, type GrantScope } fr
 export interface ResolvedPrivileges {
   readonly privileges: PrivilegesByScope;
   /** Dynamic privileges, which are always global. The value is true for WITH GRANT OPTION. */
-  readonly dynamic: ReadonlyMap<string, boolean>;
+  readonly dynamicPrivileges: ReadonlyMap<string, boolean>;
 }
 
 /** Properties of the server and the account that determine the scope at which privileges are granted. */
 export interface GrantResolutionOptions {
   /** MySQL treats wildcards in database names literally (partial_revokes). */
-  readonly literal?: boolean;
+  readonly partialRevokes?: boolean;
   /** The existing databases. Needed only if `haveOverlappingGrantPatterns` is true. */
   readonly databases?: readonly string[];
   /** The account is a role or has roles. */
-  readonly withRoles?: boolean;
+  readonly usesRoles?: boolean;
 }
 
 export function resolvePrivileges(
   grants: readonly DesiredGrant[],
-  { literal = false, databases = [], withRoles = false }: GrantResolutionOptions = {},
+  { partialRevokes = false, databases = [], usesRoles = false }: GrantResolutionOptions = {},
 ): ResolvedPrivileges {
-  const written = collectPrivileges(grants, literal);
-  if (literal) return written;
-  return { ...written, privileges: resolveEffectiveGrants(written, { databases, withRoles }) };
+  const written = collectPrivileges(grants, partialRevokes);
+  if (partialRevokes) return written;
+  return { ...written, privileges: resolveEffectiveGrants(written, { databases, usesRoles }) };
 }
 
 /** Returns true if the scopes that these grants need depend on which databases exist. */
@@ -43,7 +43,7 @@ export const haveOverlappingGrantPatterns = (grants: readonly DesiredGrant[]): b
 
 export interface RevokedPrivileges {
   /** The scope as users write it, for example shop.*. */
-  readonly place: string;
+  readonly grantScope: string;
   readonly names: readonly string[];
 }
 
@@ -53,34 +53,34 @@ export function listRevokedPrivileges(
   after: readonly DesiredGrant[],
 ): RevokedPrivileges[] {
   const [had, has] = [collectPrivileges(before, false), collectPrivileges(after, false)];
-  const lost = [...had.privileges].map(([place, names]) => {
-    const left = [...has.privileges].filter(([other]) => scopeContainsScope(other, place));
-    return { place, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
+  const lost = [...had.privileges].map(([grantScope, names]) => {
+    const left = [...has.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
+    return { place: grantScope, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
   });
-  const dynamic = [...had.dynamic.keys()].filter((name) => !has.dynamic.has(name));
+  const dynamic = [...had.dynamicPrivileges.keys()].filter((name) => !has.dynamicPrivileges.has(name));
   return [...lost, { place: GLOBAL_SCOPE, names: dynamic }]
     .filter(({ names }) => names.length > 0)
-    .map(({ place, names }) => ({ place: place.replace(/`|\\(?=_)/g, ""), names }));
+    .map(({ place: grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));
 }
 
 function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): ResolvedPrivileges {
   const privileges = new Map<string, Set<string>>();
-  const dynamic = new Map<string, boolean>();
-  for (const { scope, names, grantOption } of grants.flatMap(expandPreset)) {
-    const place = parseGrantScope(scope, literal);
-    const own = privileges.get(place.text) ?? new Set<string>();
-    for (const name of names.flatMap((one) => normalizePrivilege(one, place)))
+  const dynamicPrivileges = new Map<string, boolean>();
+  for (const { scope, privilegeNames, grantOption } of grants.flatMap(expandPreset)) {
+    const grantScope = parseGrantScope(scope, literal);
+    const own = privileges.get(grantScope.text) ?? new Set<string>();
+    for (const name of privilegeNames.flatMap((one) => normalizePrivilege(one, grantScope)))
       if (STATIC_PRIVILEGES.has(name)) own.add(name);
-      else dynamic.set(name, grantOption || (dynamic.get(name) ?? false));
+      else dynamicPrivileges.set(name, grantOption || (dynamicPrivileges.get(name) ?? false));
     if (grantOption) own.add(GRANT_OPTION);
-    if (own.size > 0) privileges.set(place.text, own);
+    if (own.size > 0) privileges.set(grantScope.text, own);
   }
-  return { privileges, dynamic };
+  return { privileges, dynamicPrivileges };
 }
 
 interface ExpandedGrant {
   readonly scope: string;
-  readonly names: readonly string[];
+  readonly privilegeNames: readonly string[];
   readonly grantOption: boolean;
 }
 
@@ -90,9 +90,13 @@ function expandPreset({
   preset,
   grantOption = false,
 }: DesiredGrant): ExpandedGrant[] {
-  if (preset === undefined) return [{ scope, names: privileges, grantOption }];
+  if (preset === undefined) return [{ scope, privilegeNames: privileges, grantOption }];
   const isTable = scope !== GLOBAL_SCOPE && !scope.endsWith(".*");
-  return PRESETS[preset](isTable).map(([where, names]) => ({ scope: where ?? scope, names, grantOption }));
+  return PRESETS[preset](isTable).map(([where, privilegeNames]) => ({
+    scope: where ?? scope,
+    privilegeNames,
+    grantOption,
+  }));
 }
 
 /** Each preset yields pairs of scope and privileges. An undefined scope means the grant's own. */
@@ -132,12 +136,12 @@ const PRESETS: Readonly<
 
 /** Converts spellings such as CREATE_VIEW and backup_admin to the names that MySQL lists. */
 function normalizePrivilege(name: string, { level }: GrantScope): readonly string[] {
-  const words = name
+  const normalised = name
     .trim()
     .toUpperCase()
     .replace(/[\s_]+/g, " ");
-  if (words === "USAGE") return [];
-  if (words === "ALL" || words === "ALL PRIVILEGES")
+  if (normalised === "USAGE") return [];
+  if (normalised === "ALL" || normalised === "ALL PRIVILEGES")
     return level === "table" ? TABLE_PRIVILEGES : DATABASE_PRIVILEGES;
-  return [STATIC_PRIVILEGES.has(words) ? words : words.replaceAll(" ", "_")];
+  return [STATIC_PRIVILEGES.has(normalised) ? normalised : normalised.replaceAll(" ", "_")];
 }

@@ -16,14 +16,14 @@ export interface BaseBackup extends Omit<RecoverableBackup, "begunAt"> {
 
 export interface BinlogArchiveOutline {
   /** The transactions committed before the first existing segment, or before the first future one. */
-  readonly begins: GtidText;
+  readonly gtidsBefore: GtidText;
   /** Start time of the first segment's timeline. Absent for timeline 1. */
-  readonly startedAt?: string;
+  readonly timelineStartedAt?: string;
   /** Oldest first. */
   readonly gaps: readonly ArchiveGap[];
   /** The segments that the store has lost, oldest first. */
   readonly holes?: readonly ArchiveGap[];
-  readonly reached?: ArchiveCheckpoint;
+  readonly checkpoint?: ArchiveCheckpoint;
 }
 
 export interface RecoveryWindow {
@@ -83,22 +83,22 @@ export function computeRecoveryWindow(
   outline: BinlogArchiveOutline,
   since: Date,
 ): RecoveryWindow {
-  const { begins, reached } = outline;
+  const { gtidsBefore, checkpoint } = outline;
   const gaps = mergeHolesIntoGaps(outline);
   const byAge = sortByEndTime(bases);
-  const durable = selectLastDurableBases(bases, new Date(reached?.at ?? since));
+  const durable = selectLastDurableBases(bases, new Date(checkpoint?.at ?? since));
   const forkBefore = (stretch: number): ArchiveGap | undefined =>
     gaps
       .slice(0, stretch)
       .filter(({ fork }) => fork !== undefined)
       .at(-1);
-  const basesOf = (stretch: number): readonly BaseBackup[] =>
-    byAge.filter((base) => backupStartedAfter(base, forkBefore(stretch)?.until ?? outline.startedAt));
-  const ends = [...gaps.map(({ after }) => after), reached?.at];
+  const listBases = (stretch: number): readonly BaseBackup[] =>
+    byAge.filter((base) => backupStartedAfter(base, forkBefore(stretch)?.until ?? outline.timelineStartedAt));
+  const ends = [...gaps.map(({ after }) => after), checkpoint?.at];
   const stretches = ends.flatMap((to, at) => {
     if (to === undefined) return [];
-    const lost = gaps[at - 1]?.gtids ?? begins;
-    const leading = basesOf(at).filter(
+    const lost = gaps[at - 1]?.gtids ?? gtidsBefore;
+    const leading = listBases(at).filter(
       (base) => parseTimeMs(base.endedAt) <= parseTimeMs(to) && containsTransactions(base, lost),
     );
     const covering = leading.filter((base) => backupEndedBy(base, since)).at(-1) ?? leading[0];
@@ -114,7 +114,7 @@ export function computeRecoveryWindow(
   const currentFork = forkBefore(gaps.length);
   const open = gaps
     .slice(currentFork ? gaps.indexOf(currentFork) : 0)
-    .filter(({ gtids }) => !basesOf(gaps.length).some((base) => containsTransactions(base, gtids)))
+    .filter(({ gtids }) => !listBases(gaps.length).some((base) => containsTransactions(base, gtids)))
     .at(-1);
   const needed = stretches
     .filter((stretch) => stretch === last || parseTimeMs(stretch.to) >= since.getTime())

@@ -35,6 +35,6 @@ test.each<
     { requests: { ...requests, "ephemeral-storage": "2Gi" } },
     false,
   ],
-])("decides whether a resize is possible in place: %s", (...[, was, wanted, inPlace, minor]) => {
-  expect(canResizeInPlace(was, wanted, minor)).toBe(inPlace);
+])("decides whether a resize is possible in place: %s", (...[, was, desired, inPlace, minor]) => {
+  expect(canResizeInPlace(was, desired, minor)).toBe(inPlace);
 });

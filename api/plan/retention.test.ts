@@ -27,8 +27,8 @@ describe("retention", () => {
     ["keeps the newest backup of each week", aged(1, 7, 8, 14, 15), { weekly: 2 }, ["d15", "d14", "d7"]],
     ["keeps the newest backup of each month", aged(1, 20, 21, 40, 60), { monthly: 2 }, ["d60", "d40", "d20"]],
     ["combines count and monthly rules", aged(1, 2, 3, 21, 60), { last: 2, monthly: 3 }, ["d3"]],
-  ] as const)("%s", (_, backups, rule, gone) =>
-    expect(selectExpiredBackups(backups, rule, now).backups).toEqual(gone),
+  ] as const)("%s", (_, backups, rule, expired) =>
+    expect(selectExpiredBackups(backups, rule, now).backups).toEqual(expired),
   );
 
   test("always keeps the newest, the last N, recent and pinned backups", () => {
@@ -42,11 +42,11 @@ describe("retention", () => {
       }));
       const last = next() < 0.3 ? undefined : 1 + Math.floor(next() * 6);
       const forMs = next() < 0.3 ? undefined : Math.floor(next() * 20) * DAY_MS;
-      const gone = new Set(selectExpiredBackups(backups, { last, forMs }, now).backups);
-      const left = backups.filter(({ path }) => !gone.has(path));
+      const expired = new Set(selectExpiredBackups(backups, { last, forMs }, now).backups);
+      const left = backups.filter(({ path }) => !expired.has(path));
       const wrong = backups.filter(
         ({ path, pinned, begunAt }) =>
-          gone.has(path) && (pinned || now.getTime() - begunAt.getTime() < (forMs ?? 0)),
+          expired.has(path) && (pinned || now.getTime() - begunAt.getTime() < (forMs ?? 0)),
       );
       const newest = Math.max(...backups.map(({ begunAt }) => begunAt.getTime()));
       expect({ seed, wrong }).toEqual({ seed, wrong: [] });

@@ -27,12 +27,12 @@ const PERIODS = {
 /** Returns the newest backup in each of the last `count` periods that contain a backup. */
 function selectNewestPerPeriod(
   newestFirst: readonly RetentionCandidate[],
-  periodOf: (at: Date) => string,
+  getPeriod: (at: Date) => string,
   count: number,
 ): readonly RetentionCandidate[] {
   const first = new Map<string, RetentionCandidate>();
   for (const backup of newestFirst) {
-    const period = periodOf(backup.begunAt);
+    const period = getPeriod(backup.begunAt);
     if (!first.has(period)) first.set(period, backup);
   }
   return [...first.values()].slice(0, count);

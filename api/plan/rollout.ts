@@ -60,16 +60,16 @@ export interface PodConfiguration {
   /** The options that mysqld first started with. Absent on a witness. */
   readonly options?: MyCnfOptions;
   /** Absent unless Kubernetes is known to support in-place resizing. */
-  readonly size?: PodResizeInfo;
+  readonly resizeInfo?: PodResizeInfo;
 }
 
 /** A pod's CPU and memory, separated from the rest of its configuration. */
 export interface PodResizeInfo {
   readonly resources: ContainerResources;
   /** The result of `serializeTemplateWithoutResources`, or its hash. */
-  readonly rest: string;
+  readonly baseTemplate: string;
   /** Minor version of Kubernetes, if known. */
-  readonly minor?: number;
+  readonly kubernetesMinor?: number;
 }
 
 export const serializeTemplateWithoutResources = (parts: PodTemplateFields, image: string): string =>
@@ -77,15 +77,18 @@ export const serializeTemplateWithoutResources = (parts: PodTemplateFields, imag
 
 /** Returns true if only CPU and memory differ, and Kubernetes can change them in place. */
 export function needsOnlyInPlaceResize(current: PodConfiguration, desired: PodConfiguration): boolean {
-  if (current.template === desired.template || !current.size || !desired.size) return false;
-  const { rest, resources, minor } = desired.size;
-  return current.size.rest === rest && canResizeInPlace(current.size.resources, resources, minor);
+  if (current.template === desired.template || !current.resizeInfo || !desired.resizeInfo) return false;
+  const { baseTemplate, resources, kubernetesMinor } = desired.resizeInfo;
+  return (
+    current.resizeInfo.baseTemplate === baseTemplate &&
+    canResizeInPlace(current.resizeInfo.resources, resources, kubernetesMinor)
+  );
 }
 
 export interface PodRestartReason {
-  readonly template: boolean;
+  readonly hasTemplateChanged: boolean;
   /** Names of changed options that take effect only at startup. */
-  readonly options: readonly string[];
+  readonly changedOptions: readonly string[];
 }
 
 /** Returns the changes that a running pod cannot apply online, or undefined if there are none. */
@@ -93,12 +96,13 @@ export function findPodRestartReason(
   current: PodConfiguration,
   desired: PodConfiguration,
 ): PodRestartReason | undefined {
-  const options =
+  const changedOptions =
     current.options && desired.options ? listOptionsNeedingRestart(current.options, desired.options) : [];
   const templateDiffers = current.template !== undefined && current.template !== desired.template;
   // A pod that restarts anyway gets its new resources with the restart.
-  const template = templateDiffers && (options.length > 0 || !needsOnlyInPlaceResize(current, desired));
-  return template || options.length > 0 ? { template, options } : undefined;
+  const hasTemplateChanged =
+    templateDiffers && (changedOptions.length > 0 || !needsOnlyInPlaceResize(current, desired));
+  return hasTemplateChanged || changedOptions.length > 0 ? { hasTemplateChanged, changedOptions } : undefined;
 }
 
 export interface RestartableMember {
@@ -123,7 +127,7 @@ export function sortInRestartOrder<T extends RestartableMember>(
 }
 
 export interface RollingRestartStep<T extends RestartableMember> {
-  readonly do: "restart" | "switchover";
+  readonly action: "restart" | "switchover";
   /** The member to restart, or to switch over from. */
   readonly member: T;
 }
@@ -134,12 +138,12 @@ export interface RollingRestartStep<T extends RestartableMember> {
  */
 export function planRollingRestart<T extends RestartableMember>(
   outdated: readonly T[],
-  { all, primary }: { readonly all: readonly RestartableMember[]; readonly primary?: string },
+  { members, primary }: { readonly members: readonly RestartableMember[]; readonly primary?: string },
 ): readonly RollingRestartStep<T>[] {
-  const isReplaceable = all.some(({ kind, name }) => kind === "voter" && name !== primary);
+  const isReplaceable = members.some(({ kind, name }) => kind === "voter" && name !== primary);
   return sortInRestartOrder(outdated, primary).flatMap((member): RollingRestartStep<T>[] => {
-    const restart = { do: "restart", member } as const;
-    return member.name === primary && isReplaceable ? [{ do: "switchover", member }, restart] : [restart];
+    const restart = { action: "restart", member } as const;
+    return member.name === primary && isReplaceable ? [{ action: "switchover", member }, restart] : [restart];
   });
 }
 

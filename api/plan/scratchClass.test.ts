@@ -18,18 +18,23 @@ const RETAINS = { reclaimPolicy: "Retain" };
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };
 
 test.each<[string, ScratchClassPreferences, readonly StorageClass[], ScratchClassSelection]>([
-  ["uses the class of the data volumes", { data: "gp3" }, [buildClass("gp3")], { name: "gp3" }],
+  ["uses the class of the data volumes", { dataClass: "gp3" }, [buildClass("gp3")], { name: "gp3" }],
   [
     "prefers the configured scratch class",
-    { named: "io2", data: "gp3" },
+    { requestedClass: "io2", dataClass: "gp3" },
     [buildClass("gp3"), buildClass("io2")],
     { name: "io2" },
   ],
   ["falls back to the default StorageClass", {}, [buildClass("gp3")], {}],
-  ["uses the class of the data volumes when the classes are unknown", { data: "gp3" }, [], { name: "gp3" }],
+  [
+    "uses the class of the data volumes when the classes are unknown",
+    { dataClass: "gp3" },
+    [],
+    { name: "gp3" },
+  ],
   [
     "replaces a retaining class with an equivalent that deletes volumes",
-    { data: "keep" },
+    { dataClass: "keep" },
     [buildClass("keep", RETAINS), buildClass("gp3")],
     { name: "gp3" },
   ],
@@ -44,20 +49,20 @@ test.each<[string, ScratchClassPreferences, readonly StorageClass[], ScratchClas
   ],
   [
     "keeps a retaining class that has no equivalent",
-    { data: "keep" },
+    { dataClass: "keep" },
     [
       buildClass("keep", RETAINS),
       buildClass("hdd", { parameters: { type: "st1" } }),
       buildClass("nfs", { provisioner: "nfs" }),
     ],
-    { name: "keep", retains: "keep" },
+    { name: "keep", retainingClass: "keep" },
   ],
   [
     "keeps a retaining class that is configured explicitly",
-    { named: "keep" },
+    { requestedClass: "keep" },
     [buildClass("keep", RETAINS), buildClass("gp3")],
-    { name: "keep", retains: "keep" },
+    { name: "keep", retainingClass: "keep" },
   ],
-])("%s", (_, asked, classes, expected) =>
-  expect(selectScratchStorageClass(asked, classes)).toEqual(expected),
+])("%s", (_, preferences, classes, expected) =>
+  expect(selectScratchStorageClass(preferences, classes)).toEqual(expected),
 );

@@ -15,35 +15,35 @@ export interface StorageClass {
 
 export interface ScratchClassPreferences {
   /** The value of spec.backup.scratch.storageClass, which is used regardless of its reclaim policy. */
-  readonly named?: string;
+  readonly requestedClass?: string;
   /** The class of the data volumes. Absent for the default StorageClass. */
-  readonly data?: string;
+  readonly dataClass?: string;
 }
 
 export interface ScratchClassSelection {
   /** Absent for the default StorageClass. */
   readonly name?: string;
   /** The name of the selected class, if it retains volumes. */
-  readonly retains?: string;
+  readonly retainingClass?: string;
 }
 
 const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
 export function selectScratchStorageClass(
-  { named, data }: ScratchClassPreferences,
+  { requestedClass, dataClass }: ScratchClassPreferences,
   classes: readonly StorageClass[],
 ): ScratchClassSelection {
-  const wanted = named ?? data;
-  const selection = wanted === undefined ? {} : { name: wanted };
+  const preferred = requestedClass ?? dataClass;
+  const selection = preferred === undefined ? {} : { name: preferred };
   const found = classes.find(({ metadata: { name, annotations } }) =>
-    wanted === undefined ? annotations?.[DEFAULT_CLASS_ANNOTATION] === "true" : name === wanted,
+    preferred === undefined ? annotations?.[DEFAULT_CLASS_ANNOTATION] === "true" : name === preferred,
   );
   if (found?.reclaimPolicy !== "Retain") return selection;
   const other = classes.find(
     (one) => one.reclaimPolicy !== "Retain" && buildProvisioningKey(one) === buildProvisioningKey(found),
   );
-  if (named === undefined && other) return { name: other.metadata.name };
-  return { ...selection, retains: found.metadata.name };
+  if (requestedClass === undefined && other) return { name: other.metadata.name };
+  return { ...selection, retainingClass: found.metadata.name };
 }
 
 /** Classes with the same key provision identical disks. */

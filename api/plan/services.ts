@@ -18,26 +18,26 @@ export type ConfigurableServiceFields = Omit<NonNullable<Services["replicas"]>, 
 export interface ClusterService {
   readonly name: string;
   /** The field that requests this Service, and its value. Absent if every cluster has the Service. */
-  readonly askedAt?: { readonly path: FieldPath; readonly got: string };
+  readonly requestedBy?: { readonly path: FieldPath; readonly value: string };
 }
 
 /** An entry of the table, which defines one Service or a set of similar Services. */
 export interface ServiceDefinition {
   /** Lists the Services that this entry defines for a cluster. */
-  of(clusterName: string, spec: MySQLClusterSpec): readonly ClusterService[];
+  listServices(clusterName: string, spec: MySQLClusterSpec): readonly ClusterService[];
   /**
    * Whether mysqld's certificate covers the Service's name or the names of its pods. Absent if no client
    * verifies the certificate through this Service.
    */
-  readonly certifies?: "itself" | "its pods";
+  readonly certificateScope?: "service" | "pods";
 }
 
 const defineStandardService = (
-  nameOf: (clusterName: string) => string,
-  certifies: ServiceDefinition["certifies"],
+  buildName: (clusterName: string) => string,
+  certificateScope: ServiceDefinition["certificateScope"],
 ): ServiceDefinition => ({
-  of: (clusterName) => [{ name: nameOf(clusterName) }],
-  certifies,
+  listServices: (clusterName) => [{ name: buildName(clusterName) }],
+  certificateScope,
 });
 
 export const hasProxy = ({ proxy }: MySQLClusterSpec): boolean => (proxy?.type ?? "none") !== "none";
@@ -48,59 +48,59 @@ export const hasBinlogService = ({ services }: MySQLClusterSpec): boolean =>
 /** The reconciler that creates a Service refers to its entry here. */
 export const SERVICE_DEFINITIONS = {
   /** The name applications are given. */
-  front: defineStandardService(resourceNames.service, "itself"),
-  primary: defineStandardService(resourceNames.primaryService, "itself"),
-  replicas: defineStandardService(resourceNames.replicasService, "itself"),
+  front: defineStandardService(resourceNames.service, "service"),
+  primary: defineStandardService(resourceNames.primaryService, "service"),
+  replicas: defineStandardService(resourceNames.replicasService, "service"),
   /** A DNS name for each pod. */
-  instances: defineStandardService(resourceNames.instancesService, "its pods"),
+  instances: defineStandardService(resourceNames.instancesService, "pods"),
   pools: {
-    of: (clusterName, { readReplicas = [] }) =>
+    listServices: (clusterName, { readReplicas = [] }) =>
       readReplicas.map(({ name: pool }, i) => ({
         name: resourceNames.poolService(clusterName, pool),
-        askedAt: { path: ["spec", "readReplicas", i, "name"], got: pool },
+        requestedBy: { path: ["spec", "readReplicas", i, "name"], value: pool },
       })),
-    certifies: "itself",
+    certificateScope: "service",
   },
   /** If the cluster has a proxy, `front` routes to it. */
   proxy: {
-    of: (clusterName, spec) =>
+    listServices: (clusterName, spec) =>
       hasProxy(spec)
         ? [
             {
               name: resourceNames.proxy(clusterName),
-              askedAt: { path: ["spec", "proxy", "type"], got: spec.proxy?.type ?? "" },
+              requestedBy: { path: ["spec", "proxy", "type"], value: spec.proxy?.type ?? "" },
             },
           ]
         : [],
-    certifies: "itself",
+    certificateScope: "service",
   },
   /** One Service per instance, with the instance's name. */
   members: {
-    of: (clusterName, spec) =>
+    listServices: (clusterName, spec) =>
       listMembersWithOwnService(clusterName, spec).map(({ name }) => ({
         name,
-        askedAt: { path: ["spec", "services", "instances"], got: name },
+        requestedBy: { path: ["spec", "services", "instances"], value: name },
       })),
-    certifies: "itself",
+    certificateScope: "service",
   },
   /** For CDC clients and external replicas. Its pods present mysqld's certificate. */
   binlog: {
-    of(clusterName, spec) {
+    listServices(clusterName, spec) {
       const name = resourceNames.binlog(clusterName);
-      const askedAt = { path: ["spec", "services", "binlog"], got: name };
-      return hasBinlogService(spec) ? [{ name, askedAt }] : [];
+      const requestedBy = { path: ["spec", "services", "binlog"], value: name };
+      return hasBinlogService(spec) ? [{ name, requestedBy }] : [];
     },
-    certifies: "itself",
+    certificateScope: "service",
   },
   /** Only members use this Service, to reach the source cluster. */
   link: {
-    of: (clusterName, { replicaOf }) =>
+    listServices: (clusterName, { replicaOf }) =>
       replicaOf === undefined
         ? []
         : [
             {
               name: resourceNames.link(clusterName),
-              askedAt: { path: ["spec", "replicaOf"], got: resourceNames.link(clusterName) },
+              requestedBy: { path: ["spec", "replicaOf"], value: resourceNames.link(clusterName) },
             },
           ],
   },
@@ -109,19 +109,21 @@ export const SERVICE_DEFINITIONS = {
 const ALL_DEFINITIONS: readonly ServiceDefinition[] = Object.values(SERVICE_DEFINITIONS);
 
 export const listClusterServices = (clusterName: string, spec: MySQLClusterSpec): readonly ClusterService[] =>
-  ALL_DEFINITIONS.flatMap((definition) => definition.of(clusterName, spec));
+  ALL_DEFINITIONS.flatMap((definition) => definition.listServices(clusterName, spec));
 
 /** Returns the names of the Services that exist only if the spec requests them. */
 export const listOptionalServiceNames = (clusterName: string, spec: MySQLClusterSpec): readonly string[] =>
-  listClusterServices(clusterName, spec).flatMap(({ name, askedAt }) =>
-    askedAt === undefined ? [] : [name],
+  listClusterServices(clusterName, spec).flatMap(({ name, requestedBy }) =>
+    requestedBy === undefined ? [] : [name],
   );
 
 /** Returns the host names by which clients reach mysqld within the namespace. `*` matches any pod. */
 export const listCertificateServiceNames = (clusterName: string, spec: MySQLClusterSpec): readonly string[] =>
-  ALL_DEFINITIONS.flatMap(({ certifies, of }) => {
-    if (certifies === undefined) return [];
-    return of(clusterName, spec).map(({ name }) => (certifies === "its pods" ? `*.${name}` : name));
+  ALL_DEFINITIONS.flatMap(({ certificateScope, listServices }) => {
+    if (certificateScope === undefined) return [];
+    return listServices(clusterName, spec).map(({ name }) =>
+      certificateScope === "pods" ? `*.${name}` : name,
+    );
   });
 
 export const getServiceMysqlPort = (service: { readonly port?: number } | undefined): number =>

@@ -10,7 +10,7 @@ import {
   type MyCnfOptions,
 } from "./effectiveOptions";
 import { getGroupMemoryBytes, resolveGroupSpec } from "./groups";
-import { listDeclaredMembers, type MemberGroupName, type DeclaredMember } from "../kinds/members";
+import { listDeclaredMembers, type PodTemplateGroup, type DeclaredMember } from "../kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { parseQuantity } from "../kinds/quantity";
 import {
@@ -26,29 +26,29 @@ import { listOptionalServiceNames } from "./services";
 type Spec = DefaultedMySQLClusterSpec;
 
 export interface PlanMemberState extends RestartableMember {
-  readonly group: MemberGroupName;
+  readonly group: PodTemplateGroup;
   /** A learner's replication delay, if any. */
   readonly delay?: string;
   /** The configuration of the member's pod. Absent if it has no pod. */
-  readonly made?: PodConfiguration;
+  readonly podConfig?: PodConfiguration;
   /** A restart was requested even though the pod is up to date. */
-  readonly restart?: boolean;
+  readonly isRestartRequested?: boolean;
   /** The options that are set online. */
-  readonly online?: MyCnfOptions;
+  readonly onlineOptions?: MyCnfOptions;
   /** The requested StorageClass. Absent for the default class, or if the class does not matter. */
   readonly storageClass?: string;
   /** The actual StorageClass, if the status reports it. */
-  readonly presentClass?: string;
+  readonly actualStorageClass?: string;
   /** The actual size of the data volume. */
   readonly volumeBytes?: number;
   /** The size that the spec requests. */
-  readonly askedBytes?: number;
+  readonly requestedBytes?: number;
   /** The volume may be replaced by a smaller one (`porpoise.dev/allow: shrink`). */
   readonly mayShrink?: true;
   /** Sizes of the extra volumes, by their names in `spec.storage.extra`. */
-  readonly extraBytes?: Readonly<Record<string, number>>;
+  readonly extraVolumeBytes?: Readonly<Record<string, number>>;
   /** Whether the agent is from an older release or the current one. Absent if it does not matter. */
-  readonly agent?: "former" | "present";
+  readonly agentRelease?: "outdated" | "current";
 }
 
 /** The planner ignores any part that is omitted. */
@@ -61,7 +61,7 @@ export interface PlanClusterState {
   /** Reconciliation is paused. */
   readonly paused?: boolean;
   /** The spec, for all other fields. The desired spec also decides whether volumes are kept (the default). */
-  readonly settings?: Spec;
+  readonly spec?: Spec;
 }
 
 export function listMembersInSpec(name: string, spec: MySQLClusterSpec): readonly DeclaredMember[] {
@@ -88,97 +88,115 @@ export interface SpecChange {
 export function buildUpdatePlanInput(
   name: string,
   { before, after }: SpecChange,
-  engine: (spec: Spec) => string,
-  minor?: number,
-): { readonly found: PlanClusterState; readonly wanted: PlanClusterState } {
-  const found = buildConvergedState({ name, spec: before, engine, minor });
-  return { found, wanted: buildDesiredState({ name, spec: after, engine, minor }, before) };
+  resolveImage: (spec: Spec) => string,
+  kubernetesMinor?: number,
+): { readonly observed: PlanClusterState; readonly desired: PlanClusterState } {
+  const observed = buildConvergedState({ name, spec: before, resolveImage, kubernetesMinor });
+  return {
+    observed,
+    desired: buildDesiredState({ name, spec: after, resolveImage, kubernetesMinor }, before),
+  };
 }
 
 /** Returns the same pair of states for a cluster that does not exist yet. */
 export function buildCreationPlanInput(
   name: string,
   spec: Spec,
-  engine: (spec: Spec) => string,
-): { readonly found: PlanClusterState; readonly wanted: PlanClusterState } {
-  return { found: { members: [], services: [] }, wanted: buildDesiredState({ name, spec, engine }, spec) };
+  resolveImage: (spec: Spec) => string,
+): { readonly observed: PlanClusterState; readonly desired: PlanClusterState } {
+  return {
+    observed: { members: [], services: [] },
+    desired: buildDesiredState({ name, spec, resolveImage }, spec),
+  };
 }
 
-interface StateInput {
+interface PlanStateInput {
   readonly name: string;
   readonly spec: Spec;
-  readonly engine: (spec: Spec) => string;
-  readonly minor?: number | undefined;
+  readonly resolveImage: (spec: Spec) => string;
+  readonly kubernetesMinor?: number | undefined;
 }
 
-function buildConvergedState(input: StateInput): PlanClusterState {
+function buildConvergedState(input: PlanStateInput): PlanClusterState {
   const { spec } = input;
   // The spec does not show the agents' release. Unless they are updated immediately, they may be older.
-  return buildState(input, spec, spec.update.agent === "now" ? "present" : "former");
+  return buildState(input, spec, spec.update.agent === "now" ? "current" : "outdated");
 }
 
 /** `running` is the spec that the current pods were created from. */
-function buildDesiredState(input: StateInput, running: Spec): PlanClusterState {
-  return buildState(input, running, input.spec.update.agent === "now" ? "present" : undefined);
+function buildDesiredState(input: PlanStateInput, running: Spec): PlanClusterState {
+  return buildState(input, running, input.spec.update.agent === "now" ? "current" : undefined);
 }
 
-function buildState(input: StateInput, running: Spec, agent: PlanMemberState["agent"]): PlanClusterState {
+function buildState(
+  input: PlanStateInput,
+  running: Spec,
+  agentRelease: PlanMemberState["agentRelease"],
+): PlanClusterState {
   const { name, spec } = input;
   const members = listMembersInSpec(name, spec).map((member) => ({
     ...member,
     ...buildPodState(member, input, running),
     ...buildVolumeState(member, spec),
-    ...(agent && { agent }),
+    ...(agentRelease && { agentRelease }),
   }));
   const services = listOptionalServiceNames(name, spec);
-  return { members, services, stopped: spec.stopped, paused: spec.paused, settings: spec };
+  return { members, services, stopped: spec.stopped, paused: spec.paused, spec };
 }
 
 function buildVolumeState(
   { group, kind, ordinal }: DeclaredMember,
   spec: Spec,
-): Pick<PlanMemberState, "volumeBytes" | "askedBytes" | "storageClass" | "extraBytes"> {
+): Pick<PlanMemberState, "volumeBytes" | "requestedBytes" | "storageClass" | "extraVolumeBytes"> {
   // The spec neither resizes nor moves the witness's volume.
   if (kind === "witness") return {};
   const { size, storageClass, extra = [] } = resolveGroupSpec(spec, group, ordinal).storage;
-  const extraBytes = Object.fromEntries(extra.map((one) => [one.name, parseQuantity(one.size)]));
+  const extraVolumeBytes = Object.fromEntries(extra.map((one) => [one.name, parseQuantity(one.size)]));
   return {
     volumeBytes: parseQuantity(size),
-    askedBytes: parseQuantity(size),
+    requestedBytes: parseQuantity(size),
     ...(storageClass !== undefined && { storageClass }),
-    ...(extra.length > 0 && { extraBytes }),
+    ...(extra.length > 0 && { extraVolumeBytes }),
   };
 }
 
 function buildPodState(
   member: DeclaredMember,
-  input: StateInput,
+  input: PlanStateInput,
   running: Spec,
-): Pick<PlanMemberState, "made" | "online"> {
+): Pick<PlanMemberState, "podConfig" | "onlineOptions"> {
   const { kind, group, ordinal } = member;
-  const made = buildPodConfiguration(member, input);
-  if (kind === "witness") return { made: { template: made.template } };
+  const podConfig = buildPodConfiguration(member, input);
+  if (kind === "witness") return { podConfig: { template: podConfig.template } };
   const memory = getGroupMemoryBytes(input.spec, group, ordinal);
   const present = getGroupMemoryBytes(running, group, ordinal);
   const was = buildPodConfiguration(member, { ...input, spec: running });
   // In an in-place resize, the buffer pool shrinks before the container and grows after it.
-  const isInPlace = needsOnlyInPlaceResize(was, made) && findPodRestartReason(was, made) === undefined;
-  return { made, online: computeOnlineOptions(input.spec, isInPlace ? Math.min(memory, present) : present) };
+  const isInPlace =
+    needsOnlyInPlaceResize(was, podConfig) && findPodRestartReason(was, podConfig) === undefined;
+  return {
+    podConfig,
+    onlineOptions: computeOnlineOptions(input.spec, isInPlace ? Math.min(memory, present) : present),
+  };
 }
 
 function buildPodConfiguration(
   { group, ordinal }: DeclaredMember,
-  { spec, engine, minor }: StateInput,
+  { spec, resolveImage, kubernetesMinor }: PlanStateInput,
 ): PodConfiguration {
-  const [own, image] = [resolveGroupSpec(spec, group, ordinal), engine(spec)];
+  const [own, image] = [resolveGroupSpec(spec, group, ordinal), resolveImage(spec)];
   return {
     template: serializePodTemplateFields(own, image),
     options: computeEffectiveOptions(
       collectRequestedOptions(spec),
       getGroupMemoryBytes(spec, group, ordinal),
     ),
-    ...(minor !== undefined && {
-      size: { resources: own.resources, rest: serializeTemplateWithoutResources(own, image), minor },
+    ...(kubernetesMinor !== undefined && {
+      resizeInfo: {
+        resources: own.resources,
+        baseTemplate: serializeTemplateWithoutResources(own, image),
+        kubernetesMinor,
+      },
     }),
   };
 }

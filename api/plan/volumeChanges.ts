@@ -1,5 +1,5 @@
 /** Determines which volumes must be expanded or replaced. */
-import { listDeclaredMembers, type MemberGroupName } from "../kinds/members";
+import { listDeclaredMembers, type PodTemplateGroup } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 import { resourceNames } from "../kinds/names";
 import { parseQuantity } from "../kinds/quantity";
@@ -7,9 +7,9 @@ import type { PlanClusterState, PlanMemberState } from "./state";
 
 /** Expands the volumes of one group that currently have the same size. */
 export interface VolumeExpansionStep {
-  readonly do: "grow";
+  readonly action: "grow";
   readonly members: readonly string[];
-  readonly group: MemberGroupName;
+  readonly group: PodTemplateGroup;
   /** Name in `spec.storage.extra`. Absent for data volumes. */
   readonly volume?: string;
   readonly fromBytes: number;
@@ -17,19 +17,22 @@ export interface VolumeExpansionStep {
 }
 
 interface MemberChange {
-  readonly was: PlanMemberState;
-  readonly is: PlanMemberState;
+  readonly observed: PlanMemberState;
+  readonly desired: PlanMemberState;
 }
 
-export const changesStorageClass = ({ was, is }: MemberChange): boolean =>
-  is.storageClass !== undefined && ![was.storageClass, was.presentClass].includes(is.storageClass);
+export const changesStorageClass = ({ observed, desired }: MemberChange): boolean =>
+  desired.storageClass !== undefined &&
+  ![observed.storageClass, observed.actualStorageClass].includes(desired.storageClass);
 
 /** Fraction of a smaller replacement volume that the data may use. At 80% it would count as filling up. */
 export const MAX_USAGE_AFTER_SHRINK = 0.75;
 
 /** The new size must be below both the previously requested size and the volume's actual size. */
-export const needsSmallerVolume = ({ was, is }: MemberChange): boolean =>
-  is.mayShrink === true && isLess(is.askedBytes, was.askedBytes) && isLess(is.askedBytes, was.volumeBytes);
+export const needsSmallerVolume = ({ observed, desired }: MemberChange): boolean =>
+  desired.mayShrink === true &&
+  isLess(desired.requestedBytes, observed.requestedBytes) &&
+  isLess(desired.requestedBytes, observed.volumeBytes);
 
 const isLess = (a: number | undefined, b: number | undefined): boolean =>
   a !== undefined && b !== undefined && a < b;
@@ -47,7 +50,7 @@ export function planVolumeExpansion(changes: readonly MemberChange[]): VolumeExp
     const key = `${group} ${volume ?? ""} ${fromBytes}`;
     const members = [...(steps.get(key)?.members ?? []), name];
     const owner = { group, ...(volume !== undefined && { volume }) };
-    steps.set(key, { do: "grow", members, ...owner, fromBytes, toBytes });
+    steps.set(key, { action: "grow", members, ...owner, fromBytes, toBytes });
   }
   return [...steps.values()];
 }
@@ -59,15 +62,15 @@ interface VolumeSizeChange extends Pick<VolumeExpansionStep, "group" | "volume">
 }
 
 function listSizeChanges(member: MemberChange): readonly VolumeSizeChange[] {
-  const { was, is } = member;
-  const owner = { name: is.name, group: is.group };
-  const extra = Object.entries(is.extraBytes ?? {}).map(([volume, toBytes]) => {
-    return { ...owner, volume, fromBytes: was.extraBytes?.[volume], toBytes };
+  const { observed, desired } = member;
+  const owner = { name: desired.name, group: desired.group };
+  const extra = Object.entries(desired.extraVolumeBytes ?? {}).map(([volume, toBytes]) => {
+    return { ...owner, volume, fromBytes: observed.extraVolumeBytes?.[volume], toBytes };
   });
   // A replacement data volume is created with the right size.
   const data = changesStorageClass(member)
     ? []
-    : [{ ...owner, fromBytes: was.volumeBytes, toBytes: is.volumeBytes }];
+    : [{ ...owner, fromBytes: observed.volumeBytes, toBytes: desired.volumeBytes }];
   return [...data, ...extra];
 }
 
@@ -80,7 +83,7 @@ export const listDataVolumeStatuses = (status: Status): readonly VolumeStatus[] 
 type ClusterView = Pick<MySQLCluster, "metadata" | "spec" | "status">;
 
 /** Returns the actual sizes in bytes of a group's data volumes, or nothing if the status lists none. */
-export function listGroupVolumeSizes(cluster: ClusterView, group: MemberGroupName): readonly number[] {
+export function listGroupVolumeSizes(cluster: ClusterView, group: PodTemplateGroup): readonly number[] {
   const own = new Set(
     listDeclaredMembers(cluster).flatMap((member) => (member.group === group ? [member.name] : [])),
   );
@@ -96,7 +99,7 @@ export function withActualVolumes(state: PlanClusterState, status: MySQLCluster[
     return {
       ...member,
       ...(has !== undefined && { volumeBytes: parseQuantity(has) }),
-      ...(storageClass !== undefined && { presentClass: storageClass }),
+      ...(storageClass !== undefined && { actualStorageClass: storageClass }),
     };
   });
   return { ...state, ...(members && { members }) };

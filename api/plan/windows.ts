@@ -20,7 +20,7 @@ export function findOpenWindow(windows: MaintenanceWindows = [], now: Date): Win
   const open = windows
     // Two runs are needed, because the latest may be up to a second in the future.
     .flatMap((window) =>
-      (parseWindowSchedule(window)?.last(2, now) ?? []).flatMap((from) => buildOccurrence(window, from)),
+      (parseWindowSchedule(window)?.lastRuns(2, now) ?? []).flatMap((from) => buildOccurrence(window, from)),
     )
     .filter(({ from, until }) => from <= now && now < until);
   return open.sort((a, b) => b.until.getTime() - a.until.getTime())[0];
@@ -28,7 +28,9 @@ export function findOpenWindow(windows: MaintenanceWindows = [], now: Date): Win
 
 /** Returns undefined if no window ever opens, for example on 30 February. */
 export function findNextWindow(windows: MaintenanceWindows = [], now: Date): WindowOccurrence | undefined {
-  const coming = windows.flatMap((window) => buildOccurrence(window, parseWindowSchedule(window)?.next(now)));
+  const coming = windows.flatMap((window) =>
+    buildOccurrence(window, parseWindowSchedule(window)?.nextRun(now)),
+  );
   return coming.sort((a, b) => a.from.getTime() - b.from.getTime())[0];
 }
 
@@ -36,7 +38,7 @@ export function findNextWindow(windows: MaintenanceWindows = [], now: Date): Win
 export function findLastWindowEnd(windows: MaintenanceWindows = [], now: Date): Date | undefined {
   const over = windows
     .flatMap((window) =>
-      (parseWindowSchedule(window)?.last(3, now) ?? []).flatMap((from) => buildOccurrence(window, from)),
+      (parseWindowSchedule(window)?.lastRuns(3, now) ?? []).flatMap((from) => buildOccurrence(window, from)),
     )
     .filter(({ until }) => until <= now);
   return over.map(({ until }) => until).sort((a, b) => b.getTime() - a.getTime())[0];

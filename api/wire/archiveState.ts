@@ -82,7 +82,7 @@ export const ARCHIVE_STATE_SCHEMA = objectSchema({
     maybe(
       pipe(
         truncatedStringSchema(MAX_PROBLEM_LENGTH),
-        transform((why) => why || undefined),
+        transform((reason) => reason || undefined),
       ),
     ),
     undefined,

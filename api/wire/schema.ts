@@ -108,15 +108,15 @@ export const positiveIntegerSchema = custom<number>(
 /** JSON has only finite numbers: JSON.stringify writes null for Infinity. */
 export const numberSchema = custom<number>(Number.isFinite, mustBeMessage("a number"));
 
-const formatAlternatives = (words: PicklistOptions): string =>
-  [words.slice(0, -1).join(", "), ...words.slice(-1)].join(" or ");
+const formatAlternatives = (values: PicklistOptions): string =>
+  [values.slice(0, -1).join(", "), ...values.slice(-1)].join(" or ");
 
-export const enumSchema = <const Words extends PicklistOptions>(...words: Words) =>
-  picklist(words, mustBeMessage(formatAlternatives(words)));
+export const enumSchema = <const Values extends PicklistOptions>(...values: Values) =>
+  picklist(values, mustBeMessage(formatAlternatives(values)));
 
 /** Accepts any string, because a later release may add values. */
-export const openEnumSchema = <Words extends string>() =>
-  custom<Words>((value) => typeof value === "string", mustBeMessage("a string"));
+export const openEnumSchema = <Values extends string>() =>
+  custom<Values>((value) => typeof value === "string", mustBeMessage("a string"));
 
 export const patternSchema = (pattern: RegExp, expected: string) =>
   custom<string>((value) => typeof value === "string" && pattern.test(value), mustBeMessage(expected));

@@ -10,7 +10,7 @@ import { ANNOTATION } from "../kinds/labels";
 /** Returns the current key. It is read on each use because it is renewed while the process runs. */
 export type ApprovalKeyProvider = () => string;
 
-interface Holder {
+interface ApprovalHolder {
   readonly metadata: {
     readonly name: string;
     readonly generateName?: string;
@@ -20,14 +20,14 @@ interface Holder {
 }
 
 /** The API server generates names after the mutating webhook, so the prefix stands for such a name. */
-function computeSignature({ metadata }: Holder, payload: string, key: ApprovalKeyProvider): Buffer {
+function computeSignature({ metadata }: ApprovalHolder, payload: string, key: ApprovalKeyProvider): Buffer {
   const { namespace, name, generateName = name } = metadata;
   const signed = JSON.stringify([ANNOTATION.approval, namespace, generateName, payload]);
   return createHmac("sha256", key()).update(signed).digest();
 }
 
 export function signApprovals(
-  holder: Holder,
+  holder: ApprovalHolder,
   approvals: readonly AccessApproval[],
   key: ApprovalKeyProvider,
 ): string {
@@ -37,7 +37,7 @@ export function signApprovals(
 
 /** Returns no approvals unless admission signed the annotation for this object. */
 export function readSignedApprovals(
-  holder: Holder,
+  holder: ApprovalHolder,
   key: ApprovalKeyProvider | undefined,
 ): readonly AccessApproval[] {
   const text = holder.metadata.annotations?.[ANNOTATION.approval] ?? "";

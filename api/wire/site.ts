@@ -211,9 +211,9 @@ export type SiteReplicationStatus = InferMessage<typeof SITE_STATUS_SCHEMA>;
  */
 export function detectForcedDemotion(
   { epoch, writer, taken }: SiteReplicationStatus,
-  own: { readonly ids: readonly string[]; readonly epoch: number },
+  own: { readonly clusterIds: readonly string[]; readonly epoch: number },
 ): DemotionNotice | undefined {
-  const wasTakenFromUs = taken?.epoch === epoch && own.ids.includes(taken.former);
+  const wasTakenFromUs = taken?.epoch === epoch && own.clusterIds.includes(taken.former);
   return wasTakenFromUs && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
 }
 

@@ -9,9 +9,9 @@ import { watchOwned, type Watch } from "../watching";
 export const accountsCapability: CapabilityDefinition = {
   name: "accounts",
   description: "Manages MySQL users, databases and the Secrets with their passwords",
-  admits: { MySQLUser: userAdmission, MySQLDatabase: databaseAdmission },
+  admissionHandlers: { MySQLUser: userAdmission, MySQLDatabase: databaseAdmission },
   setUp({ kube, agents, log, settings, now, clusters }) {
-    const rules = { user: validateUser, database: validateDatabase };
+    const validators = { user: validateUser, database: validateDatabase };
     // Users and databases have their own queue, so that thousands of them cannot delay a cluster's reconcile.
     const accounts = new AccountController({
       kube,
@@ -19,23 +19,23 @@ export const accountsCapability: CapabilityDefinition = {
       log,
       settings,
       now,
-      rules,
+      validators,
       readCluster: clusters.read,
     });
     return {
       watches: [
         watchOwned("v1", "Secret"),
         // MySQLUser, MySQLDatabase, and the Secrets that belong to a MySQLUser.
-        ...[...accounts.kinds, accounts.secrets].map((query): Watch => ({
+        ...[...accounts.kinds, accounts.secretsQuery].map((query): Watch => ({
           query,
-          onListed: (object) => accounts.note(object),
-          onChanged: (object) => accounts.note(object),
-          onDeleted: (object) => accounts.gone(object),
+          onListed: (object) => accounts.onChanged(object),
+          onChanged: (object) => accounts.onChanged(object),
+          onDeleted: (object) => accounts.onDeleted(object),
         })),
       ],
-      reconcilers: [credentialsReconciler, createAccountAccessReconciler(accounts.places)],
+      reconcilers: [credentialsReconciler, createAccountAccessReconciler(accounts.clusterRegistry)],
       gauges: { failedAccounts: (cluster) => accounts.listFailed(cluster) },
-      background: [{ resync: () => accounts.sweep(), stop: () => accounts.stop() }],
+      backgroundReconcilers: [{ resync: () => accounts.sweep(), stop: () => accounts.stop() }],
     };
   },
 };

@@ -25,44 +25,48 @@ import { RestoreTestController } from "./restoreTests/controller";
 export const backupCapability: CapabilityDefinition = {
   name: "backup",
   description: "Takes backups, archives binary logs, and restores or bootstraps clusters",
-  admits: {
+  admissionHandlers: {
     MySQLBackup: backupAdmission,
     MySQLBackupSchedule: backupScheduleAdmission,
     MySQLBackupStore: backupStoreAdmission,
     MySQLRestore: restoreAdmission,
   },
   setUp({ kube, log, settings, now, clusters, hasRecordChanged }) {
-    const book = new BackupHistoryCache();
+    const historyCache = new BackupHistoryCache();
     const archives = new ArchiveProgressCache();
     const restoreTests = new RestoreTestController({ kube, log, now }, settings);
     const monotonicNow = () => new Date(performance.now());
     const isNeededByArchive = createRequiredBackupCheck(archives, clusters.getCached, monotonicNow);
-    const isNeeded = (backup: MySQLBackup) => isNeededByArchive(backup) || restoreTests.isUnderTest(backup);
+    const isBackupRequired = (backup: MySQLBackup) =>
+      isNeededByArchive(backup) || restoreTests.isUnderTest(backup);
     const backups = {
-      open: createOpenBackupIndex(clusters.allowsNamespace),
-      book,
-      rules: validateBackup,
-      isNeeded,
+      openRecords: createOpenBackupIndex(clusters.allowsNamespace),
+      historyCache,
+      validate: validateBackup,
+      isBackupRequired,
       getCluster: clusters.getCached,
       listClusters: clusters.listCached,
     };
-    const restores = { open: createOpenRestoreIndex(clusters.allowsNamespace), rules: validateRestore };
+    const restores = {
+      openRecords: createOpenRestoreIndex(clusters.allowsNamespace),
+      validate: validateRestore,
+    };
     // Schedules, store checks and backup deletion have their own queues, because they outlive a cluster.
     const loops = new BackupSweeper({ kube, log, now }, settings, backups);
     return {
       watches: [
-        watchResource<MySQLBackup>(backups.open.kind, (backup, enqueue) => {
+        watchResource<MySQLBackup>(backups.openRecords.kind, (backup, enqueue) => {
           loops.removals.enqueueIfDue(backup);
-          if (hasRecordChanged(backup)) enqueue(backups.open.update(backup));
+          if (hasRecordChanged(backup)) enqueue(backups.openRecords.update(backup));
         }),
-        watchResource<MySQLRestore>(restores.open.kind, (restore, enqueue) => {
-          if (hasRecordChanged(restore)) enqueue(restores.open.update(restore));
+        watchResource<MySQLRestore>(restores.openRecords.kind, (restore, enqueue) => {
+          if (hasRecordChanged(restore)) enqueue(restores.openRecords.update(restore));
         }),
         watchResource(loops.schedules.loop.kind, (schedule) => {
           loops.schedules.loop.enqueueIfDue(schedule);
           restoreTests.loop.enqueueIfDue(schedule);
         }),
-        watchResource(loops.surveys.kind, (store) => loops.surveys.enqueueIfDue(store)),
+        watchResource(loops.storeChecks.kind, (store) => loops.storeChecks.enqueueIfDue(store)),
         watchOwned("apps/v1", "Deployment"),
       ],
       reconcilers: [
@@ -73,8 +77,8 @@ export const backupCapability: CapabilityDefinition = {
         createBackupReconciler(backups),
         createArchiveReconciler(archives),
       ],
-      background: [
-        { resync: (time) => sweepRestores({ kube, log, open: restores.open }, time) },
+      backgroundReconcilers: [
+        { resync: (time) => sweepRestores({ kube, log, openRecords: restores.openRecords }, time) },
         {
           // The two sweeps share one list of schedules. Backups are swept even if the first one fails.
           async resync(time) {
@@ -87,8 +91,8 @@ export const backupCapability: CapabilityDefinition = {
         },
       ],
       gauges: {
-        backupHistory: (cluster) => book.summariseCluster(cluster),
-        backups: () => book.listLastSuccessTimes(),
+        backupHistory: (cluster) => historyCache.summariseCluster(cluster),
+        backups: () => historyCache.listLastSuccessTimes(),
         schedules: () => restoreTests.schedules ?? [],
         archives: () => archives.collectMetrics(now()),
       },

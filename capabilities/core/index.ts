@@ -13,7 +13,7 @@ export const coreCapability: CapabilityDefinition = {
   name: "core",
   description: "Validates MySQLClusters and queues them for reconciliation",
   // One validating binding covers the whole spec, because a change has a single plan.
-  admits: { MySQLCluster: clusterAdmission },
+  admissionHandlers: { MySQLCluster: clusterAdmission },
   setUp({ bundles, log }) {
     // These filters ignore the controller's own status updates and the progress reports of Job pods.
     const hasClusterChanged = createStatusUpdateFilter();
@@ -31,7 +31,7 @@ export const coreCapability: CapabilityDefinition = {
         }),
       ],
       reconcilers: [],
-      background: [createBundleMaintenance(bundles, log)],
+      backgroundReconcilers: [createBundleMaintenance(bundles, log)],
     };
   },
 };

@@ -34,18 +34,18 @@ export const getMonitoringSecretName = (user: string): string => `${user}-mysql`
 
 export interface MonitoringAccountsInput {
   readonly cluster: DefaultedCluster;
-  readonly wanted: MonitoringSpec;
-  readonly isCertified: boolean;
+  readonly monitoring: MonitoringSpec;
+  readonly hasExternalCert: boolean;
 }
 
 export function buildMonitoringAccounts({
   cluster,
-  wanted,
-  isCertified,
+  monitoring,
+  hasExternalCert,
 }: MonitoringAccountsInput): KubeObject[] {
   const { name: clusterName } = cluster.metadata;
-  const { exporter = {}, queriesFrom = [] } = wanted;
-  const adminPort = isCertified ? [ADMIN_PORT_GRANT] : [];
+  const { exporter = {}, queriesFrom = [] } = monitoring;
+  const adminPort = hasExternalCert ? [ADMIN_PORT_GRANT] : [];
   const grants = [...MONITOR_GRANTS, ...adminPort];
   return [
     ...(exporter.enabled === false

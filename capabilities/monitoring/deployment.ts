@@ -58,11 +58,11 @@ const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(10);
 
 export interface ExporterDeploymentInput {
   readonly cluster: DefaultedCluster;
-  readonly wanted: MonitoringSpec;
+  readonly monitoring: MonitoringSpec;
   /** True if the MySQL port serves an external certificate. The exporter then uses the admin port. */
-  readonly isCertified: boolean;
+  readonly hasExternalCert: boolean;
   /** True if Prometheus must discover the pod through annotations instead of a PodMonitor. */
-  readonly isAnnotated: boolean;
+  readonly usesScrapeAnnotations: boolean;
   /**
    * True once the pod's Secrets exist, unless the cluster is stopped. Otherwise the Deployment has no
    * replicas.
@@ -74,12 +74,12 @@ export const isExporterEnabled = ({ exporter }: MonitoringSpec): boolean => expo
 
 export function buildMetricsServerConfig({
   cluster,
-  wanted,
-  isCertified,
-}: Omit<ExporterDeploymentInput, "isReady" | "isAnnotated">) {
+  monitoring,
+  hasExternalCert,
+}: Omit<ExporterDeploymentInput, "isReady" | "usesScrapeAnnotations">) {
   const { name: clusterName, namespace = "" } = cluster.metadata;
-  const { exporter = {}, queriesFrom = [] } = wanted;
-  const port = isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT;
+  const { exporter = {}, queriesFrom = [] } = monitoring;
+  const port = hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT;
   const authority = `${METRICS_PATHS.tls}/ca.crt`;
   const config: MetricsConfig = {
     namespace,
@@ -91,7 +91,7 @@ export function buildMetricsServerConfig({
       healthPort: AGENT_HEALTH_PORT,
       ...(kind !== "witness" && { port }),
     })),
-    ...(isExporterEnabled(wanted) && {
+    ...(isExporterEnabled(monitoring) && {
       exporter: {
         url: `http://127.0.0.1:${EXPORTER_PORT}`,
         account: METRICS_PATHS.account,
@@ -115,7 +115,7 @@ export function buildExporterDeployment(
   input: ExporterDeploymentInput,
   settings: ControllerSettings,
 ): Deployment {
-  const { cluster, wanted } = input;
+  const { cluster, monitoring } = input;
   const { name: clusterName, namespace } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, EXPORTER_COMPONENT);
   const { tolerations = [] } = cluster.spec.pod;
@@ -138,18 +138,18 @@ export function buildExporterDeployment(
       template: buildPodTemplate({
         settings,
         metadata: { labels, annotations: buildPodAnnotations(input) },
-        recipe: {
+        definition: {
           cluster,
           options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
-          account: { automountServiceAccountToken: false },
+          serviceAccount: { automountServiceAccountToken: false },
           graceSeconds: GRACE_SECONDS,
           container: {
             name: "metrics",
-            runsOn: "porpoise",
-            program: {
+            imageComponent: "porpoise",
+            invocation: {
               bundle: "metrics.js",
               nodeOptions: ["--max-semi-space-size=1"],
-              words: [`${METRICS_PATHS.config}/config.json`],
+              args: [`${METRICS_PATHS.config}/config.json`],
               files: ["node", "metrics.js"],
             },
             env: [],
@@ -160,7 +160,7 @@ export function buildExporterDeployment(
             },
             volumes: buildVolumes(input),
           },
-          ...(isExporterEnabled(wanted) && { beside: [buildExporterContainer(input, settings)] }),
+          ...(isExporterEnabled(monitoring) && { sidecars: [buildExporterContainer(input, settings)] }),
         },
       }),
     },
@@ -171,7 +171,7 @@ function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, str
   return {
     [ANNOTATION.job]: JSON.stringify(buildMetricsServerConfig(input)),
     "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
-    ...(input.isAnnotated && {
+    ...(input.usesScrapeAnnotations && {
       "prometheus.io/scrape": "true",
       "prometheus.io/port": String(METRICS_PORT),
       "prometheus.io/path": "/metrics",
@@ -181,17 +181,17 @@ function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, str
 
 const CONFIG_ITEM = buildAnnotationVolumeItem("config.json", ANNOTATION.job);
 
-function buildVolumes({ cluster, wanted }: ExporterDeploymentInput): readonly PodVolumes[] {
+function buildVolumes({ cluster, monitoring }: ExporterDeploymentInput): readonly PodVolumes[] {
   const { name: clusterName } = cluster.metadata;
   const login = ["username", "password"];
-  const { queriesFrom = [] } = wanted;
+  const { queriesFrom = [] } = monitoring;
   return [
     mountReadOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, METRICS_PATHS.config),
     mountReadOnly(
       buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName), ["ca.crt"]),
       METRICS_PATHS.tls,
     ),
-    ...(isExporterEnabled(wanted)
+    ...(isExporterEnabled(monitoring)
       ? [
           mountReadOnly(
             buildSecretVolume("account", getMonitoringSecretName(resourceNames.exporter(clusterName)), login),
@@ -234,10 +234,10 @@ function buildQueriesVolume(
 }
 
 function buildExporterContainer(
-  { wanted }: ExporterDeploymentInput,
+  { monitoring }: ExporterDeploymentInput,
   { images }: ControllerSettings,
 ): ThirdPartyContainerDefinition {
-  const { exporter = {} } = wanted;
+  const { exporter = {} } = monitoring;
   return {
     name: "exporter",
     image: exporter.image ?? images.exporter,

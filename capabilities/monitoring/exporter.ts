@@ -7,13 +7,13 @@ export type MonitoringSpec = NonNullable<MySQLClusterSpec["monitoring"]>;
 export type ExporterSpec = NonNullable<MonitoringSpec["exporter"]>;
 
 interface ExporterEnvironment {
-  readonly address: string;
-  readonly login: string;
+  readonly listenAddress: string;
+  readonly loginFile: string;
 }
 
 const POD_ENVIRONMENT: ExporterEnvironment = {
-  address: `127.0.0.1:${EXPORTER_PORT}`,
-  login: EXPORTER_LOGIN_FILE,
+  listenAddress: `127.0.0.1:${EXPORTER_PORT}`,
+  loginFile: EXPORTER_LOGIN_FILE,
 };
 
 /**
@@ -22,12 +22,12 @@ const POD_ENVIRONMENT: ExporterEnvironment = {
  */
 export function buildExporterArguments(
   { collectors, args = [] }: ExporterSpec,
-  { address, login }: ExporterEnvironment = POD_ENVIRONMENT,
+  { listenAddress, loginFile }: ExporterEnvironment = POD_ENVIRONMENT,
 ): string[] {
   const { each, once } = selectExporterCollectors(collectors, args);
   return [
-    `--web.listen-address=${address}`,
-    `--config.my-cnf=${login}`,
+    `--web.listen-address=${listenAddress}`,
+    `--config.my-cnf=${loginFile}`,
     "--mysqld.username=nobody",
     ...[...each, ...once].map((one) => `--collect.${one}`),
     ...args.filter((one) => ![...each, ...once].some((known) => one === `--collect.${known}`)),

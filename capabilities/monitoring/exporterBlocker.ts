@@ -19,7 +19,7 @@ export function findExporterBlocker(
   now: Date,
 ): string | undefined {
   const refused = status?.conditions?.find(
-    ({ type, status: is }) => type === "ReplicaFailure" && is === "True",
+    ({ type, status: conditionStatus }) => type === "ReplicaFailure" && conditionStatus === "True",
   );
   if (refused)
     return `Kubernetes to create the exporter pod: ${normaliseMessage(refused.message ?? "the request was rejected")}`;

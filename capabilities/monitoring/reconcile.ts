@@ -50,24 +50,24 @@ const accountRefs = ({ name, namespace }: ReconcileContext): readonly KubeObject
 
 export async function reconcileMonitoring(
   context: ReconcileContext,
-  unwatched: UnwatchedObjectApplier,
+  unwatchedApplier: UnwatchedObjectApplier,
 ): Promise<Partial<ObservedClusterState>> {
-  const { monitoring: wanted } = context.cluster.spec;
-  const isEnabled = wanted !== undefined && wanted.enabled !== false;
+  const { monitoring } = context.cluster.spec;
+  const isEnabled = monitoring !== undefined && monitoring.enabled !== false;
   if (!isEnabled && !mayOwnObject(context, deploymentRef(context.name))) return {};
-  const stored = await readOwnedObject<Deployment>(context, deploymentRef(context.name));
-  if (isEnabled) return applyMonitoring(context, { wanted, stored, unwatched });
-  if (!stored) return {};
+  const storedDeployment = await readOwnedObject<Deployment>(context, deploymentRef(context.name));
+  if (isEnabled) return applyMonitoring(context, { monitoring, storedDeployment, unwatchedApplier });
+  if (!storedDeployment) return {};
   const refs = [
     ...accountRefs(context),
     prometheusObjectRef(context, "PodMonitor"),
     prometheusObjectRef(context, "PrometheusRule"),
   ];
   // The Deployment is deleted last, because its presence is what triggers this cleanup.
-  await removeAll(context, refs, unwatched);
+  await removeAll(context, refs, unwatchedApplier);
   await deleteOwnedObject(context, dashboardRef(context.name));
   await deleteOwnedObject(context, deploymentRef(context.name));
-  unwatched.forget(refs);
+  unwatchedApplier.forget(refs);
   return {};
 }
 
@@ -78,61 +78,67 @@ const removeAll = (
 ): Promise<unknown> => Promise.all(refs.map((ref) => unwatched.remove(context, ref)));
 
 interface MonitoringState {
-  readonly wanted: MonitoringSpec;
-  readonly stored: Deployment | undefined;
-  readonly unwatched: UnwatchedObjectApplier;
+  readonly monitoring: MonitoringSpec;
+  readonly storedDeployment: Deployment | undefined;
+  readonly unwatchedApplier: UnwatchedObjectApplier;
 }
 
 async function applyMonitoring(
   context: ReconcileContext,
-  { wanted, stored, unwatched }: MonitoringState,
+  { monitoring, storedDeployment, unwatchedApplier }: MonitoringState,
 ): Promise<Partial<ObservedClusterState>> {
   const { applier, cluster, name, secrets, settings } = context;
-  const isCertified = hasExternalCertificate(secrets.get(resourceNames.tlsSecret(name)));
-  const accounts = buildMonitoringAccounts({ cluster, wanted, isCertified });
-  const { foreign } = await applyAccounts(context, accounts, unwatched);
-  const prometheus = await applyPrometheusObjects(context, wanted, unwatched);
+  const hasExternalCert = hasExternalCertificate(secrets.get(resourceNames.tlsSecret(name)));
+  const accounts = buildMonitoringAccounts({ cluster, monitoring, hasExternalCert });
+  const { foreignObjects } = await applyAccounts(context, accounts, unwatchedApplier);
+  const prometheus = await applyPrometheusObjects(context, monitoring, unwatchedApplier);
   // A replica cluster's accounts are created at its promotion. Until then, a login would report MySQL as down.
   const canLogIn = cluster.spec.replicaOf === undefined || cluster.status?.replicaOf?.state === "Writing";
-  const collected = canLogIn ? wanted : { ...wanted, exporter: { enabled: false }, queriesFrom: [] };
-  const missingSecrets = canLogIn ? await findMissingSecrets(context, accounts, stored) : [];
+  const collected = canLogIn ? monitoring : { ...monitoring, exporter: { enabled: false }, queriesFrom: [] };
+  const missingSecrets = canLogIn ? await findMissingSecrets(context, accounts, storedDeployment) : [];
   const isReady = !isStopRequested(cluster) && missingSecrets.length === 0;
-  const input = { cluster, wanted: collected, isCertified, isAnnotated: prometheus.isAnnotated, isReady };
-  const hasDashboard = wanted.dashboard?.enabled !== false;
+  const input = {
+    cluster,
+    monitoring: collected,
+    hasExternalCert,
+    usesScrapeAnnotations: prometheus.usesScrapeAnnotations,
+    isReady,
+  };
+  const hasDashboard = monitoring.dashboard?.enabled !== false;
   if (!hasDashboard) await deleteOwnedObject(context, dashboardRef(name));
-  const dashboards = hasDashboard ? [buildDashboardConfigMap(cluster, wanted.dashboard ?? {})] : [];
+  const dashboards = hasDashboard ? [buildDashboardConfigMap(cluster, monitoring.dashboard ?? {})] : [];
   const others = await applier.applyAll([buildExporterDeployment(input, settings), ...dashboards]);
   return {
     monitoring: isStopRequested(cluster)
       ? {}
-      : await observeExporter(context, { stored, lacking: missingSecrets }),
-    ...appendNameConflicts(context, [...foreign, ...prometheus.foreign, ...others]),
+      : await observeExporter(context, { storedDeployment, missingSecrets }),
+    ...appendNameConflicts(context, [...foreignObjects, ...prometheus.foreignObjects, ...others]),
   };
 }
 
 interface ExporterState {
-  readonly stored: Deployment | undefined;
-  readonly lacking: readonly string[];
+  readonly storedDeployment: Deployment | undefined;
+  readonly missingSecrets: readonly string[];
 }
 
 async function observeExporter(
   { kube, name, namespace, now }: ReconcileContext,
-  { stored, lacking: missingSecrets }: ExporterState,
+  { storedDeployment, missingSecrets }: ExporterState,
 ): Promise<ObservedClusterState["monitoring"]> {
   if (missingSecrets.length > 0)
     return { waitsFor: `Secret ${missingSecrets.join(" and Secret ")} to be created` };
-  if (stored === undefined) return {};
+  if (storedDeployment === undefined) return {};
   const labels = { [LABEL.cluster]: name, [LABEL.component]: EXPORTER_COMPONENT };
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
   const present = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const blocker = findExporterBlocker(stored, present, now);
+  const blocker = findExporterBlocker(storedDeployment, present, now);
   return blocker === undefined ? {} : { waitsFor: blocker, isStuck: true };
 }
 
 interface PrometheusApplyResult {
-  readonly foreign: readonly ForeignObject[];
+  readonly foreignObjects: readonly ForeignObject[];
   /** True if the Prometheus Operator is not installed, so the pod needs scrape annotations. */
-  readonly isAnnotated: boolean;
+  readonly usesScrapeAnnotations: boolean;
 }
 
 /** A stopped cluster gets no alerting rules. */
@@ -158,8 +164,10 @@ async function applyPrometheusObjects(
     surplus.map((kind) => prometheusObjectRef(context, kind)),
     unwatched,
   );
-  const isAnnotated = objects.some(({ kind }, at) => kind === "PodMonitor" && kept[at]?.isAbsent === true);
-  return { foreign: kept.flatMap(({ foreign }) => foreign), isAnnotated };
+  const usesScrapeAnnotations = objects.some(
+    ({ kind }, at) => kind === "PodMonitor" && kept[at]?.isKindMissing === true,
+  );
+  return { foreignObjects: kept.flatMap(({ foreignObjects }) => foreignObjects), usesScrapeAnnotations };
 }
 
 /** Applies the desired accounts and deletes the other monitoring accounts. */
@@ -167,12 +175,12 @@ async function applyAccounts(
   context: ReconcileContext,
   accounts: readonly KubeObject[],
   unwatched: UnwatchedObjectApplier,
-): Promise<{ readonly foreign: readonly ForeignObject[] }> {
+): Promise<{ readonly foreignObjects: readonly ForeignObject[] }> {
   const wanted = accounts.map(({ metadata }) => metadata.name);
   const surplus = accountRefs(context).filter(({ name }) => !wanted.includes(name));
   const kept = await Promise.all(accounts.map((account) => unwatched.apply(context, account)));
   await removeAll(context, surplus, unwatched);
-  return { foreign: kept.flatMap(({ foreign }) => foreign) };
+  return { foreignObjects: kept.flatMap(({ foreignObjects }) => foreignObjects) };
 }
 
 /**

@@ -14,34 +14,35 @@ import { UnwatchedObjectApplier } from "./unwatchedObjects";
 /** The cache of unwatched objects lasts for the lifetime of the controller. */
 export const createMonitoringReconciler = (unwatched = new UnwatchedObjectApplier()): Reconciler => ({
   name: "monitoring",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "runs the metrics exporter of each cluster with `spec.monitoring`",
+      reason: "runs the metrics exporter of each cluster with `spec.monitoring`",
     },
     {
       apiVersion: API_VERSION,
       kinds: [MYSQLUSER_KIND],
       verbs: ["get", "create", "patch", "delete"],
-      why: "creates the MySQL accounts that collect metrics for `spec.monitoring`",
+      reason: "creates the MySQL accounts that collect metrics for `spec.monitoring`",
     },
     {
       apiVersion: PROMETHEUS_API_VERSION,
       kinds: ["PodMonitor", "PrometheusRule"],
       verbs: ["get", "create", "patch", "delete"],
-      why: "configures scraping and alerts for clusters with `spec.monitoring`; has no effect without the Prometheus Operator",
+      reason:
+        "configures scraping and alerts for clusters with `spec.monitoring`; has no effect without the Prometheus Operator",
     },
     {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "stores the Grafana dashboards of clusters with `spec.monitoring`",
+      reason: "stores the Grafana dashboards of clusters with `spec.monitoring`",
     },
   ],
   reconcile: (context) => reconcileMonitoring(context, unwatched),
   // No watch reports the creation of the account's Secret, so the reconciler polls for it.
-  comeAgainMs: (_after, { monitoring: found }) =>
+  requeueAfterMs: (_after, { monitoring: found }) =>
     found?.waitsFor === undefined || found.isStuck ? undefined : REQUEUE_DEGRADED_MS,
 });

@@ -13,9 +13,9 @@ import type { ReconcileContext } from "../core/reconciler/context";
 const REAPPLY_INTERVAL_MS = 600_000;
 
 export interface UnwatchedApplyResult {
-  readonly foreign: readonly ForeignObject[];
+  readonly foreignObjects: readonly ForeignObject[];
   /** True if the API server does not serve the kind. */
-  readonly isAbsent: boolean;
+  readonly isKindMissing: boolean;
 }
 
 interface CachedResult extends UnwatchedApplyResult {
@@ -36,13 +36,13 @@ export class UnwatchedObjectApplier {
     const text = JSON.stringify(object);
     return this.runIfDue(toObjectRef(object), text, now, async () => {
       try {
-        return { foreign: await applier.applyAll([object]), isAbsent: false };
+        return { foreignObjects: await applier.applyAll([object]), isKindMissing: false };
       } catch (error) {
-        const isAbsent =
+        const isKindMissing =
           error instanceof ObjectApplyError &&
           error.failures.every(({ reason }) => isUnknownKindError(reason));
-        if (!isAbsent) throw error;
-        return { foreign: [], isAbsent };
+        if (!isKindMissing) throw error;
+        return { foreignObjects: [], isKindMissing };
       }
     });
   }
@@ -54,7 +54,7 @@ export class UnwatchedObjectApplier {
         if (!isUnknownKindError(error)) throw error;
       });
       applier.forget({ ...ref, metadata: { name: ref.name, namespace: ref.namespace ?? "" } });
-      return { foreign: [], isAbsent: false };
+      return { foreignObjects: [], isKindMissing: false };
     });
   }
 

@@ -29,7 +29,7 @@ export const networkCapability: CapabilityDefinition = {
         binlogGatewayReconciler,
       ],
       // Removing a lost pod's address cannot wait for a reconcile that is blocked on an unresponsive agent.
-      background: [{ checkCluster: (key) => void deadEndpoints.checkCluster(key) }],
+      backgroundReconcilers: [{ checkCluster: (key) => void deadEndpoints.checkCluster(key) }],
     };
   },
 };

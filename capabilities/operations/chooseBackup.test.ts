@@ -18,7 +18,7 @@ test.each([
   {
     series: "9.7",
     versions: ["8.0.33"],
-    choice: { refused: expect.stringContaining("MySQL 9.7 cannot open") },
+    choice: { refusal: expect.stringContaining("MySQL 9.7 cannot open") },
   },
 ])(
   "a rebuild on $series uses only a backup that it can open, given $versions",
@@ -30,7 +30,7 @@ test.each([
 
 test("a rebuild uses no backup of a former timeline, or of the original of a copy", () => {
   const backups = [buildBackup("8.4.2", 1)];
-  const refusal = { refused: expect.stringContaining("no successful physical backup") };
+  const refusal = { refusal: expect.stringContaining("no successful physical backup") };
   const status = { clusterId: "id", backup: { timelineStarts: ["2026-11-02T00:00:00Z"] } };
   expect(chooseRebuildBackup(backups, { cluster: { ...cluster, status } })).toEqual(refusal);
   const metadata = { ...cluster.metadata, annotations: { "porpoise.dev/backup-writer": "another-uid" } };

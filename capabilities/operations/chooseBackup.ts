@@ -14,13 +14,13 @@ import { listCurrentBackups } from "../../api/plan/recoverableBackups";
 import type { KubeObject } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/reconciler/context";
 
-export type RebuildBackupChoice = { readonly name: string } | { readonly refused: string };
+export type RebuildBackupChoice = { readonly name: string } | { readonly refusal: string };
 
 export interface RebuildBackupCriteria {
   readonly cluster: Pick<MySQLCluster, "metadata" | "spec" | "status">;
   readonly now?: Date;
   /** The GTIDs that were purged from the primary's binary logs. Absent if its agent does not report them. */
-  readonly purged?: GtidText;
+  readonly primaryPurgedGtids?: GtidText;
   /** The series that the rebuilt instance will run. */
   readonly series?: string;
 }
@@ -28,7 +28,7 @@ export interface RebuildBackupCriteria {
 /** Returns the newest backup of the current history that contains all purged transactions. Pure. */
 export function chooseRebuildBackup(
   backups: readonly MySQLBackup[],
-  { cluster, now, purged, series }: RebuildBackupCriteria,
+  { cluster, now, primaryPurgedGtids, series }: RebuildBackupCriteria,
 ): RebuildBackupChoice {
   const { name } = cluster.metadata;
   const physical = listCurrentBackups(backups, cluster, now).filter(isPhysicalBackup);
@@ -37,18 +37,18 @@ export function chooseRebuildBackup(
   const remedy = "Take a new backup, or set rebuild.from: clone.";
   if (!newest && physical.length > 0)
     return {
-      refused: `The backups of ${name} are from versions whose data MySQL ${series} cannot open. ${remedy}`,
+      refusal: `The backups of ${name} are from versions whose data MySQL ${series} cannot open. ${remedy}`,
     };
-  if (!newest) return { refused: `${name} has no successful physical backup in its namespace. ${remedy}` };
-  const purgedGtids = parseGtidSet(purged ?? "");
+  if (!newest) return { refusal: `${name} has no successful physical backup in its namespace. ${remedy}` };
+  const purgedGtids = parseGtidSet(primaryPurgedGtids ?? "");
   // A GTID set that is too long for the status is stored only in the manifest. If that backup is too old, the
   // member detects it and clones instead.
   const coversPurged = ({ status }: MySQLBackup): boolean =>
     status?.gtid === undefined || containsPurged(status.gtid, purgedGtids);
   const found = candidates.find(coversPurged);
   if (found) return { name: found.metadata.name };
-  const what = `The newest backup, ${newest.metadata.name}, is too old: the primary has purged the binary logs that are needed to catch up from it`;
-  return { refused: `${what}. ${remedy}` };
+  const problem = `The newest backup, ${newest.metadata.name}, is too old: the primary has purged the binary logs that are needed to catch up from it`;
+  return { refusal: `${problem}. ${remedy}` };
 }
 
 /** A server opens the data of its own series and of the previous one. */
@@ -75,7 +75,7 @@ const isPhysicalBackup = ({ status }: MySQLBackup): boolean =>
 
 export async function findRebuildBackup(
   { kube, namespace, name, clusterId, cluster, now }: ReconcileContext,
-  purged: GtidText | undefined,
+  primaryPurgedGtids: GtidText | undefined,
 ): Promise<RebuildBackupChoice> {
   const backups = await kube.list<MySQLBackup & KubeObject>({
     apiVersion: API_VERSION,
@@ -87,7 +87,7 @@ export async function findRebuildBackup(
     // The status still has the former ID during the first reconcile after a recovery.
     cluster: { ...cluster, status: { ...cluster.status, clusterId } },
     now,
-    purged,
+    primaryPurgedGtids,
     series: getMysqlSeriesName(cluster.spec.version),
   });
 }

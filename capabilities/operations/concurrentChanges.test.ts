@@ -17,28 +17,28 @@ beforeEach(async () => {
 const STATIC: MySQLClusterSpec = { config: { innodb_page_cleaners: 2 } };
 
 async function createReadyCluster(): Promise<OperationTestHarness> {
-  const world = new OperationTestHarness();
-  await world.createReadyCluster();
-  SAMPLE_VOTER_NAMES.forEach((name) => ensureVolume(world, name));
-  world.kube.calls.length = 0;
-  return world;
+  const harness = new OperationTestHarness();
+  await harness.createReadyCluster();
+  SAMPLE_VOTER_NAMES.forEach((name) => ensureVolume(harness, name));
+  harness.kube.calls.length = 0;
+  return harness;
 }
 
-function ensureVolume(world: OperationTestHarness, instance: string): void {
+function ensureVolume(harness: OperationTestHarness, instance: string): void {
   const name = `data-${instance}-0`;
-  if (world.kube.find(`PersistentVolumeClaim retail/${name}`)) return;
-  const metadata = { name, namespace: "retail", uid: `${name}-${world.nowMs}` };
-  world.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  if (harness.kube.find(`PersistentVolumeClaim retail/${name}`)) return;
+  const metadata = { name, namespace: "retail", uid: `${name}-${harness.nowMs}` };
+  harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
 }
 
 /** Reconciles once and returns the disruptive actions, in order. */
-async function collectDisruptions(world: OperationTestHarness): Promise<string[]> {
-  const [calls, asked] = [world.kube.calls.length, world.agents.asked.length];
-  await world.run();
-  const removed = world.kube.calls
+async function collectDisruptions(harness: OperationTestHarness): Promise<string[]> {
+  const [calls, asked] = [harness.kube.calls.length, harness.agents.requests.length];
+  await harness.reconcile();
+  const removed = harness.kube.calls
     .slice(calls)
     .filter((call) => /^delete (Pod|PersistentVolumeClaim|StatefulSet) /.test(call));
-  return [...removed, ...world.agents.asked.slice(asked)];
+  return [...removed, ...harness.agents.requests.slice(asked)];
 }
 
 const REBUILT = ["delete PersistentVolumeClaim retail/data-shop-1-0", "delete Pod retail/shop-1-0"];
@@ -142,14 +142,14 @@ describe("while an agent is being updated", () => {
 });
 
 /** Simulates a Porpoise upgrade that ships a new agent. */
-function installNewRelease(world: OperationTestHarness): void {
-  world.ports = { ...world.ports, bundle: { code: Buffer.from("agent"), sha256: "new" } };
+function installNewRelease(harness: OperationTestHarness): void {
+  harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
 }
 
 /** The named instances run the previous release's agent, and the others run the new one. */
-function runOldAgents(world: OperationTestHarness, names: readonly string[]): void {
+function runOldAgents(harness: OperationTestHarness, names: readonly string[]): void {
   for (const name of SAMPLE_VOTER_NAMES) {
     const sha256 = names.includes(name) ? "old" : "new";
-    world.agents.members.set(name, { ...world.agents.members.get(name)!, bundle: { sha256 } });
+    harness.agents.members.set(name, { ...harness.agents.members.get(name)!, bundle: { sha256 } });
   }
 }

@@ -27,7 +27,7 @@ const STEP = "ring the bell";
 
 /** Succeeds once the bell is marked as heard. */
 const ring: OperationProcedure<Bell, Ring> = {
-  async read({ kube }) {
+  async readFacts({ kube }) {
     const bell = await kube.get<KubeObject>(BELL);
     return { rung: bell?.metadata.annotations?.["rung"] };
   },
@@ -35,14 +35,14 @@ const ring: OperationProcedure<Bell, Ring> = {
     writer
       ? { steps: [{ name: STEP, phase: "Pending" }], before: { ringer: writer.name } }
       : { waitsFor: "a primary to ring" },
-  next: decide,
+  decideNext: decide,
   cancel: (situation) => ({
     steps: decide(situation).steps,
-    end: buildCancelledOutcome("Cancelled: it is quiet."),
+    finalOutcome: buildCancelledOutcome("Cancelled: it is quiet."),
   }),
   canEndImmediately: () => true,
-  giveUp: () => ({ effect: { ring: "" } }),
-  async act({ kube }, _, effect) {
+  onTimeout: () => ({ effect: { ring: "" } }),
+  async applyEffect({ kube }, _, effect) {
     await kube.patch(toObjectRef({ ...BELL, metadata: BELL }), {
       metadata: { annotations: { rung: effect.ring } },
     });
@@ -55,73 +55,78 @@ function decide(situation: OperationSituation & Bell): OperationDecision<Ring> {
   if (situation.rung === "heard")
     return {
       steps: [{ name: STEP, phase: "Succeeded" }],
-      end: buildSucceededOutcome(`${ringer} was heard.`),
+      finalOutcome: buildSucceededOutcome(`${ringer} was heard.`),
     };
   const steps = [{ name: STEP, phase: "Running" }] as const;
   const waitsFor = "somebody to hear it";
   return situation.rung === ringer ? { steps, waitsFor } : { steps, waitsFor, effect: { ring: ringer } };
 }
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness({ ring });
-  await w.createReadyCluster();
+  harness = new OperationTestHarness({ ring });
+  await harness.createReadyCluster();
   bell("");
 });
 
-const bell = (rung: string): void => w.kube.put({ ...BELL, metadata: { ...BELL, annotations: { rung } } });
+const bell = (rung: string): void =>
+  harness.kube.put({ ...BELL, metadata: { ...BELL, annotations: { rung } } });
 const rung = (): string | undefined =>
-  w.kube.find<KubeObject>("ConfigMap retail/bell")?.metadata.annotations?.["rung"];
+  harness.kube.find<KubeObject>("ConfigMap retail/bell")?.metadata.annotations?.["rung"];
 const requestOperation = (name: string, more: Partial<MySQLOperationSpec> = {}): void =>
-  w.createOperation(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
+  harness.createOperation(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
 
 test("a custom procedure runs to completion", async () => {
   requestOperation("act");
-  await w.run();
+  await harness.reconcile();
   expect(rung()).toBe("shop-0");
-  expect(w.status("act")).toMatchObject({ phase: "Running", progress: "0/1", before: { ringer: "shop-0" } });
-  expect(w.getProgressMessage("act")).toBe("Waiting for somebody to hear it.");
+  expect(harness.status("act")).toMatchObject({
+    phase: "Running",
+    progress: "0/1",
+    before: { ringer: "shop-0" },
+  });
+  expect(harness.getProgressMessage("act")).toBe("Waiting for somebody to hear it.");
   bell("heard");
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
     progress: "1/1",
     result: "shop-0 was heard.",
   });
-  expect(w.events("Succeeded")).toHaveLength(1);
+  expect(harness.events("Succeeded")).toHaveLength(1);
 });
 
 test("a custom procedure waits for its precondition and for earlier operations", async () => {
-  w.agents.members.clear();
+  harness.agents.members.clear();
   requestOperation("first");
-  w.nowMs += 1_000;
+  harness.nowMs += 1_000;
   requestOperation("second");
-  await w.run();
-  expect(w.getProgressMessage("first")).toBe("Waiting for a primary to ring.");
-  expect(w.getProgressMessage("second")).toBe("Waiting for MySQLOperation first to finish.");
+  await harness.reconcile();
+  expect(harness.getProgressMessage("first")).toBe("Waiting for a primary to ring.");
+  expect(harness.getProgressMessage("second")).toBe("Waiting for MySQLOperation first to finish.");
 });
 
 test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {
   requestOperation("act");
-  await w.run();
-  w.cancel("act");
-  await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Cancelled", result: "Cancelled: it is quiet." });
+  await harness.reconcile();
+  harness.cancel("act");
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({ phase: "Cancelled", result: "Cancelled: it is quiet." });
   requestOperation("paused");
-  await w.run();
-  w.applySpec({ paused: true });
-  w.cancel("paused");
-  await w.run();
-  expect(w.status("paused").phase).toBe("Cancelled");
+  await harness.reconcile();
+  harness.applySpec({ paused: true });
+  harness.cancel("paused");
+  await harness.reconcile();
+  expect(harness.status("paused").phase).toBe("Cancelled");
 });
 
 test("a custom procedure runs its own cleanup after a timeout", async () => {
   requestOperation("act", { timeout: "5m" });
-  await w.run();
-  w.nowMs += 300_000;
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  harness.nowMs += 300_000;
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "Timed out after 5m while waiting for somebody to hear it.",
   });
@@ -130,17 +135,17 @@ test("a custom procedure runs its own cleanup after a timeout", async () => {
 
 test("a custom procedure fails when its cluster is stopped", async () => {
   requestOperation("act");
-  await w.run();
-  w.applySpec({ stopped: true });
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  harness.applySpec({ stopped: true });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "shop was stopped during the operation.",
   });
 });
 
 test("an operation type without a procedure is rejected", async () => {
-  w.createOperation("act", { type: "restart" });
-  await w.run();
-  expect(w.status("act").result).toBe("spec.type: is not supported in this release; got restart.");
+  harness.createOperation("act", { type: "restart" });
+  await harness.reconcile();
+  expect(harness.status("act").result).toBe("spec.type: is not supported in this release; got restart.");
 });

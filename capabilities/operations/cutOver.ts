@@ -64,7 +64,7 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
       before: { outside: formatExternalSourceName(cluster.spec.replicaOf) },
     };
   },
-  next(situation) {
+  decideNext(situation) {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
     if (checkOnly === true) return { steps: buildStep("Running"), effect: "check" };
     if (acceptsWrites(situation))
@@ -77,20 +77,23 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel: (situation) =>
     acceptsWrites(situation)
-      ? migrationCutoverProcedure.next(situation)
+      ? migrationCutoverProcedure.decideNext(situation)
       : { steps: buildStep("Running"), effect: "stop" },
   // The operation ends only after the primary is told to stop, because it may be opening for writes right
   // now.
-  giveUp: (situation) => ({ end: undefined, effect: acceptsWrites(situation) ? "finish" : "stop" }),
-  async act(context, situation, effect) {
+  onTimeout: (situation) => ({
+    finalOutcome: undefined,
+    effect: acceptsWrites(situation) ? "finish" : "stop",
+  }),
+  async applyEffect(context, situation, effect) {
     const { leader } = situation.members;
     const primary = leader && createOwnPrimaryClient(context, leader.name);
-    const unanswered = (why: string): OperationDecision<Effect> =>
+    const unanswered = (reason: string): OperationDecision<Effect> =>
       effect === "stop"
-        ? { steps: buildStep("Failed"), end: buildUnconfirmedOutcome(situation, why) }
-        : waitFor(why, getRecordedRisk(situation));
+        ? { steps: buildStep("Failed"), finalOutcome: buildUnconfirmedOutcome(situation, reason) }
+        : waitFor(reason, getRecordedRisk(situation));
     if (!primary) return unanswered("this cluster to have a primary");
-    const cutover = { situation, order: (request: WriterRoleRequest) => primary.order(request) };
+    const cutover = { situation, sendToPrimary: (request: WriterRoleRequest) => primary.order(request) };
     if (effect === "finish") return finishCutover(context, cutover);
     return executeEffect(effect, cutover).catch((error: unknown) =>
       unanswered(`the primary to accept the request: ${getErrorMessage(error)}`),
@@ -118,13 +121,16 @@ async function finishCutover(
     ...watch,
     ...(risk === undefined ? [] : [`${label}: ${risk}`]),
   ];
-  return { steps: buildStep("Succeeded", risk), end: buildSucceededOutcome(result.join(" ")) };
+  return { steps: buildStep("Succeeded", risk), finalOutcome: buildSucceededOutcome(result.join(" ")) };
 }
 
 /** Returns a sentence for the result. The cutover has happened, so an error must not fail the operation. */
-async function tryStartingWatch(context: ReconcileContext, { order }: CutoverContext): Promise<string> {
+async function tryStartingWatch(
+  context: ReconcileContext,
+  { sendToPrimary }: CutoverContext,
+): Promise<string> {
   try {
-    const { base, gtids } = await order({ do: "await", gtids: "", forMs: 0 });
+    const { base, gtids } = await sendToPrimary({ do: "await", gtids: "", forMs: 0 });
     const missing = await startSourceWatch(context, base ?? gtids);
     return missing === undefined
       ? `Job ${resourceNames.sourceWatch(context.name)} watches that server for writes for ${SOURCE_WATCH_HOURS} hours.`
@@ -136,25 +142,25 @@ async function tryStartingWatch(context: ReconcileContext, { order }: CutoverCon
 
 interface CutoverContext {
   readonly situation: OperationSituation;
-  order(request: WriterRoleRequest): Promise<WriterRoleResponse>;
+  sendToPrimary(request: WriterRoleRequest): Promise<WriterRoleResponse>;
 }
 
 async function executeEffect(
   effect: Exclude<Effect, "finish">,
   cutover: CutoverContext,
 ): Promise<OperationDecision<Effect>> {
-  const { situation, order } = cutover;
+  const { situation, sendToPrimary } = cutover;
   if (effect === "check") return checkReadiness(cutover);
   if (effect === "force") return forceCutover(cutover);
   const { acceptSourceWrites } = situation.operation.spec.promote ?? {};
-  const response = await order({
+  const response = await sendToPrimary({
     do: "cutOver",
     forMs: effect === "wait" ? PROMOTION_REQUEST_TTL_MS : 0,
     ...(acceptSourceWrites === true && { acceptSourceWrites }),
   });
   const { status, outside } = response;
   if (effect === "stop" && status.phase === "follows")
-    return { steps: buildStep("Skipped"), end: buildAbortedOutcome(situation) };
+    return { steps: buildStep("Skipped"), finalOutcome: buildAbortedOutcome(situation) };
   const { bypassers = [] } = outside ?? {};
   const warning =
     bypassers.length === 0
@@ -182,7 +188,7 @@ function describeWait(
     : `${getSourceName(situation)} to stop changing the migrated data${lastChange}`;
 }
 
-function buildAbortedOutcome(situation: OperationSituation): OperationDecision["end"] {
+function buildAbortedOutcome(situation: OperationSituation): OperationDecision["finalOutcome"] {
   const { spec } = situation.operation;
   const outcome = `This cluster is still a replica. If you made ${getSourceName(situation)} read-only, make it writable again.`;
   return spec.cancel === true
@@ -194,16 +200,22 @@ function buildAbortedOutcome(situation: OperationSituation): OperationDecision["
  * Ends the operation without the primary's confirmation, because a queued operation may be needed to restore
  * a primary.
  */
-const buildUnconfirmedOutcome = (situation: OperationSituation, why: string): OperationDecision["end"] =>
+const buildUnconfirmedOutcome = (
+  situation: OperationSituation,
+  reason: string,
+): OperationDecision["finalOutcome"] =>
   buildFailedOutcome(
-    `The promotion was aborted while waiting for ${why}. Wait at least ${PROMOTION_REQUEST_TTL_MS / 1_000} s, and make ${getSourceName(situation)} writable again only if status.replicaOf.state is Following.`,
+    `The promotion was aborted while waiting for ${reason}. Wait at least ${PROMOTION_REQUEST_TTL_MS / 1_000} s, and make ${getSourceName(situation)} writable again only if status.replicaOf.state is Following.`,
   );
 
 /** Compares GTID sets, because one reading of the channel's state can look healthy when it is not. */
-async function checkReadiness({ situation, order }: CutoverContext): Promise<OperationDecision<Effect>> {
-  const { outside, status: before } = await order({ do: "ask", check: true });
+async function checkReadiness({
+  situation,
+  sendToPrimary,
+}: CutoverContext): Promise<OperationDecision<Effect>> {
+  const { outside, status: before } = await sendToPrimary({ do: "ask", check: true });
   const { obstacles = [], notes = [], open, gtids = "" } = outside ?? {};
-  const { status, gtids: executed } = await order({ do: "await", gtids, forMs: CATCH_UP_MS });
+  const { status, gtids: executed } = await sendToPrimary({ do: "await", gtids, forMs: CATCH_UP_MS });
   const problem = status.problem ?? before.problem;
   const problems = [
     ...(problem === undefined ? [] : [`Replication is not running: ${problem}.`]),
@@ -212,11 +224,11 @@ async function checkReadiness({ situation, order }: CutoverContext): Promise<Ope
     ...obstacles,
   ];
   if (problems.length > 0)
-    return { steps: buildStep("Skipped"), end: buildFailedOutcome(problems.join(" "), "Refused") };
+    return { steps: buildStep("Skipped"), finalOutcome: buildFailedOutcome(problems.join(" "), "Refused") };
   const caughtUp = `It has applied every transaction that ${getSourceName(situation)} had when the check began. To compare all rows with that server, run a verify operation.`;
   const next = open === undefined ? [] : [`A promotion would wait for ${open}.`];
   const result = [`${situation.cluster.metadata.name} can be promoted.`, caughtUp, ...next, ...notes];
-  return { steps: buildStep("Skipped"), end: buildSucceededOutcome(result.join(" ")) };
+  return { steps: buildStep("Skipped"), finalOutcome: buildSucceededOutcome(result.join(" ")) };
 }
 
 /** When no endpoint answers, the source's GTID set is empty, and every cluster would seem to have reached it. */
@@ -235,14 +247,17 @@ function describeMissing(source: string, executed: string): string[] {
   ];
 }
 
-async function forceCutover({ situation, order }: CutoverContext): Promise<OperationDecision<Effect>> {
+async function forceCutover({
+  situation,
+  sendToPrimary,
+}: CutoverContext): Promise<OperationDecision<Effect>> {
   const { members, operation, cluster, now } = situation;
   const source = getSourceName(situation);
-  const refused = (why: string): OperationDecision<Effect> => ({
+  const refused = (reason: string): OperationDecision<Effect> => ({
     steps: buildStep("Skipped"),
-    end: buildFailedOutcome(why, "Refused"),
+    finalOutcome: buildFailedOutcome(reason, "Refused"),
   });
-  const { status, outside, gtids } = await order({ do: "ask", check: false });
+  const { status, outside, gtids } = await sendToPrimary({ do: "ask", check: false });
   if (status.phase !== "follows" || !members.leader)
     return waitFor("the primary to open for writes", getRecordedRisk(situation));
   if (outside?.isWritable === true)
@@ -250,13 +265,17 @@ async function forceCutover({ situation, order }: CutoverContext): Promise<Opera
       `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
     );
   const site = { ...status, missingGtids: [status.missingGtids, outside?.gtids].join(",") };
-  const loss = describePossibleDataLoss({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
+  const loss = describePossibleDataLoss(
+    { ...members.leader, executed: gtids, site },
+    { memberStatuses: [] },
+    now,
+  );
   if (operation.spec.promote?.acceptDataLoss !== true) {
     const remedy = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
     return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);
   }
   if (getRecordedRisk(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
-  const taken = await order({ do: "take", epoch: status.epoch + 1 });
+  const taken = await sendToPrimary({ do: "take", epoch: status.epoch + 1 });
   return waitFor(
     taken.missing === 0
       ? "the primary to open for writes"

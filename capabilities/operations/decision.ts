@@ -18,9 +18,9 @@ export interface OperationSituation {
   readonly instances: readonly ObservedInstance[];
   readonly members: ClusterMembers;
   /** A membership change that has to finish first. */
-  readonly busy?: string;
+  readonly blockingActivity?: string;
   /** The last disruptive action, if its effect has not been observed yet. */
-  readonly settling?: string;
+  readonly pendingDisruption?: string;
   readonly now: Date;
 }
 
@@ -35,17 +35,17 @@ export interface OperationDecision<Effect = unknown> {
   /** The side effect to execute. Each operation type defines its own effects. */
   readonly effect?: Effect;
   /** Ends the operation after the effect has been executed. */
-  readonly end?: OperationOutcome;
+  readonly finalOutcome?: OperationOutcome;
   /** The instances that the rolling restart has to restart. */
-  readonly restart?: readonly string[];
+  readonly instancesToRestart?: readonly string[];
   /** Agents from older releases have to be updated now. */
   readonly needsCurrentAgents?: true;
   /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */
   readonly awaitsRollout?: boolean;
   /** A switchover is in progress, so no instance may be restarted. */
-  readonly handsOver?: boolean;
+  readonly isSwitchingOver?: boolean;
   /** An instance is shutting down but still looks ready, so no other instance may be disrupted. */
-  readonly settling?: string;
+  readonly pendingDisruption?: string;
 }
 
 /**
@@ -57,13 +57,13 @@ export interface OperationDecision<Effect = unknown> {
  */
 export interface OperationProcedure<Facts extends object = object, Effect = unknown> {
   /** The operation also runs on a stopped cluster. Other operations fail when their cluster is stopped. */
-  readonly alsoWhileStopped?: true;
+  readonly runsWhileStopped?: true;
   /** Reads the type-specific state. Called in every reconciliation. */
-  read?(context: ReconcileContext, situation: OperationSituation): Promise<Facts>;
+  readFacts?(context: ReconcileContext, situation: OperationSituation): Promise<Facts>;
   /** Returns the steps and the initial state to record, or what the operation needs before it can start. */
   begin(situation: OperationSituation & Facts): OperationStartDecision;
   /** Decides the next step. Called in every reconciliation. */
-  next(situation: OperationSituation & Facts): OperationDecision<Effect>;
+  decideNext(situation: OperationSituation & Facts): OperationDecision<Effect>;
   /** Replaces `next` once the operation is cancelled. Finishes any partly completed step before it ends. */
   cancel(situation: OperationSituation & Facts): OperationDecision<Effect>;
   /**
@@ -72,12 +72,15 @@ export interface OperationProcedure<Facts extends object = object, Effect = unkn
    */
   canEndImmediately(record: OperationStatus): boolean;
   /** Cleans up after a timeout. `end` is the default outcome. */
-  giveUp?(situation: OperationSituation & Facts, end: OperationOutcome): Partial<OperationDecision<Effect>>;
+  onTimeout?(
+    situation: OperationSituation & Facts,
+    end: OperationOutcome,
+  ): Partial<OperationDecision<Effect>>;
   /**
    * Executes an effect. Effects must be idempotent, because a restarted controller cannot know whether they
    * ran. Returns a decision that replaces the previous one, or undefined to keep it.
    */
-  act?(
+  applyEffect?(
     context: ReconcileContext,
     situation: OperationSituation & Facts,
     effect: Effect,
@@ -92,12 +95,12 @@ export type OperationStartDecision =
 
 export const buildFailedOutcome = (
   result: string,
-  why: OperationOutcome["why"] = "Error",
-): OperationOutcome => ({ phase: "Failed", why, result });
+  reason: OperationOutcome["reason"] = "Error",
+): OperationOutcome => ({ phase: "Failed", reason, result });
 export const buildSucceededOutcome = (result: string): OperationOutcome => ({ phase: "Succeeded", result });
 export const buildCancelledOutcome = (result: string): OperationOutcome => ({
   phase: "Cancelled",
-  why: "Cancelled",
+  reason: "Cancelled",
   result,
 });
 
@@ -110,7 +113,7 @@ export function buildTimeoutOutcome(
   const cause = waitsFor === undefined ? "" : ` while waiting for ${waitsFor}`;
   const note = operation.status?.phase === "Running" ? "" : " The operation never started.";
   return buildFailedOutcome(
-    `Timed out after ${computeOperationDeadline(operation).limit}${cause}.${note}`,
+    `Timed out after ${computeOperationDeadline(operation).timeoutText}${cause}.${note}`,
     "TimedOut",
   );
 }
@@ -129,6 +132,6 @@ export function describeReadinessWait(
   instance: ObservedInstance,
   { members }: Pick<OperationSituation, "members">,
 ): string | undefined {
-  const why = members.findHealthProblem(instance);
-  return why && `${instance.name} to become ready (${why})`;
+  const reason = members.findHealthProblem(instance);
+  return reason && `${instance.name} to become ready (${reason})`;
 }

@@ -26,7 +26,7 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
     steps: [{ name: ELECT_PRIMARY_STEP, phase: "Pending" }],
     before: { [AUTO_FAILOVER_KEY]: String(cluster.spec.failover.auto) },
   }),
-  next(situation) {
+  decideNext(situation) {
     const { cluster, members, operation } = situation;
     const { writer } = members;
     if (writer) {
@@ -37,10 +37,10 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
           ? "commits that it had not received are lost, because replication is asynchronous"
           : "no acknowledged commits were lost";
       const result = `${writer.name} is the primary ${formatTermPhrase(writer)}; ${loss}.`;
-      const end = buildSucceededOutcome(writer.name === to ? result : `${result} ${hint}`);
+      const finalOutcome = buildSucceededOutcome(writer.name === to ? result : `${result} ${hint}`);
       return {
         steps: [{ name: ELECT_PRIMARY_STEP, phase: "Succeeded" }],
-        end,
+        finalOutcome,
         ...restoreAutoFailover(situation),
       };
     }
@@ -50,16 +50,16 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
   },
   canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    const decision = electionProcedure.next(situation);
-    if (decision.end) return decision;
+    const decision = electionProcedure.decideNext(situation);
+    if (decision.finalOutcome) return decision;
     return {
       steps: decision.steps,
-      end: buildCancelledOutcome("Cancelled. The cluster still has no primary."),
+      finalOutcome: buildCancelledOutcome("Cancelled. The cluster still has no primary."),
       ...restoreAutoFailover(situation),
     };
   },
-  giveUp: restoreAutoFailover,
-  act: setAutoFailover,
+  onTimeout: restoreAutoFailover,
+  applyEffect: setAutoFailover,
 };
 
 function restoreAutoFailover(

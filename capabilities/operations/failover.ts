@@ -20,10 +20,11 @@ const selectProcedure = ({ operation, members: { quorum } }: OperationSituation)
 
 export const failoverProcedure: OperationProcedure = {
   begin: (situation) => selectProcedure(situation).begin(situation),
-  next: (situation) => selectProcedure(situation).next(situation),
+  decideNext: (situation) => selectProcedure(situation).decideNext(situation),
   canEndImmediately: (record) =>
     (isElection(record) ? electionProcedure : quorumRecoveryProcedure).canEndImmediately(record),
   cancel: (situation) => selectProcedure(situation).cancel(situation),
-  giveUp: (situation, end) => selectProcedure(situation).giveUp?.(situation, end) ?? {},
-  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
+  onTimeout: (situation, end) => selectProcedure(situation).onTimeout?.(situation, end) ?? {},
+  applyEffect: async (context, situation, effect) =>
+    selectProcedure(situation).applyEffect?.(context, situation, effect),
 };

@@ -7,20 +7,21 @@ import { ANNOTATION } from "../../api/kinds/labels";
 import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 /** By default, simulates agents that support fencing. */
 function serve(
   names: readonly string[] = SAMPLE_VOTER_NAMES,
   others: Partial<MemberStatus> = { fences: true },
 ): void {
-  w.simulateHealthyMembers(names);
-  for (const [name, member] of w.agents.members) w.agents.members.set(name, { ...member, ...others });
+  harness.simulateHealthyMembers(names);
+  for (const [name, member] of harness.agents.members)
+    harness.agents.members.set(name, { ...member, ...others });
 }
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   serve();
 });
 
@@ -29,52 +30,52 @@ const requestOperation = (
   type: "fence" | "unfence",
   instances: string[],
   more: object = {},
-): void => w.createOperation(name, { type, [type]: { instances }, ...more });
-const fenced = (): string[] => Object.keys(readFencedInstances(w.cluster()));
+): void => harness.createOperation(name, { type, [type]: { instances }, ...more });
+const fenced = (): string[] => Object.keys(readFencedInstances(harness.cluster()));
 const readSentFences = (instance: string) =>
-  w.agents.intents.get(buildInstanceHostname("shop", instance, "retail"))?.at(-1)?.fenced;
+  harness.agents.intents.get(buildInstanceHostname("shop", instance, "retail"))?.at(-1)?.fenced;
 
 /** Simulates the agent stopping mysqld. */
 function confirmFence(name: string): void {
   const [fence] = readSentFences(name) ?? [];
   const off = { ready: false, mysqld: "down", role: "unknown", phase: "is fenced", fenced: fence } as const;
-  w.agents.members.set(name, { ...w.agents.members.get(name)!, ...off });
+  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...off });
 }
 
 test("fence stops mysqld and records the requester, and unfence starts it again", async () => {
   requestOperation("off", "fence", ["shop-2"]);
-  await w.run();
-  expect(readFencedInstances(w.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
-  await w.run();
+  await harness.reconcile();
+  expect(readFencedInstances(harness.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
+  await harness.reconcile();
   expect(readSentFences("shop-2")).toMatchObject([{ name: "shop-2", by: "MySQLOperation off" }]);
-  expect(w.getProgressMessage("off")).toBe("Waiting for shop-2 to stop its mysqld.");
+  expect(harness.getProgressMessage("off")).toBe("Waiting for shop-2 to stop its mysqld.");
   confirmFence("shop-2");
-  await w.run();
-  expect(w.status("off").result).toBe(
+  await harness.reconcile();
+  expect(harness.status("off").result).toBe(
     "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
   );
-  expect(w.condition("Replicating").message).toBe("Not all members are ready. shop-2: is fenced.");
+  expect(harness.condition("Replicating").message).toBe("Not all members are ready. shop-2: is fenced.");
 
   requestOperation("on", "unfence", ["shop-2"]);
-  await w.run();
+  await harness.reconcile();
   expect(fenced()).toEqual([]);
-  await w.run();
+  await harness.reconcile();
   expect(readSentFences("shop-2")).toBeUndefined();
-  expect(w.getProgressMessage("on")).toBe("Waiting for shop-2 to become ready (is fenced).");
+  expect(harness.getProgressMessage("on")).toBe("Waiting for shop-2 to become ready (is fenced).");
   serve();
-  await w.run();
-  expect(w.status("on").result).toBe("shop-2 is ready again.");
+  await harness.reconcile();
+  expect(harness.status("on").result).toBe("shop-2 is ready again.");
 });
 
 test("no pod is restarted while an instance is being fenced", async () => {
-  w.applySpec({ config: { innodb_page_cleaners: 2 } });
+  harness.applySpec({ config: { innodb_page_cleaners: 2 } });
   requestOperation("off", "fence", ["shop-2"]);
   serve();
-  await w.run();
+  await harness.reconcile();
   expect(fenced()).toEqual(["shop-2"]);
-  await w.run();
-  await w.run();
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test.each([
@@ -88,41 +89,41 @@ test.each([
 ])("does not fence $name, even with force", async ({ instance, others, result }) => {
   serve(SAMPLE_VOTER_NAMES, { fences: undefined, ...others });
   requestOperation("off", "fence", [instance], { force: true });
-  await w.run();
-  await w.run();
-  expect(w.status("off")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.status("off")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
   expect(fenced()).toEqual([]);
 });
 
 test("does not fence an instance that is needed for quorum, unless forced", async () => {
   requestOperation("off", "fence", ["shop-1", "shop-2"]);
-  await w.run();
-  await w.run();
+  await harness.reconcile();
+  await harness.reconcile();
   confirmFence("shop-1");
-  const leader = w.agents.members.get("shop-0")!;
-  w.agents.members.set("shop-0", { ...leader, quorum: { voters: 3, needed: 2, alive: 2 } });
-  await w.run();
-  await w.run();
-  expect(w.getProgressMessage("off")).toBe(
+  const leader = harness.agents.members.get("shop-0")!;
+  harness.agents.members.set("shop-0", { ...leader, quorum: { voters: 3, needed: 2, alive: 2 } });
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.getProgressMessage("off")).toBe(
     "Waiting for enough healthy voters to keep quorum without shop-2.",
   );
   expect(fenced()).toEqual(["shop-1"]);
-  w.cancel("off");
-  await w.run();
-  expect(w.status("off").result).toBe(
+  harness.cancel("off");
+  await harness.reconcile();
+  expect(harness.status("off").result).toBe(
     "Cancelled after fencing 1 of 2 instances. Fenced instances stay fenced.",
   );
   requestOperation("force", "fence", ["shop-2"], { force: true });
-  await w.run();
+  await harness.reconcile();
   expect(fenced()).toEqual(["shop-1", "shop-2"]);
 });
 
 test("withdraws the fence if the instance becomes the primary first", async () => {
   requestOperation("off", "fence", ["shop-2"]);
-  await w.run();
-  w.electPrimary("shop-2", 2);
-  await w.run();
-  expect(w.status("off").result).toBe(
+  await harness.reconcile();
+  harness.electPrimary("shop-2", 2);
+  await harness.reconcile();
+  expect(harness.status("off").result).toBe(
     "shop-2 cannot be fenced because it is the primary. Switch over first.",
   );
   expect(fenced()).toEqual([]);
@@ -130,19 +131,21 @@ test("withdraws the fence if the instance becomes the primary first", async () =
 
 test("withdraws the fence if the operation times out before mysqld stops", async () => {
   requestOperation("off", "fence", ["shop-2"], { timeout: "5m" });
-  await w.run();
-  w.nowMs += 300_000;
-  await w.run();
-  expect(w.status("off").result).toBe("Timed out after 5m while waiting for shop-2 to stop its mysqld.");
+  await harness.reconcile();
+  harness.nowMs += 300_000;
+  await harness.reconcile();
+  expect(harness.status("off").result).toBe(
+    "Timed out after 5m while waiting for shop-2 to stop its mysqld.",
+  );
   expect(fenced()).toEqual([]);
 });
 
 test("removes the fence of a deleted instance, so that a new instance does not inherit it", async () => {
-  const { metadata, ...rest } = w.cluster();
+  const { metadata, ...rest } = harness.cluster();
   const fence = JSON.stringify({ "shop-7": { by: "ada", since: "2026-11-21T12:00:00Z" } });
   const annotations = { ...metadata.annotations, [ANNOTATION.fenced]: fence };
-  w.kube.put({ ...rest, metadata: { ...metadata, annotations } });
+  harness.kube.put({ ...rest, metadata: { ...metadata, annotations } });
   expect(fenced()).toEqual(["shop-7"]);
-  await w.run();
+  await harness.reconcile();
   expect(fenced()).toEqual([]);
 });

@@ -23,7 +23,7 @@ import {
 import type { OperationOutcome, OperationStepState } from "./status";
 
 interface WriteFences {
-  readonly do: "write";
+  readonly action: "write";
   readonly fences: FencesByInstance;
 }
 
@@ -32,19 +32,19 @@ const nameUnfenceStep = (name: string): string => `start ${name}`;
 
 export const fenceProcedure: OperationProcedure<object, WriteFences> = {
   begin: (situation) => ({ steps: buildPendingSteps(listTargets(situation).map(nameFenceStep)), before: {} }),
-  next: decideFence,
+  decideNext: decideFence,
   canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase !== "Running"),
   cancel(situation) {
     const decision = decideFence(situation);
-    if (decision.end) return decision;
+    if (decision.finalOutcome) return decision;
     const done = decision.steps.filter(({ phase }) => phase === "Succeeded").length;
-    const end = buildCancelledOutcome(
+    const finalOutcome = buildCancelledOutcome(
       `Cancelled after fencing ${done} of ${formatCount(decision.steps.length, "instance")}. Fenced instances stay fenced.`,
     );
-    return { steps: decision.steps, end, ...revertUnconfirmedFences(situation) };
+    return { steps: decision.steps, finalOutcome, ...revertUnconfirmedFences(situation) };
   },
-  giveUp: revertUnconfirmedFences,
-  act: writeFences,
+  onTimeout: revertUnconfirmedFences,
+  applyEffect: writeFences,
 };
 
 export const unfenceProcedure: OperationProcedure<object, WriteFences> = {
@@ -52,18 +52,18 @@ export const unfenceProcedure: OperationProcedure<object, WriteFences> = {
     steps: buildPendingSteps(listTargets(situation).map(nameUnfenceStep)),
     before: {},
   }),
-  next: decideUnfence,
+  decideNext: decideUnfence,
   canEndImmediately: () => true, // An unfenced instance starts automatically.
   cancel(situation) {
     const decision = decideUnfence(situation);
-    if (decision.end) return decision;
+    if (decision.finalOutcome) return decision;
     const fences = Object.keys(readFencedInstances(situation.cluster)).join(", ");
     return {
       steps: decision.steps,
-      end: buildCancelledOutcome(`Cancelled. Fenced instances: ${fences || "none"}.`),
+      finalOutcome: buildCancelledOutcome(`Cancelled. Fenced instances: ${fences || "none"}.`),
     };
   },
-  act: writeFences,
+  applyEffect: writeFences,
 };
 
 const buildPendingSteps = (names: readonly string[]): readonly OperationStepState[] =>
@@ -93,24 +93,24 @@ function decideFence(situation: OperationSituation): OperationDecision<WriteFenc
     const unfenceCommand = `kubectl porpoise unfence ${names.join(" ")}`;
     return {
       steps: steps(),
-      end: buildSucceededOutcome(
+      finalOutcome: buildSucceededOutcome(
         `Fenced ${names.join(", ")}: mysqld is stopped. To undo this, run: ${unfenceCommand}`,
       ),
     };
   }
   const refused = findRejection(situation, current);
-  if (refused) return { steps: steps(current), end: refused, ...revertUnconfirmedFences(situation) };
+  if (refused) return { steps: steps(current), finalOutcome: refused, ...revertUnconfirmedFences(situation) };
   if (readFencedInstances(situation.cluster)[current] !== undefined) {
     const waitsFor = `${current} to stop its mysqld`;
-    return { steps: steps(current), waitsFor, settling: waitsFor };
+    return { steps: steps(current), waitsFor, pendingDisruption: waitsFor };
   }
   const waitsFor = findBlocker(situation, current);
   if (waitsFor !== undefined) return { steps: steps(), waitsFor };
   const fences = { ...readFencedInstances(situation.cluster), [current]: buildFence(situation) };
   return {
     steps: steps(current),
-    effect: { do: "write", fences },
-    settling: `${current} to stop its mysqld`,
+    effect: { action: "write", fences },
+    pendingDisruption: `${current} to stop its mysqld`,
   };
 }
 
@@ -143,12 +143,12 @@ function findRejection(situation: OperationSituation, name: string): OperationOu
 }
 
 function findBlocker(
-  { operation, members, busy, settling }: OperationSituation,
+  { operation, members, blockingActivity, pendingDisruption }: OperationSituation,
   name: string,
 ): string | undefined {
-  if (settling !== undefined) return settling;
+  if (pendingDisruption !== undefined) return pendingDisruption;
   if (operation.spec.force) return undefined;
-  if (busy !== undefined) return busy;
+  if (blockingActivity !== undefined) return blockingActivity;
   if (!members.leader) return "a primary";
   const instance = members.all.find((one) => one.name === name);
   return instance && members.canTolerateLossOf(instance)
@@ -164,7 +164,9 @@ function revertUnconfirmedFences(
   const unconfirmed = listTargets(situation).filter(
     (name) => fences[name] !== undefined && !hasBeenFenced(situation, name),
   );
-  return unconfirmed.length === 0 ? {} : { effect: { do: "write", fences: omitFences(fences, unconfirmed) } };
+  return unconfirmed.length === 0
+    ? {}
+    : { effect: { action: "write", fences: omitFences(fences, unconfirmed) } };
 }
 
 const omitFences = (fences: FencesByInstance, names: readonly string[]): FencesByInstance =>
@@ -178,7 +180,7 @@ function decideUnfence(situation: OperationSituation): OperationDecision<WriteFe
       name: nameUnfenceStep(name),
       phase: "Running",
     }));
-    return { steps, effect: { do: "write", fences: omitFences(fences, names) } };
+    return { steps, effect: { action: "write", fences: omitFences(fences, names) } };
   }
   const states = names.map((name) => ({ name, why: describeUnfenceWait(situation, name) }));
   const steps = states.map(({ name, why }): OperationStepState => ({
@@ -195,7 +197,7 @@ function decideUnfence(situation: OperationSituation): OperationDecision<WriteFe
       : []),
     ...(removed.length > 0 ? [`No longer in the cluster: ${removed.join(", ")}.`] : []),
   ];
-  return { steps, end: buildSucceededOutcome(sentences.join(" ")) };
+  return { steps, finalOutcome: buildSucceededOutcome(sentences.join(" ")) };
 }
 
 /** The operation does not wait for an instance that has left the cluster. */

@@ -26,50 +26,50 @@ const SILENT: SiteReplicationStatus = {
 };
 const FORCED = { type: "promote", promote: { mode: "forced", acceptDataLoss: true } } as const;
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
-const east = (): MySQLCluster => w.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
+const east = (): MySQLCluster => harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
 const reportSiteStatus = (status: SiteReplicationStatus): void => {
-  w.agents.members.set("shop-0", {
-    ...w.agents.members.get("shop-0")!,
+  harness.agents.members.set("shop-0", {
+    ...harness.agents.members.get("shop-0")!,
     site: status,
     executed: `${EAST_CLUSTER_ID}:1-7`,
   });
 };
 const reconcileTimes = async (count: number): Promise<void> => {
-  for (let run = 0; run < count; run++) await w.run();
+  for (let run = 0; run < count; run++) await harness.reconcile();
 };
 const eastAnswers = (more: object = {}): void =>
-  void w.agents.elsewhere.set(
+  void harness.agents.remoteMembers.set(
     buildInstanceHostname("shop", "shop-1", "east"),
     buildSampleMemberStatus("shop-1", { role: "primary", ...more }),
   );
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ trustedNamespaces: ["east", "north"] });
-  addRemoteCluster(w);
-  await w.kube.patchStatus(buildRemoteClusterRef("east"), {
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ trustedNamespaces: ["east", "north"] });
+  addRemoteCluster(harness);
+  await harness.kube.patchStatus(buildRemoteClusterRef("east"), {
     members: [{ name: "shop-1", ready: true, executed: `${EAST_CLUSTER_ID}:1-9` }],
   });
-  w.agents.onSite = () => ({ status: SILENT, gtids: "", missing: 0 });
+  harness.agents.onSiteCommand = () => ({ status: SILENT, gtids: "", missing: 0 });
 });
 
 describe("a forced promotion", () => {
   beforeEach(async () => {
-    w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+    harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
     reportSiteStatus(SILENT);
-    await w.run();
+    await harness.reconcile();
   });
 
   function expectNothingDone(result: RegExp): void {
-    expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+    expect(harness.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
     expect(readForcedDemotion(east())).toBeUndefined();
-    expect(w.agents.asked).not.toContain("take shop-0");
+    expect(harness.agents.requests).not.toContain("take shop-0");
   }
 
   test("without acceptDataLoss only reports the possible loss and what happens if the source comes back", async () => {
-    w.createOperation("act", { type: "promote", promote: { mode: "forced" } });
+    harness.createOperation("act", { type: "promote", promote: { mode: "forced" } });
     await reconcileTimes(2);
     expectNothingDone(
       /after 2026-11-21T11:59:00.000Z \(\d+ s ago\). Known to be missing: 2 transactions \(e.+:8-9\). If the source comes back, .+ acceptDataLoss: true/,
@@ -78,39 +78,39 @@ describe("a forced promotion", () => {
 
   test("is rejected while the source is reachable and accepts writes", async () => {
     eastAnswers();
-    w.createOperation("act", FORCED);
+    harness.createOperation("act", FORCED);
     await reconcileTimes(2);
     expectNothingDone(/^east\/shop is reachable, and its primary shop-1 accepts writes/);
   });
 
   test("is rejected while transactions arrive from a source that the controller cannot reach", async () => {
     reportSiteStatus({ ...SILENT, silentMs: 3_000 });
-    w.createOperation("act", FORCED);
+    harness.createOperation("act", FORCED);
     await reconcileTimes(2);
-    expect(w.getProgressMessage("act")).toBe(
+    expect(harness.getProgressMessage("act")).toBe(
       "Waiting for 12 s without any transaction from east/shop, to confirm that it is down.",
     );
-    w.nowMs += 60_000;
+    harness.nowMs += 60_000;
     await reconcileTimes(2);
     expectNothingDone(/still arriving/);
   });
 
   test("does not depose a cluster that does not allow this namespace or has a different cluster ID", async () => {
     const before = east();
-    w.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
-    w.createOperation("act", FORCED);
+    harness.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
+    harness.createOperation("act", FORCED);
     await reconcileTimes(2);
     expectNothingDone(/does not allow namespace retail/);
-    w.kube.put(before);
+    harness.kube.put(before);
     reportSiteStatus({ ...SILENT, writer: "cccccccc-0000-4000-8000-000000000001" });
-    w.createOperation("again", FORCED);
+    harness.createOperation("again", FORCED);
     await reconcileTimes(2);
-    expect(w.status("again").result).toMatch(/cluster ID c.+, but east\/shop has a different ID/);
+    expect(harness.status("again").result).toMatch(/cluster ID c.+, but east\/shop has a different ID/);
     expect(readForcedDemotion(east())).toBeUndefined();
   });
 
   const annotate = (namespace: string, key: string, value: string) =>
-    w.kube.patch(buildRemoteClusterRef(namespace), { metadata: { annotations: { [key]: value } } });
+    harness.kube.patch(buildRemoteClusterRef(namespace), { metadata: { annotations: { [key]: value } } });
 
   test.each<[string, boolean, () => unknown]>([
     ["the source's annotation", false, () => annotate("east", ANNOTATION.deposed, `north/shop ${NORTH} 3`)],
@@ -119,7 +119,7 @@ describe("a forced promotion", () => {
       "the source's spec",
       false,
       () =>
-        w.kube.patch(buildRemoteClusterRef("east"), {
+        harness.kube.patch(buildRemoteClusterRef("east"), {
           spec: { replicaOf: { cluster: "shop", namespace: "north" } },
         }),
     ],
@@ -130,60 +130,62 @@ describe("a forced promotion", () => {
       () => annotate("north", ANNOTATION.tookOver, `${EAST_CLUSTER_ID} 3`),
     ],
   ])("is refused when %s names a third writer (source deleted: %s)", async (_, isDeleted, arrange) => {
-    addRemoteCluster(w, "north", NORTH);
+    addRemoteCluster(harness, "north", NORTH);
     await arrange();
-    if (isDeleted) await w.kube.delete(buildRemoteClusterRef("east"));
-    w.createOperation("act", FORCED);
+    if (isDeleted) await harness.kube.delete(buildRemoteClusterRef("east"));
+    harness.createOperation("act", FORCED);
     await reconcileTimes(2);
-    expect(w.agents.asked).not.toContain("take shop-0");
-    expect(w.status("act")).toMatchObject({
+    expect(harness.agents.requests).not.toContain("take shop-0");
+    expect(harness.status("act")).toMatchObject({
       phase: "Failed",
       result: expect.stringContaining("second writer"),
     });
   });
 
   test("records the takeover of a deleted source, whatever an unrelated namespace claims", async () => {
-    addRemoteCluster(w, "stranger", NORTH);
+    addRemoteCluster(harness, "stranger", NORTH);
     await annotate("stranger", ANNOTATION.tookOver, `${EAST_CLUSTER_ID} 3`);
-    await w.kube.delete(buildRemoteClusterRef("east"));
-    w.createOperation("act", FORCED);
+    await harness.kube.delete(buildRemoteClusterRef("east"));
+    harness.createOperation("act", FORCED);
     await reconcileTimes(2);
-    expect(w.agents.asked).toContain("take shop-0");
-    expect(w.cluster().metadata.annotations?.[ANNOTATION.tookOver]).toBe(`${EAST_CLUSTER_ID} 3`);
+    expect(harness.agents.requests).toContain("take shop-0");
+    expect(harness.cluster().metadata.annotations?.[ANNOTATION.tookOver]).toBe(`${EAST_CLUSTER_ID} 3`);
   });
 
   test("deposes the source before opening for writes, and survives a controller restart", async () => {
     const seen: unknown[] = [];
-    w.agents.onSite = (_, request) => {
+    harness.agents.onSiteCommand = (_, request) => {
       seen.push([request, readForcedDemotion(east())]);
       return { status: SILENT, gtids: "", missing: 40 };
     };
-    w.createOperation("act", FORCED);
-    await w.run();
-    const writer = w.cluster().status?.clusterId;
+    harness.createOperation("act", FORCED);
+    await harness.reconcile();
+    const writer = harness.cluster().status?.clusterId;
     expect(seen).toEqual([
       [
         { do: "take", epoch: 3 },
         { epoch: 3, writer, by: "retail/shop" },
       ],
     ]);
-    expect(w.getProgressMessage("act")).toBe("Waiting for the primary to apply 40 received transactions.");
-    w.restartController();
-    await w.sweep();
-    w.cancel("act");
+    expect(harness.getProgressMessage("act")).toBe(
+      "Waiting for the primary to apply 40 received transactions.",
+    );
+    harness.restartController();
+    await harness.sweep();
+    harness.cancel("act");
     eastAnswers();
-    await w.run();
+    await harness.reconcile();
     expect(seen).toEqual([seen[0], seen[0]]);
     reportSiteStatus({ phase: "writes", epoch: 3, taken: { epoch: 3, former: EAST_CLUSTER_ID } });
     await reconcileTimes(2);
-    expect(w.status("act")).toMatchObject({
+    expect(harness.status("act")).toMatchObject({
       phase: "Succeeded",
       result: expect.stringMatching(
         /^Promoted retail\/shop: it now accepts writes. Possible data loss: .+:8-9/,
       ),
     });
     expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
-    expect(w.cluster().spec.replicaOf ?? null).toBeNull();
+    expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
   });
 });
 
@@ -192,41 +194,51 @@ describe("a cluster that was deposed", () => {
   const RETURNS: SiteReplicationStatus = { phase: "returns", ...deposition };
 
   beforeEach(() => {
-    const { metadata } = w.cluster();
+    const { metadata } = harness.cluster();
     const annotations = { ...metadata.annotations, [ANNOTATION.deposed]: `east/shop ${EAST_CLUSTER_ID} 3` };
-    w.kube.put({ ...w.cluster(), metadata: { ...metadata, annotations } });
+    harness.kube.put({ ...harness.cluster(), metadata: { ...metadata, annotations } });
   });
 
   test("learns of it from the intent and from my.cnf, regardless of its spec", async () => {
-    await w.run();
+    await harness.reconcile();
     expect(
-      w.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.site,
+      harness.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.site,
     ).toMatchObject({
       deposed: deposition,
       clusterId: EAST_CLUSTER_ID,
     });
-    const { data } = w.kube.find<KubeObject & { data: Record<string, string> }>(
+    const { data } = harness.kube.find<KubeObject & { data: Record<string, string> }>(
       "ConfigMap retail/shop-config",
     )!;
     expect(parseDemotionLine(data["my.cnf"] ?? "")).toEqual(deposition);
-    expect(w.kube.find("Deployment retail/shop-link")).toBeDefined();
-    expect(w.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.kube.find("Deployment retail/shop-link")).toBeDefined();
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
   });
 
   test("rejoins, reports the discarded transactions, and loses the annotation once it has replicated the takeover", async () => {
-    const taken = { epoch: 3, former: w.cluster().status?.clusterId ?? "" };
-    w.agents.onSite = () => ({ status: { phase: "writes", epoch: 3, taken }, gtids: "", missing: 0 });
+    const taken = { epoch: 3, former: harness.cluster().status?.clusterId ?? "" };
+    harness.agents.onSiteCommand = () => ({
+      status: { phase: "writes", epoch: 3, taken },
+      gtids: "",
+      missing: 0,
+    });
     reportSiteStatus(RETURNS);
-    await w.run();
-    expect(w.agents.asked).toContain("return shop-0");
-    expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Returning", source: "east/shop" });
+    await harness.reconcile();
+    expect(harness.agents.requests).toContain("return shop-0");
+    expect(harness.cluster().status?.replicaOf).toMatchObject({ state: "Returning", source: "east/shop" });
     reportSiteStatus({ ...RETURNS, problem: "it cannot be undone" });
-    await w.run();
-    expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Stalled", message: "it cannot be undone" });
-    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+    await harness.reconcile();
+    expect(harness.cluster().status?.replicaOf).toMatchObject({
+      state: "Stalled",
+      message: "it cannot be undone",
+    });
+    expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
     reportSiteStatus({ phase: "follows", ...deposition, taken, givenUp: "2 transactions." });
     await reconcileTimes(2);
-    expect(readForcedDemotion(w.cluster())).toBeUndefined();
-    expect(w.cluster().status?.replicaOf).toMatchObject({ source: "east/shop", givenUp: "2 transactions." });
+    expect(readForcedDemotion(harness.cluster())).toBeUndefined();
+    expect(harness.cluster().status?.replicaOf).toMatchObject({
+      source: "east/shop",
+      givenUp: "2 transactions.",
+    });
   });
 });

@@ -46,19 +46,19 @@ const MIN_SOURCE_SILENCE_MS = 12_000;
 const MAX_SILENCE_WAIT_MS = 60_000;
 
 interface Facts {
-  readonly other: SourceClusterState;
+  readonly sourceState: SourceClusterState;
   /** Which third cluster may be the writer, with the remedy. */
   readonly thirdWriter: string | undefined;
 }
-type Effect = "take" | "change places";
+type Effect = "take" | "swapRoles";
 type PromotionSituation = OperationSituation & Facts;
 
 const buildSteps = (
-  ask: OperationStepState["phase"],
+  assess: OperationStepState["phase"],
   take: OperationStepState["phase"],
   loss?: string,
 ): readonly OperationStepState[] => [
-  { name: ASSESS_LOSS_STEP, phase: ask, ...(loss !== undefined && { message: loss }) },
+  { name: ASSESS_LOSS_STEP, phase: assess, ...(loss !== undefined && { message: loss }) },
   { name: TAKEOVER_STEP, phase: take },
 ];
 
@@ -75,15 +75,15 @@ const hasTakeoverStarted = (situation: OperationSituation): boolean =>
   findRecordedStep(situation, TAKEOVER_STEP)?.phase !== "Pending";
 
 export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
-  async read(context, situation) {
-    const place = parseNamespacedClusterName(getSourceName(situation));
-    const other = place
-      ? await probeLocalSourceCluster(context, place)
+  async readFacts(context, situation) {
+    const sourceRef = parseNamespacedClusterName(getSourceName(situation));
+    const sourceState = sourceRef
+      ? await probeLocalSourceCluster(context, sourceRef)
       : await probeRemoteSourceCluster(context, situation.members.leader);
-    return { other, thirdWriter: await findCompetingWriter(context, other) };
+    return { sourceState, thirdWriter: await findCompetingWriter(context, sourceState) };
   },
   begin(situation) {
-    const { cluster, members, other } = situation;
+    const { cluster, members, sourceState } = situation;
     const { phase, epoch = 0, writer } = members.leader?.site ?? {};
     const source = getSourceName(situation);
     if (!members.leader) return { waitsFor: "this cluster to have a primary" };
@@ -91,14 +91,15 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
       return {
         waitsFor: "this cluster to become a replica (it already accepts writes, or has never replicated)",
       };
-    const known = [cluster, other.cluster].map((one) => (one && readForcedDemotion(one)?.epoch) ?? 0);
-    const sourceEpochs = [...other.answers.map(({ site }) => site), other.far?.status].map(
-      (site) => site?.epoch ?? 0,
-    );
+    const known = [cluster, sourceState.cluster].map((one) => (one && readForcedDemotion(one)?.epoch) ?? 0);
+    const sourceEpochs = [
+      ...sourceState.memberStatuses.map(({ site }) => site),
+      sourceState.remoteResponse?.status,
+    ].map((site) => site?.epoch ?? 0);
     const next = Math.max(epoch, ...known, ...sourceEpochs) + 1;
     return { steps: buildSteps("Pending", "Pending"), before: { source, writer, epoch: String(next) } };
   },
-  next: (situation) =>
+  decideNext: (situation) =>
     hasTakeoverStarted(situation) ? decideTakeover(situation) : assessDataLoss(situation),
   canEndImmediately: ({ steps: known = [] }) =>
     known.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
@@ -107,23 +108,25 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
       ? decideTakeover(situation)
       : {
           steps: buildSteps("Skipped", "Skipped"),
-          end: buildCancelledOutcome("Cancelled. No data was discarded."),
+          finalOutcome: buildCancelledOutcome("Cancelled. No data was discarded."),
         },
-  act: (context, situation, effect) =>
+  applyEffect: (context, situation, effect) =>
     effect === "take" ? executeTakeover(context, situation) : swapReplicaOf(context, situation),
 };
 
 function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect> {
-  const { cluster, members, operation, other, now } = situation;
+  const { cluster, members, operation, sourceState, now } = situation;
   const { name } = cluster.metadata;
   const source = getSourceName(situation);
-  const reject = (why: string, loss?: string): OperationDecision<Effect> => ({
+  const reject = (reason: string, loss?: string): OperationDecision<Effect> => ({
     steps: buildSteps(loss === undefined ? "Skipped" : "Succeeded", "Skipped", loss),
-    end: buildFailedOutcome(why, "Refused"),
+    finalOutcome: buildFailedOutcome(reason, "Refused"),
   });
   const rejection =
-    findForcedPromotionRejection(other, { own: cluster, writer: getFormerWriterId(situation) }) ??
-    situation.thirdWriter;
+    findForcedPromotionRejection(sourceState, {
+      localCluster: cluster,
+      writer: getFormerWriterId(situation),
+    }) ?? situation.thirdWriter;
   if (rejection !== undefined) return reject(rejection);
   const { leader } = members;
   if (!leader?.site)
@@ -131,7 +134,7 @@ function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect
   // The replication link may reach a source that the controller cannot reach.
   if (
     (leader.site.silentMs ?? Infinity) < MIN_SOURCE_SILENCE_MS &&
-    listWritablePrimaries(other.answers).length === 0
+    listWritablePrimaries(sourceState.memberStatuses).length === 0
   ) {
     // Transactions keep arriving from an archive even after its cluster is lost.
     const hasTimedOut =
@@ -146,7 +149,7 @@ function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect
           waitsFor: `${MIN_SOURCE_SILENCE_MS / 1_000} s without any transaction from ${source}, to confirm that it is down`,
         };
   }
-  const loss = describePossibleDataLoss(leader, other, now);
+  const loss = describePossibleDataLoss(leader, sourceState, now);
   if (operation.spec.promote?.acceptDataLoss === true)
     return { steps: buildSteps("Succeeded", "Running", loss), effect: "take" };
   const remedy = `Bring ${source} back, or retry with acceptDataLoss: true.`;
@@ -162,10 +165,10 @@ function decideTakeover(situation: PromotionSituation): OperationDecision<Effect
   if (phase !== "writes" || taken?.epoch !== getTakeoverEpoch(situation))
     return { steps: buildSteps("Succeeded", "Running", loss), effect: "take" };
   const { name, namespace } = situation.cluster.metadata;
-  const end = buildSucceededOutcome(
+  const finalOutcome = buildSucceededOutcome(
     `Promoted ${namespace}/${name}: it now accepts writes. Possible data loss: ${loss ?? ""}`,
   );
-  return { steps: buildSteps("Succeeded", "Succeeded", loss), effect: "change places", end };
+  return { steps: buildSteps("Succeeded", "Succeeded", loss), effect: "swapRoles", finalOutcome };
 }
 
 async function executeTakeover(
@@ -173,29 +176,31 @@ async function executeTakeover(
   situation: PromotionSituation,
 ): Promise<OperationDecision<Effect>> {
   const { kube, cluster, clusterId: writer, name, namespace } = context;
-  const { other, members } = situation;
+  const { sourceState, members } = situation;
   const epoch = getTakeoverEpoch(situation);
   const waitFor = (waitsFor: string): OperationDecision<Effect> => ({
     steps: buildSteps("Succeeded", "Running", getRecordedLoss(situation)),
     waitsFor,
   });
-  const reject = (why: string): OperationDecision<Effect> => ({
+  const reject = (reason: string): OperationDecision<Effect> => ({
     steps: buildSteps("Succeeded", "Failed", getRecordedLoss(situation)),
-    end: buildFailedOutcome(why, "Refused"),
+    finalOutcome: buildFailedOutcome(reason, "Refused"),
   });
   if (situation.thirdWriter !== undefined) return reject(situation.thirdWriter);
-  if (other.cluster && (readForcedDemotion(other.cluster)?.epoch ?? 0) < epoch) {
-    const denial = findAccessDenial(cluster, "replicate", other.cluster);
+  if (sourceState.cluster && (readForcedDemotion(sourceState.cluster)?.epoch ?? 0) < epoch) {
+    const denial = findAccessDenial(cluster, "replicate", sourceState.cluster);
     if (denial) return waitFor(denial.waitsFor);
     const annotations = {
-      [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, by: `${namespace}/${name}` }),
+      [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, writerName: `${namespace}/${name}` }),
     };
     // If two replica clusters are promoted at once, only one of these patches succeeds.
-    const { resourceVersion } = other.cluster.metadata;
-    await kube.patch(buildClusterRef(other.cluster.metadata), { metadata: { resourceVersion, annotations } });
+    const { resourceVersion } = sourceState.cluster.metadata;
+    await kube.patch(buildClusterRef(sourceState.cluster.metadata), {
+      metadata: { resourceVersion, annotations },
+    });
   }
-  const rival = await recordTakeover(context, situation);
-  if (rival !== undefined) return reject(rival);
+  const competingWriter = await recordTakeover(context, situation);
+  if (competingWriter !== undefined) return reject(competingWriter);
   const leader = members.leader && createOwnPrimaryClient(context, members.leader.name);
   if (!leader) return waitFor("this cluster to have a primary");
   try {
@@ -225,11 +230,11 @@ async function recordTakeover(
     context.kube.patch(buildClusterRef(context), {
       metadata: { annotations: { [ANNOTATION.tookOver]: value } },
     });
-  await record(formatForcedTakeover({ former: getFormerWriterId(situation), epoch }));
+  await record(formatForcedTakeover({ formerWriterId: getFormerWriterId(situation), epoch }));
   // Each promotion writes its record before it reads the others', so two cannot miss each other.
-  const rival = await findCompetingWriter(context, situation.other);
-  if (rival !== undefined) await record(null);
-  return rival;
+  const competingWriter = await findCompetingWriter(context, situation.sourceState);
+  if (competingWriter !== undefined) await record(null);
+  return competingWriter;
 }
 
 /**
@@ -238,9 +243,9 @@ async function recordTakeover(
  */
 async function swapReplicaOf(
   { kube, cluster, name, namespace }: ReconcileContext,
-  { other }: PromotionSituation,
+  { sourceState }: PromotionSituation,
 ): Promise<undefined> {
-  const former = other.cluster;
+  const former = sourceState.cluster;
   if (former && !findSwitchoverDenial(cluster, former))
     await kube.patch(buildClusterRef(former.metadata), { spec: { replicaOf: { cluster: name, namespace } } });
   // The link to a remote source is kept, to learn which transactions the source discards when it rejoins.

@@ -12,26 +12,26 @@ import { upgradeCheckReconciler } from "./upgradeCheck";
 export const operationsCapability: CapabilityDefinition = {
   name: "operations",
   description: "Runs one-off operations such as switchovers, restarts and upgrades",
-  admits: { MySQLOperation: operationAdmission },
+  admissionHandlers: { MySQLOperation: operationAdmission },
   setUp({ kube, log, clusters, hasRecordChanged }) {
-    const open = createUnfinishedOperationIndex(clusters.allowsNamespace);
+    const openRecords = createUnfinishedOperationIndex(clusters.allowsNamespace);
     return {
       watches: [
-        watchResource<MySQLOperation>(open.kind, (operation, enqueue) => {
-          if (hasRecordChanged(operation)) enqueue(open.update(operation));
+        watchResource<MySQLOperation>(openRecords.kind, (operation, enqueue) => {
+          if (hasRecordChanged(operation)) enqueue(openRecords.update(operation));
         }),
       ],
       reconcilers: [
         volumeRefillReconciler,
         upgradeCheckReconciler,
         createOperationReconciler({
-          open,
+          openRecords,
           procedures: OPERATION_PROCEDURES,
-          rules: (operation, cluster) => validateOperation(operation, { cluster }),
+          validate: (operation, cluster) => validateOperation(operation, { cluster }),
         }),
         createReplacementReconciler(),
       ],
-      background: [{ resync: (time) => sweepOperations({ kube, log, open }, time) }],
+      backgroundReconcilers: [{ resync: (time) => sweepOperations({ kube, log, openRecords }, time) }],
     };
   },
 };

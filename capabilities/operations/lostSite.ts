@@ -23,20 +23,20 @@ export interface SourceClusterState {
   /** Absent if the source was deleted or is in another Kubernetes cluster. */
   readonly cluster?: MySQLCluster;
   /** The current status of the source's members that responded. */
-  readonly answers: readonly MemberStatus[];
+  readonly memberStatuses: readonly MemberStatus[];
   /** Set for a source in another Kubernetes cluster. Empty if its primary did not respond. */
-  readonly far?: Partial<WriterRoleResponse>;
+  readonly remoteResponse?: Partial<WriterRoleResponse>;
 }
 
 export async function probeRemoteSourceCluster(
   context: ReconcileContext,
   leader: MemberStatus | undefined,
 ): Promise<SourceClusterState> {
-  const { name, followed } = context.observed.site ?? {};
-  if (!parseRemoteSourceName(name)) return { answers: [] };
-  const own = followed?.isFar === true && leader ? createOwnPrimaryClient(context, leader.name) : undefined;
+  const { name, intent } = context.observed.sourceCluster ?? {};
+  if (!parseRemoteSourceName(name)) return { memberStatuses: [] };
+  const own = intent?.isFar === true && leader ? createOwnPrimaryClient(context, leader.name) : undefined;
   const far = await own?.order({ do: "far", gtids: "", forMs: 0 }).catch(() => undefined);
-  return { answers: [], far: far ?? {} };
+  return { memberStatuses: [], remoteResponse: far ?? {} };
 }
 
 /**
@@ -45,13 +45,13 @@ export async function probeRemoteSourceCluster(
  */
 export async function probeLocalSourceCluster(
   context: ReconcileContext,
-  place: NamespacedClusterName,
+  sourceRef: NamespacedClusterName,
 ): Promise<SourceClusterState> {
-  const cluster = await context.kube.get<MySQLCluster>(buildClusterRef(place));
-  if (!cluster) return { answers: [] };
-  if (findAccessDenial(context.cluster, "replicate", cluster)) return { cluster, answers: [] };
+  const cluster = await context.kube.get<MySQLCluster>(buildClusterRef(sourceRef));
+  if (!cluster) return { memberStatuses: [] };
+  if (findAccessDenial(context.cluster, "replicate", cluster)) return { cluster, memberStatuses: [] };
   const fetchStatus = async (name: string): Promise<MemberStatus[]> => {
-    const agent = await resolvePeerAgent(context, place, name);
+    const agent = await resolvePeerAgent(context, sourceRef, name);
     return agent
       ? context.agents.status(...agent).then(
           (status) => [status],
@@ -60,7 +60,7 @@ export async function probeLocalSourceCluster(
       : [];
   };
   const answers = await Promise.all(listDeclaredMembers(cluster).map(({ name }) => fetchStatus(name)));
-  return { cluster, answers: answers.flat() };
+  return { cluster, memberStatuses: answers.flat() };
 }
 
 /**
@@ -68,23 +68,23 @@ export async function probeLocalSourceCluster(
  * is the ID of the cluster that this one replicates from. Pure.
  */
 export function findForcedPromotionRejection(
-  { cluster, answers, far }: SourceClusterState,
-  { own, writer }: { readonly own: MySQLCluster; readonly writer: string },
+  { cluster, memberStatuses, remoteResponse }: SourceClusterState,
+  { localCluster, writer }: { readonly localCluster: MySQLCluster; readonly writer: string },
 ): string | undefined {
-  if (!cluster) return findRemoteRejection(far);
+  if (!cluster) return findRemoteRejection(remoteResponse);
   const sourceName = formatQualifiedName(cluster);
-  const denial = findAccessDenial(own, "replicate", cluster);
+  const denial = findAccessDenial(localCluster, "replicate", cluster);
   if (denial) return `${denial.cause}, so it could not be made read-only. ${denial.remedy}`;
   if (!listClusterIds(cluster).includes(writer))
     return `This cluster's data comes from cluster ID ${writer}, but ${sourceName} has a different ID. Set spec.replicaOf to the original source, or delete ${sourceName}.`;
-  const [primary] = listWritablePrimaries(answers);
+  const [primary] = listWritablePrimaries(memberStatuses);
   const phase = primary?.site?.phase ?? "writes";
   return primary === undefined || phase === "follows" || phase === "returns" || phase === "unconfirmed"
     ? undefined
     : `${sourceName} is reachable, and its primary ${primary.name} accepts writes. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
 }
 
-const findRemoteRejection = (far: SourceClusterState["far"]): string | undefined =>
+const findRemoteRejection = (far: SourceClusterState["remoteResponse"]): string | undefined =>
   far?.status?.phase === "writes"
     ? "The source cluster is reachable and accepts writes. Use a planned promotion, which loses no data, or stop the source first."
     : undefined;
@@ -97,7 +97,7 @@ const MAX_GTID_TEXT_LENGTH = 200;
  */
 export function describePossibleDataLoss(
   own: MemberStatus,
-  { cluster, answers, far }: SourceClusterState,
+  { cluster, memberStatuses, remoteResponse }: SourceClusterState,
   now: Date,
 ): string {
   const { hasUntil, missingGtids } = own.site ?? {};
@@ -106,9 +106,11 @@ export function describePossibleDataLoss(
     hasUntil === undefined
       ? "any transactions that the source committed after the last one that was replicated, whose time is unknown."
       : `any transactions that the source committed after ${hasUntil} (${seconds} s ago).`;
-  const sourceGtids = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
+  const sourceGtids = [...memberStatuses, ...(cluster?.status?.members ?? [])].map(
+    ({ executed = "" }) => executed,
+  );
   const missing = subtractGtidSet(
-    parseGtidSet([...sourceGtids, far?.gtids, missingGtids].join(",")),
+    parseGtidSet([...sourceGtids, remoteResponse?.gtids, missingGtids].join(",")),
     parseGtidSet(own.executed ?? ""),
   );
   const text = formatGtidSet(missing);
@@ -117,7 +119,7 @@ export function describePossibleDataLoss(
     missing.size === 0
       ? ""
       : ` Known to be missing: ${formatCount(countGtids(missing), "transaction")} (${shown}).`;
-  return `${since}${known}${describeApplierError(own)}${(cluster ?? far) ? REJOIN_NOTICE : ""}${far ? SPLIT_BRAIN_WARNING : ""}`;
+  return `${since}${known}${describeApplierError(own)}${(cluster ?? remoteResponse) ? REJOIN_NOTICE : ""}${remoteResponse ? SPLIT_BRAIN_WARNING : ""}`;
 }
 
 const describeApplierError = ({ site }: MemberStatus): string =>

@@ -11,10 +11,10 @@ export interface OptionTrialFacts {
   readonly optionRejection?: string;
 }
 
-export type ReconfigureBlocker = { readonly at: "online" | "restart" } & (
+export type ReconfigureBlocker = { readonly stage: "online" | "restart" } & (
   | { readonly waitsFor: string }
   /** A sentence that says which mysqld rejected the option, and why. */
-  | { readonly refused: string }
+  | { readonly rejection: string }
 );
 
 /** `names` are spelled as in the spec. Returns undefined once all of these options are in effect. */
@@ -50,15 +50,15 @@ function findRejectedOption(
   for (const instance of dataInstances.filter((one) => isUpToDate(situation, one))) {
     const { name, member, pod, target } = instance;
     const isCurrentRejection = (option: string): boolean =>
-      isDynamicOption(option) || pod?.startedWith?.[option] === target?.options?.[option];
+      isDynamicOption(option) || pod?.startupOptions?.[option] === target?.options?.[option];
     const found = Object.entries(member?.options?.refused ?? {}).find(
       ([option]) => options.has(toBareOptionName(option)) && isCurrentRejection(option),
     );
     if (!found) continue;
-    const [option, why] = found;
+    const [option, reason] = found;
     return {
-      at: isDynamicOption(option) ? "online" : "restart",
-      refused: `mysqld on ${name} rejected ${option}: ${why}`,
+      stage: isDynamicOption(option) ? "online" : "restart",
+      rejection: `mysqld on ${name} rejected ${option}: ${reason}`,
     };
   }
   return undefined;
@@ -69,10 +69,10 @@ function findPendingOnlineChange(
   situation: OperationSituation,
   dataInstances: readonly ObservedInstance[],
 ): ReconfigureBlocker | undefined {
-  const answering = dataInstances.filter(({ member }) => member !== undefined);
-  const behind = answering.find((one) => !isUpToDate(situation, one));
-  if (behind) return { at: "online", waitsFor: `${behind.name} to apply the options` };
-  return answering.length > 0 ? undefined : { at: "online", waitsFor: "an instance to respond" };
+  const responsive = dataInstances.filter(({ member }) => member !== undefined);
+  const behind = responsive.find((one) => !isUpToDate(situation, one));
+  if (behind) return { stage: "online", waitsFor: `${behind.name} to apply the options` };
+  return responsive.length > 0 ? undefined : { stage: "online", waitsFor: "an instance to respond" };
 }
 
 function findPendingRestart(
@@ -81,18 +81,18 @@ function findPendingRestart(
   options: ReadonlySet<string>,
 ): ReconfigureBlocker | undefined {
   const due = dataInstances.filter(({ pod, target }) =>
-    listOptionsNeedingRestart(pod?.startedWith ?? {}, target?.options ?? {}).some((option) =>
+    listOptionsNeedingRestart(pod?.startupOptions ?? {}, target?.options ?? {}).some((option) =>
       options.has(option),
     ),
   );
   const waiting = situation.cluster.status?.rollout?.waitingFor;
   const [first] = due;
-  const refused = first && situation.optionRejection;
-  if (refused !== undefined) return { at: "restart", refused };
-  if (first) return { at: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
+  const rejection = first && situation.optionRejection;
+  if (rejection !== undefined) return { stage: "restart", rejection };
+  if (first) return { stage: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
   if (![...options].some((option) => !isDynamicOption(option))) return undefined;
-  const why = dataInstances
+  const reason = dataInstances
     .map((one) => describeReadinessWait(one, situation))
     .find((one) => one !== undefined);
-  return why === undefined ? undefined : { at: "restart", waitsFor: why };
+  return reason === undefined ? undefined : { stage: "restart", waitsFor: reason };
 }

@@ -6,41 +6,41 @@ import { OperationTestHarness } from "../../test/kit/controller/operationHarness
 
 const UUID = "5e0c0000-0000-4000-8000-000000000001";
 const HALF_HOUR_MS = 1_800_000;
-let world: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  world = new OperationTestHarness();
-  await world.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   updateMember("shop-0", { executed: `${UUID}:1-1000` });
 });
 
 function updateMember(name: string, change: Partial<MemberStatus>): void {
-  world.agents.members.set(name, { ...world.agents.members.get(name)!, ...change });
+  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
 }
 
 function putClaim(uid: string): void {
   const metadata = { name: "data-shop-2-0", namespace: "retail", uid };
-  world.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
 }
 
 async function startRebuild(more: Pick<MySQLOperationSpec, "timeout"> = {}): Promise<void> {
   putClaim("old");
-  world.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, ...more });
-  await world.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, ...more });
+  await harness.reconcile();
   putClaim("new");
-  world.syncStatefulSets();
+  harness.syncStatefulSets();
   updateMember("shop-2", { memberId: "shop-2.2", ready: false, phase: "copying" });
-  await world.run();
+  await harness.reconcile();
 }
 
 /** Reports one state of shop-2 per interval, each to a new controller. */
 async function report(states: readonly Partial<MemberStatus>[], intervalMs = HALF_HOUR_MS): Promise<void> {
   for (const state of states) {
-    world.nowMs += intervalMs;
+    harness.nowMs += intervalMs;
     updateMember("shop-2", state);
-    world.restartController();
-    await world.sweep();
-    await world.run();
+    harness.restartController();
+    await harness.sweep();
+    await harness.reconcile();
   }
 }
 
@@ -59,51 +59,53 @@ test.each<[string, (step: number) => Partial<MemberStatus>]>([
 ])("a rebuild continues while %s, and fails an hour after that stops", async (_, state) => {
   await startRebuild();
   await report([1, 2, 3, 4, 4].map(state));
-  expect(world.status("act").phase).toBe("Running");
+  expect(harness.status("act").phase).toBe("Running");
   await report([state(4)]);
-  expect(world.status("act").result).toMatch(/^Timed out after 1h without progress while waiting for shop-2/);
+  expect(harness.status("act").result).toMatch(
+    /^Timed out after 1h without progress while waiting for shop-2/,
+  );
 });
 
 test("a clone that keeps starting again does not postpone the timeout", async () => {
   await startRebuild();
   await report([5, 1, 4].map(cloning));
-  expect(world.status("act").phase).toBe("Failed");
+  expect(harness.status("act").phase).toBe("Failed");
 });
 
 test("a timeout that the user set applies despite progress", async () => {
   await startRebuild({ timeout: "1h" });
   await report([1, 2].map(cloning));
-  expect(world.status("act").result).toMatch(/^Timed out after 1h while/);
+  expect(harness.status("act").result).toMatch(/^Timed out after 1h while/);
 });
 
 test("progress does not extend an operation beyond seven days", async () => {
   await startRebuild();
   await report([1, 2].map(cloning), 4 * 48 * HALF_HOUR_MS);
-  expect(world.status("act").result).toMatch(/^Timed out after 7d while/);
+  expect(harness.status("act").result).toMatch(/^Timed out after 7d while/);
 });
 
 test("a queued operation times out although the one before it makes progress", async () => {
   await startRebuild();
-  world.createOperation("next", { type: "restart" });
+  harness.createOperation("next", { type: "restart" });
   await report([1, 2].map(cloning));
-  expect(world.status("next").result).toMatch(/^Timed out after 1h while.*never started/);
+  expect(harness.status("next").result).toMatch(/^Timed out after 1h while.*never started/);
 });
 
 test("progress is written at most once a minute", async () => {
   await startRebuild();
   await report([cloning(1)]);
   await report([cloning(2)], 30_000);
-  expect(world.status("act").lastProgress?.counters).toEqual({ "shop-2.clonedBytes": 1 });
+  expect(harness.status("act").lastProgress?.counters).toEqual({ "shop-2.clonedBytes": 1 });
 });
 
 test("a verification continues while it compares rows, and fails an hour after that stops", async () => {
   let rows = 0;
   const unchanged = { instances: ["shop-0"], tables: 1, tablesDone: 0, different: [], skipped: [] };
-  world.agents.verify = async () => ({ ...unchanged, rows, done: false });
-  world.createOperation("act", { type: "verify" });
-  await world.run();
+  harness.agents.verify = async () => ({ ...unchanged, rows, done: false });
+  harness.createOperation("act", { type: "verify" });
+  await harness.reconcile();
   for (rows of [1, 2, 3, 3]) await report([{}]);
-  expect(world.status("act").phase).toBe("Running");
+  expect(harness.status("act").phase).toBe("Running");
   await report([{}]);
-  expect(world.status("act").phase).toBe("Failed");
+  expect(harness.status("act").phase).toBe("Failed");
 });

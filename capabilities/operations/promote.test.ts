@@ -18,84 +18,86 @@ const FOLLOWS: SiteReplicationStatus = {
   lagMs: 12,
 };
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
-const east = (): MySQLCluster => w.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
+const east = (): MySQLCluster => harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
 const reportSiteStatus = (status: SiteReplicationStatus): void => {
-  const leader = w.agents.members.get("shop-0")!;
-  w.agents.members.set("shop-0", { ...leader, site: status });
+  const leader = harness.agents.members.get("shop-0")!;
+  harness.agents.members.set("shop-0", { ...leader, site: status });
 };
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ trustedNamespaces: ["east"] });
-  addRemoteCluster(w);
-  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(harness);
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
   reportSiteStatus({ ...FOLLOWS, isCurrent: false, problem: "error 1062" });
-  await w.run();
+  await harness.reconcile();
 });
 
 test("a promotion changes nothing until the cluster is replicating", async () => {
-  w.createOperation("act", { type: "promote" });
-  await w.run();
-  expect(w.status("act").phase).toBe("Queued");
-  expect(w.getProgressMessage("act")).toMatch(/^Waiting for this cluster to replicate from east\/shop: /);
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
+  expect(harness.status("act").phase).toBe("Queued");
+  expect(harness.getProgressMessage("act")).toMatch(
+    /^Waiting for this cluster to replicate from east\/shop: /,
+  );
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
 test("a promotion changes nothing while the cluster accepts writes, even if a stale status says Following", async () => {
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  expect(w.cluster().status?.replicaOf?.state).toBe("Following");
+  await harness.reconcile();
+  expect(harness.cluster().status?.replicaOf?.state).toBe("Following");
   reportSiteStatus({ phase: "writes", epoch: 1 });
-  w.createOperation("act", { type: "promote" });
-  await w.run();
-  expect(w.status("act").phase).toBe("Queued");
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
+  expect(harness.status("act").phase).toBe("Queued");
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
 test("a replica cluster whose replicaOf is removed reports Waiting and is requeued promptly", async () => {
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  const { replicaOf: _, ...spec } = w.cluster().spec;
-  w.applySpec(spec);
-  const { requeueAfterMs = Infinity } = (await w.run()) ?? {};
-  expect(w.cluster().status?.replicaOf?.state).toBe("Waiting");
+  await harness.reconcile();
+  const { replicaOf: _, ...spec } = harness.cluster().spec;
+  harness.applySpec(spec);
+  const { requeueAfterMs = Infinity } = (await harness.reconcile()) ?? {};
+  expect(harness.cluster().status?.replicaOf?.state).toBe("Waiting");
   expect(requeueAfterMs).toBeLessThanOrEqual(2_000);
   reportSiteStatus({ phase: "writes", epoch: 1 });
-  await w.run();
-  expect(w.cluster().status?.replicaOf ?? null).toBeNull();
+  await harness.reconcile();
+  expect(harness.cluster().status?.replicaOf ?? null).toBeNull();
 });
 
 test("a replica cluster remembers its source when it fails over during a promotion", async () => {
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  const { replicaOf: _, ...spec } = w.cluster().spec;
-  w.applySpec(spec);
-  const leader = w.agents.members.get("shop-0")!;
-  w.agents.members.delete("shop-0");
-  await w.run();
-  w.agents.members.set("shop-0", leader);
-  await w.run();
-  expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Waiting", source: "east/shop" });
+  await harness.reconcile();
+  const { replicaOf: _, ...spec } = harness.cluster().spec;
+  harness.applySpec(spec);
+  const leader = harness.agents.members.get("shop-0")!;
+  harness.agents.members.delete("shop-0");
+  await harness.reconcile();
+  harness.agents.members.set("shop-0", leader);
+  await harness.reconcile();
+  expect(harness.cluster().status?.replicaOf).toMatchObject({ state: "Waiting", source: "east/shop" });
 });
 
 test("a promotion moves replicaOf, reports the source's progress and succeeds when the cluster accepts writes", async () => {
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  w.createOperation("act", { type: "promote" });
-  await w.run();
+  await harness.reconcile();
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
   expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
-  expect(w.cluster().spec.replicaOf ?? null).toBeNull();
+  expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
   const message = "retail/shop lacks 40 transactions.";
-  w.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe(
+  harness.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe(
     "Waiting for east/shop to switch over. retail/shop lacks 40 transactions.",
   );
   reportSiteStatus({ phase: "writes", epoch: 1, writer: "b" });
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
     result: "Promoted retail/shop: it now accepts writes, and east/shop replicates from it.",
   });
@@ -105,32 +107,32 @@ test.each([
   ["has not consented", []],
   ["has consented but is not in spec.replicaOf", ["retail"]],
 ])("does not patch a cluster that only an annotation names and that %s", async (_, trustedNamespaces) => {
-  addRemoteCluster(w, "bank");
-  await w.kube.patch(buildRemoteClusterRef("bank"), { spec: { trustedNamespaces } });
-  await w.kube.patch(buildRemoteClusterRef("retail"), {
+  addRemoteCluster(harness, "bank");
+  await harness.kube.patch(buildRemoteClusterRef("bank"), { spec: { trustedNamespaces } });
+  await harness.kube.patch(buildRemoteClusterRef("retail"), {
     metadata: { annotations: { [ANNOTATION.deposed]: `bank/shop ${EAST_CLUSTER_ID} 0` } },
     spec: { trustedNamespaces: ["east", "bank"] },
   });
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  w.createOperation("act", { type: "promote" });
-  await w.run();
-  expect(w.kube.find<MySQLCluster>("MySQLCluster bank/shop")?.spec.replicaOf).toBeUndefined();
-  expect(w.status("act").phase).toBe("Queued");
+  await harness.reconcile();
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
+  expect(harness.kube.find<MySQLCluster>("MySQLCluster bank/shop")?.spec.replicaOf).toBeUndefined();
+  expect(harness.status("act").phase).toBe("Queued");
 });
 
 test.each([
   ["this cluster does not allow the source", "retail", { trustedNamespaces: [] }, /to allow namespace east/],
   ["the source follows a third cluster", "east", { replicaOf: { cluster: "north" } }, /third cluster/],
 ])("changes nothing while %s", async (_, namespace, spec, reason) => {
-  await w.kube.patch(buildRemoteClusterRef(namespace), { spec });
+  await harness.kube.patch(buildRemoteClusterRef(namespace), { spec });
   const before = east();
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  w.createOperation("act", { type: "promote" });
-  await w.run();
+  await harness.reconcile();
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
   expect(east()).toEqual(before);
-  expect(w.getProgressMessage("act")).toMatch(reason);
+  expect(harness.getProgressMessage("act")).toMatch(reason);
 });
 
 test.each([
@@ -138,13 +140,13 @@ test.each([
   ["only its own spec once the source has withdrawn its consent", [], "retail"],
 ])("a cancelled promotion restores %s", async (_, trustedNamespaces, followedByEast) => {
   reportSiteStatus(FOLLOWS);
-  await w.run();
-  w.createOperation("act", { type: "promote" });
-  await w.run();
-  await w.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces } });
-  w.cancel("act");
-  await w.run();
-  expect(w.cluster().spec.replicaOf).toEqual({ cluster: "shop", namespace: "east" });
+  await harness.reconcile();
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
+  await harness.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces } });
+  harness.cancel("act");
+  await harness.reconcile();
+  expect(harness.cluster().spec.replicaOf).toEqual({ cluster: "shop", namespace: "east" });
   expect(east().spec.replicaOf?.namespace).toBe(followedByEast);
 });
 
@@ -152,17 +154,17 @@ test.each(["east", "retail"])(
   "moves replicaOf on retry after the patch in %s has failed",
   async (namespace) => {
     reportSiteStatus(FOLLOWS);
-    await w.run();
-    const patch = w.kube.patch.bind(w.kube);
-    w.kube.patch = (ref, change) =>
+    await harness.reconcile();
+    const patch = harness.kube.patch.bind(harness.kube);
+    harness.kube.patch = (ref, change) =>
       ref.namespace === namespace && "spec" in change
         ? Promise.reject(new Error("injected"))
         : patch(ref, change);
-    w.createOperation("act", { type: "promote" });
-    await expect(w.run()).rejects.toThrow("injected");
-    w.kube.patch = patch;
-    await w.run();
+    harness.createOperation("act", { type: "promote" });
+    await expect(harness.reconcile()).rejects.toThrow("injected");
+    harness.kube.patch = patch;
+    await harness.reconcile();
     expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
-    expect(w.cluster().spec.replicaOf ?? null).toBeNull();
+    expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
   },
 );

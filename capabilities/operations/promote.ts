@@ -28,16 +28,16 @@ const SWAP_ROLES_STEP = "move spec.replicaOf";
 const OPEN_STEP = "take the writes";
 
 interface MoveReplicaOf {
-  readonly do: "move";
+  readonly action: "move";
   /** The cluster that becomes the replica. */
-  readonly follower: "source" | "this";
+  readonly newReplica: "source" | "this";
 }
 
 interface Facts {
   /** The source's status message about the switchover. */
-  readonly told?: string;
+  readonly sourceMessage?: string;
   /** What the operation has to wait for before it may change the source's spec. */
-  readonly obstacle?: string;
+  readonly blocker?: string;
 }
 
 const buildSteps = (
@@ -55,24 +55,24 @@ const getSourceName = (situation: OperationSituation): string =>
  * Reads the source's status, because only the source's reconciliation measures how far this cluster is
  * behind.
  */
-async function read({ kube }: ReconcileContext, situation: OperationSituation): Promise<Facts> {
-  const place = parseNamespacedClusterName(getSourceName(situation));
-  const source = place && (await kube.get<MySQLCluster>(buildClusterRef(place)));
-  if (!source) return { obstacle: `cluster ${getSourceName(situation)}, which does not exist` };
-  const obstacle = findBlocker(situation.cluster, source);
-  if (obstacle !== undefined) return { obstacle };
+async function readFacts({ kube }: ReconcileContext, situation: OperationSituation): Promise<Facts> {
+  const sourceRef = parseNamespacedClusterName(getSourceName(situation));
+  const source = sourceRef && (await kube.get<MySQLCluster>(buildClusterRef(sourceRef)));
+  if (!source) return { blocker: `cluster ${getSourceName(situation)}, which does not exist` };
+  const blocker = findBlocker(situation.cluster, source);
+  if (blocker !== undefined) return { blocker };
   const { state, message } = source.status?.replicaOf ?? {};
-  return state === "Writing" && message !== undefined ? { told: message.replace(/\.$/, "") } : {};
+  return state === "Writing" && message !== undefined ? { sourceMessage: message.replace(/\.$/, "") } : {};
 }
 
 /** The controller's own patches bypass admission, so it checks consent itself in every run. */
-function findBlocker(own: MySQLCluster, source: MySQLCluster): string | undefined {
+function findBlocker(local: MySQLCluster, source: MySQLCluster): string | undefined {
   const name = formatQualifiedName(source);
-  const denial = findSwitchoverDenial(own, source);
+  const denial = findSwitchoverDenial(local, source);
   if (denial) return denial.waitsFor;
-  if (refersToThirdCluster(own, source))
+  if (refersToThirdCluster(local, source))
     return `spec.replicaOf to refer to ${name}, the source in status.replicaOf`;
-  return refersToThirdCluster(source, own)
+  return refersToThirdCluster(source, local)
     ? `${name} to become the writer (its spec.replicaOf refers to a third cluster)`
     : undefined;
 }
@@ -90,7 +90,7 @@ const acceptsWrites = ({ members: { leader } }: OperationSituation): boolean =>
 const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
 
 const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
-  read,
+  readFacts,
   begin(situation) {
     const { cluster, members } = situation;
     const { replicaOf } = cluster.spec;
@@ -102,37 +102,37 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
     const isFollower = members.leader?.site?.phase === "follows";
     if (state !== "Following" || !isFollower)
       return { waitsFor: `this cluster to replicate from ${source}: ${message.replace(/\.$/, "")}` };
-    if (situation.obstacle !== undefined) return { waitsFor: situation.obstacle };
+    if (situation.blocker !== undefined) return { waitsFor: situation.blocker };
     return { steps: buildSteps("Pending", "Pending"), before: { source } };
   },
-  next(situation) {
-    if (situation.obstacle !== undefined && !(isMoved(situation) && acceptsWrites(situation)))
-      return { steps: situation.operation.status?.steps ?? [], waitsFor: situation.obstacle };
+  decideNext(situation) {
+    if (situation.blocker !== undefined && !(isMoved(situation) && acceptsWrites(situation)))
+      return { steps: situation.operation.status?.steps ?? [], waitsFor: situation.blocker };
     if (!isMoved(situation))
-      return { steps: buildSteps("Running", "Pending"), effect: { do: "move", follower: "source" } };
+      return { steps: buildSteps("Running", "Pending"), effect: { action: "move", newReplica: "source" } };
     const source = getSourceName(situation);
     if (!acceptsWrites(situation)) {
-      const why = situation.told === undefined ? "" : `. ${situation.told}`;
-      return { steps: buildSteps("Succeeded", "Running"), waitsFor: `${source} to switch over${why}` };
+      const reason = situation.sourceMessage === undefined ? "" : `. ${situation.sourceMessage}`;
+      return { steps: buildSteps("Succeeded", "Running"), waitsFor: `${source} to switch over${reason}` };
     }
     const { name, namespace } = situation.cluster.metadata;
-    const end = buildSucceededOutcome(
+    const finalOutcome = buildSucceededOutcome(
       `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
     );
-    return { steps: buildSteps("Succeeded", "Succeeded"), end };
+    return { steps: buildSteps("Succeeded", "Succeeded"), finalOutcome };
   },
-  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    if (acceptsWrites(situation)) return plannedPromotionProcedure.next(situation);
-    const { steps: known = [] } = situation.operation.status ?? {};
+    if (acceptsWrites(situation)) return plannedPromotionProcedure.decideNext(situation);
+    const { steps: recorded = [] } = situation.operation.status ?? {};
     return {
-      steps: known,
+      steps: recorded,
       ...planRevert(situation),
-      end: buildCancelledOutcome("Cancelled. This cluster is still a replica."),
+      finalOutcome: buildCancelledOutcome("Cancelled. This cluster is still a replica."),
     };
   },
-  giveUp: (situation) => (acceptsWrites(situation) ? {} : planRevert(situation)),
-  act: moveReplicaOf,
+  onTimeout: (situation) => (acceptsWrites(situation) ? {} : planRevert(situation)),
+  applyEffect: moveReplicaOf,
 };
 
 /** The kind of promotion is recorded when the operation starts, and never changes. */
@@ -152,39 +152,41 @@ function selectProcedure({ operation: { spec, status }, cluster }: OperationSitu
 }
 
 export const promoteProcedure: OperationProcedure = {
-  read: async (context, situation) => (await selectProcedure(situation).read?.(context, situation)) ?? {},
+  readFacts: async (context, situation) =>
+    (await selectProcedure(situation).readFacts?.(context, situation)) ?? {},
   begin: (situation) => selectProcedure(situation).begin(situation),
-  next: (situation) => selectProcedure(situation).next(situation),
+  decideNext: (situation) => selectProcedure(situation).decideNext(situation),
   canEndImmediately: (record) => findRecordedProcedure(record).canEndImmediately(record),
   cancel: (situation) => selectProcedure(situation).cancel(situation),
-  giveUp: (situation, end) => selectProcedure(situation).giveUp?.(situation, end) ?? {},
-  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
+  onTimeout: (situation, end) => selectProcedure(situation).onTimeout?.(situation, end) ?? {},
+  applyEffect: async (context, situation, effect) =>
+    selectProcedure(situation).applyEffect?.(context, situation, effect),
 };
 
 /** No switchover starts once both specs are restored. */
 function planRevert(situation: OperationSituation): Pick<OperationDecision<MoveReplicaOf>, "effect"> {
   const isBegun = findRecordedStep(situation, SWAP_ROLES_STEP)?.phase !== "Pending";
-  return isBegun ? { effect: { do: "move", follower: "this" } } : {};
+  return isBegun ? { effect: { action: "move", newReplica: "this" } } : {};
 }
 
 /** Patches the future replica first. Nothing happens until the other cluster's replicaOf is removed. */
 async function moveReplicaOf(
   { kube, cluster }: ReconcileContext,
   situation: OperationSituation & Facts,
-  { follower }: MoveReplicaOf,
+  { newReplica }: MoveReplicaOf,
 ): Promise<undefined> {
   const source = parseNamespacedClusterName(getSourceName(situation));
   if (!source) return;
-  const own = cluster.metadata;
-  const patchOwn = (replicaOf: object | null) => kube.patch(buildClusterRef(own), { spec: { replicaOf } });
+  const local = cluster.metadata;
+  const patchOwn = (replicaOf: object | null) => kube.patch(buildClusterRef(local), { spec: { replicaOf } });
   const patchSource = (replicaOf: object | null) =>
     kube.patch(buildClusterRef(source), { spec: { replicaOf } });
-  if (follower === "source") {
-    await patchSource({ cluster: own.name, namespace: own.namespace });
+  if (newReplica === "source") {
+    await patchSource({ cluster: local.name, namespace: local.namespace });
     await patchOwn(null);
     return;
   }
   // Restoring this cluster's own spec is enough to stop the switchover, and needs nobody's consent.
   if (isMoved(situation)) await patchOwn({ cluster: source.name, namespace: source.namespace });
-  if (situation.obstacle === undefined) await patchSource(null);
+  if (situation.blocker === undefined) await patchSource(null);
 }

@@ -5,10 +5,10 @@ import type { KubeObject } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { addRemoteCluster } from "../../test/kit/controller/remoteSites";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 function reportInventory(inventory: Partial<AccountInventory>): void {
-  w.agents.inspection = {
+  harness.agents.inspection = {
     isWritable: false,
     users: [],
     databases: [],
@@ -18,13 +18,13 @@ function reportInventory(inventory: Partial<AccountInventory>): void {
 
 async function reportReplication(problem?: string): Promise<void> {
   const site = { phase: "follows", epoch: 0, writer: "a", isCurrent: problem === undefined, problem };
-  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
-  await w.run();
+  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  await harness.reconcile();
 }
 
 function addUser(name: string, message?: string, metadata: object = {}): void {
   const conditions = [{ type: "Ready", status: message === undefined ? "True" : "False", message }];
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLUser",
     metadata: { name, namespace: "retail", generation: 1, ...metadata },
@@ -34,19 +34,19 @@ function addUser(name: string, message?: string, metadata: object = {}): void {
 }
 
 async function check(options: object = {}): Promise<string> {
-  w.createOperation("act", { type: "promote", promote: { checkOnly: true, ...options } });
-  await w.run();
-  await w.run();
-  expect(w.cluster().spec.replicaOf).toMatchObject({ namespace: "east" });
-  expect(w.agents.asked).not.toContain("take shop-0");
-  return `${w.status("act").phase}: ${w.status("act").result}`;
+  harness.createOperation("act", { type: "promote", promote: { checkOnly: true, ...options } });
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.cluster().spec.replicaOf).toMatchObject({ namespace: "east" });
+  expect(harness.agents.requests).not.toContain("take shop-0");
+  return `${harness.status("act").phase}: ${harness.status("act").result}`;
 }
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ trustedNamespaces: ["east"] });
-  addRemoteCluster(w);
-  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(harness);
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
   reportInventory({});
   await reportReplication();
 });
@@ -85,6 +85,6 @@ test("the check of a forced promotion needs no source and promotes nothing", asy
 });
 
 test("the check fails if the agents cannot inspect accounts", async () => {
-  w.agents.inspection = undefined;
+  harness.agents.inspection = undefined;
   expect(await check()).toMatch(/^Failed.*spec.update.agent: now/s);
 });

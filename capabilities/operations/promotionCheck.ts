@@ -48,21 +48,21 @@ export const isPromotionCheck = ({ steps = [] }: OperationStatus): boolean =>
   steps.some(({ name }) => name === CHECK_STEP);
 
 export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
-  async read(context, situation) {
-    const place = parseNamespacedClusterName(situation.cluster.status?.replicaOf?.source);
+  async readFacts(context, situation) {
+    const sourceRef = parseNamespacedClusterName(situation.cluster.status?.replicaOf?.source);
     return {
       resources: await listDeclaredResources(context),
       inventory: await readInventory(context, situation),
-      source: place && (await context.kube.get<MySQLCluster>(buildClusterRef(place))),
+      source: sourceRef && (await context.kube.get<MySQLCluster>(buildClusterRef(sourceRef))),
     };
   },
   begin: () => ({ steps: buildStep("Pending"), before: {} }),
-  next(situation) {
+  decideNext(situation) {
     const name = formatQualifiedName(situation.cluster);
     if (situation.members.leader?.site?.phase === "writes")
       return {
         steps: buildStep("Skipped"),
-        end: buildFailedOutcome(
+        finalOutcome: buildFailedOutcome(
           `${name} already accepts writes. Check its replica cluster instead.`,
           "Refused",
         ),
@@ -76,11 +76,11 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
     if (problems.length > 0)
       return {
         steps: buildStep("Failed"),
-        end: buildFailedOutcome(withNotes(formatProblems(problems)), "Refused"),
+        finalOutcome: buildFailedOutcome(withNotes(formatProblems(problems)), "Refused"),
       };
     return {
       steps: buildStep("Succeeded"),
-      end: buildSucceededOutcome(
+      finalOutcome: buildSucceededOutcome(
         withNotes(
           `${name} can be promoted. Its Secrets, MySQLUsers and MySQLDatabases match the replicated accounts and databases.`,
         ),
@@ -90,7 +90,7 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
   canEndImmediately: () => true,
   cancel: () => ({
     steps: buildStep("Skipped"),
-    end: buildCancelledOutcome("Cancelled. Nothing was changed."),
+    finalOutcome: buildCancelledOutcome("Cancelled. Nothing was changed."),
   }),
 };
 

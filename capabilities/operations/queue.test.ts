@@ -3,101 +3,101 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { rejectField } from "../../api/kinds/problem";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
 });
 
-const phase = (name: string) => w.status(name).phase;
+const phase = (name: string) => harness.status(name).phase;
 
 test("the older of two operations runs first, and the other reports what it is waiting for", async () => {
-  w.createOperation("b-first", { type: "switchover" });
-  w.nowMs += 1_000;
-  w.createOperation("a-second", { type: "switchover" });
-  await w.run();
+  harness.createOperation("b-first", { type: "switchover" });
+  harness.nowMs += 1_000;
+  harness.createOperation("a-second", { type: "switchover" });
+  await harness.reconcile();
   expect([phase("b-first"), phase("a-second")]).toEqual(["Running", "Queued"]);
-  expect(w.getProgressMessage("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
-  expect(w.events("Queued")).toHaveLength(1);
-  w.electPrimary("shop-1", 2);
-  await w.run();
+  expect(harness.getProgressMessage("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
+  expect(harness.events("Queued")).toHaveLength(1);
+  harness.electPrimary("shop-1", 2);
+  await harness.reconcile();
   expect(phase("b-first")).toBe("Succeeded");
-  await w.run();
+  await harness.reconcile();
   expect(phase("a-second")).toBe("Running");
-  expect(w.agents.asked).toEqual(["transfer shop-0", "transfer shop-1"]);
+  expect(harness.agents.requests).toEqual(["transfer shop-0", "transfer shop-1"]);
 });
 
 test("a running operation continues when an older operation is discovered", async () => {
-  w.createOperation("late", { type: "switchover" });
-  await w.run();
-  w.nowMs -= 60_000;
-  w.createOperation("older", { type: "switchover" });
-  w.nowMs += 60_000;
-  await w.run();
+  harness.createOperation("late", { type: "switchover" });
+  await harness.reconcile();
+  harness.nowMs -= 60_000;
+  harness.createOperation("older", { type: "switchover" });
+  harness.nowMs += 60_000;
+  await harness.reconcile();
   expect([phase("late"), phase("older")]).toEqual(["Running", "Queued"]);
 });
 
 test("an operation with at: window waits without timing out or blocking other operations", async () => {
-  w.nowMs = Date.parse("2026-11-23T12:00:00Z");
-  w.applySpec({ maintenance: { windows: [{ schedule: "0 3 * * *", duration: "1h" }] } });
-  w.createOperation("at-night", { type: "restart", at: "window" });
-  w.nowMs += 1_000;
-  w.createOperation("now", { type: "switchover" });
-  await w.run();
-  expect(w.getProgressMessage("at-night")).toBe(
+  harness.nowMs = Date.parse("2026-11-23T12:00:00Z");
+  harness.applySpec({ maintenance: { windows: [{ schedule: "0 3 * * *", duration: "1h" }] } });
+  harness.createOperation("at-night", { type: "restart", at: "window" });
+  harness.nowMs += 1_000;
+  harness.createOperation("now", { type: "switchover" });
+  await harness.reconcile();
+  expect(harness.getProgressMessage("at-night")).toBe(
     "Waiting for the maintenance window at 2026-11-24T03:00:00Z.",
   );
   expect([phase("at-night"), phase("now")]).toEqual(["Queued", "Running"]);
-  w.electPrimary("shop-1", 2);
-  await w.run();
+  harness.electPrimary("shop-1", 2);
+  await harness.reconcile();
   expect(phase("now")).toBe("Succeeded");
-  w.nowMs = Date.parse("2026-11-24T03:00:10Z");
-  await w.run();
+  harness.nowMs = Date.parse("2026-11-24T03:00:10Z");
+  await harness.reconcile();
   expect(phase("at-night")).toBe("Running");
-  w.nowMs = Date.parse("2026-11-24T04:30:00Z");
-  await w.run();
-  expect(w.status("at-night").result).toMatch(/^Timed out after 1h/);
+  harness.nowMs = Date.parse("2026-11-24T04:30:00Z");
+  await harness.reconcile();
+  expect(harness.status("at-night").result).toMatch(/^Timed out after 1h/);
 });
 
 test("an operation that is cancelled in the queue never starts", async () => {
-  w.createOperation("first", { type: "switchover" });
-  w.nowMs += 1_000;
-  w.createOperation("second", { type: "restart" });
-  await w.run();
-  w.cancel("second");
-  await w.run();
-  expect(w.status("second")).toMatchObject({
+  harness.createOperation("first", { type: "switchover" });
+  harness.nowMs += 1_000;
+  harness.createOperation("second", { type: "restart" });
+  await harness.reconcile();
+  harness.cancel("second");
+  await harness.reconcile();
+  expect(harness.status("second")).toMatchObject({
     phase: "Cancelled",
     result: "Cancelled before the operation started.",
   });
-  expect(w.status("second").conditions?.[1]).toMatchObject({ status: "True", reason: "Cancelled" });
+  expect(harness.status("second").conditions?.[1]).toMatchObject({ status: "True", reason: "Cancelled" });
 });
 
 test("an operation is validated again when it starts, and fails with the validation error", async () => {
-  w.rules = ({ spec }, { status }) => {
+  harness.validator = ({ spec }, { status }) => {
     const got = spec.rebuild?.instances.find((name) => name === status?.primary);
     const path = ["spec", "rebuild", "instances"];
     return got === undefined
       ? []
       : [rejectField(path, "is the primary", { got, remedy: "Switch over first." })];
   };
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "spec.rebuild.instances: is the primary; got shop-0. Switch over first.",
   });
 });
 
 test("an operation waits while its cluster is paused and starts afterwards", async () => {
-  w.applySpec({ paused: true });
-  w.createOperation("act", { type: "switchover" });
-  expect(await w.run()).toEqual({ requeueAfterMs: 10_000 });
-  expect(w.getProgressMessage("act")).toBe("Waiting for cluster shop to be unpaused.");
-  expect(w.agents.asked).toEqual([]);
-  w.applySpec({});
-  await w.run();
+  harness.applySpec({ paused: true });
+  harness.createOperation("act", { type: "switchover" });
+  expect(await harness.reconcile()).toEqual({ requeueAfterMs: 10_000 });
+  expect(harness.getProgressMessage("act")).toBe("Waiting for cluster shop to be unpaused.");
+  expect(harness.agents.requests).toEqual([]);
+  harness.applySpec({});
+  await harness.reconcile();
   expect(phase("act")).toBe("Running");
 });
 
@@ -107,44 +107,47 @@ describe("a running operation on a paused cluster", () => {
     "Waiting for cluster shop to be unpaused, so that a partly completed step can finish.";
 
   test("a cancelled restart ends immediately", async () => {
-    w.createOperation("act", { type: "restart" });
-    await w.run();
-    w.applySpec({ paused: true });
-    await w.run();
-    expect(w.getProgressMessage("act")).toBe(PAUSED);
-    w.cancel("act");
-    await w.run();
-    expect(w.status("act")).toMatchObject({
+    harness.createOperation("act", { type: "restart" });
+    await harness.reconcile();
+    harness.applySpec({ paused: true });
+    await harness.reconcile();
+    expect(harness.getProgressMessage("act")).toBe(PAUSED);
+    harness.cancel("act");
+    await harness.reconcile();
+    expect(harness.status("act")).toMatchObject({
       phase: "Cancelled",
       result: "Cancelled after completing 0 of 4 steps.",
     });
   });
 
   test("a restart that times out does not resume when the cluster is unpaused", async () => {
-    w.createOperation("act", { type: "restart", timeout: "1m" });
-    await w.run();
-    w.applySpec({ paused: true });
-    w.nowMs += 60_000;
-    await w.run();
-    expect(w.status("act")).toMatchObject({
+    harness.createOperation("act", { type: "restart", timeout: "1m" });
+    await harness.reconcile();
+    harness.applySpec({ paused: true });
+    harness.nowMs += 60_000;
+    await harness.reconcile();
+    expect(harness.status("act")).toMatchObject({
       phase: "Failed",
       result: "Timed out after 1m while waiting for cluster shop to be unpaused.",
     });
-    expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
-    const before = w.listDeleteCalls("Pod");
-    w.applySpec({});
-    w.syncStatefulSets();
-    await w.run();
-    await w.run();
-    expect(w.listDeleteCalls("Pod")).toEqual(before);
+    expect(harness.status("act").conditions?.[1]?.reason).toBe("TimedOut");
+    const before = harness.listDeleteCalls("Pod");
+    harness.applySpec({});
+    harness.syncStatefulSets();
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.listDeleteCalls("Pod")).toEqual(before);
   });
 
   test("a cancelled restart also ends immediately when the cluster's spec is invalid", async () => {
-    w.createOperation("act", { type: "restart" });
-    await w.run();
-    w.ports = { ...w.ports, rules: () => [rejectField(["spec", "version"], "not known", { remedy: "No." })] };
-    w.cancel("act");
-    await w.run();
+    harness.createOperation("act", { type: "restart" });
+    await harness.reconcile();
+    harness.dependencies = {
+      ...harness.dependencies,
+      validate: () => [rejectField(["spec", "version"], "not known", { remedy: "No." })],
+    };
+    harness.cancel("act");
+    await harness.reconcile();
     expect(phase("act")).toBe("Cancelled");
   });
 
@@ -152,8 +155,8 @@ describe("a running operation on a paused cluster", () => {
     const emptied = { "shop-2.volume": "uid" };
     const steps = (...phases: [string, string][]) => phases.map(([name, at]) => ({ name, phase: at }));
     const partlyCompleted = {
-      asked: [{ type: "switchover" }, steps(["hand over", "Running"], ["open", "Pending"]), {}],
-      emptied: [
+      requests: [{ type: "switchover" }, steps(["hand over", "Running"], ["open", "Pending"]), {}],
+      wasEmptied: [
         { type: "rebuild", rebuild: { instances: ["shop-2"] } },
         steps(["empty shop-2", "Succeeded"], ["clone shop-2", "Running"]),
         emptied,
@@ -164,18 +167,18 @@ describe("a running operation on a paused cluster", () => {
         { stopped: "false" },
       ],
     } as const;
-    w.applySpec({ paused: true });
+    harness.applySpec({ paused: true });
     for (const [name, [spec, recorded, before]] of Object.entries(partlyCompleted)) {
-      w.createOperation(name, { ...spec, timeout: "1m", cancel: true });
-      w.kube.put({
-        ...w.getOperation(name)!,
+      harness.createOperation(name, { ...spec, timeout: "1m", cancel: true });
+      harness.kube.put({
+        ...harness.getOperation(name)!,
         status: { phase: "Running", steps: recorded, before },
       } as never);
     }
-    w.nowMs += 60_000;
-    await w.run();
+    harness.nowMs += 60_000;
+    await harness.reconcile();
     for (const name of Object.keys(partlyCompleted))
-      expect([phase(name), w.getProgressMessage(name)]).toEqual(["Running", FINISHING_STEP]);
+      expect([phase(name), harness.getProgressMessage(name)]).toEqual(["Running", FINISHING_STEP]);
   });
 
   test("a cancelled operation ends if no step is partly completed", async () => {
@@ -189,50 +192,54 @@ describe("a running operation on a paused cluster", () => {
       ],
       stop: steps("set spec.stopped: true", "pods go"),
     };
-    w.applySpec({ paused: true });
+    harness.applySpec({ paused: true });
     for (const [type, recorded] of Object.entries(betweenSteps)) {
       const before = { "shop-2.volume": "uid" };
-      w.createOperation(type, { type, rebuild: { instances: ["shop-2", "shop-1"] }, cancel: true } as never);
-      w.kube.put({
-        ...w.getOperation(type)!,
+      harness.createOperation(type, {
+        type,
+        rebuild: { instances: ["shop-2", "shop-1"] },
+        cancel: true,
+      } as never);
+      harness.kube.put({
+        ...harness.getOperation(type)!,
         status: { phase: "Running", steps: recorded, before },
       } as never);
     }
-    await w.run();
+    await harness.reconcile();
     for (const type of Object.keys(betweenSteps)) expect(phase(type), type).toBe("Cancelled");
-    expect(w.status("rebuild").result).toBe("Cancelled after completing 2 of 4 steps.");
+    expect(harness.status("rebuild").result).toBe("Cancelled after completing 2 of 4 steps.");
   });
 });
 
 test("an operation waits for a missing cluster and fails when its cluster is being deleted", async () => {
-  const shop = w.cluster();
-  w.kube.objects.delete("MySQLCluster retail/shop");
-  w.createOperation("act", { type: "switchover" });
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe("Waiting for cluster shop, which does not exist.");
-  w.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-  await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });
+  const shop = harness.cluster();
+  harness.kube.objects.delete("MySQLCluster retail/shop");
+  harness.createOperation("act", { type: "switchover" });
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe("Waiting for cluster shop, which does not exist.");
+  harness.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });
 });
 
 test("a finished operation is deleted after its ttl, with an event that records the result", async () => {
-  w.createOperation("act", { type: "switchover", ttl: "10m" });
-  await w.run();
-  w.electPrimary("shop-1", 2);
-  await w.run();
-  w.nowMs += 599_000;
-  await w.sweep();
-  expect(w.getOperation("act")).toBeDefined();
-  w.nowMs += 1_000;
-  await w.sweep();
-  expect(w.getOperation("act")).toBeUndefined();
-  expect(w.events("Expired")[0]).toMatch(
+  harness.createOperation("act", { type: "switchover", ttl: "10m" });
+  await harness.reconcile();
+  harness.electPrimary("shop-1", 2);
+  await harness.reconcile();
+  harness.nowMs += 599_000;
+  await harness.sweep();
+  expect(harness.getOperation("act")).toBeDefined();
+  harness.nowMs += 1_000;
+  await harness.sweep();
+  expect(harness.getOperation("act")).toBeUndefined();
+  expect(harness.events("Expired")[0]).toMatch(
     /^Deleted the operation because its ttl of 10m expired\. Result: Switched over from shop-0 to shop-1/,
   );
 });
 
 test("a cluster without operations makes no MySQLOperation API calls", async () => {
-  w.kube.calls.length = 0;
-  await w.run();
-  expect(w.kube.calls.filter((call) => call.includes("MySQLOperation"))).toEqual([]);
+  harness.kube.calls.length = 0;
+  await harness.reconcile();
+  expect(harness.kube.calls.filter((call) => call.includes("MySQLOperation"))).toEqual([]);
 });

@@ -32,18 +32,18 @@ const RETRY_TIMEOUT_MS = 180_000;
 
 interface Recover {
   /** The recorded description of the possible data loss, if there is one yet. */
-  readonly told?: string;
+  readonly recordedLoss?: string;
 }
 
 type Phase = OperationStepState["phase"];
 
 function buildSteps(
-  [ask, alone, open]: readonly [Phase, Phase, Phase],
+  [assess, recovery, open]: readonly [Phase, Phase, Phase],
   loss?: string,
 ): readonly OperationStepState[] {
   return [
-    { name: ASSESS_LOSS_STEP, phase: ask, ...(loss !== undefined && { message: loss }) },
-    { name: RECOVER_STEP, phase: alone },
+    { name: ASSESS_LOSS_STEP, phase: assess, ...(loss !== undefined && { message: loss }) },
+    { name: RECOVER_STEP, phase: recovery },
     { name: OPEN_STEP, phase: open },
   ];
 }
@@ -54,20 +54,23 @@ export const quorumRecoveryProcedure: OperationProcedure<object, Recover> = {
     if (clusterId === undefined) return { waitsFor: `${getSurvivorName(situation)} to respond` };
     return { steps: buildSteps(["Pending", "Pending", "Pending"]), before: { [CLUSTER_ID_KEY]: clusterId } };
   },
-  next,
-  canEndImmediately: ({ steps: known = [] }) =>
-    known.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
+  decideNext,
+  canEndImmediately: ({ steps: recorded = [] }) =>
+    recorded.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
   cancel(situation) {
-    const decision = next(situation);
-    if (decision.end || hasRecovered(situation)) return decision;
-    return { steps: decision.steps, end: buildCancelledOutcome("Cancelled. No data was discarded.") };
+    const decision = decideNext(situation);
+    if (decision.finalOutcome || hasRecovered(situation)) return decision;
+    return {
+      steps: decision.steps,
+      finalOutcome: buildCancelledOutcome("Cancelled. No data was discarded."),
+    };
   },
-  act: recover,
+  applyEffect: recover,
 };
 
 const getSurvivorName = ({ operation }: OperationSituation): string => operation.spec.failover?.to ?? "";
 const findSurvivor = (situation: OperationSituation) =>
-  situation.members.answers.find(({ name }) => name === getSurvivorName(situation));
+  situation.members.statuses.find(({ name }) => name === getSurvivorName(situation));
 
 /** The survivor has recovered once its cluster ID differs from the recorded one. */
 function hasRecovered(situation: OperationSituation): boolean {
@@ -80,23 +83,23 @@ function getRecordedLoss(situation: OperationSituation): string | undefined {
   return phase === "Succeeded" ? message : undefined;
 }
 
-function next(situation: OperationSituation): OperationDecision<Recover> {
+function decideNext(situation: OperationSituation): OperationDecision<Recover> {
   const { writer } = situation.members;
   const name = getSurvivorName(situation);
   const recordedLoss = getRecordedLoss(situation);
   if (!hasRecovered(situation)) {
     if (writer) {
-      const end = buildFailedOutcome(
+      const finalOutcome = buildFailedOutcome(
         `${writer.name} already accepts writes, so no failover is needed. To change the primary, use a switchover.`,
         "Refused",
       );
-      return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), end };
+      return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), finalOutcome };
     }
     if (recordedLoss === undefined)
       return { steps: buildSteps(["Running", "Pending", "Pending"]), effect: {} };
     return {
       steps: buildSteps(["Succeeded", "Running", "Pending"], recordedLoss),
-      effect: { told: recordedLoss },
+      effect: { recordedLoss },
     };
   }
   if (writer?.name !== name)
@@ -104,18 +107,18 @@ function next(situation: OperationSituation): OperationDecision<Recover> {
       steps: buildSteps(["Succeeded", "Succeeded", "Running"], recordedLoss),
       waitsFor: `${name} to accept writes`,
     };
-  const what = `Recovered from quorum loss: ${name} is the primary, with the new cluster ID ${writer.clusterId ?? ""}. The other instances will clone its data.`;
+  const summary = `Recovered from quorum loss: ${name} is the primary, with the new cluster ID ${writer.clusterId ?? ""}. The other instances will clone its data.`;
   const lost = recordedLoss === undefined ? "" : ` Possible data loss: ${recordedLoss}`;
   return {
     steps: buildSteps(["Succeeded", "Succeeded", "Succeeded"], recordedLoss),
-    end: buildSucceededOutcome(`${what}${lost}`),
+    finalOutcome: buildSucceededOutcome(`${summary}${lost}`),
   };
 }
 
 async function recover(
   context: ReconcileContext,
   situation: OperationSituation,
-  { told: recordedLoss }: Recover,
+  { recordedLoss }: Recover,
 ): Promise<OperationDecision<Recover>> {
   // The survivor cannot reach these members either, and would discard their data.
   if (isQuorumHiddenByCertificates(situation.members))
@@ -124,7 +127,7 @@ async function recover(
       "a majority is running, but its certificates do not match (see the TLSValid condition)",
     );
   const plan = await fetchRecoveryPlan(context, situation);
-  if ("refused" in plan) return retryOrFail(situation, plan.refused + describeEmptiedVoters(situation));
+  if ("refusal" in plan) return retryOrFail(situation, plan.refusal + describeEmptiedVoters(situation));
   const { mayBeLost, token } = plan;
   if (situation.operation.spec.failover?.acceptDataLoss !== true)
     return rejectUnacceptedLoss(situation, mayBeLost);
@@ -145,9 +148,9 @@ async function recover(
  * rightly so, because it can vote. Returns sentences to append to the survivor's rejection.
  */
 function describeEmptiedVoters(situation: OperationSituation): string {
-  const { answers, missing } = situation.members;
-  const names = answers
-    .filter((one) => hasEmptyRaftState(one) && missing.includes(one.name))
+  const { statuses, missingVoters } = situation.members;
+  const names = statuses
+    .filter((one) => hasEmptyRaftState(one) && missingVoters.includes(one.name))
     .map(({ name }) => name);
   if (names.length === 0) return "";
   return `. The data volume of ${names.join(" and of ")} is empty. If ${getSurvivorName(situation)} counts such a member as reachable, its former pod is still running, and recovery is possible once that pod has stopped`;
@@ -158,11 +161,11 @@ function rejectUnacceptedLoss(situation: OperationSituation, loss: string): Oper
   const result = `Quorum can be recovered from ${getSurvivorName(situation)}. Possible data loss: ${loss} ${remedy}`;
   return {
     steps: buildSteps(["Succeeded", "Skipped", "Skipped"], loss),
-    end: buildFailedOutcome(result, "Refused"),
+    finalOutcome: buildFailedOutcome(result, "Refused"),
   };
 }
 
-function retryOrFail(situation: OperationSituation, why: string): OperationDecision<Recover> {
+function retryOrFail(situation: OperationSituation, reason: string): OperationDecision<Recover> {
   const recordedLoss = getRecordedLoss(situation);
   const currentSteps = buildSteps(
     [recordedLoss === undefined ? "Running" : "Succeeded", "Pending", "Pending"],
@@ -172,22 +175,22 @@ function retryOrFail(situation: OperationSituation, why: string): OperationDecis
   const sinceMs = situation.now.getTime() - Date.parse(startTime ?? "");
   const name = getSurvivorName(situation);
   if (!(sinceMs > RETRY_TIMEOUT_MS))
-    return { steps: currentSteps, waitsFor: `${name} to accept the quorum recovery: ${why}` };
+    return { steps: currentSteps, waitsFor: `${name} to accept the quorum recovery: ${reason}` };
   return {
     steps: currentSteps,
-    end: buildFailedOutcome(`Cannot recover quorum from ${name}: ${why}.`, "Refused"),
+    finalOutcome: buildFailedOutcome(`Cannot recover quorum from ${name}: ${reason}.`, "Refused"),
   };
 }
 
 async function fetchRecoveryPlan(
   context: ReconcileContext,
   situation: OperationSituation,
-): Promise<QuorumRecoveryPlan | { readonly refused: string }> {
+): Promise<QuorumRecoveryPlan | { readonly refusal: string }> {
   const endpoint = findSurvivorEndpoint(context, situation);
-  if (!endpoint) return { refused: "its pod has no IP address" };
+  if (!endpoint) return { refusal: "its pod has no IP address" };
   return context.agents
     .planRecovery(...endpoint)
-    .catch((error: unknown) => ({ refused: getErrorMessage(error) }));
+    .catch((error: unknown) => ({ refusal: getErrorMessage(error) }));
 }
 
 /** Returns the reason for a failure, or undefined on success. */
@@ -200,8 +203,8 @@ async function executeRecovery(
   if (!endpoint) return "its pod has no IP address";
   const answer = await context.agents
     .recover(...endpoint, token)
-    .catch((error: unknown) => ({ refused: getErrorMessage(error) }));
-  return "refused" in answer ? answer.refused : undefined;
+    .catch((error: unknown) => ({ refusal: getErrorMessage(error) }));
+  return "refusal" in answer ? answer.refusal : undefined;
 }
 
 function findSurvivorEndpoint(context: ReconcileContext, situation: OperationSituation) {

@@ -13,33 +13,33 @@ import { chooseTestSize } from "../../test/kit/variants";
 
 type AgentUpdatePhase = "answers" | "silent";
 
-class SlowWorld extends OperationTestHarness {
+class SlowClusterHarness extends OperationTestHarness {
   /** The instances whose agent was replaced and whose new agent is not ready yet. */
-  readonly trials = new Map<string, AgentUpdatePhase>();
-  private asks = 0;
-  private lives = 1;
-  private handsOver = false;
+  readonly agentUpdates = new Map<string, AgentUpdatePhase>();
+  private operationCount = 0;
+  private idCounter = 1;
+  private isSwitchingOver = false;
   private term = 1;
   private leader = "shop-0";
-  private readonly ids = new Map(SAMPLE_VOTER_NAMES.map((name) => [name, `${name}.1`]));
+  private readonly memberIds = new Map(SAMPLE_VOTER_NAMES.map((name) => [name, `${name}.1`]));
 
   constructor() {
     super();
     const { agents } = this;
     agents.upgradeAgent = async ({ host }, _, { sha256 }) => {
       const name = (host.split(".")[0] ?? "").replace(/-0$/, "");
-      this.trials.set(name, "answers");
+      this.agentUpdates.set(name, "answers");
       return { sha256, restarts: true };
     };
     agents.transfer = async () => {
-      this.handsOver = true;
+      this.isSwitchingOver = true;
       return { accepted: true, term: this.term };
     };
   }
 
   listUnavailableVoters(): readonly string[] {
     return SAMPLE_VOTER_NAMES.filter(
-      (name) => !this.kube.find(`Pod retail/${name}-0`) || this.trials.has(name),
+      (name) => !this.kube.find(`Pod retail/${name}-0`) || this.agentUpdates.has(name),
     );
   }
 
@@ -47,12 +47,12 @@ class SlowWorld extends OperationTestHarness {
   recreatePods(): void {
     for (const name of SAMPLE_VOTER_NAMES) {
       const isNewPod = !this.kube.find(`Pod retail/${name}-0`);
-      if (isNewPod) this.trials.delete(name);
-      if (isNewPod && this.ports.bundle) this.setRunningBundle(name, this.ports.bundle.sha256);
+      if (isNewPod) this.agentUpdates.delete(name);
+      if (isNewPod && this.dependencies.bundle) this.setRunningBundle(name, this.dependencies.bundle.sha256);
       if (this.kube.find(`PersistentVolumeClaim retail/data-${name}-0`)) continue;
-      const metadata = { name: `data-${name}-0`, namespace: "retail", uid: `volume-${++this.lives}` };
+      const metadata = { name: `data-${name}-0`, namespace: "retail", uid: `volume-${++this.idCounter}` };
       this.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
-      this.ids.set(name, `${name}.${this.lives}`);
+      this.memberIds.set(name, `${name}.${this.idCounter}`);
     }
     this.syncStatefulSets();
     this.finishTrialPods();
@@ -69,39 +69,44 @@ class SlowWorld extends OperationTestHarness {
   }
 
   advanceAgents(): void {
-    for (const [name, trial] of this.trials) {
-      if (trial === "answers") this.trials.set(name, "silent");
-      else this.trials.delete(name);
-      if (trial === "silent") this.setRunningBundle(name, this.ports.bundle?.sha256 ?? "");
+    for (const [name, trial] of this.agentUpdates) {
+      if (trial === "answers") this.agentUpdates.set(name, "silent");
+      else this.agentUpdates.delete(name);
+      if (trial === "silent") this.setRunningBundle(name, this.dependencies.bundle?.sha256 ?? "");
     }
     const available = SAMPLE_VOTER_NAMES.filter((name) => !this.listUnavailableVoters().includes(name));
-    if (this.handsOver || !available.includes(this.leader)) {
+    if (this.isSwitchingOver || !available.includes(this.leader)) {
       const next = available.find((name) => name !== this.leader);
       if (next !== undefined) [this.leader, this.term] = [next, this.term + 1];
-      this.handsOver = false;
+      this.isSwitchingOver = false;
     }
     this.refreshAgentStatus();
   }
 
   installNewRelease(): void {
-    const sha256 = `release ${++this.lives}`;
-    this.ports = { ...this.ports, bundle: { code: Buffer.from("agent"), sha256 } };
+    const sha256 = `release ${++this.idCounter}`;
+    this.dependencies = { ...this.dependencies, bundle: { code: Buffer.from("agent"), sha256 } };
   }
 
   requestOperation(spec: Omit<MySQLOperationSpec, "cluster">): void {
-    this.createOperation(`act-${++this.asks}`, spec);
+    this.createOperation(`act-${++this.operationCount}`, spec);
   }
 
   refreshAgentStatus(): void {
     const bundles = new Map([...this.agents.members].map(([name, { bundle }]) => [name, bundle]));
     this.electPrimary(this.leader, this.term);
-    const voters = [...this.ids.values()];
+    const voters = [...this.memberIds.values()];
     for (const name of SAMPLE_VOTER_NAMES) {
       const found = this.agents.members.get(name)!;
       const configuration = { ...found.configuration!, voters };
       const bundle = bundles.get(name) ?? this.bundles.get(name) ?? { sha256: "first" };
-      this.agents.members.set(name, { ...found, configuration, bundle, memberId: this.ids.get(name) ?? "" });
-      if (this.trials.get(name) === "silent") this.agents.members.delete(name);
+      this.agents.members.set(name, {
+        ...found,
+        configuration,
+        bundle,
+        memberId: this.memberIds.get(name) ?? "",
+      });
+      if (this.agentUpdates.get(name) === "silent") this.agents.members.delete(name);
     }
   }
 
@@ -117,13 +122,22 @@ class SlowWorld extends OperationTestHarness {
 const instance = fc.constantFrom(...SAMPLE_VOTER_NAMES);
 const force = fc.boolean();
 
-type Event = (w: SlowWorld) => Promise<unknown> | void;
+type Event = (harness: SlowClusterHarness) => Promise<unknown> | void;
 
 const events: fc.Arbitrary<[string, Event]> = fc.oneof(
-  { weight: 6, arbitrary: fc.constant<[string, Event]>(["run", (w) => w.run()]) },
-  { weight: 2, arbitrary: fc.constant<[string, Event]>(["re-create pods", (w) => w.recreatePods()]) },
-  { weight: 2, arbitrary: fc.constant<[string, Event]>(["advance agents", (w) => w.advanceAgents()]) },
-  { weight: 2, arbitrary: fc.constant<[string, Event]>(["release", (w) => w.installNewRelease()]) },
+  { weight: 6, arbitrary: fc.constant<[string, Event]>(["run", (harness) => harness.reconcile()]) },
+  {
+    weight: 2,
+    arbitrary: fc.constant<[string, Event]>(["re-create pods", (harness) => harness.recreatePods()]),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.constant<[string, Event]>(["advance agents", (harness) => harness.advanceAgents()]),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.constant<[string, Event]>(["release", (harness) => harness.installNewRelease()]),
+  },
   {
     weight: 2,
     arbitrary: fc
@@ -136,7 +150,7 @@ const events: fc.Arbitrary<[string, Event]> = fc.oneof(
         }),
         paused: fc.constantFrom(false, false, false, true),
       })
-      .map((spec): [string, Event] => [JSON.stringify(spec), (w) => w.applySpec(spec)]),
+      .map((spec): [string, Event] => [JSON.stringify(spec), (harness) => harness.applySpec(spec)]),
   },
   {
     weight: 2,
@@ -150,7 +164,7 @@ const events: fc.Arbitrary<[string, Event]> = fc.oneof(
         fc.record({ type: fc.constant("restart" as const), force }),
         fc.record({ type: fc.constant("switchover" as const) }),
       )
-      .map((spec): [string, Event] => [JSON.stringify(spec), (w) => w.requestOperation(spec)]),
+      .map((spec): [string, Event] => [JSON.stringify(spec), (harness) => harness.requestOperation(spec)]),
   },
 );
 
@@ -161,28 +175,30 @@ test(
     const runs = Number(process.env["SPARE_RUNS"] ?? chooseTestSize({ quick: 4, full: 25 }));
     await fc.assert(
       fc.asyncProperty(fc.array(events, { minLength: 8, maxLength: 30 }), async (all) => {
-        const w = new SlowWorld();
-        await w.createReadyCluster();
-        w.recreatePods();
+        const harness = new SlowClusterHarness();
+        await harness.createReadyCluster();
+        harness.recreatePods();
         for (const [index, [, event]] of all.entries()) {
-          await event(w);
+          await event(harness);
           const history = all.slice(0, index + 1).map(([name]) => name);
-          expect(w.listUnavailableVoters().length, history.join("; ")).toBeLessThanOrEqual(1);
+          expect(harness.listUnavailableVoters().length, history.join("; ")).toBeLessThanOrEqual(1);
         }
-        w.applySpec({ ...w.cluster().spec, paused: false, update: { agent: "now" } });
+        harness.applySpec({ ...harness.cluster().spec, paused: false, update: { agent: "now" } });
         for (let round = 0; round < 60; round++) {
-          await w.run();
-          expect(w.listUnavailableVoters().length).toBeLessThanOrEqual(1);
-          w.recreatePods();
-          w.advanceAgents();
-          w.advanceAgents();
+          await harness.reconcile();
+          expect(harness.listUnavailableVoters().length).toBeLessThanOrEqual(1);
+          harness.recreatePods();
+          harness.advanceAgents();
+          harness.advanceAgents();
         }
-        const { rollout } = w.cluster().status ?? {};
+        const { rollout } = harness.cluster().status ?? {};
         expect(rollout?.updated).toBe(rollout?.total);
-        const open = w.kube
+        const open = harness.kube
           .all("MySQLOperation")
-          .filter(({ metadata }) => !w.status(metadata.name).completionTime);
-        expect(open.map(({ metadata }) => [metadata.name, w.getProgressMessage(metadata.name)])).toEqual([]);
+          .filter(({ metadata }) => !harness.status(metadata.name).completionTime);
+        expect(
+          open.map(({ metadata }) => [metadata.name, harness.getProgressMessage(metadata.name)]),
+        ).toEqual([]);
       }),
       { numRuns: runs, seed: Number(process.env["SPARE_SEED"] ?? 5) },
     );

@@ -2,31 +2,31 @@
 import { beforeEach, expect, test } from "vitest";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   ["shop-0", "shop-1", "shop-2"].forEach((name) => putClaim(name, "old"));
-  w.kube.calls.length = 0;
+  harness.kube.calls.length = 0;
 });
 
 function putClaim(instance: string, uid: string): void {
   const metadata = { name: `data-${instance}-0`, namespace: "retail", uid: `${uid}-${instance}` };
-  w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
 }
 
-const removed = () => w.kube.calls.filter((call) => call.startsWith("delete "));
+const removed = () => harness.kube.calls.filter((call) => call.startsWith("delete "));
 
 /**
  * Simulates Kubernetes re-creating the volume and the pod. The agent is a new member that is not ready yet.
  */
 function recreateInstance(name: string): void {
   putClaim(name, "new");
-  w.nowMs += 1_000;
-  w.syncStatefulSets();
-  const found = w.agents.members.get(name)!;
-  w.agents.members.set(name, {
+  harness.nowMs += 1_000;
+  harness.syncStatefulSets();
+  const found = harness.agents.members.get(name)!;
+  harness.agents.members.set(name, {
     ...found,
     memberId: `${name}.2`,
     ready: false,
@@ -38,9 +38,9 @@ function recreateInstance(name: string): void {
 /** Simulates the leader replacing the old member with the new one. */
 function join(name: string): void {
   const voters = ["shop-0", "shop-1", "shop-2"].map((one) => (one === name ? `${one}.2` : `${one}.1`));
-  for (const [key, member] of w.agents.members) {
+  for (const [key, member] of harness.agents.members) {
     const configuration = { ...member.configuration!, voters };
-    w.agents.members.set(key, {
+    harness.agents.members.set(key, {
       ...member,
       configuration,
       ...(key === name && { ready: true, phase: "follows" }),
@@ -49,23 +49,23 @@ function join(name: string): void {
 }
 
 test("rebuild deletes the volume and the pod, and succeeds when the new member is a voter", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
   expect(removed()).toEqual([
     "delete PersistentVolumeClaim retail/data-shop-2-0",
     "delete Pod retail/shop-2-0",
   ]);
-  expect(w.status("act").before).toMatchObject({
+  expect(harness.status("act").before).toMatchObject({
     "shop-2.member": "shop-2.1",
     "shop-2.volume": "old-shop-2",
   });
   recreateInstance("shop-2");
-  await w.run();
-  expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "clone shop-2 Running"]);
-  expect(w.getProgressMessage("act")).toBe("Waiting for shop-2 to become ready (cloning).");
+  await harness.reconcile();
+  expect(harness.steps("act")).toEqual(["empty shop-2 Succeeded", "clone shop-2 Running"]);
+  expect(harness.getProgressMessage("act")).toBe("Waiting for shop-2 to become ready (cloning).");
   join("shop-2");
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
     progress: "2/2",
     result: "Rebuilt shop-2 by cloning another instance.",
@@ -74,47 +74,47 @@ test("rebuild deletes the volume and the pod, and succeeds when the new member i
 });
 
 test("rebuild deletes nothing twice when the controller restarts", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
-  w.restartController();
-  await w.sweep();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
+  harness.restartController();
+  await harness.sweep();
   recreateInstance("shop-2");
-  await w.run();
-  w.restartController();
-  await w.sweep();
-  await w.run();
+  await harness.reconcile();
+  harness.restartController();
+  await harness.sweep();
+  await harness.reconcile();
   expect(removed()).toHaveLength(2);
 });
 
 test("rebuild still deletes the pod when the controller restarts after deleting the volume", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  const pod = w.kube.find("Pod retail/shop-2-0")!;
-  await w.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  const pod = harness.kube.find("Pod retail/shop-2-0")!;
+  await harness.reconcile();
   // Kubernetes keeps a volume that a pod uses.
   putClaim("shop-2", "old");
-  w.kube.put(pod);
-  w.restartController();
-  await w.sweep();
-  await w.run();
-  expect(w.kube.find("Pod retail/shop-2-0")).toBeUndefined();
+  harness.kube.put(pod);
+  harness.restartController();
+  await harness.sweep();
+  await harness.reconcile();
+  expect(harness.kube.find("Pod retail/shop-2-0")).toBeUndefined();
 });
 
 test("rebuilds one instance at a time", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
-  await w.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
+  await harness.reconcile();
   recreateInstance("shop-2");
-  await w.run();
+  await harness.reconcile();
   expect(removed()).toHaveLength(2);
   join("shop-2");
-  await w.run();
+  await harness.reconcile();
   expect(removed()).toHaveLength(4);
-  expect(w.status("act").progress).toBe("2/4");
+  expect(harness.status("act").progress).toBe("2/4");
 });
 
 test("rebuild fails if the instance has become the primary", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "shop-0 cannot be rebuilt because it is the primary. Switch over first.",
   });
@@ -122,48 +122,52 @@ test("rebuild fails if the instance has become the primary", async () => {
 });
 
 test("rebuilding an instance with errant transactions requires acceptLoss", async () => {
-  w.agents.members.set("shop-2", { ...w.agents.members.get("shop-2")!, errant: "u:7" });
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
-  expect(w.status("act").result).toBe(
+  harness.agents.members.set("shop-2", { ...harness.agents.members.get("shop-2")!, errant: "u:7" });
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
+  expect(harness.status("act").result).toBe(
     "shop-2 has errant transactions (u:7) that exist on no other instance. Save any data that you need, then set acceptLoss: true.",
   );
-  w.createOperation("sure", { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } });
-  await w.run();
+  harness.createOperation("sure", { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } });
+  await harness.reconcile();
   expect(removed()).toHaveLength(2);
 });
 
 test("rebuild waits while the instance is needed for quorum, even with force", async () => {
   const quorum = { voters: 3, needed: 2, alive: 2 };
-  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, quorum });
-  w.agents.members.delete("shop-1");
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe(
+  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, quorum });
+  harness.agents.members.delete("shop-1");
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe(
     "Waiting for enough healthy voters to keep quorum without shop-2.",
   );
   expect(removed()).toEqual([]);
 });
 
 test("rebuild waits for the other instances to become ready", async () => {
-  w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "is slow" });
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe("Waiting for shop-1 to become ready (is slow).");
+  harness.agents.members.set("shop-1", {
+    ...harness.agents.members.get("shop-1")!,
+    ready: false,
+    phase: "is slow",
+  });
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe("Waiting for shop-1 to become ready (is slow).");
   expect(removed()).toEqual([]);
 });
 
 function foreignService(name: string): void {
   const metadata = { name, namespace: "retail", uid: "foreign", labels: { app: "web" } };
-  w.kube.put({ apiVersion: "v1", kind: "Service", metadata });
-  w.nowMs += 30_000;
+  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata });
+  harness.nowMs += 30_000;
 }
 
 test("rebuild waits while an unmanaged Service has a name that the pod needs, even with force", async () => {
   foreignService("shop-primary");
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe(
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe(
     "Waiting for the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-2.",
   );
   expect(removed()).toEqual([]);
@@ -171,43 +175,43 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
 
 test("a pool whose restart is blocked by a Service conflict does not delay the rebuild of a voter", async () => {
   const readReplicas = [{ name: "eu" }];
-  w.applySpec({ readReplicas });
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  await w.run();
-  w.syncStatefulSets();
+  harness.applySpec({ readReplicas });
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  await harness.reconcile();
+  harness.syncStatefulSets();
   foreignService("shop-eu");
-  w.applySpec({ readReplicas: [{ name: "eu", resources: { requests: { memory: "2Gi" } } }] });
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
-  expect(w.cluster().status?.rollout?.waitingFor).toContain("Service retail/shop-eu");
+  harness.applySpec({ readReplicas: [{ name: "eu", resources: { requests: { memory: "2Gi" } } }] });
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
+  expect(harness.cluster().status?.rollout?.waitingFor).toContain("Service retail/shop-eu");
   expect(removed()).toContain("delete Pod retail/shop-2-0");
 });
 
 test("rebuild explains how to delete a pod that is stuck terminating on a lost node", async () => {
-  w.agents.members.delete("shop-2");
-  const pod = w.kube.find("Pod retail/shop-2-0")!;
+  harness.agents.members.delete("shop-2");
+  const pod = harness.kube.find("Pod retail/shop-2-0")!;
   const terminating = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } };
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
-  await w.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
+  await harness.reconcile();
   putClaim("shop-2", "old");
-  w.kube.put(terminating);
-  await w.run();
-  expect(w.getProgressMessage("act")).toContain(
+  harness.kube.put(terminating);
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toContain(
     "if its node is permanently lost, run: kubectl delete pod shop-2-0 --force",
   );
 });
 
 test("a cancelled rebuild finishes the current instance and skips the others", async () => {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
-  await w.run();
-  w.cancel("act");
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
+  await harness.reconcile();
+  harness.cancel("act");
   recreateInstance("shop-2");
-  await w.run();
-  expect(w.status("act").phase).toBe("Running");
+  await harness.reconcile();
+  expect(harness.status("act").phase).toBe("Running");
   join("shop-2");
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Cancelled",
     result: "Cancelled after rebuilding 1 of 2 instances.",
   });

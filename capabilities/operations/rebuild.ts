@@ -49,15 +49,15 @@ const POD_KEY = (name: string): string => `${name}.pod`;
 const BACKUP_KEY = (name: string): string => `${name}.backup`;
 
 type RebuildStage =
-  | { readonly at: "waiting" }
-  | { readonly at: "emptying" }
-  | { readonly at: "cloning"; readonly why: string }
-  | { readonly at: "done" };
+  | { readonly kind: "waiting" }
+  | { readonly kind: "wiping" }
+  | { readonly kind: "cloning"; readonly reason: string }
+  | { readonly kind: "done" };
 
 export const rebuildProcedure = {
-  async read(context, situation): Promise<RebuildFacts> {
+  async readFacts(context, situation): Promise<RebuildFacts> {
     const facts = await readRebuildFacts(context, situation);
-    const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).at;
+    const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).kind;
     const current = findCurrentTarget({ ...situation, ...facts });
     const next = situation.members.all.find(({ name }) => name === current && getStage(name) === "waiting");
     const hold = next && (await checkReplacement(context, next, { replacesVolume: true }));
@@ -65,11 +65,11 @@ export const rebuildProcedure = {
   },
   begin(situation) {
     const names = listTargets(situation);
-    const { exchange: { name = "", keptOn = "" } = {} } = situation;
+    const { inPlaceRestore: { name = "", preRestoreDataOn = "" } = {} } = situation;
     // The volume that holds the data from before an in-place restore must not be deleted.
-    if (names.includes(keptOn))
+    if (names.includes(preRestoreDataOn))
       return {
-        waitsFor: `MySQLRestore ${name} to be concluded (${keptOn} holds the data from before the restore)`,
+        waitsFor: `MySQLRestore ${name} to be concluded (${preRestoreDataOn} holds the data from before the restore)`,
       };
     const pending = (name: string): OperationStepState => ({ name, phase: "Pending" });
     return {
@@ -77,7 +77,7 @@ export const rebuildProcedure = {
       before: {},
     };
   },
-  next: decide,
+  decideNext: decide,
   /** A recorded volume has been deleted or is about to be. */
   canEndImmediately({ steps = [], before = {} }) {
     const open = steps.filter(
@@ -88,14 +88,14 @@ export const rebuildProcedure = {
   cancel(situation): OperationDecision<WipeVolumeEffect> {
     const stages = listTargets(situation).map((name) => determineStage(situation, name));
     // An instance whose volume is already deleted is unusable until its rebuild finishes.
-    if (stages.some(({ at }) => at === "emptying" || at === "cloning")) return decide(situation, true);
-    const done = stages.filter(({ at }) => at === "done").length;
-    const end = buildCancelledOutcome(
+    if (stages.some(({ kind }) => kind === "wiping" || kind === "cloning")) return decide(situation, true);
+    const done = stages.filter(({ kind }) => kind === "done").length;
+    const finalOutcome = buildCancelledOutcome(
       `Cancelled after rebuilding ${done} of ${formatCount(stages.length, "instance")}.`,
     );
-    return { steps: buildSteps(situation), end };
+    return { steps: buildSteps(situation), finalOutcome };
   },
-  act: (context, _, effect) => wipeInstanceVolume(context, effect),
+  applyEffect: (context, _, effect) => wipeInstanceVolume(context, effect),
 } satisfies OperationProcedure<RebuildFacts, WipeVolumeEffect>;
 
 const listTargets = ({ operation }: OperationSituation): readonly string[] =>
@@ -106,13 +106,13 @@ const listTargets = ({ operation }: OperationSituation): readonly string[] =>
  * restart that it blocks.
  */
 function findCurrentTarget(situation: RebuildSituation): string | undefined {
-  const remaining = listTargets(situation).filter((name) => determineStage(situation, name).at !== "done");
+  const remaining = listTargets(situation).filter((name) => determineStage(situation, name).kind !== "done");
   const isUnready = (name: string): boolean =>
     situation.members.all.some(
       (one) => one.name === name && describeReadinessWait(one, situation) !== undefined,
     );
   return (
-    remaining.find((name) => determineStage(situation, name).at !== "waiting") ??
+    remaining.find((name) => determineStage(situation, name).kind !== "waiting") ??
     remaining.find(isUnready) ??
     remaining[0]
   );
@@ -123,28 +123,33 @@ function decide(situation: RebuildSituation, onlyFinish = false): OperationDecis
   const current = findCurrentTarget(situation);
   const steps = buildSteps(situation);
   if (current === undefined) {
-    return { steps, end: buildSucceededOutcome(describeResult(situation, names)) };
+    return { steps, finalOutcome: buildSucceededOutcome(describeResult(situation, names)) };
   }
   const stage = determineStage(situation, current);
-  if (stage.at === "cloning")
-    return { steps, waitsFor: stage.why, workDone: measureRestore(situation, current) };
+  if (stage.kind === "cloning")
+    return { steps, waitsFor: stage.reason, workDone: measureRestore(situation, current) };
   const instance = situation.members.all.find(({ name }) => name === current);
   if (!instance)
     return {
       steps,
-      end: buildFailedOutcome(`${current} is not an instance of ${situation.cluster.metadata.name}.`),
+      finalOutcome: buildFailedOutcome(
+        `${current} is not an instance of ${situation.cluster.metadata.name}.`,
+      ),
     };
-  if (stage.at === "emptying") return continueWipe(situation, instance, steps);
+  if (stage.kind === "wiping") return continueWipe(situation, instance, steps);
   if (onlyFinish) return { steps, waitsFor: "the current rebuild to finish" };
   return beginInstanceRebuild(situation, instance, steps);
 }
 
 /** A restore Job that makes no progress fails by itself, so one that is still under way counts as progress. */
-const measureRestore = ({ filling, now }: RebuildSituation, name: string): OperationDecision["workDone"] =>
-  filling?.[name] === undefined ? undefined : { [`${name}.restoringAtMs`]: now.getTime() };
+const measureRestore = (
+  { volumePopulation, now }: RebuildSituation,
+  name: string,
+): OperationDecision["workDone"] =>
+  volumePopulation?.[name] === undefined ? undefined : { [`${name}.restoringAtMs`]: now.getTime() };
 
 function describeResult(situation: RebuildSituation, names: readonly string[]): string {
-  const filled = names.filter((name) => situation.claims.get(name)?.filled === true);
+  const filled = names.filter((name) => situation.claims.get(name)?.isRestored === true);
   if (!isFromBackup(situation) || filled.length === 0)
     return `Rebuilt ${names.join(", ")} by cloning another instance.`;
   const each = filled.map(
@@ -175,9 +180,9 @@ function continueWipe(
   const claim = getPreOperationValue(situation, VOLUME_KEY(name)) ?? "";
   const waitsFor =
     describeTerminationWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
-  const fillFrom = getPreOperationValue(situation, BACKUP_KEY(name));
-  const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
-  return { steps, waitsFor, effect: { do: "empty", instance, claim, ...more } };
+  const backupName = getPreOperationValue(situation, BACKUP_KEY(name));
+  const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
+  return { steps, waitsFor, effect: { action: "wipe", instance, claim, ...more } };
 }
 
 /** Runs the checks immediately before the data is deleted, because admission may have run hours ago. */
@@ -188,31 +193,32 @@ function beginInstanceRebuild(
 ): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
   const refused = findRejection(situation, instance) ?? situation.claims.get(name)?.problem;
-  if (refused !== undefined) return { steps, end: buildFailedOutcome(refused, "Refused") };
+  if (refused !== undefined) return { steps, finalOutcome: buildFailedOutcome(refused, "Refused") };
   const waitsFor = findBlocker(situation, instance) ?? situation.preflightWait;
   if (waitsFor !== undefined) return { steps, waitsFor };
   const claim = situation.claims.get(name)?.uid;
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
-  if (backup && "refused" in backup) return { steps, end: buildFailedOutcome(backup.refused, "Refused") };
+  if (backup && "refusal" in backup)
+    return { steps, finalOutcome: buildFailedOutcome(backup.refusal, "Refused") };
   const memberId = instance.member?.memberId ?? getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
-  return planWipe(instance, { steps, claim, memberId, ...(backup && { fillFrom: backup.name }) });
+  return planWipe(instance, { steps, claim, memberId, ...(backup && { backupName: backup.name }) });
 }
 
 interface WipeRequest {
   readonly steps: readonly OperationStepState[];
   readonly claim: string;
   readonly memberId: string;
-  readonly fillFrom?: string;
+  readonly backupName?: string;
 }
 
 function planWipe(
   instance: ObservedInstance,
-  { steps, claim, memberId, fillFrom }: WipeRequest,
+  { steps, claim, memberId, backupName }: WipeRequest,
 ): OperationDecision<WipeVolumeEffect> {
   const { name, pod: { uid: pod } = {} } = instance;
   const wait = describeTerminationWait(instance, pod);
-  const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
+  const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
   return {
     ...(wait !== undefined && { waitsFor: wait }),
     steps: steps.map((step) => (step.name === nameWipeStep(name) ? { ...step, phase: "Running" } : step)),
@@ -220,9 +226,9 @@ function planWipe(
       [MEMBER_KEY(name)]: memberId,
       [VOLUME_KEY(name)]: claim,
       ...(pod !== undefined && { [POD_KEY(name)]: pod }),
-      ...(fillFrom !== undefined && { [BACKUP_KEY(name)]: fillFrom }),
+      ...(backupName !== undefined && { [BACKUP_KEY(name)]: backupName }),
     },
-    effect: { do: "empty", instance, claim, ...more },
+    effect: { action: "wipe", instance, claim, ...more },
   };
 }
 
@@ -252,10 +258,10 @@ function findRejection(
 }
 
 function findBlocker(situation: OperationSituation, instance: ObservedInstance): string | undefined {
-  const { members, busy, settling, operation } = situation;
+  const { members, blockingActivity, pendingDisruption, operation } = situation;
   if (!members.leader) return "a primary";
-  if (busy !== undefined) return busy;
-  if (settling !== undefined) return settling;
+  if (blockingActivity !== undefined) return blockingActivity;
+  if (pendingDisruption !== undefined) return pendingDisruption;
   if (isMemberPodBlocked(instance)) return instance.target?.blockedBy;
   if (isRollingRestartPending(situation) && describeReadinessWait(instance, situation) === undefined)
     return "the rolling restart to finish";
@@ -263,7 +269,7 @@ function findBlocker(situation: OperationSituation, instance: ObservedInstance):
     return `enough healthy voters to keep quorum without ${instance.name}`;
   if (operation.spec.force) return undefined;
   const others = members.all.filter((one) => one.name !== instance.name && shouldWaitForMember(one));
-  return others.map((one) => describeReadinessWait(one, situation)).find((why) => why !== undefined);
+  return others.map((one) => describeReadinessWait(one, situation)).find((reason) => reason !== undefined);
 }
 
 /** Uses the observed pods, because the status does not yet reflect a change that has just been made. */
@@ -275,29 +281,31 @@ function isRollingRestartPending({ cluster, members }: OperationSituation): bool
 
 export function determineStage(situation: RebuildSituation, name: string): RebuildStage {
   if (findRecordedStep(situation, nameCopyStep(situation, name))?.phase === "Succeeded")
-    return { at: "done" };
+    return { kind: "done" };
   const claim = getPreOperationValue(situation, VOLUME_KEY(name));
-  if (claim === undefined) return { at: "waiting" };
+  if (claim === undefined) return { kind: "waiting" };
   const present = situation.claims.get(name);
   // If the claim is recorded but not deleted, the controller exited before deleting it, or the status was
   // forged.
-  if (present?.uid === claim) return { at: present.going ? "emptying" : "waiting" };
-  const progress = situation.filling?.[name]?.replace(/\.$/, "");
-  const why =
+  if (present?.uid === claim) return { kind: present.isDeleting ? "wiping" : "waiting" };
+  const progress = situation.volumePopulation?.[name]?.replace(/\.$/, "");
+  const reason =
     progress === undefined ? describeReplacementWait(situation, name) : `the volume of ${name}: ${progress}`;
-  return why === undefined ? { at: "done" } : { at: "cloning", why };
+  return reason === undefined ? { kind: "done" } : { kind: "cloning", reason };
 }
 
 /** Returns what is still needed for the new member to replace the old one, or undefined once it has. */
 function describeReplacementWait(situation: RebuildSituation, name: string): string | undefined {
-  const { leader, hasVoterId: countsOn } = situation.members;
+  const { leader, hasVoterId } = situation.members;
   const old = getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
   const instance = situation.instances.find((one) => one.name === name);
   if (!instance?.member || instance.member.memberId === old) return `${name} to start`;
   if (!leader) return "a primary";
-  const why = describeReadinessWait(instance, situation);
-  if (why !== undefined) return why;
-  return countsOn(old) ? `${leader.name} to remove the old member ID of ${name} from the cluster` : undefined;
+  const reason = describeReadinessWait(instance, situation);
+  if (reason !== undefined) return reason;
+  return hasVoterId(old)
+    ? `${leader.name} to remove the old member ID of ${name} from the cluster`
+    : undefined;
 }
 
 function buildSteps(situation: RebuildSituation): readonly OperationStepState[] {
@@ -305,17 +313,17 @@ function buildSteps(situation: RebuildSituation): readonly OperationStepState[] 
     const stage = determineStage(situation, name);
     const empty = {
       waiting: "Pending",
-      emptying: "Running",
+      wiping: "Running",
       cloning: "Succeeded",
       done: "Succeeded",
     } as const;
-    const clone = { waiting: "Pending", emptying: "Pending", cloning: "Running", done: "Succeeded" } as const;
+    const clone = { waiting: "Pending", wiping: "Pending", cloning: "Running", done: "Succeeded" } as const;
     return [
-      { name: nameWipeStep(name), phase: empty[stage.at] },
+      { name: nameWipeStep(name), phase: empty[stage.kind] },
       {
         name: nameCopyStep(situation, name),
-        phase: clone[stage.at],
-        ...(stage.at === "cloning" && { message: `Waiting for ${stage.why}.` }),
+        phase: clone[stage.kind],
+        ...(stage.kind === "cloning" && { message: `Waiting for ${stage.reason}.` }),
       },
     ];
   });

@@ -17,9 +17,9 @@ import type { OperationSituation } from "./decision";
 interface Claim {
   readonly uid: string;
   /** The claim is marked for deletion, and disappears when no pod uses it. */
-  readonly going: boolean;
+  readonly isDeleting: boolean;
   /** A backup was restored to it. */
-  readonly filled: boolean;
+  readonly isRestored: boolean;
   /** The field, cause and remedy if no replacement could be provisioned. */
   readonly problem?: string | undefined;
 }
@@ -32,9 +32,9 @@ export interface RebuildFacts {
   /** For `from: backup`: the backup to restore, or why none is usable. */
   readonly backup?: RebuildBackupChoice;
   /** The progress message of each volume that is being restored, by instance. */
-  readonly filling?: ObservedClusterState["filling"];
+  readonly volumePopulation?: ObservedClusterState["volumePopulation"];
   /** An in-place restore that has not been concluded. */
-  readonly exchange?: ObservedClusterState["exchange"];
+  readonly inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
 }
 
 export type RebuildSituation = OperationSituation & RebuildFacts;
@@ -45,12 +45,12 @@ export interface ClaimIdentity {
 }
 
 export interface WipeVolumeEffect {
-  readonly do: "empty";
+  readonly action: "wipe";
   readonly instance: ObservedInstance;
   readonly claim: string;
   readonly pod?: string;
   /** The MySQLBackup to restore onto the new volume. */
-  readonly fillFrom?: string;
+  readonly backupName?: string;
   /** Removes the pod without waiting for its kubelet. */
   readonly force?: boolean;
   /** Claims of `storage.extra` that are deleted too. */
@@ -62,10 +62,15 @@ export async function readRebuildFacts(
   { operation, members }: OperationSituation,
 ): Promise<RebuildFacts> {
   const { instances = [], from } = operation.spec.rebuild ?? {};
-  const { filling, exchange } = context.observed;
+  const { volumePopulation, inPlaceRestore } = context.observed;
   const claims = await readClaims(context, instances);
   const backup = from === "backup" ? await findRebuildBackup(context, members.leader?.purged) : undefined;
-  return { claims, ...(backup && { backup }), ...(filling && { filling }), ...(exchange && { exchange }) };
+  return {
+    claims,
+    ...(backup && { backup }),
+    ...(volumePopulation && { volumePopulation }),
+    ...(inPlaceRestore && { inPlaceRestore }),
+  };
 }
 
 async function readClaims(
@@ -78,11 +83,11 @@ async function readClaims(
   for (const instance of instances) {
     const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
     const { uid, deletionTimestamp } = claim?.metadata ?? {};
-    const filled = getVolumeFillState(claim) === "filled";
+    const isRestored = getVolumeFillState(claim) === "filled";
     const member = context.members.all.find(({ name }) => name === instance);
     const problem = member && findVolumeReplacementProblem(context.cluster, member, environment);
     if (uid !== undefined)
-      claims.set(instance, { uid, filled, problem, going: deletionTimestamp !== undefined });
+      claims.set(instance, { uid, isRestored, problem, isDeleting: deletionTimestamp !== undefined });
   }
   return claims;
 }
@@ -94,7 +99,7 @@ function treatPodsAsClaims(
 ): ReadonlyMap<string, Claim> {
   const entries = instances.flatMap(({ name, pod }): [string, Claim][] =>
     targets.includes(name) && pod?.uid !== undefined
-      ? [[name, { uid: pod.uid, filled: false, going: pod.terminating }]]
+      ? [[name, { uid: pod.uid, isRestored: false, isDeleting: pod.terminating }]]
       : [],
   );
   return new Map(entries);
@@ -107,15 +112,15 @@ function treatPodsAsClaims(
  */
 export async function wipeInstanceVolume(
   context: ReconcileContext,
-  { instance: { name }, claim, pod, fillFrom, force, extraClaims = [] }: WipeVolumeEffect,
+  { instance: { name }, claim, pod, backupName, force, extraClaims = [] }: WipeVolumeEffect,
 ): Promise<undefined> {
   const { kube, namespace, applier } = context;
   const claimRef = getDataClaimRef(context, name);
   for (const extra of extraClaims) await kube.delete({ ...claimRef, name: extra.name }, extra.uid);
   if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(claimRef, claim);
-  if (fillFrom !== undefined) {
+  if (backupName !== undefined) {
     const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
-    const annotations = { [ANNOTATION.fillFrom]: fillFrom };
+    const annotations = { [ANNOTATION.fillFrom]: backupName };
     await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
     applier.forget({ ...set, metadata: { name, namespace } });
   } else if (pod !== undefined) {

@@ -44,7 +44,7 @@ export async function reconcileOperations(
   dependencies: OperationDependencies,
 ): Promise<Partial<ObservedClusterState>> {
   if (!context.observed.instances) return {}; // The instances could not be observed.
-  const store = getRecordStoreFromContext(context, dependencies.open);
+  const store = getRecordStoreFromContext(context, dependencies.openRecords);
   if (!store) return {};
   const waiting = await listUnfinishedOperations(store);
   const nextWindow = describeMaintenanceWindowWait(context.cluster, context.now);
@@ -61,19 +61,20 @@ export async function reconcileOperations(
   }
   if (!first) return {};
   const active = await setRecordOwner(store, first, metadata);
-  const decision = await advanceOperation({ context, store, known: dependencies }, active);
-  const { end, awaitsRollout, onRecord = active } = decision ?? {};
+  const decision = await advanceOperation({ context, store, dependencies }, active);
+  const { finalOutcome, awaitsRollout, storedOperation = active } = decision ?? {};
   const { instances = [] } = context.observed;
-  const isNamed = ({ name: instance }: ObservedInstance) => decision?.restart?.includes(instance) === true;
-  const why = `requested by MySQLOperation ${active.metadata.name}`;
-  const request = { why, force: active.spec.force };
+  const isNamed = ({ name: instance }: ObservedInstance) =>
+    decision?.instancesToRestart?.includes(instance) === true;
+  const reason = `requested by MySQLOperation ${active.metadata.name}`;
+  const request = { reason, force: active.spec.force };
   return {
     ...requestAgentUpdate(decision),
     operation: {
       name: active.metadata.name,
       ...(decision && selectDisruptions(decision)),
       awaitsRollout,
-      ...(end && { end: () => finishOperation(store, onRecord, end) }),
+      ...(finalOutcome && { finishOperation: () => finishOperation(store, storedOperation, finalOutcome) }),
     },
     instances: instances.map((one) =>
       isNamed(one) && one.target ? { ...one, target: { ...one.target, restart: request } } : one,
@@ -86,11 +87,11 @@ const requestAgentUpdate = (decision: OperationDecision | undefined): Partial<Ob
 
 /** Selects the disruptions that other reconcilers have to wait for. */
 const selectDisruptions = ({
-  handsOver,
-  settling,
-}: OperationDecision): Pick<OperationDecision, "handsOver" | "settling"> => ({
-  ...(handsOver && { handsOver }),
-  ...(settling !== undefined && { settling }),
+  isSwitchingOver,
+  pendingDisruption,
+}: OperationDecision): Pick<OperationDecision, "isSwitchingOver" | "pendingDisruption"> => ({
+  ...(isSwitchingOver && { isSwitchingOver }),
+  ...(pendingDisruption !== undefined && { pendingDisruption }),
 });
 
 async function queueOperation(
@@ -107,12 +108,12 @@ async function queueOperation(
 interface OperationRun {
   readonly context: ReconcileContext;
   readonly store: OperationStore;
-  readonly known: OperationDependencies;
+  readonly dependencies: OperationDependencies;
 }
 
 /** A decision, with the operation as it was stored afterwards. */
 interface RecordedDecision extends OperationDecision {
-  readonly onRecord: DefaultedOperation;
+  readonly storedOperation: DefaultedOperation;
 }
 
 /** Returns undefined if the operation needs nothing more in this reconciliation. */
@@ -120,7 +121,7 @@ async function advanceOperation(
   work: OperationRun,
   operation: DefaultedOperation,
 ): Promise<RecordedDecision | undefined> {
-  const { context, store, known: dependencies } = work;
+  const { context, store, dependencies } = work;
   const { type } = operation.spec;
   const procedure = dependencies.procedures[type];
   if (!procedure) {
@@ -138,14 +139,14 @@ async function advanceOperation(
     return undefined;
   }
   const common = buildSituation(context, operation);
-  const situation = { ...common, ...(await procedure.read?.(context, common)) };
+  const situation = { ...common, ...(await procedure.readFacts?.(context, common)) };
   const running = await ensureStarted(work, procedure, situation);
   return running && executeNextStep(work, procedure, { ...situation, operation: running });
 }
 
 /** Returns the running operation, or undefined if it has ended or has to wait. */
 async function ensureStarted(
-  { context: { cluster, observed }, store, known: dependencies }: OperationRun,
+  { context: { cluster, observed }, store, dependencies }: OperationRun,
   procedure: OperationProcedure,
   situation: OperationSituation,
 ): Promise<DefaultedOperation | undefined> {
@@ -155,17 +156,18 @@ async function ensureStarted(
   const end = (reason: OperationOutcome): Promise<undefined> =>
     finishOperation(store, operation, reason).then(() => undefined);
   if (cancel === true) return end(CANCELLED_BEFORE_START);
-  const refused = formatAdmissionDenial(dependencies.rules(operation, cluster));
+  const refused = formatAdmissionDenial(dependencies.validate(operation, cluster));
   if (refused !== undefined) return end(buildFailedOutcome(refused, "Refused"));
-  const { exchange } = observed;
+  const { inPlaceRestore } = observed;
   // Pods must not be disrupted while an in-place restore swaps the data.
-  const beginning = exchange?.closed
-    ? { waitsFor: `MySQLRestore ${exchange.name} to swap in the restored data` }
+  const startDecision = inPlaceRestore?.isSwapping
+    ? { waitsFor: `MySQLRestore ${inPlaceRestore.name} to swap in the restored data` }
     : procedure.begin(situation);
-  if (!("waitsFor" in beginning))
-    return writeRecordStatus(store, operation, buildStartedOperationStatus(operation, beginning, now));
-  if (hasOperationTimedOut(operation, now)) return end(buildTimeoutOutcome(operation, beginning.waitsFor));
-  await markOperationQueued(store, operation, beginning.waitsFor);
+  if (!("waitsFor" in startDecision))
+    return writeRecordStatus(store, operation, buildStartedOperationStatus(operation, startDecision, now));
+  if (hasOperationTimedOut(operation, now))
+    return end(buildTimeoutOutcome(operation, startDecision.waitsFor));
+  await markOperationQueued(store, operation, startDecision.waitsFor);
   return undefined;
 }
 
@@ -188,10 +190,10 @@ async function executeNextStep(
   const outcome =
     effect === undefined
       ? undefined
-      : await procedure.act?.(context, { ...situation, operation: stored }, effect);
-  if (!outcome) return { ...decision, onRecord: stored };
+      : await procedure.applyEffect?.(context, { ...situation, operation: stored }, effect);
+  if (!outcome) return { ...decision, storedOperation: stored };
   const after = applyDecision({ ...situation, operation: stored }, outcome);
-  return { ...outcome, onRecord: await writeRecordStatus(store, stored, after) };
+  return { ...outcome, storedOperation: await writeRecordStatus(store, stored, after) };
 }
 
 function applyDecision(situation: OperationSituation, decision: OperationDecision): OperationStatus {
@@ -205,22 +207,23 @@ function applyDecision(situation: OperationSituation, decision: OperationDecisio
 
 function decide(procedure: OperationProcedure, situation: OperationSituation): OperationDecision {
   const { operation, now, cluster } = situation;
-  if (isStopRequested(cluster) && !procedure.alsoWhileStopped) {
-    const end = buildFailedOutcome(`${cluster.metadata.name} was stopped during the operation.`);
-    return { steps: operation.status?.steps ?? [], end };
+  if (isStopRequested(cluster) && !procedure.runsWhileStopped) {
+    const finalOutcome = buildFailedOutcome(`${cluster.metadata.name} was stopped during the operation.`);
+    return { steps: operation.status?.steps ?? [], finalOutcome };
   }
-  const decision = operation.spec.cancel === true ? procedure.cancel(situation) : procedure.next(situation);
+  const decision =
+    operation.spec.cancel === true ? procedure.cancel(situation) : procedure.decideNext(situation);
   // Progress that was made while the controller was down counts too.
   const updated = { ...operation, status: applyDecision(situation, decision) };
-  if (decision.end || !hasOperationTimedOut(updated, now)) return decision;
-  const end = buildTimeoutOutcome(updated, decision.waitsFor);
-  return { steps: decision.steps, end, ...procedure.giveUp?.(situation, end) };
+  if (decision.finalOutcome || !hasOperationTimedOut(updated, now)) return decision;
+  const finalOutcome = buildTimeoutOutcome(updated, decision.waitsFor);
+  return { steps: decision.steps, finalOutcome, ...procedure.onTimeout?.(situation, finalOutcome) };
 }
 
 function buildSituation(context: ReconcileContext, operation: DefaultedOperation): OperationSituation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
-  const busy = describeScalingWait(context);
+  const blockingActivity = describeScalingWait(context);
   const unobservedEffect = describePendingDisruption(context);
   return {
     operation,
@@ -228,7 +231,7 @@ function buildSituation(context: ReconcileContext, operation: DefaultedOperation
     instances,
     members,
     now,
-    ...(busy !== undefined && { busy }),
-    ...(unobservedEffect !== undefined && { settling: unobservedEffect }),
+    ...(blockingActivity !== undefined && { blockingActivity }),
+    ...(unobservedEffect !== undefined && { pendingDisruption: unobservedEffect }),
   };
 }

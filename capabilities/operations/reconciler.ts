@@ -24,7 +24,7 @@ import { normaliseOperation, type DefaultedOperation } from "./status";
 import {
   finishOperation,
   OPERATION_RECORD_KIND,
-  OPERATION_RBAC_RIGHTS,
+  OPERATION_PERMISSIONS,
   type OperationDependencies,
   type OperationStore,
 } from "./store";
@@ -38,18 +38,18 @@ export const createUnfinishedOperationIndex = (
 /** Runs after the members reconciler and before the reconcilers that disrupt pods. */
 export const createOperationReconciler = (dependencies: OperationDependencies): Reconciler => ({
   name: "operations",
-  rights: OPERATION_RBAC_RIGHTS,
+  permissions: OPERATION_PERMISSIONS,
   reconcile: (context) => reconcileOperations(context, dependencies),
-  comeAgainMs: (_, observed) => (observed.operation ? REQUEUE_BUSY_MS : undefined),
-  hold: (held, ports) => handleSuspendedCluster(dependencies, held, ports),
+  requeueAfterMs: (_, observed) => (observed.operation ? REQUEUE_BUSY_MS : undefined),
+  onSuspended: (held, ports) => handleSuspendedCluster(dependencies, held, ports),
 });
 
 async function handleSuspendedCluster(
-  { open, procedures }: OperationDependencies,
+  { openRecords, procedures }: OperationDependencies,
   held: SuspendedCluster,
   ports: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, open, held);
+  const store = getRecordStore(ports, openRecords, held);
   if (!store) return undefined;
   const { cluster, waitsFor } = held;
   if (waitsFor === undefined) {
@@ -68,17 +68,17 @@ export function sweepOperations(
   {
     kube,
     log,
-    open,
+    openRecords,
   }: {
     readonly kube: KubeClient;
     readonly log?: ControllerLogger;
-    readonly open: OpenRecordIndex<MySQLOperation>;
+    readonly openRecords: OpenRecordIndex<MySQLOperation>;
   },
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
-    open,
+    open: openRecords,
     ...(log && { log }),
     async expire(store: Pick<OperationStore, "kube" | "log" | "now">, operation: DefaultedOperation) {
       await store.kube.delete(toObjectRef(operation), operation.metadata.uid);
@@ -91,7 +91,7 @@ export function sweepOperations(
         `Deleted the operation because its ttl of ${ttl} expired. Result: ${result}`,
       );
     },
-    refuse: (store: OperationStore, operation: DefaultedOperation, problem: ValidationProblem) =>
+    onNamespaceDenied: (store: OperationStore, operation: DefaultedOperation, problem: ValidationProblem) =>
       finishOperation(
         store,
         normaliseOperation(operation),

@@ -4,49 +4,49 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ config: { "max-connections": 100, sql_mode: "ANSI" } });
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ config: { "max-connections": 100, sql_mode: "ANSI" } });
 });
 
-const config = (): MySQLClusterSpec["config"] => w.cluster().spec.config;
+const config = (): MySQLClusterSpec["config"] => harness.cluster().spec.config;
 
 /** Increments the generation, which the fake API server does not do, and lets the agents confirm it. */
-function confirmNewSpec(more: Parameters<typeof w.simulateHealthyMembers>[1] = {}): void {
-  w.applySpec(w.cluster().spec);
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, more);
+function confirmNewSpec(more: Parameters<typeof harness.simulateHealthyMembers>[1] = {}): void {
+  harness.applySpec(harness.cluster().spec);
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, more);
 }
 
 function requestReconfigure(options: NonNullable<MySQLClusterSpec["config"]>, more: object = {}): void {
-  w.createOperation("tune", { type: "reconfigure", reconfigure: { config: options }, ...more });
+  harness.createOperation("tune", { type: "reconfigure", reconfigure: { config: options }, ...more });
 }
 
 /** Runs the rolling restart to completion. */
 async function restartAll(): Promise<void> {
   for (let run = 0; run < 12; run += 1) {
-    await w.run();
-    w.syncStatefulSets();
-    if (w.agents.asked.length > 0) w.electPrimary("shop-2", 2);
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    if (harness.agents.requests.length > 0) harness.electPrimary("shop-2", 2);
   }
 }
 
 test("reconfigure applies a dynamic option online and keeps its spelling in the spec", async () => {
   requestReconfigure({ max_connections: 300 });
-  await w.run();
+  await harness.reconcile();
   expect(config()).toEqual({ "max-connections": 300, sql_mode: "ANSI" });
-  expect(w.status("tune").before).toEqual({ "max-connections": "100" });
-  w.applySpec(w.cluster().spec);
-  await w.run();
-  expect(w.getProgressMessage("tune")).toBe("Waiting for shop-0 to apply the options.");
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  expect(w.status("tune")).toMatchObject({
+  expect(harness.status("tune").before).toEqual({ "max-connections": "100" });
+  harness.applySpec(harness.cluster().spec);
+  await harness.reconcile();
+  expect(harness.getProgressMessage("tune")).toBe("Waiting for shop-0 to apply the options.");
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  expect(harness.status("tune")).toMatchObject({
     phase: "Succeeded",
     result: "Applied without a restart: max-connections 100 -> 300.",
   });
-  expect(w.steps("tune")).toEqual([
+  expect(harness.steps("tune")).toEqual([
     "set spec.config Succeeded",
     "set what goes online Succeeded",
     "restart for the rest Skipped",
@@ -55,27 +55,27 @@ test("reconfigure applies a dynamic option online and keeps its spelling in the 
 
 test("reconfigure rolls back and reports the error when mysqld rejects an option online", async () => {
   requestReconfigure({ max_connections: 300, wait_timeout: 5 });
-  await w.run();
+  await harness.reconcile();
   confirmNewSpec({ options: { refused: { wait_timeout: "Incorrect argument type." } } });
-  await w.run();
+  await harness.reconcile();
   expect(config()).toEqual({ "max-connections": 100, sql_mode: "ANSI" });
-  expect(w.status("tune")).toMatchObject({
+  expect(harness.status("tune")).toMatchObject({
     phase: "Failed",
     result:
       "mysqld on shop-0 rejected wait_timeout: Incorrect argument type. Reverted max-connections to 100, wait_timeout to (default).",
   });
-  expect(w.steps("tune").at(-1)).toBe("put spec.config back Succeeded");
+  expect(harness.steps("tune").at(-1)).toBe("put spec.config back Succeeded");
 });
 
 test("reconfigure applies a static option with a rolling restart", async () => {
   requestReconfigure({ innodb_page_cleaners: 2 });
-  await w.run();
+  await harness.reconcile();
   confirmNewSpec();
-  await w.run();
-  expect(w.steps("tune")[2]).toBe("restart for the rest Running");
-  expect(w.status("tune").phase).toBe("Running");
+  await harness.reconcile();
+  expect(harness.steps("tune")[2]).toBe("restart for the rest Running");
+  expect(harness.status("tune").phase).toBe("Running");
   await restartAll();
-  expect(w.status("tune")).toMatchObject({
+  expect(harness.status("tune")).toMatchObject({
     phase: "Succeeded",
     result: "Applied with a rolling restart: innodb_page_cleaners (default) -> 2.",
   });
@@ -83,78 +83,84 @@ test("reconfigure applies a static option with a rolling restart", async () => {
 
 test("reconfigure restarts no other instance when the first replica cannot start with the option", async () => {
   requestReconfigure({ innodb_page_cleaners: 2 });
-  await w.run();
+  await harness.reconcile();
   confirmNewSpec();
-  await w.run();
-  const [first = ""] = w.listDeleteCalls("Pod");
+  await harness.reconcile();
+  const [first = ""] = harness.listDeleteCalls("Pod");
   const name = /shop-\d/.exec(first)?.[0] ?? "";
-  w.syncStatefulSets();
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   const refused = { innodb_page_cleaners: "mysqld ended: no such thing" };
-  w.agents.members.set(name, { ...w.agents.members.get(name)!, options: { refused } });
-  await w.run();
-  expect(w.status("tune")).toMatchObject({
+  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, options: { refused } });
+  await harness.reconcile();
+  expect(harness.status("tune")).toMatchObject({
     phase: "Failed",
     result: `mysqld on ${name} rejected innodb_page_cleaners: mysqld ended: no such thing. Reverted innodb_page_cleaners to (default).`,
   });
   expect(config()).not.toHaveProperty("innodb_page_cleaners");
-  expect(w.listDeleteCalls("Pod")).toHaveLength(1);
+  expect(harness.listDeleteCalls("Pod")).toHaveLength(1);
 });
 
 test("reconfigure keeps a value that a GitOps tool wrote later, and names the tool", async () => {
   requestReconfigure({ max_connections: 300, wait_timeout: 5 });
-  await w.run();
-  w.applySpec(w.cluster().spec);
-  await w.run();
-  const stored = w.cluster();
+  await harness.reconcile();
+  harness.applySpec(harness.cluster().spec);
+  await harness.reconcile();
+  const stored = harness.cluster();
   const managedFields = [
     { manager: "argocd-controller", fieldsV1: { "f:spec": { "f:config": { "f:max-connections": {} } } } },
   ];
   const metadata = { ...stored.metadata, managedFields };
-  w.kube.put({ ...stored, metadata, spec: { config: { ...config(), "max-connections": 120 } } } as never);
-  await w.run();
-  expect(w.status("tune").result).toBe(
+  harness.kube.put({
+    ...stored,
+    metadata,
+    spec: { config: { ...config(), "max-connections": 120 } },
+  } as never);
+  await harness.reconcile();
+  expect(harness.status("tune").result).toBe(
     "argocd set spec.config.max-connections to 120 during the operation. Make the change through argocd instead. Reverted wait_timeout to (default).",
   );
   expect(config()).toEqual({ "max-connections": 120, sql_mode: "ANSI" });
 });
 
 test.each([
-  { name: "cancelled", more: {}, end: () => w.cancel("tune"), result: /^Cancelled\. Reverted / },
+  { name: "cancelled", more: {}, end: () => harness.cancel("tune"), result: /^Cancelled\. Reverted / },
   {
     name: "timed out",
     more: { timeout: "5m" },
-    end: () => void (w.nowMs += 300_000),
+    end: () => void (harness.nowMs += 300_000),
     result: /^Timed out after 5m while waiting for .* Reverted /,
   },
 ])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
   requestReconfigure({ max_connections: 300 }, more);
-  await w.run();
-  w.applySpec(w.cluster().spec);
-  await w.run();
+  await harness.reconcile();
+  harness.applySpec(harness.cluster().spec);
+  await harness.reconcile();
   end();
-  await w.run();
-  expect(w.status("tune").result).toMatch(result);
+  await harness.reconcile();
+  expect(harness.status("tune").result).toMatch(result);
   expect(config()).toEqual({ "max-connections": 100, sql_mode: "ANSI" });
 });
 
 test("a restarted controller resumes the rollback and reports the original error", async () => {
   requestReconfigure({ max_connections: 300 });
-  await w.run();
+  await harness.reconcile();
   confirmNewSpec();
-  const patch = w.kube.patch.bind(w.kube);
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { refused: { max_connections: "too many" } } });
-  w.kube.patch = async (ref, change) => {
+  const patch = harness.kube.patch.bind(harness.kube);
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, {
+    options: { refused: { max_connections: "too many" } },
+  });
+  harness.kube.patch = async (ref, change) => {
     if (ref.kind === "MySQLCluster" && "spec" in change) throw new Error("the controller ends here");
     return patch(ref, change);
   };
-  await w.run().catch(() => undefined);
+  await harness.reconcile().catch(() => undefined);
   expect(config()).toMatchObject({ "max-connections": 300 });
-  w.kube.patch = patch;
-  w.restartController();
-  await w.sweep();
-  await w.run();
-  expect(w.status("tune").result).toMatch(
+  harness.kube.patch = patch;
+  harness.restartController();
+  await harness.sweep();
+  await harness.reconcile();
+  expect(harness.status("tune").result).toMatch(
     /rejected max_connections: too many\. Reverted max-connections to 100/,
   );
   expect(config()).toMatchObject({ "max-connections": 100 });

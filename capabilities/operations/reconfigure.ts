@@ -33,16 +33,16 @@ const ROLLBACK_STEP = "put spec.config back";
 type OptionalValue = SpecConfig[string] | null;
 
 interface WriteConfig {
-  readonly do: "write";
+  readonly action: "write";
   /** A null value removes the option. */
   readonly config: Readonly<Record<string, OptionalValue>>;
   /** Set for a rollback: the outcome once the previous values are restored. */
-  readonly end?: OperationOutcome;
+  readonly finalOutcome?: OperationOutcome;
 }
 
 interface Facts extends OptionTrialFacts {
   /** The GitOps tool, if any, that manages an option which was overwritten during the operation. */
-  readonly manager?: string;
+  readonly gitOpsManager?: string;
 }
 type ReconfigureSituation = OperationSituation & Facts;
 
@@ -54,13 +54,13 @@ const buildSteps = (write: Phase, online: Phase, restart: Phase): readonly Opera
 ];
 
 export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
-  async read(context, situation) {
+  async readFacts(context, situation) {
     const option = isWritten(situation) ? listDifferingOptions(situation)[0] : undefined;
     if (option === undefined) return { optionRejection: await readOptionRejection(context, situation) };
     // The controller's cache omits managedFields, so the cluster is read from the API server.
     const stored = await context.kube.get(toObjectRef(context.cluster));
-    const manager = stored && mapFieldsToGitOpsTools(stored).get(`spec.config.${option}`);
-    return manager === undefined ? {} : { manager };
+    const gitOpsManager = stored && mapFieldsToGitOpsTools(stored).get(`spec.config.${option}`);
+    return gitOpsManager === undefined ? {} : { gitOpsManager };
   },
   begin(situation) {
     const current = getCurrentConfig(situation);
@@ -70,18 +70,18 @@ export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
     ]);
     return { steps: buildSteps("Pending", "Pending", "Pending"), before: Object.fromEntries(before) };
   },
-  next,
-  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  decideNext,
+  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    const decision = next(situation);
-    if (decision.end || decision.effect?.end) return decision;
+    const decision = decideNext(situation);
+    if (decision.finalOutcome || decision.effect?.finalOutcome) return decision;
     return rollBack(situation, decision.steps, buildCancelledOutcome("Cancelled."));
   },
-  giveUp: (situation, end) => rollBack(situation, situation.operation.status?.steps ?? [], end),
-  act: writeConfig,
+  onTimeout: (situation, end) => rollBack(situation, situation.operation.status?.steps ?? [], end),
+  applyEffect: writeConfig,
 };
 
-function next(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
+function decideNext(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
   const rollbackStep = findRecordedStep(situation, ROLLBACK_STEP);
   if (rollbackStep) return resumeRollback(situation, rollbackStep.message ?? "");
   const [changed] = listDifferingOptions(situation);
@@ -90,18 +90,20 @@ function next(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
     return blocker ? waitOrRollBack(situation, blocker) : reportSuccess(situation);
   }
   if (isWritten(situation)) return failAsOverwritten(situation, changed);
-  const effect = { do: "write", config: getRequestedConfig(situation) } as const;
+  const effect = { action: "write", config: getRequestedConfig(situation) } as const;
   return { steps: buildSteps("Running", "Pending", "Pending"), effect };
 }
 
 /** The last writer wins, so an overwritten option is not reverted. */
 function failAsOverwritten(situation: ReconfigureSituation, option: string): OperationDecision<WriteConfig> {
-  const { manager } = situation;
+  const { gitOpsManager } = situation;
   const current = getCurrentConfig(situation)[option];
   const change =
     current === undefined ? `removed spec.config.${option}` : `set spec.config.${option} to ${current}`;
-  const remedy = manager === undefined ? "" : ` Make the change through ${manager} instead.`;
-  const end = buildFailedOutcome(`${manager ?? "Another client"} ${change} during the operation.${remedy}`);
+  const remedy = gitOpsManager === undefined ? "" : ` Make the change through ${gitOpsManager} instead.`;
+  const end = buildFailedOutcome(
+    `${gitOpsManager ?? "Another client"} ${change} during the operation.${remedy}`,
+  );
   return rollBack(situation, buildSteps("Succeeded", "Failed", "Skipped"), end);
 }
 
@@ -109,12 +111,12 @@ function waitOrRollBack(
   situation: ReconfigureSituation,
   blocker: ReconfigureBlocker,
 ): OperationDecision<WriteConfig> {
-  const isOnline = blocker.at === "online";
-  const isRefused = "refused" in blocker;
+  const isOnline = blocker.stage === "online";
+  const isRefused = "rejection" in blocker;
   const phase = isRefused ? "Failed" : "Running";
   const current = buildSteps("Succeeded", isOnline ? phase : "Succeeded", isOnline ? "Pending" : phase);
   if (!isRefused) return { steps: current, waitsFor: blocker.waitsFor, awaitsRollout: !isOnline };
-  return rollBack(situation, current, buildFailedOutcome(`${blocker.refused.replace(/\.$/, "")}.`));
+  return rollBack(situation, current, buildFailedOutcome(`${blocker.rejection.replace(/\.$/, "")}.`));
 }
 
 function reportSuccess(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
@@ -129,10 +131,10 @@ function reportSuccess(situation: ReconfigureSituation): OperationDecision<Write
     unresponsive.length === 0
       ? ""
       : ` Not confirmed on ${unresponsive.map(({ name }) => name).join(", ")}, which did not respond.`;
-  const how = hadRestarts ? "with a rolling restart" : "without a restart";
+  const restartNote = hadRestarts ? "with a rolling restart" : "without a restart";
   return {
     steps: buildSteps("Succeeded", "Succeeded", hadRestarts ? "Succeeded" : "Skipped"),
-    end: buildSucceededOutcome(`Applied ${how}: ${each.join(", ")}.${unconfirmed}`),
+    finalOutcome: buildSucceededOutcome(`Applied ${restartNote}: ${each.join(", ")}.${unconfirmed}`),
   };
 }
 
@@ -175,28 +177,28 @@ function buildRollbackPatch(situation: OperationSituation): WriteConfig["config"
 function rollBack(
   situation: OperationSituation,
   current: readonly OperationStepState[],
-  end: OperationOutcome,
+  finalOutcome: OperationOutcome,
 ): OperationDecision<WriteConfig> {
   const config = buildRollbackPatch(situation);
   const options = Object.entries(config);
-  if (options.length === 0) return { steps: current, end };
+  if (options.length === 0) return { steps: current, finalOutcome };
   const reverted = options.map(([key, value]) => `${key} to ${describeValue(value)}`).join(", ");
-  const result = `${end.result} Reverted ${reverted}.`;
+  const result = `${finalOutcome.result} Reverted ${reverted}.`;
   return {
     steps: [...current, { name: ROLLBACK_STEP, phase: "Running", message: result }],
-    effect: { do: "write", config, end: { ...end, result } },
+    effect: { action: "write", config, finalOutcome: { ...finalOutcome, result } },
   };
 }
 
 /** Resumes a rollback that a controller restart interrupted. */
 function resumeRollback(situation: OperationSituation, result: string): OperationDecision<WriteConfig> {
   const { steps: current = [] } = situation.operation.status ?? {};
-  const end =
+  const finalOutcome =
     situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
   const config = buildRollbackPatch(situation);
   return Object.keys(config).length === 0
-    ? { steps: markRollbackSucceeded(current), end }
-    : { steps: current, effect: { do: "write", config, end } };
+    ? { steps: markRollbackSucceeded(current), finalOutcome }
+    : { steps: current, effect: { action: "write", config, finalOutcome } };
 }
 
 const markRollbackSucceeded = (current: readonly OperationStepState[]): readonly OperationStepState[] =>
@@ -209,17 +211,17 @@ const markRollbackSucceeded = (current: readonly OperationStepState[]): readonly
 async function writeConfig(
   { kube, cluster }: ReconcileContext,
   { operation }: ReconfigureSituation,
-  { config, end }: WriteConfig,
+  { config, finalOutcome }: WriteConfig,
 ): Promise<OperationDecision<WriteConfig> | undefined> {
   const { resourceVersion } = cluster.metadata;
   try {
     await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { config } });
-    return end && { steps: markRollbackSucceeded(operation.status?.steps ?? []), end };
+    return finalOutcome && { steps: markRollbackSucceeded(operation.status?.steps ?? []), finalOutcome };
   } catch (error) {
-    if (!isDefinitiveApiRejection(error) || end) throw error;
+    if (!isDefinitiveApiRejection(error) || finalOutcome) throw error;
     return {
       steps: buildSteps("Failed", "Skipped", "Skipped"),
-      end: buildFailedOutcome(getErrorMessage(error), "Refused"),
+      finalOutcome: buildFailedOutcome(getErrorMessage(error), "Refused"),
     };
   }
 }

@@ -22,7 +22,7 @@ const acceptsWrites = ({ members }: OperationSituation): boolean => members.lead
 
 export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.["far"] !== undefined;
 
-export const remotePromotionProcedure: OperationProcedure<object, "ask" | "stop"> = {
+export const remotePromotionProcedure: OperationProcedure<object, "request" | "stop"> = {
   begin({ cluster, members }) {
     const { source = "the other cluster", state = "", message = state } = cluster.status?.replicaOf ?? {};
     const { phase, archive } = members.leader?.site ?? {};
@@ -32,7 +32,7 @@ export const remotePromotionProcedure: OperationProcedure<object, "ask" | "stop"
           waitsFor: `this cluster to replicate from the primary of ${source}: ${message.replace(/\.$/, "")}`,
         };
   },
-  next(situation) {
+  decideNext(situation) {
     const [{ name, namespace }, source] = [
       situation.cluster.metadata,
       getPreOperationValue(situation, "far"),
@@ -40,31 +40,31 @@ export const remotePromotionProcedure: OperationProcedure<object, "ask" | "stop"
     if (acceptsWrites(situation))
       return {
         steps: buildStep("Succeeded"),
-        end: buildSucceededOutcome(
+        finalOutcome: buildSucceededOutcome(
           `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
         ),
       };
     const hint =
       "On that cluster, spec.replicaOf must refer to this cluster, and status.replicaOf shows the progress";
-    return { steps: buildStep("Running"), effect: "ask", waitsFor: `${source} to switch over. ${hint}` };
+    return { steps: buildStep("Running"), effect: "request", waitsFor: `${source} to switch over. ${hint}` };
   },
   canEndImmediately: () => true, // The request expires automatically.
   cancel: (situation) =>
     acceptsWrites(situation)
-      ? remotePromotionProcedure.next(situation)
+      ? remotePromotionProcedure.decideNext(situation)
       : {
           steps: buildStep("Skipped"),
           effect: "stop",
-          end: buildCancelledOutcome("Cancelled. The switchover request was withdrawn."),
+          finalOutcome: buildCancelledOutcome("Cancelled. The switchover request was withdrawn."),
         },
-  giveUp: () => ({ effect: "stop" }),
-  async act(context, { members: { leader } }, effect) {
+  onTimeout: () => ({ effect: "stop" }),
+  async applyEffect(context, { members: { leader } }, effect) {
     const primary = leader && createOwnPrimaryClient(context, leader.name);
     try {
-      await primary?.order({ do: "want", forMs: effect === "ask" ? PROMOTION_REQUEST_TTL_MS : 0 });
+      await primary?.order({ do: "want", forMs: effect === "request" ? PROMOTION_REQUEST_TTL_MS : 0 });
       return undefined;
     } catch (error) {
-      return effect === "ask"
+      return effect === "request"
         ? {
             steps: buildStep("Running"),
             waitsFor: `the primary to accept the request: ${getErrorMessage(error)}`,

@@ -25,18 +25,18 @@ const nameRestartStep = (name: string): string => `restart ${name}`;
 
 export const restartProcedure: OperationProcedure<object, never> = {
   begin(situation) {
-    const { all, leader } = situation.members;
+    const { all: members, leader } = situation.members;
     const targets = listTargets(situation);
-    const steps = planRollingRestart(targets, { all, primary: leader?.name }).map(
+    const steps = planRollingRestart(targets, { members, primary: leader?.name }).map(
       (step): OperationStepState => ({
-        name: step.do === "switchover" ? SWITCHOVER_STEP : nameRestartStep(step.member.name),
+        name: step.action === "switchover" ? SWITCHOVER_STEP : nameRestartStep(step.member.name),
         phase: "Pending",
       }),
     );
     const uids = targets.map(({ name, pod }): [string, string] => [name, pod?.uid ?? ""]);
     return { steps, before: { ...Object.fromEntries(uids), ...(leader && { [PRIMARY_KEY]: leader.name }) } };
   },
-  next: decide,
+  decideNext: decide,
   canEndImmediately: () => true, // Kubernetes re-creates a deleted pod.
   cancel(situation) {
     const { steps } = decide(situation);
@@ -44,7 +44,9 @@ export const restartProcedure: OperationProcedure<object, never> = {
     const all = steps.filter(({ name }) => name !== SWITCHOVER_STEP).length;
     return {
       steps,
-      end: buildCancelledOutcome(`Cancelled after restarting ${done} of ${formatCount(all, "instance")}.`),
+      finalOutcome: buildCancelledOutcome(
+        `Cancelled after restarting ${done} of ${formatCount(all, "instance")}.`,
+      ),
     };
   },
 };
@@ -80,11 +82,11 @@ function decide(situation: OperationSituation): OperationDecision<never> {
     return { name: step, phase: state.phase, message };
   });
   const inOrder = steps.flatMap(({ name: step }) => states.get(step) ?? []);
-  if (isDone) return { steps, end: buildOutcome(situation, inOrder) };
+  if (isDone) return { steps, finalOutcome: buildOutcome(situation, inOrder) };
   const pending = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
   const running = inOrder.find(({ phase }) => phase === "Running");
   const waitsFor = running?.waitsFor ?? cluster.status?.rollout?.waitingFor ?? "the next restart";
-  return { steps, restart: pending, waitsFor };
+  return { steps, instancesToRestart: pending, waitsFor };
 }
 
 /** An instance that left the cluster fails the operation if it was named, or if no other was restarted. */
@@ -115,8 +117,8 @@ function determineRestartState(
   if (uid === "" && instance.pod === undefined)
     return { phase: "Running", waitsFor: `the pod of ${name} to be created` };
   if (instance.pod?.uid === uid && !instance.pod.terminating) return { phase: "Pending" };
-  const why = describeReadinessWait(instance, situation);
-  return why === undefined ? { phase: "Succeeded" } : { phase: "Running", waitsFor: why };
+  const reason = describeReadinessWait(instance, situation);
+  return reason === undefined ? { phase: "Succeeded" } : { phase: "Running", waitsFor: reason };
 }
 
 /** A failover also completes this step, because it makes the switchover unnecessary. */

@@ -5,9 +5,9 @@ import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { restartProcedure } from "./restart";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 beforeEach(() => {
-  w = new OperationTestHarness();
+  harness = new OperationTestHarness();
 });
 
 const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
@@ -20,47 +20,55 @@ test.each<[string, Partial<DataVerificationReport>, RegExp]>([
   ],
   ["every table was skipped", { tables: 1, skipped: [SKIPPED] }, /^Nothing was compared: app.log/],
 ])("verify fails when %s", async (_, report, result) => {
-  await w.createReadyCluster();
-  w.agents.compared = { ...(w.agents.compared as DataVerificationReport), rows: 0, done: true, ...report };
-  w.createOperation("act", { type: "verify", verify: { databases: ["app"] } });
-  await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+  await harness.createReadyCluster();
+  harness.agents.verificationReport = {
+    ...(harness.agents.verificationReport as DataVerificationReport),
+    rows: 0,
+    done: true,
+    ...report,
+  };
+  harness.createOperation("act", { type: "verify", verify: { databases: ["app"] } });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
 });
 
 test("failover does not claim that an asynchronous cluster lost nothing", async () => {
-  await w.createReadyCluster({ topology: "async", failover: { auto: false } });
-  w.agents.members.delete("shop-0");
-  w.createOperation("act", { type: "failover", failover: { to: "shop-1" } });
-  await w.run();
-  w.electPrimary("shop-1", 2);
-  await w.run();
-  expect(w.status("act").result).toMatch(
+  await harness.createReadyCluster({ topology: "async", failover: { auto: false } });
+  harness.agents.members.delete("shop-0");
+  harness.createOperation("act", { type: "failover", failover: { to: "shop-1" } });
+  await harness.reconcile();
+  harness.electPrimary("shop-1", 2);
+  await harness.reconcile();
+  expect(harness.status("act").result).toMatch(
     /^shop-1 is the primary in term 2; commits that it had not received are lost/,
   );
 });
 
 test("reconfigure names an instance that has not confirmed the change", async () => {
-  await w.createReadyCluster();
-  w.createOperation("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
-  await w.run();
-  w.applySpec(w.cluster().spec);
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  w.agents.members.delete("shop-2");
-  await w.run();
-  expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not respond\.$/);
+  await harness.createReadyCluster();
+  harness.createOperation("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
+  await harness.reconcile();
+  harness.applySpec(harness.cluster().spec);
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.agents.members.delete("shop-2");
+  await harness.reconcile();
+  expect(harness.status("act").result).toMatch(/Not confirmed on shop-2, which did not respond\.$/);
 });
 
 test("unfence does not claim that a removed instance is ready", async () => {
-  await w.createReadyCluster();
-  w.createOperation("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
-  await w.run();
-  expect(w.status("act").result).toBe("shop-2 is ready again. No longer in the cluster: shop-3.");
+  await harness.createReadyCluster();
+  harness.createOperation("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
+  await harness.reconcile();
+  expect(harness.status("act").result).toBe("shop-2 is ready again. No longer in the cluster: shop-3.");
 });
 
 test("restart does not claim to have restarted a removed instance", () => {
   const status = { before: { "shop-3": "pod-uid" }, steps: [{ name: "restart shop-3", phase: "Pending" }] };
-  const { end } = restartProcedure.next({ operation: { spec: {}, status }, instances: [] } as never);
-  expect(end?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
+  const { finalOutcome } = restartProcedure.decideNext({
+    operation: { spec: {}, status },
+    instances: [],
+  } as never);
+  expect(finalOutcome?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
 });
 
 test.each([
@@ -74,23 +82,27 @@ test.each([
   ];
   const status = { before: { ...restarted, "shop-3": "old" }, steps };
   const operation = { spec: { restart: { instances } }, status };
-  const { end } = restartProcedure.next({ operation, instances: [{ name: "shop-2" }], members: {} } as never);
-  expect(end?.phase).toBe(phase);
+  const { finalOutcome } = restartProcedure.decideNext({
+    operation,
+    instances: [{ name: "shop-2" }],
+    members: {},
+  } as never);
+  expect(finalOutcome?.phase).toBe(phase);
 });
 
 test("a password rotation fails if there is no password to rotate", async () => {
-  await w.createReadyCluster();
-  w.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
-  await w.run();
-  expect(w.status("act").phase).toBe("Failed");
+  await harness.createReadyCluster();
+  harness.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
+  await harness.reconcile();
+  expect(harness.status("act").phase).toBe("Failed");
 });
 
 test("a switchover says so if a failure changed the primary instead", async () => {
-  await w.createReadyCluster();
-  w.createOperation("act", { type: "switchover" });
-  await w.run();
+  await harness.createReadyCluster();
+  harness.createOperation("act", { type: "switchover" });
+  await harness.reconcile();
   const lastFailover = { at: "", term: 2, to: "shop-1", reason: "mysqld-died", phasesMs: {} };
-  w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"], { term: 2, lastFailover });
-  await w.run();
-  expect(w.status("act").result).toMatch(/^Failed over \(mysqld-died\) from shop-0 to shop-1/);
+  harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"], { term: 2, lastFailover });
+  await harness.reconcile();
+  expect(harness.status("act").result).toMatch(/^Failed over \(mysqld-died\) from shop-0 to shop-1/);
 });

@@ -7,11 +7,11 @@ import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   putUser("api");
   putUser("web");
   putUser("own", { password: { secretName: "mine" } });
@@ -28,73 +28,73 @@ function putUser(name: string, spec: Partial<MySQLUserSpec> = {}): void {
     status,
     spec: { cluster: "shop", ...spec },
   };
-  w.kube.put(object);
+  harness.kube.put(object);
 }
 
-const find = (name: string): MySQLUser => w.kube.find<MySQLUser>(`MySQLUser retail/${name}`)!;
+const find = (name: string): MySQLUser => harness.kube.find<MySQLUser>(`MySQLUser retail/${name}`)!;
 const readRequestTime = (name: string): string | undefined =>
   find(name).metadata.annotations?.["porpoise.dev/rotate"];
 
 /** Simulates the accounts reconciler changing the password. */
 function renew(name: string): void {
   const found = find(name);
-  w.kube.put({ ...found, status: { passwordChangedAt: readRequestTime(name) } } as MySQLUser);
+  harness.kube.put({ ...found, status: { passwordChangedAt: readRequestTime(name) } } as MySQLUser);
 }
 
 test("requests each generated password once and succeeds when all have changed", async () => {
-  w.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
-  await w.run();
-  await w.run();
-  const asked = readRequestTime("api");
-  expect(asked).toBeDefined();
+  harness.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
+  await harness.reconcile();
+  await harness.reconcile();
+  const requestedAt = readRequestTime("api");
+  expect(requestedAt).toBeDefined();
   expect([readRequestTime("web"), readRequestTime("own"), readRequestTime("elsewhere")]).toEqual([
-    asked,
+    requestedAt,
     undefined,
     undefined,
   ]);
-  expect(w.getProgressMessage("act")).toBe("Waiting for new passwords for api, web.");
+  expect(harness.getProgressMessage("act")).toBe("Waiting for new passwords for api, web.");
   renew("api");
-  await w.run();
-  expect(w.getProgressMessage("act")).toBe("Waiting for new passwords for web.");
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe("Waiting for new passwords for web.");
   renew("web");
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
     result: "Rotated 2 passwords. Previous passwords remain valid during the grace period.",
   });
-  expect(readRequestTime("api")).toBe(asked);
+  expect(readRequestTime("api")).toBe(requestedAt);
 });
 
 test("discard: manual keeps the previous passwords and does not affect the next rotation", async () => {
   const kept = (): string | undefined => find("api").metadata.annotations?.["porpoise.dev/discard"];
-  w.createOperation("kept", {
+  harness.createOperation("kept", {
     type: "rotate",
     rotate: { what: "passwords", accounts: ["api"], discard: "manual" },
   });
-  await w.run();
+  await harness.reconcile();
   expect(kept()).toBe("manual");
   renew("api");
-  await w.run();
-  expect(w.status("kept").result).toBe(
+  await harness.reconcile();
+  expect(harness.status("kept").result).toBe(
     "Rotated 1 password. Previous passwords remain valid until the next password change.",
   );
-  w.createOperation("next", { type: "rotate", rotate: { what: "passwords", accounts: ["api"] } });
-  await w.run();
+  harness.createOperation("next", { type: "rotate", rotate: { what: "passwords", accounts: ["api"] } });
+  await harness.reconcile();
   expect(kept()).toBeUndefined();
 });
 
 test("rotates only the named accounts, and fails for accounts without a generated password", async () => {
-  w.createOperation("one", { type: "rotate", rotate: { what: "passwords", accounts: ["web"] } });
-  await w.run();
+  harness.createOperation("one", { type: "rotate", rotate: { what: "passwords", accounts: ["web"] } });
+  await harness.reconcile();
   expect([readRequestTime("api"), readRequestTime("web")]).toEqual([undefined, expect.any(String)]);
   renew("web");
-  await w.run();
-  expect(w.status("one").result).toBe(
+  await harness.reconcile();
+  expect(harness.status("one").result).toBe(
     "Rotated 1 password. Previous passwords remain valid during the grace period.",
   );
-  w.createOperation("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
-  await w.run();
-  expect(w.status("two")).toMatchObject({
+  harness.createOperation("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
+  await harness.reconcile();
+  expect(harness.status("two")).toMatchObject({
     phase: "Failed",
     result: "Cannot rotate app, own: only accounts of a MySQLUser with a generated password can be rotated.",
   });

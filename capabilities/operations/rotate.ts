@@ -15,10 +15,12 @@ const selectProcedure = ({ operation }: OperationSituation): OperationProcedure 
   PROCEDURES_BY_TARGET[operation.spec.rotate?.what ?? "passwords"];
 
 export const rotateProcedure: OperationProcedure = {
-  read: async (context, situation) => (await selectProcedure(situation).read?.(context, situation)) ?? {},
+  readFacts: async (context, situation) =>
+    (await selectProcedure(situation).readFacts?.(context, situation)) ?? {},
   begin: (situation) => selectProcedure(situation).begin(situation),
-  next: (situation) => selectProcedure(situation).next(situation),
+  decideNext: (situation) => selectProcedure(situation).decideNext(situation),
   canEndImmediately: () => true,
   cancel: (situation) => selectProcedure(situation).cancel(situation),
-  act: async (context, situation, effect) => selectProcedure(situation).act?.(context, situation, effect),
+  applyEffect: async (context, situation, effect) =>
+    selectProcedure(situation).applyEffect?.(context, situation, effect),
 };

@@ -19,13 +19,13 @@ import type { ObservedClusterState } from "../core/reconciler/observed";
 
 interface Facts {
   /** The rotation state of the cluster's CA. Absent if no instance has responded. */
-  readonly certificates?: ObservedClusterState["rotation"];
+  readonly rotation?: ObservedClusterState["certificateRotation"];
 }
 
 interface RenewCertificates {
-  readonly do: "renewCertificates";
-  readonly what: "ca" | "certificates";
-  readonly asked: string;
+  readonly action: "renewCertificates";
+  readonly target: "ca" | "certificates";
+  readonly requestedAt: string;
 }
 
 /** A key in `status.before`. */
@@ -37,51 +37,54 @@ const nameRotationStep = (situation: OperationSituation): string =>
   `replace the ${getRotationTarget(situation) === "ca" ? "CA" : "certificates"}`;
 
 export const certificateRotationProcedure: OperationProcedure<Facts, RenewCertificates> = {
-  read: async ({ observed: { rotation } }) => (rotation ? { certificates: rotation } : {}),
+  readFacts: async ({ observed: { certificateRotation } }) =>
+    certificateRotation ? { rotation: certificateRotation } : {},
   begin: (situation) => ({
     steps: [{ name: nameRotationStep(situation), phase: "Pending" }],
     before: { [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
   }),
-  next: decide,
+  decideNext: decide,
   canEndImmediately: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: buildCancelledOutcome("Cancelled. A rotation that has already started will still complete."),
+    finalOutcome: buildCancelledOutcome(
+      "Cancelled. A rotation that has already started will still complete.",
+    ),
   }),
-  act: (context, _, effect) => requestRotation(context, effect),
+  applyEffect: (context, _, effect) => requestRotation(context, effect),
 };
 
 function decide(situation: OperationSituation & Facts): OperationDecision<RenewCertificates> {
-  const { certificates } = situation;
-  const what = getRotationTarget(situation);
+  const { rotation } = situation;
+  const target = getRotationTarget(situation);
   const requestedAt = getPreOperationValue(situation, REQUESTED_AT_KEY) ?? "";
   const name = nameRotationStep(situation);
   const steps = [{ name, phase: "Running" }] as const;
-  if (!certificates) return { steps, waitsFor: "an instance to respond" };
-  if (!certificates.isOurs)
+  if (!rotation) return { steps, waitsFor: "an instance to respond" };
+  if (!rotation.isManagedCa)
     return {
       steps,
-      end: buildFailedOutcome(
+      finalOutcome: buildFailedOutcome(
         "The cluster's CA is not managed by Porpoise. To rotate it, update its Secret.",
       ),
     };
-  const { made, waitsFor = "new certificates" } = certificates;
-  const isNew = made[what] >= Date.parse(requestedAt);
-  if (!isNew && certificates.asked[what] < Date.parse(requestedAt))
-    return { steps, waitsFor, effect: { do: "renewCertificates", what, asked: requestedAt } };
-  if (!isNew || certificates.waitsFor !== undefined) return { steps, waitsFor };
+  const { issuedAtMs, waitsFor = "new certificates" } = rotation;
+  const isNew = issuedAtMs[target] >= Date.parse(requestedAt);
+  if (!isNew && rotation.requestedAtMs[target] < Date.parse(requestedAt))
+    return { steps, waitsFor, effect: { action: "renewCertificates", target, requestedAt } };
+  if (!isNew || rotation.waitsFor !== undefined) return { steps, waitsFor };
   const result =
-    what === "ca"
+    target === "ca"
       ? "Rotated the CA and all certificates. The previous CA remains trusted for one more day."
       : "All instances have new certificates.";
-  return { steps: [{ name, phase: "Succeeded" }], end: buildSucceededOutcome(result) };
+  return { steps: [{ name, phase: "Succeeded" }], finalOutcome: buildSucceededOutcome(result) };
 }
 
 async function requestRotation(
   { kube, namespace, name }: ReconcileContext,
-  { what, asked: requestedAt }: RenewCertificates,
+  { target, requestedAt }: RenewCertificates,
 ): Promise<undefined> {
   const ca = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.caSecret(name) };
-  const key = what === "ca" ? ANNOTATION.rotate : ANNOTATION.rotateCertificates;
+  const key = target === "ca" ? ANNOTATION.rotate : ANNOTATION.rotateCertificates;
   await kube.patch(ca, { metadata: { annotations: { [key]: requestedAt } } });
 }

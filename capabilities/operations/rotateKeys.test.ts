@@ -23,11 +23,11 @@ function buildSituation(
   const instances = keyrings.map((keyring, at) => ({
     name: `shop-${at}`,
     kind: "voter",
-    wanted: true,
+    isInSpec: true,
     pod: { uid: uids[at] },
     member: { name: `shop-${at}`, ready: true, mysqld: "running", errant: "", keyring },
   }));
-  const witness = { name: "shop-witness", kind: "witness", wanted: true, pod: { uid: "w" } };
+  const witness = { name: "shop-witness", kind: "witness", isInSpec: true, pod: { uid: "w" } };
   const steps = ["restart shop-0", "restart shop-1"].map((name) => ({ name, phase: "Pending" }));
   const before = { asked: REQUESTED_AT, "shop-0": "a", "shop-1": "b" };
   const all = [...instances, witness] as unknown as readonly ObservedInstance[];
@@ -41,22 +41,22 @@ function buildSituation(
 }
 
 test("key rotation records the request time and plans a restart of every member except the witness", () => {
-  const beginning = rotateProcedure.begin(buildSituation({}, {}, {}));
-  expect(beginning).toMatchObject({ before: { asked: REQUESTED_AT, "shop-0": "a", "shop-1": "b" } });
-  expect(JSON.stringify(beginning)).not.toContain("witness");
+  const startDecision = rotateProcedure.begin(buildSituation({}, {}, {}));
+  expect(startDecision).toMatchObject({ before: { asked: REQUESTED_AT, "shop-0": "a", "shop-1": "b" } });
+  expect(JSON.stringify(startDecision)).not.toContain("witness");
 });
 
 test("key rotation annotates the cluster, and restarts no pod until every agent has received the request", () => {
-  expect(rotateProcedure.next(buildSituation({}, {}, {}))).toMatchObject({
+  expect(rotateProcedure.decideNext(buildSituation({}, {}, {}))).toMatchObject({
     effect: { do: "renewKeys", asked: REQUESTED_AT },
   });
-  const partlyNotified = rotateProcedure.next(
+  const partlyNotified = rotateProcedure.decideNext(
     buildSituation({ annotation: REQUESTED_AT }, { asked: REQUESTED_AT }, {}),
   );
   expect(partlyNotified).toMatchObject({ waitsFor: "shop-1 to receive the rotation request" });
-  expect(partlyNotified.restart).toBeUndefined();
-  const allNotified = rotateProcedure.next(
+  expect(partlyNotified.instancesToRestart).toBeUndefined();
+  const allNotified = rotateProcedure.decideNext(
     buildSituation({ annotation: REQUESTED_AT }, { asked: REQUESTED_AT }, { asked: REQUESTED_AT }),
   );
-  expect(allNotified.restart).toEqual(["shop-0", "shop-1"]);
+  expect(allNotified.instancesToRestart).toEqual(["shop-0", "shop-1"]);
 });

@@ -20,23 +20,23 @@ import { restartProcedure } from "./restart";
 const REQUESTED_AT_KEY = "asked";
 
 interface RenewKeys {
-  readonly do: "renewKeys";
-  readonly asked: string;
+  readonly action: "renewKeys";
+  readonly requestedAt: string;
 }
 
 export const masterKeyRotationProcedure: OperationProcedure<object, RenewKeys> = {
   begin(situation) {
-    const beginning = restartProcedure.begin(asRestart(situation));
-    if ("waitsFor" in beginning) return beginning;
+    const startDecision = restartProcedure.begin(asRestart(situation));
+    if ("waitsFor" in startDecision) return startDecision;
     return {
-      ...beginning,
-      before: { ...beginning.before, [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
+      ...startDecision,
+      before: { ...startDecision.before, [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
     };
   },
-  next: decide,
+  decideNext: decide,
   canEndImmediately: () => true, // Members with old and new keys can run together.
   cancel: (situation) => restartProcedure.cancel(asRestart(situation)),
-  async act({ kube, cluster }, _, { asked: requestedAt }) {
+  async applyEffect({ kube, cluster }, _, { requestedAt }) {
     await kube.patch(toObjectRef(cluster), {
       metadata: { annotations: { [ANNOTATION.rotate]: requestedAt } },
     });
@@ -51,19 +51,22 @@ function decide(situation: OperationSituation): OperationDecision<RenewKeys> {
   if ((annotations?.[ANNOTATION.rotate] ?? "") < requestedAt)
     return {
       steps,
-      effect: { do: "renewKeys", asked: requestedAt },
+      effect: { action: "renewKeys", requestedAt },
       waitsFor: "the agents to receive the rotation request",
     };
   const members = listDataInstances(situation);
   // A pod that restarts before its agent has received the request would keep its old keys.
   const unaware = members.filter(({ member }) => (member?.keyring?.asked ?? "") < requestedAt);
   if (unaware.length > 0) return { steps, waitsFor: `${joinNames(unaware)} to receive the rotation request` };
-  const decision = restartProcedure.next(asRestart(situation));
-  if (decision.end === undefined) return decision;
+  const decision = restartProcedure.decideNext(asRestart(situation));
+  if (decision.finalOutcome === undefined) return decision;
   const unrotated = members.filter(({ member }) => (member?.keyring?.rotation ?? "") < requestedAt);
   if (unrotated.length > 0)
     return { steps: decision.steps, waitsFor: `new master keys on ${joinNames(unrotated)}` };
-  return { ...decision, end: buildSucceededOutcome(`Rotated the master keys on ${joinNames(members)}.`) };
+  return {
+    ...decision,
+    finalOutcome: buildSucceededOutcome(`Rotated the master keys on ${joinNames(members)}.`),
+  };
 }
 
 const joinNames = (members: readonly ObservedInstance[]): string =>

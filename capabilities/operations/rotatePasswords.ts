@@ -35,29 +35,29 @@ interface Facts {
 }
 
 interface RenewPasswords {
-  readonly do: "renewPasswords";
+  readonly action: "renewPasswords";
   readonly users: readonly RotatedUser[];
-  readonly asked: string;
+  readonly requestedAt: string;
   readonly discard: "auto" | "manual";
 }
 
 export const passwordRotationProcedure: OperationProcedure<Facts, RenewPasswords> = {
-  read: async (context, { operation }) => ({ users: await listUsersToRotate(context, operation) }),
+  readFacts: async (context, { operation }) => ({ users: await listUsersToRotate(context, operation) }),
   begin(situation) {
     return {
       steps: [{ name: STEP, phase: "Pending" }],
       before: { [REQUESTED_AT_KEY]: formatRfc3339(situation.now) },
     };
   },
-  next: decide,
+  decideNext: decide,
   canEndImmediately: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: buildCancelledOutcome(
+    finalOutcome: buildCancelledOutcome(
       "Cancelled. Password changes that were already requested will still complete.",
     ),
   }),
-  act: ({ kube }, _, effect) => requestNewPasswords(kube, effect),
+  applyEffect: ({ kube }, _, effect) => requestNewPasswords(kube, effect),
 };
 
 function decide(situation: OperationSituation & Facts): OperationDecision<RenewPasswords> {
@@ -69,14 +69,14 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
   if (unknown.length > 0)
     return {
       steps,
-      end: buildFailedOutcome(
+      finalOutcome: buildFailedOutcome(
         `Cannot rotate ${unknown.join(", ")}: only accounts of a MySQLUser with a generated password can be rotated.`,
       ),
     };
   if (users.length === 0)
     return {
       steps,
-      end: buildFailedOutcome(
+      finalOutcome: buildFailedOutcome(
         "No password was rotated, because the cluster has no MySQLUser with a generated password. To change any other password, edit its Secret.",
       ),
     };
@@ -88,7 +88,7 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
   if (waiting.length === 0)
     return {
       steps: [{ name: STEP, phase: "Succeeded" }],
-      end: buildSucceededOutcome(
+      finalOutcome: buildSucceededOutcome(
         `Rotated ${formatCount(users.length, "password")}. Previous passwords remain valid ${validity}.`,
       ),
     };
@@ -98,7 +98,7 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
     steps,
     waitsFor: `new passwords for ${names}${more}`,
     ...(unannotated.length > 0 && {
-      effect: { do: "renewPasswords", users: unannotated, asked: requestedAt, discard },
+      effect: { action: "renewPasswords", users: unannotated, requestedAt, discard },
     }),
   };
 }
@@ -124,7 +124,7 @@ async function listUsersToRotate(
 
 async function requestNewPasswords(
   kube: KubeClient,
-  { users, asked: requestedAt, discard }: RenewPasswords,
+  { users, requestedAt, discard }: RenewPasswords,
 ): Promise<undefined> {
   const annotations = {
     [ANNOTATION.rotate]: requestedAt,

@@ -36,7 +36,7 @@ export const SCHEMA_CHECK_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND],
     verbs: ["get", "create", "delete"],
-    why: "creates and removes the temporary account that reads the schema before a major upgrade",
+    reason: "creates and removes the temporary account that reads the schema before a major upgrade",
   },
 ];
 
@@ -46,14 +46,14 @@ export interface UpgradeRequest extends Pick<SchemaCheckTarget, "operation"> {
 }
 
 /** Allows for a registry outage, or for an autoscaler to add a node. */
-const START_PATIENCE_MS = 300_000;
+const START_TIMEOUT_MS = 300_000;
 
 async function resolveTarget(
   { kube, cluster: current, settings }: ReconcileContext,
   { spec, operation }: UpgradeRequest,
 ): Promise<SchemaCheckTarget | { readonly fault: string }> {
   const cluster = { ...current, spec };
-  const engine = settings.engineRepository ?? settings.images.engine;
+  const engine = settings.mysqlRepository ?? settings.images.engine;
   const found =
     spec.image === undefined && spec.imageCatalog !== undefined
       ? resolveCatalogImage(cluster, (await findImageCatalog({ kube, cluster })).images)
@@ -97,25 +97,27 @@ async function trackJob(
 ): Promise<UpgradeCheckState> {
   const running = { waitsFor: `Job ${input.name} to check the schema` };
   if (job.metadata.deletionTimestamp !== undefined) return running;
-  const { seen } = await observeJob(kube, job, { at: input, now });
-  const wantedUser = buildSchemaCheckUser(cluster, job);
-  const user = await kube.get<typeof wantedUser>(toObjectRef(wantedUser));
-  if (seen.is === "done" || seen.is === "failed") {
+  const { jobState } = await observeJob(kube, job, { jobRef: input, now });
+  const desiredUser = buildSchemaCheckUser(cluster, job);
+  const user = await kube.get<typeof desiredUser>(toObjectRef(desiredUser));
+  if (jobState.kind === "done" || jobState.kind === "failed") {
     if (user) await kube.delete(toObjectRef(user));
-    return seen.is === "done" ? readResult(input, seen.result) : reportFailure(input, seen.why);
+    return jobState.kind === "done"
+      ? readResult(input, jobState.result)
+      : reportFailure(input, jobState.cause);
   }
-  if (!user) await kube.create(wantedUser);
-  if (seen.is === "running") return running;
-  if (seen.pod === undefined) await ensureJobDependencies(kube, job, input);
-  const waitsFor = describeUserWait(user) ?? seen.why;
-  if (!seen.isHindered || !isOverdue(job, now)) return { waitsFor };
+  if (!user) await kube.create(desiredUser);
+  if (jobState.kind === "running") return running;
+  if (jobState.pod === undefined) await ensureJobDependencies(kube, job, input);
+  const waitsFor = describeUserWait(user) ?? jobState.cause;
+  if (!jobState.isBlocked || !isOverdue(job, now)) return { waitsFor };
   // The operation ends here, whereas a direct edit proceeds if the Job starts after all.
   if (operation !== undefined) await removeJob(kube, input);
   return reportFailure(input, `it has not started, and needs ${waitsFor}`);
 }
 
 const isOverdue = ({ metadata }: Job, now: Date): boolean =>
-  now.getTime() - Date.parse(metadata.creationTimestamp ?? "") >= START_PATIENCE_MS;
+  now.getTime() - Date.parse(metadata.creationTimestamp ?? "") >= START_TIMEOUT_MS;
 
 function describeUserWait(user: ReturnType<typeof buildSchemaCheckUser> | undefined): string | undefined {
   const ready = user?.status?.conditions?.find(({ type }) => type === "Ready");
@@ -123,8 +125,8 @@ function describeUserWait(user: ReturnType<typeof buildSchemaCheckUser> | undefi
   return `MySQLUser ${user.metadata.name} to become ready: ${ready.message.replace(/\.$/, "")}`;
 }
 
-const reportFailure = ({ name }: BackupJobInput, why: string): UpgradeCheckState => ({
-  problems: [`Job ${name} could not check the schema: ${ensureFullStop(why)}`],
+const reportFailure = ({ name }: BackupJobInput, reason: string): UpgradeCheckState => ({
+  problems: [`Job ${name} could not check the schema: ${ensureFullStop(reason)}`],
 });
 
 function readResult(input: BackupJobInput, message: object): UpgradeCheckState {

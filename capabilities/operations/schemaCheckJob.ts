@@ -61,7 +61,7 @@ export function buildSchemaCheckInput(
     owner: buildClusterOwnerReference(cluster),
     command: "upgrade-check",
     config,
-    store: { place: {} },
+    store: { location: {} },
     deadlineSeconds: DEADLINE_SECONDS,
   };
 }
@@ -77,7 +77,7 @@ export function buildSchemaCheckJob(
     cluster: overrideClusterImage(cluster, target.image),
     settings,
     resources: BACKUP_JOB_RESOURCES,
-    data: { name: "scratch", emptyDir: {} },
+    dataVolume: { name: "scratch", emptyDir: {} },
     dataPath: POD_PATHS.data,
     secrets: [mountReadOnly(login, BACKUP_POD_PATHS.login)],
   });

@@ -21,11 +21,11 @@ let harness: OperationTestHarness;
 let lastRequest: WriterRoleRequest | undefined;
 
 async function reconcileWith(skip: TransactionSkipReport): Promise<void> {
-  harness.agents.onSite = (_, request) => {
+  harness.agents.onSiteCommand = (_, request) => {
     lastRequest = request;
     return { status, gtids: "", missing: 0, skip };
   };
-  await harness.run();
+  await harness.reconcile();
 }
 
 beforeEach(async () => {
@@ -41,7 +41,7 @@ beforeEach(async () => {
   const replicaOf = { endpoints: [{ host: "db" }], secretName: "old", exclude: { tables: ["a.cache"] } };
   harness.applySpec({ ...harness.cluster().spec, replicaOf });
   harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site: status });
-  await harness.run();
+  await harness.reconcile();
   harness.createOperation("act", { type: "skip", skip: { gtid, replaceWith: ["DROP TABLE a.t"] } });
   await reconcileWith({ state: "running" });
 });
@@ -72,10 +72,10 @@ test.each<[TransactionSkipReport, string, string]>([
 });
 
 test("fails with a remedy when the agent is too old", async () => {
-  harness.agents.onSite = () => {
+  harness.agents.onSiteCommand = () => {
     throw new AgentTooOldError("too old");
   };
-  await harness.run();
+  await harness.reconcile();
   expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: expect.stringContaining("spec.update.agent: now"),

@@ -27,7 +27,7 @@ const buildStep = (phase: OperationStepState["phase"]): readonly OperationStepSt
 const waitFor = (waitsFor: string): Decision => ({ steps: buildStep("Running"), waitsFor });
 const refuse = (cause: string): Decision => ({
   steps: buildStep("Skipped"),
-  end: buildFailedOutcome(`Nothing was skipped: ${cause}.`, "Refused"),
+  finalOutcome: buildFailedOutcome(`Nothing was skipped: ${cause}.`, "Refused"),
 });
 
 const poll = ({ cluster }: OperationSituation): Decision =>
@@ -47,11 +47,11 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
     leader
       ? { steps: buildStep("Pending"), before: { failedGtid: leader.site?.failedGtid ?? "" } }
       : { waitsFor: "this cluster to have a primary" },
-  next: poll,
+  decideNext: poll,
   cancel: poll,
   canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
-  giveUp: (_, end) => ({ end: { ...end, result: `${end.result} ${UNKNOWN_OUTCOME}` } }),
-  async act(context, situation) {
+  onTimeout: (_, end) => ({ finalOutcome: { ...end, result: `${end.result} ${UNKNOWN_OUTCOME}` } }),
+  async applyEffect(context, situation) {
     const { metadata, spec } = situation.operation;
     const { leader } = situation.members;
     const mayStart = spec.cancel !== true;
@@ -59,7 +59,10 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
     const unanswered = (waitsFor: string): Decision =>
       mayStart
         ? waitFor(waitsFor)
-        : { steps: buildStep("Skipped"), end: buildCancelledOutcome(`Cancelled. ${UNKNOWN_OUTCOME}`) };
+        : {
+            steps: buildStep("Skipped"),
+            finalOutcome: buildCancelledOutcome(`Cancelled. ${UNKNOWN_OUTCOME}`),
+          };
     const primary = leader && createOwnPrimaryClient(context, leader.name);
     try {
       const response = await primary?.order({
@@ -88,7 +91,7 @@ function evaluateReport(
   const { gtid, statements } = readParameters(situation);
   const succeed = (result: string): Decision => ({
     steps: buildStep("Succeeded"),
-    end: buildSucceededOutcome(`${result} Run a verify operation before the cutover.`),
+    finalOutcome: buildSucceededOutcome(`${result} Run a verify operation before the cutover.`),
   });
   const action =
     statements.length === 0
@@ -97,7 +100,10 @@ function evaluateReport(
   switch (state) {
     case "waiting":
       return situation.operation.spec.cancel === true
-        ? { steps: buildStep("Skipped"), end: buildCancelledOutcome("Cancelled. Nothing was skipped.") }
+        ? {
+            steps: buildStep("Skipped"),
+            finalOutcome: buildCancelledOutcome("Cancelled. Nothing was skipped."),
+          }
         : waitFor(detail);
     case "running":
       return waitFor(`the primary to commit ${gtid}`);
@@ -106,7 +112,7 @@ function evaluateReport(
     case "failed":
       return {
         steps: buildStep("Failed"),
-        end: buildFailedOutcome(
+        finalOutcome: buildFailedOutcome(
           `The replacement failed with ${detail}. Replication is still stopped at ${gtid}.`,
         ),
       };

@@ -34,7 +34,7 @@ export interface OperationStepState {
 export interface OperationOutcome {
   readonly phase: "Succeeded" | "Failed" | "Cancelled";
   /** The reason of the Failed condition. */
-  readonly why?: "Refused" | "TimedOut" | "Cancelled" | "ClusterMissing" | "Error";
+  readonly reason?: "Refused" | "TimedOut" | "Cancelled" | "ClusterMissing" | "Error";
   /** The text of `status.result`, as complete sentences. */
   readonly result: string;
 }
@@ -61,13 +61,14 @@ export const isTimedByProgress = ({ spec, status }: DefaultedOperation): boolean
  */
 export function computeOperationDeadline(operation: DefaultedOperation): {
   readonly atMs: number;
-  readonly limit: string;
+  readonly timeoutText: string;
 } {
   const { metadata, spec, status = {} } = operation;
   const start = spec.at === "window" ? status.startTime : metadata.creationTimestamp;
   const startMs = Date.parse(start ?? "") || Infinity;
   const timeout = getOperationTimeout(spec);
-  if (!isTimedByProgress(operation)) return { atMs: startMs + parseDurationMs(timeout), limit: timeout };
+  if (!isTimedByProgress(operation))
+    return { atMs: startMs + parseDurationMs(timeout), timeoutText: timeout };
   const times = [
     status.startTime,
     status.lastProgress?.time,
@@ -77,8 +78,8 @@ export function computeOperationDeadline(operation: DefaultedOperation): {
     Math.max(startMs, ...times.map((time) => Date.parse(time ?? "") || 0)) + parseDurationMs(timeout);
   const latestMs = startMs + parseDurationMs(MAX_OPERATION_TIMEOUT);
   return stallsAtMs < latestMs
-    ? { atMs: stallsAtMs, limit: `${timeout} without progress` }
-    : { atMs: latestMs, limit: MAX_OPERATION_TIMEOUT };
+    ? { atMs: stallsAtMs, timeoutText: `${timeout} without progress` }
+    : { atMs: latestMs, timeoutText: MAX_OPERATION_TIMEOUT };
 }
 
 export const hasOperationTimedOut = (operation: DefaultedOperation, now: Date): boolean =>
@@ -132,7 +133,7 @@ export function updateOperationSteps(
 /** Running steps succeed or fail with the operation, and pending steps are skipped. */
 export function buildFinishedOperationStatus(
   status: OperationStatus,
-  { phase, why = "Error", result }: OperationOutcome,
+  { phase, reason = "Error", result }: OperationOutcome,
   now: Date,
 ): OperationStatus {
   const text = result.slice(0, 4_000);
@@ -152,7 +153,7 @@ export function buildFinishedOperationStatus(
     status,
     [
       { ...complete, reason: isDone ? HEALTHY_REASON : "NotDone" },
-      { ...failed, reason: isDone ? HEALTHY_REASON : why },
+      { ...failed, reason: isDone ? HEALTHY_REASON : reason },
     ],
     now,
   );
@@ -205,6 +206,6 @@ function mergeConditions(
   updates: readonly ConditionUpdate[],
   now: Date,
 ): OperationStatus["conditions"] {
-  const known = conditions as readonly StatusCondition[];
-  return updates.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+  const existing = conditions as readonly StatusCondition[];
+  return updates.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
 }

@@ -21,7 +21,7 @@ import { toObjectRef } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/reconciler/context";
 
 interface WriteStopped {
-  readonly do: "write";
+  readonly action: "write";
   readonly stopped: boolean;
 }
 
@@ -40,13 +40,15 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
     { name: waitStep, phase: then },
   ];
 
-  function next(situation: OperationSituation): OperationDecision<WriteStopped> {
+  function decideNext(situation: OperationSituation): OperationDecision<WriteStopped> {
     const { cluster } = situation;
     if (isStopRequested(cluster) !== stopped) {
       if (findRecordedStep(situation, writeStep)?.phase !== "Succeeded")
-        return { steps: steps("Running", "Pending"), effect: { do: "write", stopped } };
-      const end = buildFailedOutcome(`Another client set spec.stopped to ${!stopped} during the operation.`);
-      return { steps: steps("Succeeded", "Failed"), end };
+        return { steps: steps("Running", "Pending"), effect: { action: "write", stopped } };
+      const finalOutcome = buildFailedOutcome(
+        `Another client set spec.stopped to ${!stopped} during the operation.`,
+      );
+      return { steps: steps("Succeeded", "Failed"), finalOutcome };
     }
     const waitsFor = stopped ? describeStopWait(situation) : describeStartWait(situation);
     if (waitsFor !== undefined) return { steps: steps("Succeeded", "Running"), waitsFor };
@@ -56,7 +58,7 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
     const result = stopped
       ? "Stopped the cluster. Its pods were deleted, and its volumes are kept."
       : `Started the cluster${primaryNote}.`;
-    return { steps: steps("Succeeded", "Succeeded"), end: buildSucceededOutcome(result) };
+    return { steps: steps("Succeeded", "Succeeded"), finalOutcome: buildSucceededOutcome(result) };
   }
 
   /**
@@ -67,32 +69,32 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
     const isServing = wasStopped && situation.members.writer !== undefined;
     return isStopRequested(situation.cluster) === wasStopped || isServing
       ? undefined
-      : { do: "write", stopped: wasStopped };
+      : { action: "write", stopped: wasStopped };
   }
 
   return {
-    alsoWhileStopped: true,
+    runsWhileStopped: true,
     begin({ cluster }) {
       return { steps: steps("Pending", "Pending"), before: { stopped: String(isStopRequested(cluster)) } };
     },
-    next,
-    canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+    decideNext,
+    canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
     cancel(situation) {
-      const decision = next(situation);
-      if (decision.end) return decision;
+      const decision = decideNext(situation);
+      if (decision.finalOutcome) return decision;
       const effect = planRevert(situation);
       const outcome = effect ? `spec.stopped was reverted to ${!stopped}` : "spec.stopped was left unchanged";
       return {
         steps: decision.steps,
         ...(effect && { effect }),
-        end: buildCancelledOutcome(`Cancelled: ${outcome}.`),
+        finalOutcome: buildCancelledOutcome(`Cancelled: ${outcome}.`),
       };
     },
-    giveUp(situation) {
+    onTimeout(situation) {
       const effect = planRevert(situation);
       return effect ? { effect } : {};
     },
-    act: (context, _, effect) => writeStopped(context, effect),
+    applyEffect: (context, _, effect) => writeStopped(context, effect),
   };
 }
 
@@ -115,7 +117,7 @@ function describeStartWait(situation: OperationSituation): string | undefined {
   const { writer, all } = situation.members;
   if (!writer) return "a primary";
   const missing = all.map((one) => describeReadinessWait(one, situation));
-  return missing.find((why) => why !== undefined);
+  return missing.find((reason) => reason !== undefined);
 }
 
 export const stopClusterProcedure = createProcedure(true);

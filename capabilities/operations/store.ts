@@ -33,8 +33,8 @@ export type OperationValidator = (
 ) => readonly ValidationProblem[];
 
 export interface OperationDependencies {
-  readonly open: OpenRecordIndex<MySQLOperation>;
-  readonly rules: OperationValidator;
+  readonly openRecords: OpenRecordIndex<MySQLOperation>;
+  readonly validate: OperationValidator;
   /** An operation type without a procedure is rejected as unsupported. */
   readonly procedures: ProceduresByOperationType;
 }
@@ -43,7 +43,7 @@ export type OperationStore = ClusterRecordStore<DefaultedOperation>;
 
 export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
   kind: MYSQLOPERATION_KIND,
-  isEnded: isOperationFinished,
+  isFinished: isOperationFinished,
   isDisruptive: true,
   isExpired: (operation, now) => isOperationExpired(normaliseOperation(operation), now),
   getOutcomeDetails: ({ status }) => ({ endTime: status?.completionTime }),
@@ -52,7 +52,7 @@ export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
       { observedGeneration: metadata.generation },
       {
         phase: phase === "Succeeded" || phase === "Cancelled" ? phase : "Failed",
-        why: "Refused",
+        reason: "Refused",
         result: message,
       },
       now,
@@ -60,20 +60,20 @@ export const OPERATION_RECORD_KIND: RecordKindDefinition<MySQLOperation> = {
   trim: (object) => trimToOperationSummary(object as KubeObject),
 };
 
-export const OPERATION_RBAC_RIGHTS: readonly RbacPermission[] = [
+export const OPERATION_PERMISSIONS: readonly RbacPermission[] = [
   REQUEST_HISTORY_PERMISSION,
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
     verbs: ["get", "list", "watch", "patch", "delete"],
-    why: "runs operations and deletes them when their `ttl` expires",
+    reason: "runs operations and deletes them when their `ttl` expires",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
-    part: "status",
+    subresource: "status",
     verbs: ["patch"],
-    why: "reports the progress and result of operations",
+    reason: "reports the progress and result of operations",
   },
 ];
 

@@ -32,7 +32,7 @@ const OPEN_STEP = "open";
 const TRANSFER_TIMEOUT_MS = 30_000;
 
 interface Transfer {
-  readonly do: "transfer";
+  readonly action: "transfer";
   readonly from: ObservedInstance;
   readonly to?: string;
 }
@@ -46,18 +46,20 @@ export const switchoverProcedure: OperationProcedure<object, Transfer> = {
     ];
     return { steps, before: buildLeadershipRecord(leader) };
   },
-  next(situation) {
+  decideNext(situation) {
     const decision = decide(situation);
-    return decision.end || !isTransferInProgress(situation) ? decision : { ...decision, handsOver: true };
+    return decision.finalOutcome || !isTransferInProgress(situation)
+      ? decision
+      : { ...decision, isSwitchingOver: true };
   },
-  canEndImmediately: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
     if (findRecordedStep(situation, TRANSFER_STEP)?.phase !== "Pending")
-      return switchoverProcedure.next(situation);
-    const end = buildCancelledOutcome("Cancelled before the switchover started.");
-    return { steps: situation.operation.status?.steps ?? [], end };
+      return switchoverProcedure.decideNext(situation);
+    const finalOutcome = buildCancelledOutcome("Cancelled before the switchover started.");
+    return { steps: situation.operation.status?.steps ?? [], finalOutcome };
   },
-  async act(context, situation, effect) {
+  async applyEffect(context, situation, effect) {
     return handleTransferResult(situation, await requestTransfer(context, situation, effect));
   },
 };
@@ -96,20 +98,20 @@ function awaitNewPrimary(situation: OperationSituation, primary: MemberStatus): 
   };
   if (measureMsSinceRequest(situation) < TRANSFER_TIMEOUT_MS) return waiting;
   const result = `${primary.name} accepted the switchover but is still the primary ${formatTermPhrase(primary)} (${primary.phase}).`;
-  return { ...waiting, end: buildFailedOutcome(result) };
+  return { ...waiting, finalOutcome: buildFailedOutcome(result) };
 }
 
 function planTransfer(situation: OperationSituation, primary: MemberStatus): OperationDecision<Transfer> {
   const leader = situation.instances.find(({ name }) => name === primary.name);
   if (!leader)
     return { steps: buildSteps("Running", "Pending"), waitsFor: `the pod of ${primary.name} to be found` };
-  const { settling } = situation;
-  if (settling !== undefined && findRecordedStep(situation, TRANSFER_STEP)?.phase === "Pending")
-    return { steps: buildSteps("Pending", "Pending"), waitsFor: settling };
+  const { pendingDisruption } = situation;
+  if (pendingDisruption !== undefined && findRecordedStep(situation, TRANSFER_STEP)?.phase === "Pending")
+    return { steps: buildSteps("Pending", "Pending"), waitsFor: pendingDisruption };
   const { to } = situation.operation.spec.switchover ?? {};
   return {
     steps: buildSteps("Running", "Pending", findRecordedStep(situation, TRANSFER_STEP)?.message),
-    effect: { do: "transfer", from: leader, ...(to !== undefined && { to }) },
+    effect: { action: "transfer", from: leader, ...(to !== undefined && { to }) },
   };
 }
 
@@ -133,10 +135,10 @@ function evaluateNewPrimary(
   const { to } = situation.operation.spec.switchover ?? {};
   const isExpected = to === undefined ? primary.name !== from : primary.name === to;
   if (isExpected) {
-    const what = `${describeChangeOfPrimary(primary)} from ${from} to ${primary.name} ${formatTermPhrase(primary)}`;
+    const summary = `${describeChangeOfPrimary(primary)} from ${from} to ${primary.name} ${formatTermPhrase(primary)}`;
     return {
       steps: buildSteps("Succeeded", "Succeeded", getInterruptedWork(situation)),
-      end: buildSucceededOutcome(`${what}${describeElectionTime(primary)}.`),
+      finalOutcome: buildSucceededOutcome(`${summary}${describeElectionTime(primary)}.`),
     };
   }
   const winner = primary.name === from ? `${from} was re-elected` : `${primary.name} was elected`;
@@ -144,7 +146,7 @@ function evaluateNewPrimary(
   const before = `The switchover that started in term ${getPreOperationValue(situation, "term") ?? 0} failed`;
   return {
     steps: buildSteps("Succeeded", "Failed", getInterruptedWork(situation)),
-    end: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${wanted}.`),
+    finalOutcome: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${wanted}.`),
   };
 }
 
@@ -155,14 +157,14 @@ function describeElectionTime(primary: MemberStatus): string {
 }
 
 type TransferResult =
-  | { readonly accepted: true; readonly loses?: string }
+  | { readonly accepted: true; readonly interruptedWork?: string }
   | {
       readonly accepted: false;
-      readonly why: string;
+      readonly reason: string;
       /** Whether the agent responded. */
-      readonly heard: boolean;
+      readonly hasResponded: boolean;
       /** The primary postponed the switchover and has not changed anything yet. */
-      readonly waits?: true;
+      readonly isPostponed?: true;
     };
 
 async function requestTransfer(
@@ -173,15 +175,15 @@ async function requestTransfer(
   const { credentials } = context.observed;
   const address = getAgentAddress(context, from);
   if (!credentials || !address)
-    return { accepted: false, heard: false, why: `${from.name} has no IP address` };
+    return { accepted: false, hasResponded: false, reason: `${from.name} has no IP address` };
   const reason = `MySQLOperation ${operation.metadata.name}`;
   const wanted = { reason, spare: true, ...(to !== undefined && { to }) };
   try {
     const answer = await context.agents.transfer(address, credentials, wanted);
-    if (answer.accepted) return { accepted: true, loses: answer.loses };
-    return { accepted: false, heard: true, why: answer.reason, waits: answer.waits };
+    if (answer.accepted) return { accepted: true, interruptedWork: answer.loses };
+    return { accepted: false, hasResponded: true, reason: answer.reason, isPostponed: answer.waits };
   } catch (error) {
-    return { accepted: false, heard: false, why: getErrorMessage(error) };
+    return { accepted: false, hasResponded: false, reason: getErrorMessage(error) };
   }
 }
 
@@ -190,24 +192,25 @@ function handleTransferResult(
   answer: TransferResult,
 ): OperationDecision<Transfer> {
   if (answer.accepted) {
-    const message = answer.loses === undefined ? undefined : `Interrupted: ${answer.loses}`;
+    const message =
+      answer.interruptedWork === undefined ? undefined : `Interrupted: ${answer.interruptedWork}`;
     return { steps: buildSteps("Succeeded", "Running", message), waitsFor: "a new primary" };
   }
-  if (answer.waits)
+  if (answer.isPostponed)
     return {
       steps: buildSteps("Pending", "Pending"),
-      waitsFor: `a safe point to switch over: ${answer.why}`,
+      waitsFor: `a safe point to switch over: ${answer.reason}`,
     };
   // If an earlier request got no response, a rejection may only mean that the transfer is already in
   // progress.
   const hadNoResponse = findRecordedStep(situation, TRANSFER_STEP)?.message !== undefined;
-  if (answer.heard && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
+  if (answer.hasResponded && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
     return {
-      steps: buildSteps("Failed", "Skipped", answer.why),
-      end: buildFailedOutcome(`${answer.why}.`, "Refused"),
+      steps: buildSteps("Failed", "Skipped", answer.reason),
+      finalOutcome: buildFailedOutcome(`${answer.reason}.`, "Refused"),
     };
   return {
-    steps: buildSteps("Running", "Pending", answer.why),
-    waitsFor: `the primary to confirm the switchover: ${answer.why}`,
+    steps: buildSteps("Running", "Pending", answer.reason),
+    waitsFor: `the primary to confirm the switchover: ${answer.reason}`,
   };
 }

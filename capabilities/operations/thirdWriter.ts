@@ -25,27 +25,31 @@ export async function findCompetingWriter(
   // An annotation in a namespace that this cluster does not allow must not be able to block its recovery.
   const isRival = (one: KubeObject): boolean =>
     (successor !== undefined && listClusterIds(one).includes(successor)) ||
-    (readForcedTakeover(one)?.former === writer && !findAccessDenial(one, "reference", cluster));
-  const rival = (await listClusterMetadata(kube)).find(
+    (readForcedTakeover(one)?.formerWriterId === writer && !findAccessDenial(one, "reference", cluster));
+  const competingWriter = (await listClusterMetadata(kube)).find(
     (one) => formatQualifiedName(one) !== formatQualifiedName(cluster) && isRival(one),
   );
-  return rival && formatRejection(formatQualifiedName(rival), "it");
+  return competingWriter && formatRejection(formatQualifiedName(competingWriter), "it");
 }
 
 function findWriterNamedBySource(
-  own: MySQLCluster,
-  { cluster: source, answers, far }: SourceClusterState,
+  localCluster: MySQLCluster,
+  { cluster: source, memberStatuses, remoteResponse }: SourceClusterState,
   successor: string | undefined,
 ): string | undefined {
-  if (!source) return far?.status === undefined ? undefined : successor;
+  if (!source) return remoteResponse?.status === undefined ? undefined : successor;
   const followed = resolveClusterReference(source, source.spec.replicaOf);
   const named = [
-    readForcedDemotion(source)?.by,
+    readForcedDemotion(source)?.writerName,
     followed && formatQualifiedName({ metadata: followed }),
-    ...answers.map(({ site }) => site?.writer),
+    ...memberStatuses.map(({ site }) => site?.writer),
     successor,
   ];
-  const pair = [formatQualifiedName(own), ...listClusterIds(own), ...listClusterIds(source)];
+  const pair = [
+    formatQualifiedName(localCluster),
+    ...listClusterIds(localCluster),
+    ...listClusterIds(source),
+  ];
   return named.find((writer) => writer !== undefined && !pair.includes(writer));
 }
 

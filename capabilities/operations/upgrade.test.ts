@@ -4,21 +4,21 @@ import type { MemberStatus } from "../../api/wire/memberStatus";
 import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ image: "corp/mysql:9.7.4" });
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ image: "corp/mysql:9.7.4" });
 });
 
 const requestUpgrade = (more: object = {}): void =>
-  w.createOperation("up", {
+  harness.createOperation("up", {
     type: "upgrade",
     upgrade: { version: "9.7.5", image: "corp/mysql:9.7.5" },
     ...more,
   });
-const spec = () => ({ version: w.cluster().spec.version, image: w.cluster().spec.image });
-const restarted = () => w.listDeleteCalls("Pod").map((call) => /shop-\d/.exec(call)?.[0]);
+const spec = () => ({ version: harness.cluster().spec.version, image: harness.cluster().spec.image });
+const restarted = () => harness.listDeleteCalls("Pod").map((call) => /shop-\d/.exec(call)?.[0]);
 
 /** Runs the controller, Kubernetes and the agents in turn. A requested switchover always succeeds. */
 async function advance(
@@ -26,27 +26,27 @@ async function advance(
   overrideStatus: (name: string) => Partial<MemberStatus> = () => ({}),
 ): Promise<void> {
   for (let run = 0; run < runs; run += 1) {
-    await w.run();
-    w.syncStatefulSets();
-    const leader = w.agents.asked.includes("transfer shop-0") ? "shop-1" : "shop-0";
-    w.simulateHealthyMembers([leader, ...SAMPLE_VOTER_NAMES.filter((name) => name !== leader)]);
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    const leader = harness.agents.requests.includes("transfer shop-0") ? "shop-1" : "shop-0";
+    harness.simulateHealthyMembers([leader, ...SAMPLE_VOTER_NAMES.filter((name) => name !== leader)]);
     for (const name of SAMPLE_VOTER_NAMES) {
-      const member = w.agents.members.get(name)!;
-      w.agents.members.set(name, { ...member, mysqlVersion: "9.7.5", ...overrideStatus(name) });
+      const member = harness.agents.members.get(name)!;
+      harness.agents.members.set(name, { ...member, mysqlVersion: "9.7.5", ...overrideStatus(name) });
     }
   }
 }
 
 test("upgrade sets the version and image, restarts the former primary last, and succeeds when all instances run it", async () => {
   requestUpgrade();
-  await w.run();
-  await w.run();
+  await harness.reconcile();
+  await harness.reconcile();
   expect(spec()).toEqual({ version: "9.7.5", image: "corp/mysql:9.7.5" });
-  expect(w.status("up").before).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
-  w.applySpec(w.cluster().spec);
+  expect(harness.status("up").before).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
+  harness.applySpec(harness.cluster().spec);
   await advance(12);
   expect(restarted()).toEqual(["shop-2", "shop-1", "shop-0"]);
-  expect(w.status("up")).toMatchObject({
+  expect(harness.status("up")).toMatchObject({
     phase: "Succeeded",
     result: "Every instance now runs MySQL 9.7.5 (previously 9.7).",
   });
@@ -54,41 +54,41 @@ test("upgrade sets the version and image, restarts the former primary last, and 
 
 test("upgrade rolls back when the first instance fails to start, and restarts only that instance again", async () => {
   requestUpgrade();
-  await w.run();
-  await w.run();
-  w.applySpec(w.cluster().spec);
+  await harness.reconcile();
+  await harness.reconcile();
+  harness.applySpec(harness.cluster().spec);
   const cause = "mysqld ended while starting: unknown variable";
   const overrideStatus = (name: string): Partial<MemberStatus> =>
     name === "shop-2" &&
-    w.kube.find("Pod retail/shop-2-0")?.metadata.annotations?.["porpoise.dev/revision"] !== first
+    harness.kube.find("Pod retail/shop-2-0")?.metadata.annotations?.["porpoise.dev/revision"] !== first
       ? { ready: false, mysqld: "down", cause }
       : {};
-  const first = w.kube.find("Pod retail/shop-2-0")?.metadata.annotations?.["porpoise.dev/revision"];
+  const first = harness.kube.find("Pod retail/shop-2-0")?.metadata.annotations?.["porpoise.dev/revision"];
   await advance(4, overrideStatus);
-  expect(w.status("up").phase).toBe("Running");
-  w.nowMs += 60_000;
+  expect(harness.status("up").phase).toBe("Running");
+  harness.nowMs += 60_000;
   await advance(2, overrideStatus);
-  expect(w.status("up")).toMatchObject({
+  expect(harness.status("up")).toMatchObject({
     phase: "Failed",
     result: `shop-2 failed to start: ${cause}. Reverted spec.version to 9.7 and spec.image to corp/mysql:9.7.4.`,
   });
-  expect(w.steps("up").at(-1)).toBe("put spec.version back Succeeded");
+  expect(harness.steps("up").at(-1)).toBe("put spec.version back Succeeded");
   expect(spec()).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
-  w.applySpec(w.cluster().spec);
+  harness.applySpec(harness.cluster().spec);
   await advance(6, overrideStatus);
   expect(restarted()).toEqual(["shop-2", "shop-2"]);
-  expect(w.cluster().status?.phase).toBe("Ready");
+  expect(harness.cluster().status?.phase).toBe("Ready");
 });
 
 test("upgrade rolls back when it is cancelled before the primary is upgraded", async () => {
   requestUpgrade();
-  await w.run();
-  await w.run();
-  w.applySpec(w.cluster().spec);
+  await harness.reconcile();
+  await harness.reconcile();
+  harness.applySpec(harness.cluster().spec);
   await advance(3);
-  w.cancel("up");
-  await w.run();
-  expect(w.status("up").result).toBe(
+  harness.cancel("up");
+  await harness.reconcile();
+  expect(harness.status("up").result).toBe(
     "Cancelled. Reverted spec.version to 9.7 and spec.image to corp/mysql:9.7.4.",
   );
   expect(spec().image).toBe("corp/mysql:9.7.4");
@@ -97,22 +97,38 @@ test("upgrade rolls back when it is cancelled before the primary is upgraded", a
 test.each([
   {
     name: "removed features that are in use",
-    gone: [{ message: "accounts with x: a@%" }],
+    upgradeFindings: [{ message: "accounts with x: a@%" }],
     phase: "Failed",
-    says: /no longer supports .* x: a@%/,
+    expectedMessage: /no longer supports .* x: a@%/,
   },
-  { name: "a passed check", gone: [], phase: "Succeeded", says: /^The upgrade check passed: shop uses no/ },
-  { name: "an old agent", gone: undefined, phase: "Failed", says: /update\.agent: now/ },
-])("checkOnly leaves the spec unchanged and reports $name", async ({ gone, phase, says }) => {
-  w.agents.gone = gone;
-  w.kube.put({ ...w.cluster(), status: { ...w.cluster().status, version: "8.4.2" } } as never);
-  for (const [name, member] of w.agents.members)
-    w.agents.members.set(name, { ...member, mysqlVersion: "8.4.2" });
-  w.createOperation("up", { type: "upgrade", upgrade: { version: "9.7", checkOnly: true } });
-  await w.run();
-  await w.run();
-  w.finishSchemaChecks();
-  await w.run();
-  expect(w.status("up")).toMatchObject({ phase, result: expect.stringMatching(says) });
-  expect(spec()).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
-});
+  {
+    name: "a passed check",
+    upgradeFindings: [],
+    phase: "Succeeded",
+    expectedMessage: /^The upgrade check passed: shop uses no/,
+  },
+  {
+    name: "an old agent",
+    upgradeFindings: undefined,
+    phase: "Failed",
+    expectedMessage: /update\.agent: now/,
+  },
+])(
+  "checkOnly leaves the spec unchanged and reports $name",
+  async ({ upgradeFindings, phase, expectedMessage }) => {
+    harness.agents.upgradeFindings = upgradeFindings;
+    harness.kube.put({
+      ...harness.cluster(),
+      status: { ...harness.cluster().status, version: "8.4.2" },
+    } as never);
+    for (const [name, member] of harness.agents.members)
+      harness.agents.members.set(name, { ...member, mysqlVersion: "8.4.2" });
+    harness.createOperation("up", { type: "upgrade", upgrade: { version: "9.7", checkOnly: true } });
+    await harness.reconcile();
+    await harness.reconcile();
+    harness.finishSchemaChecks();
+    await harness.reconcile();
+    expect(harness.status("up")).toMatchObject({ phase, result: expect.stringMatching(expectedMessage) });
+    expect(spec()).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
+  },
+);

@@ -48,10 +48,10 @@ interface VersionFields {
 }
 
 interface WriteVersion {
-  readonly do: "write";
+  readonly action: "write";
   readonly spec: VersionFields;
   /** Set for a rollback: the outcome once the previous values are restored. */
-  readonly end?: OperationOutcome;
+  readonly finalOutcome?: OperationOutcome;
 }
 
 interface Facts {
@@ -67,7 +67,7 @@ const buildSteps = (...phases: readonly [Phase, ...Phase[]]): readonly Operation
   STEP_NAMES.map((name, at) => ({ name, phase: phases[at] ?? phases.at(-1) ?? "Pending" }));
 
 export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
-  read: async (context, situation) => ({ check: await runDueCheck(context, situation) }),
+  readFacts: async (context, situation) => ({ check: await runDueCheck(context, situation) }),
   begin(situation) {
     const { version, image } = situation.cluster.spec;
     const series = getPreviousSeries(situation);
@@ -78,22 +78,22 @@ export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
     };
     return { steps: buildSteps("Pending"), before };
   },
-  next,
-  canEndImmediately: ({ steps: known = [] }) =>
-    known.every(({ name, phase }) => name === CHECK_STEP || phase === "Pending"),
+  decideNext,
+  canEndImmediately: ({ steps: recorded = [] }) =>
+    recorded.every(({ name, phase }) => name === CHECK_STEP || phase === "Pending"),
   cancel(situation) {
-    const decision = next(situation);
-    if (decision.end || decision.effect?.end) return decision;
+    const decision = decideNext(situation);
+    if (decision.finalOutcome || decision.effect?.finalOutcome) return decision;
     return rollBack(situation, decision.steps, buildCancelledOutcome("Cancelled."));
   },
-  giveUp(situation, end) {
-    const pending = next(situation);
-    const decision = pending.effect?.end ? pending : rollBack(situation, pending.steps, end);
+  onTimeout(situation, end) {
+    const pending = decideNext(situation);
+    const decision = pending.effect?.finalOutcome ? pending : rollBack(situation, pending.steps, end);
     if (decision.waitsFor === undefined) return decision;
     const result = `${end.result} No primary is running and the data may be converted, so the spec stays at ${getUpgradeRequest(situation).version}.`;
-    return { end: { ...end, result } };
+    return { finalOutcome: { ...end, result } };
   },
-  act: writeVersion,
+  applyEffect: writeVersion,
 };
 
 async function runDueCheck(
@@ -102,7 +102,7 @@ async function runDueCheck(
 ): Promise<UpgradeCheckState> {
   if (!isMajor(situation)) return { problems: [] };
   const { cluster, operation } = situation;
-  const spec = cluster.heldSpec ?? cluster.spec;
+  const spec = cluster.pendingUpgradeSpec ?? cluster.spec;
   const { version, image = spec.image } = getUpgradeRequest(situation);
   if (!needsCheck(situation))
     return isRolledOut(situation)
@@ -127,8 +127,9 @@ const needsCheck = (situation: OperationSituation): boolean =>
 /** The series that ran when the operation began. With a custom image, the spec may name a different one. */
 function getPreviousSeries(situation: OperationSituation): string {
   const { spec, status } = situation.cluster;
-  const onRecord = getPreOperationValue(situation, "series") ?? getPreOperationValue(situation, "version");
-  return getMysqlSeriesName(onRecord ?? extractPatchVersion(status?.version) ?? spec.version);
+  const recordedSeries =
+    getPreOperationValue(situation, "series") ?? getPreOperationValue(situation, "version");
+  return getMysqlSeriesName(recordedSeries ?? extractPatchVersion(status?.version) ?? spec.version);
 }
 
 const isMajor = (situation: OperationSituation): boolean =>
@@ -159,20 +160,20 @@ const isRolledOut = (situation: OperationSituation): boolean =>
   (changesNothing(situation) || planRollingRestart(situation.members.all).outdated.size === 0) &&
   situation.members.all.every((one) => describeReadinessWait(one, situation) === undefined);
 
-function next(situation: UpgradeSituation): OperationDecision<WriteVersion> {
+function decideNext(situation: UpgradeSituation): OperationDecision<WriteVersion> {
   const rollbackStep = findRecordedStep(situation, ROLLBACK_STEP);
   if (rollbackStep) return resumeRollback(situation, rollbackStep.message ?? "");
   if (needsCheck(situation)) return evaluateCheck(situation);
   if (isRequestInSpec(situation)) return trackRollout(situation);
   if (hasSucceeded(situation, WRITE_STEP)) {
-    const end = buildFailedOutcome(
+    const finalOutcome = buildFailedOutcome(
       `Another client set spec.version to ${situation.cluster.spec.version} during the operation.`,
     );
-    return { steps: buildSteps("Succeeded", "Succeeded", "Failed", "Skipped"), end };
+    return { steps: buildSteps("Succeeded", "Succeeded", "Failed", "Skipped"), finalOutcome };
   }
   return {
     steps: buildSteps("Succeeded", "Running", "Pending"),
-    effect: { do: "write", spec: getRequestedFields(situation) },
+    effect: { action: "write", spec: getRequestedFields(situation) },
   };
 }
 
@@ -181,7 +182,7 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
   const { version, checkOnly } = getUpgradeRequest(situation);
   const refuse = (result: string) => ({
     steps: buildSteps("Failed", "Skipped"),
-    end: buildFailedOutcome(result, "Refused"),
+    finalOutcome: buildFailedOutcome(result, "Refused"),
   });
   if ("waitsFor" in check)
     return check.needsCurrentAgents && checkOnly === true
@@ -201,7 +202,7 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
   const passed = `The upgrade check passed: ${cluster.metadata.name} uses no features that were removed in MySQL ${version}.`;
   return {
     steps: buildSteps("Succeeded", "Skipped"),
-    end: buildSucceededOutcome([passed, ...warnings].join(" ")),
+    finalOutcome: buildSucceededOutcome([passed, ...warnings].join(" ")),
   };
 }
 
@@ -212,13 +213,13 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
     members.all
       .filter((one) => !isImageUpgradePending(one))
       .map((one) => describeUpgradeStartFailure(one, situation.now))
-      .find((why) => why !== undefined) ?? findFailureBeforeRestart(situation);
+      .find((reason) => reason !== undefined) ?? findFailureBeforeRestart(situation);
   const currentSteps = buildRolloutSteps(situation);
   if (failure !== undefined && canRollBack(situation))
     return rollBack(situation, currentSteps, buildFailedOutcome(`${failure}.`));
   const unready = members.all
     .map((one) => describeReadinessWait(one, situation))
-    .find((why) => why !== undefined);
+    .find((reason) => reason !== undefined);
   const waitsFor =
     failure === undefined
       ? (cluster.status?.rollout?.waitingFor ?? unready ?? "the next restart")
@@ -227,12 +228,12 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
 }
 
 /** Allows for a brief registry outage. */
-const PREFLIGHT_PATIENCE_MS = 60_000;
+const PREFLIGHT_TIMEOUT_MS = 60_000;
 
 /** Once an instance runs the new version, waiting for a node or a quota costs less than a rollback. */
 const findFailureBeforeRestart = (situation: OperationSituation): string | undefined =>
   listRestartedInstances(situation).length === 0
-    ? findPreflightFailure(situation, PREFLIGHT_PATIENCE_MS)
+    ? findPreflightFailure(situation, PREFLIGHT_TIMEOUT_MS)
     : undefined;
 
 function buildRolloutSteps(situation: OperationSituation): readonly OperationStepState[] {
@@ -257,7 +258,7 @@ function verifyUpgrade(situation: UpgradeSituation): OperationDecision<WriteVers
     const result = `${wrong.name} runs MySQL ${wrong.reported}, not ${version}. Specify an image that contains MySQL ${version}, or correct spec.version.`;
     return {
       steps: buildSteps("Succeeded", "Succeeded", "Succeeded", "Succeeded", "Failed"),
-      end: buildFailedOutcome(result),
+      finalOutcome: buildFailedOutcome(result),
     };
   }
   if (wrong) return { steps: buildRolloutSteps(situation), waitsFor: `${wrong.name} to report its version` };
@@ -265,10 +266,10 @@ function verifyUpgrade(situation: UpgradeSituation): OperationDecision<WriteVers
   const versions = [...new Set(running.map(({ reported }) => reported))].join(" and ");
   const result = `Every instance now runs MySQL ${versions} (previously ${getPreOperationValue(situation, "version")}).`;
   return check.problems.length === 0
-    ? { steps: buildSteps("Succeeded"), end: buildSucceededOutcome(result) }
+    ? { steps: buildSteps("Succeeded"), finalOutcome: buildSucceededOutcome(result) }
     : {
         steps: currentSteps,
-        end: buildFailedOutcome(`${result} However, ${check.problems.join(" ")}`),
+        finalOutcome: buildFailedOutcome(`${result} However, ${check.problems.join(" ")}`),
       };
 }
 
@@ -330,13 +331,14 @@ function getPreviousFields(situation: OperationSituation): VersionFields {
 function rollBack(
   situation: OperationSituation,
   currentSteps: readonly OperationStepState[],
-  end: OperationOutcome,
+  finalOutcome: OperationOutcome,
 ): OperationDecision<WriteVersion> {
   const spec = getPreviousFields(situation);
-  if (!isRequestInSpec(situation) || matchesSpec(situation, spec)) return { steps: currentSteps, end };
+  if (!isRequestInSpec(situation) || matchesSpec(situation, spec))
+    return { steps: currentSteps, finalOutcome };
   if (isPastPointOfNoReturn(situation)) {
-    const result = `${end.result} The primary already runs MySQL ${getUpgradeRequest(situation).version}, so the spec was not reverted. To downgrade, restore a backup.`;
-    return { steps: currentSteps, end: { ...end, result } };
+    const result = `${finalOutcome.result} The primary already runs MySQL ${getUpgradeRequest(situation).version}, so the spec was not reverted. To downgrade, restore a backup.`;
+    return { steps: currentSteps, finalOutcome: { ...finalOutcome, result } };
   }
   if (!canRollBack(situation))
     return { steps: currentSteps, waitsFor: "a primary, to determine whether a rollback is safe" };
@@ -344,10 +346,10 @@ function rollBack(
     `spec.version to ${spec.version}`,
     ...(spec.image === undefined ? [] : [`spec.image to ${spec.image ?? "(none)"}`]),
   ];
-  const result = `${end.result} Reverted ${reverted.join(" and ")}.${adviseRebuild(situation)}`;
+  const result = `${finalOutcome.result} Reverted ${reverted.join(" and ")}.${adviseRebuild(situation)}`;
   return {
     steps: [...currentSteps, { name: ROLLBACK_STEP, phase: "Running", message: result }],
-    effect: { do: "write", spec, end: { ...end, result } },
+    effect: { action: "write", spec, finalOutcome: { ...finalOutcome, result } },
   };
 }
 
@@ -367,11 +369,11 @@ function adviseRebuild(situation: OperationSituation): string {
 /** The rollback is on record, but writing the spec may have failed, and the primary may have changed since. */
 function resumeRollback(situation: UpgradeSituation, result: string): OperationDecision<WriteVersion> {
   const currentSteps = situation.operation.status?.steps ?? [];
-  const end =
+  const finalOutcome =
     situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
-  if (!isRequestInSpec(situation)) return { steps: markRollbackSucceeded(currentSteps), end };
+  if (!isRequestInSpec(situation)) return { steps: markRollbackSucceeded(currentSteps), finalOutcome };
   return canRollBack(situation)
-    ? { steps: currentSteps, effect: { do: "write", spec: getPreviousFields(situation), end } }
+    ? { steps: currentSteps, effect: { action: "write", spec: getPreviousFields(situation), finalOutcome } }
     : trackRollout(situation);
 }
 
@@ -382,19 +384,21 @@ const markRollbackSucceeded = (currentSteps: readonly OperationStepState[]): rea
 async function writeVersion(
   { kube, cluster }: ReconcileContext,
   situation: UpgradeSituation,
-  { spec, end }: WriteVersion,
+  { spec, finalOutcome }: WriteVersion,
 ): Promise<OperationDecision<WriteVersion> | undefined> {
   const { resourceVersion } = cluster.metadata;
-  const checked = end ? null : getMysqlSeriesName(getUpgradeRequest(situation).version);
+  const checked = finalOutcome ? null : getMysqlSeriesName(getUpgradeRequest(situation).version);
   const annotations = isMajor(situation) ? { [ANNOTATION.upgradeChecked]: checked } : {};
   try {
     await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations }, spec });
-    return end && { steps: markRollbackSucceeded(situation.operation.status?.steps ?? []), end };
+    return (
+      finalOutcome && { steps: markRollbackSucceeded(situation.operation.status?.steps ?? []), finalOutcome }
+    );
   } catch (error) {
-    if (!isDefinitiveApiRejection(error) || end) throw error;
+    if (!isDefinitiveApiRejection(error) || finalOutcome) throw error;
     return {
       steps: buildSteps("Succeeded", "Failed", "Skipped"),
-      end: buildFailedOutcome(getErrorMessage(error), "Refused"),
+      finalOutcome: buildFailedOutcome(getErrorMessage(error), "Refused"),
     };
   }
 }

@@ -93,8 +93,11 @@ async function queryAgents(
   return { waitsFor: "an updated agent to run the upgrade check", needsCurrentAgents: true };
 }
 
-const isEnabled = ({ spec, heldSpec = spec }: DefaultedCluster, option: string | undefined): boolean =>
-  Object.entries(collectRequestedOptions(heldSpec)).some(
+const isEnabled = (
+  { spec, pendingUpgradeSpec = spec }: DefaultedCluster,
+  option: string | undefined,
+): boolean =>
+  Object.entries(collectRequestedOptions(pendingUpgradeSpec)).some(
     ([name, value]) => toBareOptionName(name) === option && /^(on|1|true|force.*|)$/i.test(String(value)),
   );
 
@@ -112,17 +115,17 @@ function describeFindings(
 async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, kube } = context;
   const { annotations, resourceVersion } = cluster.metadata;
-  const series = getMysqlSeriesName((cluster.heldSpec ?? cluster.spec).version);
+  const series = getMysqlSeriesName((cluster.pendingUpgradeSpec ?? cluster.spec).version);
   const record = (checked: string | null) =>
     kube.patch(toObjectRef(cluster), {
       metadata: { resourceVersion, annotations: { [ANNOTATION.upgradeChecked]: checked } },
     });
-  if (!cluster.heldSpec || isStopRequested(cluster)) {
+  if (!cluster.pendingUpgradeSpec || isStopRequested(cluster)) {
     // After a rollback, the next attempt has to be checked again.
     if ((annotations?.[ANNOTATION.upgradeChecked] ?? series) !== series) await record(null);
     return {};
   }
-  const check = await checkBeforeUpgrade(context, { spec: cluster.heldSpec });
+  const check = await checkBeforeUpgrade(context, { spec: cluster.pendingUpgradeSpec });
   if ("waitsFor" in check) return { upgradeCheck: check, needsCurrentAgents: check.needsCurrentAgents };
   if (check.problems.length === 0) await record(series);
   return { upgradeCheck: check };
@@ -133,11 +136,11 @@ async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial
  */
 export const upgradeCheckReconciler: Reconciler = {
   name: "upgradeCheck",
-  rights: SCHEMA_CHECK_PERMISSIONS,
+  permissions: SCHEMA_CHECK_PERMISSIONS,
   reconcile: reconcileUpgradeCheck,
   conditions({ cluster, observed: { upgradeCheck: check = { problems: [] } } }) {
-    if (!cluster.heldSpec || isStopRequested(cluster)) return [];
-    const { version } = cluster.heldSpec;
+    if (!cluster.pendingUpgradeSpec || isStopRequested(cluster)) return [];
+    const { version } = cluster.pendingUpgradeSpec;
     if ("problems" in check && check.problems.length > 0) {
       const outcome = `The cluster stays on ${cluster.spec.version} until this is corrected or spec.version is reverted. The schema is checked again every ${SCHEMA_RECHECK_MINUTES} minutes.`;
       return [
@@ -154,5 +157,5 @@ export const upgradeCheckReconciler: Reconciler = {
       { ...trueCondition("Reconciling", `The upgrade to MySQL ${version} ${state}.`), reason: "Updating" },
     ];
   },
-  comeAgainMs: (_, observed) => observed.upgradeCheck && REQUEUE_BLOCKED_MS,
+  requeueAfterMs: (_, observed) => observed.upgradeCheck && REQUEUE_BLOCKED_MS,
 };

@@ -14,7 +14,7 @@ export function describeUpgradeStartFailure(instance: ObservedInstance, now: Dat
   if (!pod || pod.terminating || !(ageMs >= STARTUP_GRACE_MS)) return undefined;
   const startError = member?.ready === false && member.mysqld !== "running" ? member.cause : undefined;
   if (startError !== undefined) return `${name} failed to start: ${startError.replace(/\.$/, "")}`;
-  const isStuck = pod.trouble !== undefined && pod.trouble.reason !== "Unschedulable" && member === undefined;
+  const isStuck = pod.problem !== undefined && pod.problem.reason !== "Unschedulable" && member === undefined;
   return isStuck
     ? `${name} failed to start: ${describeInstanceState(instance).replace(/\.$/, "")}`
     : undefined;

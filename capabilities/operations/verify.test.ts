@@ -3,31 +3,32 @@ import { beforeEach, expect, test } from "vitest";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import type { DataVerificationReport } from "../../api/wire/verification";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
 });
 
 function updateReport(more: Partial<DataVerificationReport>): void {
-  if (w.agents.compared !== "old") w.agents.compared = { ...w.agents.compared, ...more };
+  if (harness.agents.verificationReport !== "old")
+    harness.agents.verificationReport = { ...harness.agents.verificationReport, ...more };
 }
 const DIFFERENT = { table: "app.orders", part: "id above 1000 up to 2000", what: "shop-2 has other values" };
 const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
 
 test("verify polls the primary until the comparison is complete", async () => {
-  w.createOperation("same", { type: "verify" });
+  harness.createOperation("same", { type: "verify" });
   updateReport({ tablesDone: 1, rows: 17, at: "app.orders" });
-  await w.run();
-  expect(w.getProgressMessage("same")).toBe(
+  await harness.reconcile();
+  expect(harness.getProgressMessage("same")).toBe(
     "Waiting for shop-0 to compare app.orders, 1 of 2 tables, 17 rows.",
   );
   updateReport({ tablesDone: 2, rows: 170, done: true, skipped: [SKIPPED] });
-  await w.run();
-  expect(w.status("same").result).toBe(
+  await harness.reconcile();
+  expect(harness.status("same").result).toBe(
     "The data is identical on shop-0, shop-1, shop-2: compared 2 tables and 170 rows. Not compared: app.log, the whole table: has no primary key.",
   );
-  expect(new Set(w.agents.asked)).toEqual(new Set(["verify shop-0 uid-same"]));
+  expect(new Set(harness.agents.requests)).toEqual(new Set(["verify shop-0 uid-same"]));
 });
 
 test.each<[string, Partial<DataVerificationReport>, string]>([
@@ -43,16 +44,16 @@ test.each<[string, Partial<DataVerificationReport>, string]>([
   ],
 ])("%s", async (_, report, result) => {
   updateReport(report);
-  w.createOperation("same", { type: "verify" });
-  await w.run();
-  expect(w.status("same")).toMatchObject({ phase: "Failed", result });
+  harness.createOperation("same", { type: "verify" });
+  await harness.reconcile();
+  expect(harness.status("same")).toMatchObject({ phase: "Failed", result });
 });
 
 test("verify is rejected with a remedy when the agent is from an older release", async () => {
-  w.agents.compared = "old";
-  w.createOperation("same", { type: "verify" });
-  await w.run();
-  expect(w.status("same").result).toBe(
+  harness.agents.verificationReport = "old";
+  harness.createOperation("same", { type: "verify" });
+  await harness.reconcile();
+  expect(harness.status("same").result).toBe(
     "Cannot verify the data: the agent of shop-0 is of an older release. Set spec.update.agent: now, and retry when the agent has been updated.",
   );
 });

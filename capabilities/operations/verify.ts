@@ -29,7 +29,7 @@ const COMPARE_STEP = "compare";
 const MAX_LISTED_FINDINGS = 10;
 
 interface PollComparison {
-  readonly do: "ask";
+  readonly action: "poll";
 }
 
 const buildStep = (phase: OperationStepState["phase"], message?: string): readonly OperationStepState[] => [
@@ -38,14 +38,14 @@ const buildStep = (phase: OperationStepState["phase"], message?: string): readon
 
 export const dataVerificationProcedure: OperationProcedure<object, PollComparison> = {
   begin(situation) {
-    const why = situation.members.all
+    const reason = situation.members.all
       .map((one) => describeReadinessWait(one, situation))
       .find((one) => one !== undefined);
-    return why === undefined ? { steps: buildStep("Pending"), before: {} } : { waitsFor: why };
+    return reason === undefined ? { steps: buildStep("Pending"), before: {} } : { waitsFor: reason };
   },
-  next: ({ members }) =>
+  decideNext: ({ members }) =>
     members.leader
-      ? { steps: buildStep("Running"), effect: { do: "ask" } }
+      ? { steps: buildStep("Running"), effect: { action: "poll" } }
       : { steps: buildStep("Running"), waitsFor: "a primary" },
   canEndImmediately: () => true, // The operation only reads data.
   cancel({ operation }) {
@@ -53,10 +53,12 @@ export const dataVerificationProcedure: OperationProcedure<object, PollCompariso
     const progress = steps[0]?.message;
     return {
       steps,
-      end: buildCancelledOutcome(progress === undefined ? "Cancelled." : `Cancelled at ${progress}.`),
+      finalOutcome: buildCancelledOutcome(
+        progress === undefined ? "Cancelled." : `Cancelled at ${progress}.`,
+      ),
     };
   },
-  act: pollComparison,
+  applyEffect: pollComparison,
 };
 
 async function pollComparison(
@@ -70,10 +72,10 @@ async function pollComparison(
     return { steps: buildStep("Running"), waitsFor: "the primary to have an IP address" };
   try {
     const answer = await context.agents.verify(address, credentials, buildVerifyRequest(situation));
-    if ("refused" in answer)
+    if ("refusal" in answer)
       return {
         steps: buildStep("Running"),
-        waitsFor: `the primary to run the comparison: ${answer.refused}`,
+        waitsFor: `the primary to run the comparison: ${answer.refusal}`,
       };
     // A new primary starts again from the beginning, so each one has its own counter.
     const workDone = { [`${leader.name}.compared`]: answer.tablesDone + answer.rows };
@@ -84,7 +86,7 @@ async function pollComparison(
     const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
     return {
       steps: buildStep("Failed"),
-      end: buildFailedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
+      finalOutcome: buildFailedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
     };
   }
 }
@@ -116,13 +118,13 @@ export function evaluateVerifyReport(
     const rest = failure === undefined ? "" : ` The remaining tables were not compared: ${failure}.`;
     return {
       steps: buildStep("Failed", progress),
-      end: buildFailedOutcome(`Found differences in ${formatFindings(different)}.${rest}`),
+      finalOutcome: buildFailedOutcome(`Found differences in ${formatFindings(different)}.${rest}`),
     };
   }
   if (failure !== undefined)
     return {
       steps: buildStep("Failed", progress),
-      end: buildFailedOutcome(`The comparison failed: ${failure}.`),
+      finalOutcome: buildFailedOutcome(`The comparison failed: ${failure}.`),
     };
   if (!done) {
     const found = different.length === 0 ? "" : `, ${formatCount(different.length, "difference")}`;
@@ -136,11 +138,11 @@ export function evaluateVerifyReport(
   if (nothing !== undefined)
     return {
       steps: buildStep("Failed", progress),
-      end: buildFailedOutcome(`Nothing was compared: ${nothing}.`),
+      finalOutcome: buildFailedOutcome(`Nothing was compared: ${nothing}.`),
     };
   const skippedNote = skipped.length === 0 ? "" : ` Not compared: ${formatFindings(skipped)}.`;
   const result = `The data is identical on ${instances.join(", ")}: compared ${formatCount(tables, "table")} and ${formatCount(rows, "row")}.${skippedNote}`;
-  return { steps: buildStep("Succeeded", progress), end: buildSucceededOutcome(result) };
+  return { steps: buildStep("Succeeded", progress), finalOutcome: buildSucceededOutcome(result) };
 }
 
 function explainEmptyComparison(

@@ -9,16 +9,16 @@ import { chooseRebuildBackup } from "./chooseBackup";
 
 const UUID = "5e0c0000-0000-4000-8000-000000000001";
 const CLAIM = "PersistentVolumeClaim retail/data-shop-2-0";
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 let clusterId: string;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  clusterId = w.cluster().status?.clusterId ?? "";
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  clusterId = harness.cluster().status?.clusterId ?? "";
   const metadata = { name: "data-shop-2-0", namespace: "retail", uid: "old" };
-  w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
-  w.kube.put(backup("nightly", {}));
+  harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  harness.kube.put(backup("nightly", {}));
 });
 
 function backup(name: string, status: object): MySQLBackup {
@@ -33,28 +33,37 @@ function backup(name: string, status: object): MySQLBackup {
   } as MySQLBackup;
 }
 
-const set = () => w.kube.find<StatefulSet>("StatefulSet retail/shop-2")!;
-const jobName = () => w.jobs()[0]?.metadata.name ?? "none";
+const set = () => harness.kube.find<StatefulSet>("StatefulSet retail/shop-2")!;
+const jobName = () => harness.jobs()[0]?.metadata.name ?? "none";
 
 /** Starts the rebuild and simulates Kubernetes deleting the pod and its old volume. */
 async function startRebuild(): Promise<void> {
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
-  await w.run();
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(0);
-  w.kube.objects.delete("Pod retail/shop-2-0");
-  w.agents.members.delete("shop-2");
-  await w.run();
+  harness.kube.objects.delete("Pod retail/shop-2-0");
+  harness.agents.members.delete("shop-2");
+  await harness.reconcile();
 }
 
 /** Simulates Kubernetes creating the missing objects and the primary adding the new member as a voter. */
 function joinNewMember(): void {
-  w.syncStatefulSets();
-  const { metadata } = w.kube.find(CLAIM) ?? { metadata: { name: "data-shop-2-0", namespace: "retail" } };
-  w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, uid: "new" } });
+  harness.syncStatefulSets();
+  const { metadata } = harness.kube.find(CLAIM) ?? {
+    metadata: { name: "data-shop-2-0", namespace: "retail" },
+  };
+  harness.kube.put({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { ...metadata, uid: "new" },
+  });
   const voters = ["shop-0.1", "shop-1.1", "shop-2.2"];
-  const { configuration } = w.agents.members.get("shop-0")!;
-  for (const [name, member] of [...w.agents.members, ["shop-2", w.agents.members.get("shop-1")!] as const])
-    w.agents.members.set(name, {
+  const { configuration } = harness.agents.members.get("shop-0")!;
+  for (const [name, member] of [
+    ...harness.agents.members,
+    ["shop-2", harness.agents.members.get("shop-1")!] as const,
+  ])
+    harness.agents.members.set(name, {
       ...member,
       ...(name === "shop-2" && { name, memberId: "shop-2.2" }),
       configuration: { ...configuration!, voters },
@@ -63,25 +72,27 @@ function joinNewMember(): void {
 
 test("a rebuild from a backup starts the pod only after a Job has restored the new volume", async () => {
   await startRebuild();
-  expect(w.kube.find(CLAIM)?.metadata.annotations).toEqual({ "porpoise.dev/restored": "begun" });
-  const [job] = w.jobs();
-  expect(w.getJobConfig(job)).toMatchObject({ path: `${clusterId}/base/nightly`, joins: true });
+  expect(harness.kube.find(CLAIM)?.metadata.annotations).toEqual({ "porpoise.dev/restored": "begun" });
+  const [job] = harness.jobs();
+  expect(harness.getJobConfig(job)).toMatchObject({ path: `${clusterId}/base/nightly`, joins: true });
   const volumes = job?.spec?.template.spec?.volumes ?? [];
   expect(volumes).toContainEqual({ name: "data", persistentVolumeClaim: { claimName: "data-shop-2-0" } });
   expect(job?.spec?.template.spec?.affinity).toEqual(set().spec?.template.spec?.affinity);
-  w.startJobs();
-  await w.run();
+  harness.startJobs();
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(0);
-  expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
-  expect(w.getProgressMessage("act")).toMatch(/^Waiting for the volume of shop-2: Restoring s3:.*nightly/);
-  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
-  await w.run();
+  expect(harness.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
+  expect(harness.getProgressMessage("act")).toMatch(
+    /^Waiting for the volume of shop-2: Restoring s3:.*nightly/,
+  );
+  harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(1);
-  expect(w.jobs()).toEqual([]);
+  expect(harness.jobs()).toEqual([]);
   joinNewMember();
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
     result: "Rebuilt shop-2 from backup nightly and the primary's binary logs.",
   });
@@ -89,62 +100,67 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
 
 test("a failed restore deletes the partial volume, emits an event and falls back to cloning", async () => {
   await startRebuild();
-  w.startJobs();
-  w.finishJob(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
-  await w.run();
-  expect(w.kube.find(CLAIM)).toBeUndefined();
-  expect(w.events("CloneFailed")).toEqual([
+  harness.startJobs();
+  harness.finishJob(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
+  await harness.reconcile();
+  expect(harness.kube.find(CLAIM)).toBeUndefined();
+  expect(harness.events("CloneFailed")).toEqual([
     "Failed to restore shop-2 from backup nightly: data.0000.tar.zst is broken. Cloning another instance instead.",
   ]);
-  await w.run();
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(1);
   joinNewMember();
-  await w.run();
-  expect(w.status("act").result).toBe("Rebuilt shop-2 by cloning another instance.");
+  await harness.reconcile();
+  expect(harness.status("act").result).toBe("Rebuilt shop-2 by cloning another instance.");
 });
 
 test("falls back to cloning when the restore Job has not started after 15 minutes", async () => {
   await startRebuild();
-  const [job] = w.jobs();
-  const creationTimestamp = new Date(w.nowMs).toISOString();
-  w.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp } });
-  w.startJobs({ phase: "Pending" });
-  w.nowMs += 890_000;
-  await w.run();
+  const [job] = harness.jobs();
+  const creationTimestamp = new Date(harness.nowMs).toISOString();
+  harness.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp } });
+  harness.startJobs({ phase: "Pending" });
+  harness.nowMs += 890_000;
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(0);
-  w.nowMs += 20_000;
-  await w.run();
-  expect(w.events("CloneFailed")[0]).toMatch(/timed out before starting, while waiting for pod \S+ to start/);
+  harness.nowMs += 20_000;
+  await harness.reconcile();
+  expect(harness.events("CloneFailed")[0]).toMatch(
+    /timed out before starting, while waiting for pod \S+ to start/,
+  );
 });
 
 test("finishes the restore and starts the pod even if the operation is deleted", async () => {
   await startRebuild();
-  w.kube.objects.delete("MySQLOperation retail/act");
-  w.restartController();
-  await w.sweep();
-  w.startJobs();
-  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
-  await w.run();
+  harness.kube.objects.delete("MySQLOperation retail/act");
+  harness.restartController();
+  await harness.sweep();
+  harness.startJobs();
+  harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
+  await harness.reconcile();
   expect(set().spec?.replicas).toBe(1);
 });
 
 test("keeps the volume when no backup is recent enough", async () => {
-  const primary = w.agents.members.get("shop-0")!;
-  w.agents.members.set("shop-0", { ...primary, purged: `${UUID}:1-2001` });
-  w.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
-  await w.run();
-  expect(w.status("act")).toMatchObject({
+  const primary = harness.agents.members.get("shop-0")!;
+  harness.agents.members.set("shop-0", { ...primary, purged: `${UUID}:1-2001` });
+  harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
+  await harness.reconcile();
+  expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result:
       "The newest backup, nightly, is too old: the primary has purged the binary logs that are needed to catch up from it. Take a new backup, or set rebuild.from: clone.",
   });
-  expect(w.kube.find(CLAIM)?.metadata.uid).toBe("old");
+  expect(harness.kube.find(CLAIM)?.metadata.uid).toBe("old");
 });
 
 describe("chooseRebuildBackup", () => {
-  const choose = (all: MySQLBackup[], purged?: string) =>
-    chooseRebuildBackup(all, { cluster: w.cluster(), ...(purged !== undefined && { purged }) });
+  const choose = (all: MySQLBackup[], primaryPurgedGtids?: string) =>
+    chooseRebuildBackup(all, {
+      cluster: harness.cluster(),
+      ...(primaryPurgedGtids !== undefined && { primaryPurgedGtids }),
+    });
 
   test.each<[string, () => MySQLBackup[], string | undefined, object]>([
     [
@@ -193,16 +209,16 @@ describe("chooseRebuildBackup", () => {
 
 test("a rebuild without a timeout continues for hours while its Job restores data", async () => {
   await startRebuild();
-  w.startJobs();
+  harness.startJobs();
   for (const bytes of [1, 2, 3]) {
-    const pod = w.findJobPod(jobName())!;
+    const pod = harness.findJobPod(jobName())!;
     const progress = JSON.stringify({ phase: "copying", bytes, totalBytes: 9, bytesPerSecond: 1 });
-    w.kube.put({
+    harness.kube.put({
       ...pod,
       metadata: { ...pod.metadata, annotations: { [JOB_PROGRESS_ANNOTATION]: progress } },
     });
-    w.nowMs += 3_000_000;
-    await w.run();
+    harness.nowMs += 3_000_000;
+    await harness.reconcile();
   }
-  expect(w.status("act").phase).toBe("Running");
+  expect(harness.status("act").phase).toBe("Running");
 });

@@ -40,29 +40,30 @@ const JOB_START_TIMEOUT_MS = 900_000;
 /** Runs after the instances reconciler and before the operations that wait for the restore. */
 export const volumeRefillReconciler: Reconciler = {
   name: "filling",
-  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
-  only: "running",
+  permissions: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
+  runsOnlyWhen: "running",
   reconcile: reconcileVolumeRefills,
-  comeAgainMs: (_, observed) => (observed.filling === undefined ? undefined : PROGRESS_INTERVAL_MS),
+  requeueAfterMs: (_, observed) =>
+    observed.volumePopulation === undefined ? undefined : PROGRESS_INTERVAL_MS,
 };
 
-type RefillingInstance = ObservedInstance & { readonly fillsFrom: string };
+type RefillingInstance = ObservedInstance & { readonly populatingFrom: string };
 
 export async function reconcileVolumeRefills(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
   const all = (context.observed.instances ?? []).filter(
-    (one): one is RefillingInstance => one.wanted && one.fillsFrom !== undefined,
+    (one): one is RefillingInstance => one.isInSpec && one.populatingFrom !== undefined,
   );
   if (all.length === 0) return {};
   const progressByInstance: [string, string][] = [];
   for (const instance of all) progressByInstance.push([instance.name, await refillVolume(context, instance)]);
-  return { filling: Object.fromEntries(progressByInstance) };
+  return { volumePopulation: Object.fromEntries(progressByInstance) };
 }
 
 /** Advances the restore, and returns its progress as a sentence. */
 async function refillVolume(context: ReconcileContext, instance: RefillingInstance): Promise<string> {
-  const { name, fillsFrom } = instance;
+  const { name, populatingFrom } = instance;
   const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, name));
   if (claim?.metadata.deletionTimestamp !== undefined) return "The old volume is still being deleted.";
   const volume = getVolumeFillState(claim);
@@ -70,45 +71,45 @@ async function refillVolume(context: ReconcileContext, instance: RefillingInstan
   if (volume === "filled" || volume === "foreign") return releaseInstance(context, name);
   const source = await resolveRestoreSource(
     context.kube,
-    { backup: fillsFrom },
-    { cluster: context.cluster, asking: context.namespace },
+    { backup: populatingFrom },
+    { cluster: context.cluster, backupNamespace: context.namespace },
   );
   const target = await buildRefillTarget(context, instance);
   if ("waitsFor" in source)
     return fallBackToClone(context, target, `The restore would have to wait for ${source.waitsFor}.`);
   if ("failure" in source) return fallBackToClone(context, target, source.failure);
   const progress = await reconcileVolumeFill(context, target, buildRestoreRequest(context, source));
-  if (progress.is === "under way") return progress.message;
-  return progress.is === "filled"
+  if (progress.kind === "inProgress") return progress.message;
+  return progress.kind === "filled"
     ? releaseInstance(context, name)
-    : fallBackToClone(context, target, progress.why);
+    : fallBackToClone(context, target, progress.cause);
 }
 
 function buildRestoreRequest(
   { cluster }: ReconcileContext,
   {
-    place,
+    resolvedStore,
     path,
     snapshot,
   }: Extract<Awaited<ReturnType<typeof resolveRestoreSource>>, { readonly path: string }>,
 ): VolumeFillSource {
   const config: RestoreJobConfig = {
-    store: buildStoreConfig(place.place),
+    store: buildStoreConfig(resolvedStore.location),
     path,
     data: POD_PATHS.data,
     joins: true,
     ...locateBackupEncryptionKey(cluster),
     ...(snapshot && { snapshot: POD_PATHS.data }),
   };
-  const doing = `Restoring ${formatStoreUrl(place.place, path)}`;
+  const activity = `Restoring ${formatStoreUrl(resolvedStore.location, path)}`;
   const snapshotSource = snapshot && { snapshot };
   return {
     command: "restore",
     config,
-    place,
+    resolvedStore,
     secrets: mountBackupEncryptionKey(cluster),
-    doing,
-    mark: path,
+    activity,
+    contentsId: path,
     ...snapshotSource,
   };
 }
@@ -122,7 +123,7 @@ const buildStatefulSetRef = ({ namespace }: ReconcileContext, name: string): Kub
 
 async function buildRefillTarget(
   context: ReconcileContext,
-  { name, group, fillsFrom }: RefillingInstance,
+  { name, group, populatingFrom }: RefillingInstance,
 ): Promise<VolumeFillTarget> {
   const set = await context.kube.get<StatefulSet>(buildStatefulSetRef(context, name));
   // The volume may be bound to the Job's node, so the Job must obey the instance's anti-affinity rules.
@@ -130,10 +131,10 @@ async function buildRefillTarget(
   return {
     instance: name,
     cluster: resolveClusterForMember(context.cluster, { name, group }),
-    job: `${name}-refill`,
-    purpose: "restore",
-    version: fillsFrom,
-    beginWithinMs: JOB_START_TIMEOUT_MS,
+    jobNamePrefix: `${name}-refill`,
+    component: "restore",
+    inputsVersion: populatingFrom,
+    startTimeoutMs: JOB_START_TIMEOUT_MS,
     ...(affinity && { affinity }),
   };
 }
@@ -153,15 +154,15 @@ async function releaseInstance(context: ReconcileContext, name: string): Promise
 async function fallBackToClone(
   context: ReconcileContext,
   target: VolumeFillTarget,
-  why: string,
+  reason: string,
 ): Promise<string> {
   const { kube, log, cluster, now } = context;
-  const { instance, version } = target;
+  const { instance, inputsVersion } = target;
   await removeJob(kube, getVolumeFillJobRef(context, target));
   const ref = getDataClaimRef(context, instance);
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
-  const message = `Failed to restore ${instance} from backup ${version}: ${why} Cloning another instance instead.`;
+  const message = `Failed to restore ${instance} from backup ${inputsVersion}: ${reason} Cloning another instance instead.`;
   await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "CloneFailed", message }], now);
   return releaseInstance(context, instance);
 }

@@ -12,7 +12,7 @@ import { watchOwned, watchResource } from "../watching";
 export const scalingCapability: CapabilityDefinition = {
   name: "scaling",
   description: "Adds, removes, resizes and stops instances, read pools and their volumes",
-  admits: { MySQLReadPool: readPoolAdmission },
+  admissionHandlers: { MySQLReadPool: readPoolAdmission },
   setUp({ enqueue }) {
     // Enqueues a cluster when the size of one of its MySQLReadPools changes.
     const pools = new ReadPoolCache(enqueue);

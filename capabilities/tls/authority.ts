@@ -45,17 +45,18 @@ export async function reconcileCaRotation(context: ReconcileContext): Promise<Pa
   const { secrets, name, now, kube } = context;
   const ca = secrets.get(resourceNames.caSecret(name));
   const pem = decodeSecretValue(ca, "tls.crt");
-  const facts = ca && (await inspectCertificate(pem, pem));
+  const info = ca && (await inspectCertificate(pem, pem));
   const isOurs =
     ca && findForeignObject(ca, buildSecret(context, ca.metadata.name, {}), "every pod") === undefined;
-  if (!ca || !facts || !isOurs) return { rotation: { isOurs: false, made: NEVER, asked: NEVER } };
+  if (!ca || !info || !isOurs)
+    return { certificateRotation: { isManagedCa: false, issuedAtMs: NEVER, requestedAtMs: NEVER } };
   const behind = describePendingRollout(context, ca);
   const rotation: CaRotationState = {
-    isDue: getRotationRequestMs(ca, "rotate") > getCertificateIssuedMs(facts),
-    isAnnounced: decodeSecretValue(ca, NEXT_CA_KEYS.certificate) !== "",
-    hasFormer: splitPemCertificates(decodeSecretValue(ca, "ca.crt")).length > 1,
+    isDue: getRotationRequestMs(ca, "rotate") > getCertificateIssuedMs(info),
+    hasNextCa: decodeSecretValue(ca, NEXT_CA_KEYS.certificate) !== "",
+    hasPreviousCa: splitPemCertificates(decodeSecretValue(ca, "ca.crt")).length > 1,
     changedMs: Date.parse(ca.metadata.annotations?.[ANNOTATION.changed] ?? "") || 0,
-    ...(behind !== undefined && { behind }),
+    ...(behind !== undefined && { waitsFor: behind }),
   };
   const step = planCaRotationStep(rotation, now.getTime());
   const values = await buildCaValuesAfterStep(context, ca, step);
@@ -69,22 +70,35 @@ export async function reconcileCaRotation(context: ReconcileContext): Promise<Pa
       : values
         ? "all instances to load the updated CA certificates"
         : behind;
-  const made = { ca: getCertificateIssuedMs(facts), certificates: await getOldestLeafIssuedMs(context, pem) };
-  const asked = {
+  const issuedAtMs = {
+    ca: getCertificateIssuedMs(info),
+    certificates: await getOldestLeafIssuedMs(context, pem),
+  };
+  const requestedAtMs = {
     ca: getRotationRequestMs(ca, "rotate"),
     certificates: getRotationRequestMs(ca, "rotateCertificates"),
   };
-  return { rotation: { isOurs: true, made, asked, ...(waitsFor !== undefined && { waitsFor }) } };
+  return {
+    certificateRotation: {
+      isManagedCa: true,
+      issuedAtMs,
+      requestedAtMs,
+      ...(waitsFor !== undefined && { waitsFor }),
+    },
+  };
 }
 
 /** Returns the issue time of the oldest certificate that the cluster's CA signs. */
 async function getOldestLeafIssuedMs({ secrets, name }: ReconcileContext, ca: string): Promise<number> {
   const tls = secrets.get(resourceNames.tlsSecret(name));
-  const ours = [secrets.get(resourceNames.agentSecret(name)), ...(hasExternalCertificate(tls) ? [] : [tls])];
+  const managedSecrets = [
+    secrets.get(resourceNames.agentSecret(name)),
+    ...(hasExternalCertificate(tls) ? [] : [tls]),
+  ];
   const read = await Promise.all(
-    ours.map((one) => inspectCertificate(decodeSecretValue(one, "tls.crt"), ca)),
+    managedSecrets.map((one) => inspectCertificate(decodeSecretValue(one, "tls.crt"), ca)),
   );
-  return Math.min(...read.map((facts) => (facts ? getCertificateIssuedMs(facts) : 0)));
+  return Math.min(...read.map((info) => (info ? getCertificateIssuedMs(info) : 0)));
 }
 
 async function buildCaValuesAfterStep(
@@ -135,7 +149,7 @@ function describePendingRollout(
     const known = splitPemCertificates(decodeSecretValue(secret, "ca.crt"));
     return trusted.every((one) => known.includes(one));
   };
-  if (!trustsAll(tls) || !trustsAll(agent) || (observed.tls?.renewed ?? []).length > 0)
+  if (!trustsAll(tls) || !trustsAll(agent) || (observed.tls?.renewalMessages ?? []).length > 0)
     return "new certificates to be issued";
   const digest = (secret: Secret | undefined): string =>
     digestActiveCertificate(decodeSecretValue(secret, "tls.crt"), decodeSecretValue(secret, "ca.crt"));
@@ -148,7 +162,9 @@ function describePendingRollout(
     } = member?.certificates ?? {};
     return own !== agentDigest || shown !== mysqld || entrance !== agentDigest;
   };
-  const late = (observed.instances ?? []).filter((one) => one.wanted && isBehind(one)).map((one) => one.name);
+  const late = (observed.instances ?? [])
+    .filter((one) => one.isInSpec && isBehind(one))
+    .map((one) => one.name);
   if (observed.instances === undefined) return "the instances to report their certificates";
   return late.length === 0 ? undefined : `${late.join(", ")} to load the updated certificates`;
 }

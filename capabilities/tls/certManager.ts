@@ -89,7 +89,7 @@ export function buildCertManagerCertificate({
  */
 export async function requestIssuerCertificate(
   context: ReconcileContext,
-): Promise<ObservedClusterState["certified"] | undefined> {
+): Promise<ObservedClusterState["externalCertificate"] | undefined> {
   const wanted = buildCertManagerCertificate(context);
   const { applier, kube, namespace, now } = context;
   const { apiVersion, metadata } = wanted;
@@ -144,9 +144,9 @@ export async function deleteUnusedIssuerCertificate(context: ReconcileContext): 
   applier.forget(unwanted);
 }
 
-const buildIssuerProblem = (problem: string): ObservedClusterState["certified"] => ({
+const buildIssuerProblem = (problem: string): ObservedClusterState["externalCertificate"] => ({
   problem,
-  isOfIssuer: true,
+  isIssuerProblem: true,
 });
 
 const findIssuerCondition = (

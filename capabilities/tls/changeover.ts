@@ -14,16 +14,16 @@ export const PREVIOUS_CA_RETENTION_MS = 86_400_000;
 export interface ServedCertificate {
   readonly certificate: string;
   /** The PEM CA certificates published to clients. */
-  readonly clients: readonly string[];
+  readonly publishedCas: readonly string[];
   /** When the certificate or the published CAs last changed, in Unix milliseconds. */
   readonly changedMs: number;
   /** False if the certificate has expired. */
-  readonly isGood: boolean;
+  readonly isValid: boolean;
 }
 
 export interface DesiredCertificate {
   readonly certificate: string;
-  readonly clients: readonly string[];
+  readonly publishedCas: readonly string[];
 }
 
 export type CertificateChangeStep =
@@ -33,28 +33,28 @@ export type CertificateChangeStep =
    * "tell" publishes the new CA, "show" serves the new certificate and "forget" removes the old CA. `clients`
    * lists the CAs to publish, the active one first.
    */
-  | { readonly do: "tell" | "show" | "forget"; readonly clients: readonly string[] };
+  | { readonly do: "publishCa" | "serve" | "forget"; readonly publishedCas: readonly string[] };
 
 export function planCertificateChange(
   served: ServedCertificate,
   next: DesiredCertificate,
   nowMs: number,
 ): CertificateChangeStep {
-  const isKnown = next.clients.every((one) => served.clients.includes(one));
+  const isKnown = next.publishedCas.every((one) => served.publishedCas.includes(one));
   const all = (first: readonly string[], then: readonly string[]): string[] => [
     ...new Set([...first, ...then]),
   ];
   if (served.certificate !== next.certificate) {
-    if (!served.isGood) return { do: "show", clients: all(next.clients, served.clients) };
-    if (!isKnown) return { do: "tell", clients: all(served.clients, next.clients) };
+    if (!served.isValid) return { do: "serve", publishedCas: all(next.publishedCas, served.publishedCas) };
+    if (!isKnown) return { do: "publishCa", publishedCas: all(served.publishedCas, next.publishedCas) };
     const untilMs = served.changedMs + CA_PROPAGATION_MS;
     return nowMs < untilMs
       ? { do: "wait", untilMs }
-      : { do: "show", clients: all(next.clients, served.clients) };
+      : { do: "serve", publishedCas: all(next.publishedCas, served.publishedCas) };
   }
-  if (!isKnown) return { do: "tell", clients: all(next.clients, served.clients) };
-  const isLonger = served.clients.length > next.clients.length;
+  if (!isKnown) return { do: "publishCa", publishedCas: all(next.publishedCas, served.publishedCas) };
+  const isLonger = served.publishedCas.length > next.publishedCas.length;
   return isLonger && nowMs >= served.changedMs + PREVIOUS_CA_RETENTION_MS
-    ? { do: "forget", clients: next.clients }
+    ? { do: "forget", publishedCas: next.publishedCas }
     : { do: "nothing" };
 }

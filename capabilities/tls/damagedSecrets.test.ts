@@ -7,19 +7,19 @@ import type { Secret } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  w.nowMs = Date.now(); // TLS checks the certificates against the real clock.
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  harness.nowMs = Date.now(); // TLS checks the certificates against the real clock.
+  await harness.createReadyCluster();
 });
 
-const find = (name: string) => w.kube.find<Secret>(`Secret retail/${name}`)!;
+const find = (name: string) => harness.kube.find<Secret>(`Secret retail/${name}`)!;
 const read = (name: string, key: string) => decodeSecretValue(find(name), key);
 
 function overwrite(name: string, key: string, value: string): void {
-  w.kube.put({ ...find(name), data: { ...find(name).data, [key]: btoa(value) } } as Secret);
+  harness.kube.put({ ...find(name), data: { ...find(name).data, [key]: btoa(value) } } as Secret);
 }
 
 /** Deletes the CA while the given members keep serving their certificate. Returns a function that reloads it. */
@@ -28,15 +28,15 @@ async function deleteAuthority(stale: readonly string[]): Promise<() => void> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
   const client = new HttpAgentClient((server.address() as AddressInfo).port);
-  const status = w.agents.status.bind(w.agents);
-  w.agents.status = ({ host }, credentials) => {
+  const status = harness.agents.status.bind(harness.agents);
+  harness.agents.status = ({ host }, credentials) => {
     const address = { host, ip: "127.0.0.1" };
     return stale.some((name) => host.startsWith(name))
       ? client.status(address, credentials)
       : status(address, credentials);
   };
-  w.kube.objects.delete("Secret retail/shop-ca");
-  return () => void (w.agents.status = status);
+  harness.kube.objects.delete("Secret retail/shop-ca");
+  return () => void (harness.agents.status = status);
 }
 
 test.each([
@@ -44,34 +44,34 @@ test.each([
   ["a majority", ["shop-0", "shop-2"]],
 ])("names the Secrets when the CA is deleted and the old certificate is on %s", async (_title, stale) => {
   const reload = await deleteAuthority(stale);
-  await w.run();
-  expect(w.cluster().status?.phase).toBe("Degraded");
-  expect(w.condition("Available")).toMatchObject({
+  await harness.reconcile();
+  expect(harness.cluster().status?.phase).toBe("Degraded");
+  expect(harness.condition("Available")).toMatchObject({
     status: "Unknown",
     reason: "CertificateMismatch",
     message: expect.stringContaining("Secret shop-ca"),
   });
-  expect(w.condition("TLSValid")).toMatchObject({ status: "False", reason: "CertificateMismatch" });
+  expect(harness.condition("TLSValid")).toMatchObject({ status: "False", reason: "CertificateMismatch" });
   reload();
-  await w.run();
-  expect(w.cluster().status?.phase).toBe("Ready");
-  expect(w.events("QuorumLost")).toEqual([]);
+  await harness.reconcile();
+  expect(harness.cluster().status?.phase).toBe("Ready");
+  expect(harness.events("QuorumLost")).toEqual([]);
 });
 
 test("still reports quorum loss if the members with an old certificate could not form a majority", async () => {
   await deleteAuthority(["shop-1"]);
-  w.agents.members.clear();
-  await w.run();
-  expect(w.cluster().status?.phase).toBe("NoQuorum");
+  harness.agents.members.clear();
+  await harness.reconcile();
+  expect(harness.cluster().status?.phase).toBe("NoQuorum");
 });
 
 test("a failover does not discard members that only have an old certificate", async () => {
   await deleteAuthority(["shop-0", "shop-2"]);
-  w.agents.recoverable = { mayBeLost: "Commits." };
-  w.createOperation("help", { type: "failover", failover: { to: "shop-1", acceptDataLoss: true } });
-  for (let run = 0; run < 3; run += 1) await w.run();
-  expect(w.agents.asked.filter((one) => one.startsWith("recover"))).toEqual([]);
-  expect(w.getProgressMessage("help")).toContain("certificate");
+  harness.agents.recoveryPlan = { mayBeLost: "Commits." };
+  harness.createOperation("help", { type: "failover", failover: { to: "shop-1", acceptDataLoss: true } });
+  for (let run = 0; run < 3; run += 1) await harness.reconcile();
+  expect(harness.agents.requests.filter((one) => one.startsWith("recover"))).toEqual([]);
+  expect(harness.getProgressMessage("help")).toContain("certificate");
 });
 
 test.each(["tls.crt", "tls.key"])(
@@ -79,9 +79,9 @@ test.each(["tls.crt", "tls.key"])(
   async (key) => {
     const before = find("shop-agent").data;
     overwrite("shop-ca", key, "placeholder");
-    await w.run();
-    expect(w.cluster().status?.phase).toBe("Ready");
-    expect(w.condition("TLSValid")).toMatchObject({
+    await harness.reconcile();
+    expect(harness.cluster().status?.phase).toBe("Ready");
+    expect(harness.condition("TLSValid")).toMatchObject({
       reason: "SecretInvalid",
       message: expect.stringContaining("Secret shop-ca"),
     });
@@ -91,23 +91,23 @@ test.each(["tls.crt", "tls.key"])(
 
 test("does not report quorum loss when the controller has no usable certificate", async () => {
   overwrite("shop-ca", "tls.crt", "placeholder");
-  w.kube.objects.delete("Secret retail/shop-agent");
-  await expect(w.run()).rejects.toThrow("Secret shop-ca");
-  expect(w.cluster().status?.phase).toBe("Degraded");
-  expect(w.condition("Available")).toMatchObject({ status: "Unknown", reason: "CertificateMismatch" });
+  harness.kube.objects.delete("Secret retail/shop-agent");
+  await expect(harness.reconcile()).rejects.toThrow("Secret shop-ca");
+  expect(harness.cluster().status?.phase).toBe("Degraded");
+  expect(harness.condition("Available")).toMatchObject({ status: "Unknown", reason: "CertificateMismatch" });
 });
 
 test.each(
   ["shop-agent", "shop-tls"].flatMap((name) => ["tls.crt", "tls.key", "ca.crt"].map((key) => [name, key])),
 )("repairs Secret %s when its %s is overwritten", async (name, key) => {
   overwrite(name, key, "placeholder");
-  await w.run();
+  await harness.reconcile();
   expect(read(name, key)).toMatch(/^-----BEGIN/);
 });
 
 test("does not pass an overwritten CA bundle on to applications", async () => {
   const before = read("shop-app", "ca.crt");
   overwrite("shop-ca", "ca.crt", "placeholder");
-  await w.run();
+  await harness.reconcile();
   expect(read("shop-app", "ca.crt")).toBe(before);
 });

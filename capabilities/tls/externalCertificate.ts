@@ -42,17 +42,17 @@ export async function reconcileExternalCertificate(
     secrets.get(resourceNames.caSecret(name)),
   ];
   // A Secret that was created or renewed in this reconcile becomes visible in the next one.
-  if (!stored || !own || (observed.tls?.renewed ?? []).length > 0) return {};
+  if (!stored || !own || (observed.tls?.renewalMessages ?? []).length > 0) return {};
   const authorities = splitPemCertificates(decodeSecretValue(own, "ca.crt"));
   const served = readServedCertificate(stored, authorities, now);
   if (!usesExternalCertificate(cluster.spec)) return pruneExternalAuthority(context, stored, served);
   const issuerState = cluster.spec.tls.issuer && (await requestIssuerCertificate(context));
   const external = await readExternalCertificate(context);
-  if (!("chain" in external)) return { certified: issuerState ?? external };
-  const found = await advanceRollout(context, { stored, given: external, shown: served, authorities });
+  if (!("chain" in external)) return { externalCertificate: issuerState ?? external };
+  const found = await advanceRollout(context, { stored, external, served, authorities });
   const host = getApplicationHost(context, external.certificate);
   const coversHost = new X509Certificate(external.certificate).checkHost(host) !== undefined;
-  return { certified: issuerState ?? { ...found, ...(!coversHost && { lacks: host }) } };
+  return { externalCertificate: issuerState ?? { ...found, ...(!coversHost && { uncoveredHost: host }) } };
 }
 
 /** Returns the host that the app Secret will name once this certificate is served. */
@@ -61,8 +61,8 @@ const getApplicationHost = ({ name, namespace, settings }: ReconcileContext, cer
 
 interface RolloutState {
   readonly stored: Secret;
-  readonly given: ValidatedCertificate;
-  readonly shown: ServedCertificate;
+  readonly external: ValidatedCertificate;
+  readonly served: ServedCertificate;
   /** The cluster's own CA certificates. */
   readonly authorities: readonly string[];
 }
@@ -70,18 +70,17 @@ interface RolloutState {
 /** Takes the next step towards serving a valid certificate, and returns what the following step waits for. */
 async function advanceRollout(
   context: ReconcileContext,
-  { stored, given: external, shown: served, authorities }: RolloutState,
+  { stored, external, served, authorities }: RolloutState,
 ): Promise<{ readonly waitsFor?: string }> {
   const { observed, now } = context;
   const next = {
     certificate: external.certificate,
-    clients: [...new Set([...external.clients, ...authorities])],
+    publishedCas: [...new Set([...external.publishedCas, ...authorities])],
   };
   const step = planCertificateChange(served, next, now.getTime());
   const blocker = hasExternalCertificate(stored) ? undefined : findAdminPortBlocker(observed.instances);
-  const isDue = "clients" in step && (step.do === "tell" || blocker === undefined);
-  if (isDue)
-    await context.kube.apply(buildTlsSecret(context, { stored, given: external, step, authorities }));
+  const isDue = "publishedCas" in step && (step.do === "publishCa" || blocker === undefined);
+  if (isDue) await context.kube.apply(buildTlsSecret(context, { stored, external, step, authorities }));
   const waitsFor = blocker ?? describeStepWait(step);
   return waitsFor === undefined ? {} : { waitsFor };
 }
@@ -92,35 +91,35 @@ function readServedCertificate(stored: Secret, authorities: readonly string[], n
   const published = splitPemCertificates(decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY));
   return {
     certificate: decodeSecretValue(stored, "tls.crt"),
-    clients: published.length > 0 ? published : authorities,
+    publishedCas: published.length > 0 ? published : authorities,
     changedMs: Date.parse(annotations[ANNOTATION.changed] ?? "") || 0,
-    isGood: !(until <= now.getTime()),
+    isValid: !(until <= now.getTime()),
   };
 }
 
 async function readExternalCertificate(
   context: ReconcileContext,
-): Promise<ValidatedCertificate | NonNullable<ObservedClusterState["certified"]>> {
+): Promise<ValidatedCertificate | NonNullable<ObservedClusterState["externalCertificate"]>> {
   const { cluster, kube, name, namespace, now } = context;
   const { issuer, secretName = resourceNames.issued(name), sans } = cluster.spec.tls;
-  const from = `Secret ${secretName}`;
+  const source = `Secret ${secretName}`;
   const secret = await kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secretName });
-  if (!secret && issuer) return { waitsFor: `cert-manager to create ${from}` };
+  if (!secret && issuer) return { waitsFor: `cert-manager to create ${source}` };
   if (!secret)
     return {
-      problem: `${from} does not exist. Create it in namespace ${namespace} with the keys tls.crt and tls.key.`,
+      problem: `${source} does not exist. Create it in namespace ${namespace} with the keys tls.crt and tls.key.`,
     };
   const [certificate, key, authority] = ["tls.crt", "tls.key", "ca.crt"].map((one) =>
     decodeSecretValue(secret, one),
   );
-  const addTo = issuer && `ca.crt in the issuer's own Secret, and delete ${from}`;
+  const caLocation = issuer && `ca.crt in the issuer's own Secret, and delete ${source}`;
   return validateExternalCertificate(
     {
-      from,
+      source,
       certificate: certificate ?? "",
       key: key ?? "",
       authority: authority ?? "",
-      ...(addTo && { addTo }),
+      ...(caLocation && { caLocation }),
     },
     {
       names: sans ?? [getApplicationHost(context, certificate ?? "")],
@@ -132,45 +131,45 @@ async function readExternalCertificate(
 
 /** Names the members whose replication would break if port 3306 served an external certificate. */
 function findAdminPortBlocker(instances: readonly ObservedInstance[] = []): string | undefined {
-  const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
+  const members = instances.filter(({ isInSpec, kind }) => isInSpec && kind !== "witness");
   if (members.length === 0) return "the first instance to be created";
-  const lacking = members.filter(({ member, pod }) => {
+  const behind = members.filter(({ member, pod }) => {
     const { members: port, source = MYSQL_ADMIN_PORT } = member?.ports ?? {};
     // A delayed replica receives the grant for its own admin port only after its delay. No member replicates or
     // clones from it, so it only needs to have restarted.
     const awaitsGrant =
-      port !== undefined && (member?.delayMs ?? 0) > 0 && pod?.startedWith?.["admin_port"] !== undefined;
+      port !== undefined && (member?.delayMs ?? 0) > 0 && pod?.startupOptions?.["admin_port"] !== undefined;
     return (port !== MYSQL_ADMIN_PORT && !awaitsGrant) || source !== MYSQL_ADMIN_PORT;
   });
-  const who = lacking.map(({ name }) => name).join(", ");
-  return who === "" ? undefined : `${who} to restart and use the admin port for replication`;
+  const names = behind.map(({ name }) => name).join(", ");
+  return names === "" ? undefined : `${names} to restart and use the admin port for replication`;
 }
 
 function describeStepWait(step: CertificateChangeStep): string | undefined {
-  if (step.do === "tell") return "clients to pick up the new CA certificate";
+  if (step.do === "publishCa") return "clients to pick up the new CA certificate";
   return step.do === "wait"
     ? `clients to pick up the new CA certificate (until ${formatRfc3339(new Date(step.untilMs))})`
     : undefined;
 }
 
-interface RolloutUpdate extends Omit<RolloutState, "shown"> {
-  readonly step: Extract<CertificateChangeStep, { readonly clients: readonly string[] }>;
+interface RolloutUpdate extends Omit<RolloutState, "served"> {
+  readonly step: Extract<CertificateChangeStep, { readonly publishedCas: readonly string[] }>;
 }
 
 /** Builds `<cluster>-tls` as it should be after the step. */
 function buildTlsSecret(
   context: ReconcileContext,
-  { stored, given: external, step, authorities }: RolloutUpdate,
+  { stored, external, step, authorities }: RolloutUpdate,
 ): Secret {
   const { now, initialised, cluster } = context;
-  const isNew = step.do === "show" || hasExternalCertificate(stored);
+  const isNew = step.do === "serve" || hasExternalCertificate(stored);
   const former = step.do === "forget" ? [] : splitPemCertificates(decodeSecretValue(stored, "ca.crt"));
-  const keepsFormer = step.do === "tell";
+  const keepsFormer = step.do === "publishCa";
   const values = {
     "tls.crt": keepsFormer ? decodeSecretValue(stored, "tls.crt") : external.certificate,
     "tls.key": keepsFormer ? decodeSecretValue(stored, "tls.key") : external.key,
     "ca.crt": joinPemCertificates([...authorities, ...external.chain, ...former]),
-    [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(step.clients),
+    [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(step.publishedCas),
   };
   const ends = keepsFormer
     ? stored.metadata.annotations?.[ANNOTATION.certificateEnds]

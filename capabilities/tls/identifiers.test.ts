@@ -23,14 +23,14 @@ import type { Secret } from "../../lib/kube/objects";
 
 const DAY_MS = 86_400_000;
 const SECRETS = ["shop-ca", "shop-tls", "shop-agent"] as const;
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 let ca: CertificateKeyPair;
 
 const validity = () => ({
-  notBefore: new Date(w.nowMs - 10 * DAY_MS),
-  notAfter: new Date(w.nowMs + 80 * DAY_MS),
+  notBefore: new Date(harness.nowMs - 10 * DAY_MS),
+  notAfter: new Date(harness.nowMs + 80 * DAY_MS),
 });
-const secret = (name: string): Secret => w.kube.find<Secret>(`Secret retail/${name}`)!;
+const secret = (name: string): Secret => harness.kube.find<Secret>(`Secret retail/${name}`)!;
 const certificate = (name: string): string => decodeSecretValue(secret(name), "tls.crt");
 const parsed = (pem: string) => new X509Certificate(pem);
 
@@ -39,15 +39,15 @@ async function store(name: string, pair: CertificateKeyPair, authority: string):
   const data = Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString("base64")]);
   const { kind, apiVersion, metadata } = secret(name);
   const ref = { kind, apiVersion, namespace: "retail", name: metadata.name };
-  await w.kube.patch(ref, { data: Object.fromEntries(data) as object });
+  await harness.kube.patch(ref, { data: Object.fromEntries(data) as object });
 }
 
 /** Starts a ready cluster with the certificates of an earlier release. */
 beforeEach(async () => {
-  w = new ClusterTestHarness();
-  await w.createReadyCluster();
+  harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
   const { notBefore } = validity();
-  ca = await createLegacyCa("porpoise retail/shop", notBefore, new Date(w.nowMs + 3_640 * DAY_MS));
+  ca = await createLegacyCa("porpoise retail/shop", notBefore, new Date(harness.nowMs + 3_640 * DAY_MS));
   await store("shop-ca", ca, ca.certificate);
   const names = {
     "shop-tls": listServerCertificateNames("shop", "retail", "cluster.local"),
@@ -62,8 +62,8 @@ beforeEach(async () => {
 test("reissues certificates without key identifiers, keeping the CA compatible with the old one", async () => {
   const former = Object.fromEntries(SECRETS.map((name) => [name, certificate(name)]));
   expect(Object.values(former).map(hasKeyIdentifiers)).toEqual([false, false, false]);
-  const pods = w.kube.all("Pod").map(({ metadata }) => metadata.uid);
-  await w.run();
+  const pods = harness.kube.all("Pod").map(({ metadata }) => metadata.uid);
+  await harness.reconcile();
   expect(SECRETS.map(certificate).map(hasKeyIdentifiers)).toEqual([true, true, true]);
   const [before, after] = [parsed(ca.certificate), parsed(certificate("shop-ca"))];
   expect(decodeSecretValue(secret("shop-ca"), "tls.key")).toBe(ca.key);
@@ -80,15 +80,15 @@ test("reissues certificates without key identifiers, keeping the CA compatible w
     expect([old.verify(after.publicKey), next.verify(before.publicKey)]).toEqual([true, true]);
     expect(decodeSecretValue(secret(name), "ca.crt")).toBe(certificate("shop-ca"));
   }
-  expect(w.events("CertificateRenewed").sort()).toEqual(
+  expect(harness.events("CertificateRenewed").sort()).toEqual(
     [...SECRETS]
       .sort()
       .map((name) => `Renewed the certificate in Secret ${name} because it had no key identifiers.`),
   );
-  expect(w.kube.all("Pod").map(({ metadata }) => metadata.uid)).toEqual(pods);
-  expect(w.condition("Ready").status).toBe("True");
+  expect(harness.kube.all("Pod").map(({ metadata }) => metadata.uid)).toEqual(pods);
+  expect(harness.condition("Ready").status).toBe("True");
   const once = SECRETS.map(certificate);
-  await w.run();
+  await harness.reconcile();
   expect(SECRETS.map(certificate)).toEqual(once);
   expect(decodeSecretValue(secret("shop-app"), "ca.crt")).toBe(certificate("shop-ca"));
 });
@@ -97,14 +97,14 @@ test("leaves a user-supplied CA and certificate unchanged and reports no problem
   const bare = { labels: { "porpoise.dev/cluster": null }, ownerReferences: null };
   for (const name of ["shop-ca", "shop-tls"]) {
     const { apiVersion, kind } = secret(name);
-    await w.kube.patch({ apiVersion, kind, namespace: "retail", name }, { metadata: bare });
+    await harness.kube.patch({ apiVersion, kind, namespace: "retail", name }, { metadata: bare });
   }
   const before = [certificate("shop-ca"), certificate("shop-tls")];
-  await w.run();
+  await harness.reconcile();
   expect([certificate("shop-ca"), certificate("shop-tls")]).toEqual(before);
   expect(hasKeyIdentifiers(certificate("shop-agent"))).toBe(true); // Managed by Porpoise, signed by the user's CA.
-  expect(w.condition("Stalled").status).toBe("False");
-  expect(w.condition("TLSValid").status).toBe("True");
+  expect(harness.condition("Stalled").status).toBe("False");
+  expect(harness.condition("TLSValid").status).toBe("True");
 });
 
 test("reissues a CA only if Porpoise created it and its key matches", async () => {
@@ -123,23 +123,23 @@ test("reissues a CA only if Porpoise created it and its key matches", async () =
 });
 
 test("renews a webhook certificate without key identifiers", async () => {
-  const now = new Date(w.nowMs);
+  const now = new Date(harness.nowMs);
   const request = { commonName: "x", dnsNames: [WEBHOOK_SERVICE_HOST], usages: [], ...validity() };
   const leaf = await issueLegacyCertificate(ca, request);
   const facts = (of: string, authority: string) => ({
     stored: { certificate: of, authority },
-    bundles: [authority, authority],
+    caBundles: [authority, authority],
     hosts: [WEBHOOK_SERVICE_HOST],
     now,
   });
   expect(decideWebhookCertificateStep(facts(leaf.certificate, ca.certificate))).toMatchObject({
-    what: "renew",
-    why: "the certificate has no key identifiers",
-    trusted: [ca.certificate.trim()],
+    action: "renew",
+    reason: "the certificate has no key identifiers",
+    trustedCas: [ca.certificate.trim()],
   });
   const made = await createWebhookCertificate(now);
   expect(decideWebhookCertificateStep(facts(made.leaf.certificate, made.authority))).toEqual({
-    what: "nothing",
+    action: "nothing",
   });
 });
 

@@ -9,6 +9,6 @@ export const tlsCapability: CapabilityDefinition = {
   setUp: ({ metrics, log }) => ({
     watches: [watchOwned("v1", "Secret")],
     reconcilers: [certificatesReconciler, certificateRolloutReconciler],
-    background: [createWebhookCertificateRenewal(metrics, log)],
+    backgroundReconcilers: [createWebhookCertificateRenewal(metrics, log)],
   }),
 };

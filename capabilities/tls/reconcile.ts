@@ -44,7 +44,7 @@ import { isMatchingKeyPair } from "./keyPair";
 const LOOPBACK = "127.0.0.1";
 
 type Usages = LeafCertificateRequest["usages"];
-type CertificateStatus = NonNullable<ObservedClusterState["tls"]["shown"]>;
+type CertificateStatus = NonNullable<ObservedClusterState["tls"]["serverCertificate"]>;
 
 interface LeafSpec {
   readonly secret: string;
@@ -87,20 +87,20 @@ export async function reconcileTls(context: ReconcileContext): Promise<Partial<O
   const leaves = [serverState, agentState];
   const foreign = leaves.flatMap(({ foreignObject }) => foreignObject ?? []);
   const notAfter = new Date(Math.min(...leaves.map((leaf) => leaf.notAfter.getTime())));
-  const shown = await readCertificateStatus(serverState.pair, authority);
-  const renewed = [authority, ...leaves].flatMap((one) => one.renewed ?? []);
-  const tls = { notAfter, renewed, ...(shown && { shown }) };
-  const credentials = { ...agentState.pair, authority: authority.trusted };
+  const serverCertificate = await readCertificateStatus(serverState.pair, authority);
+  const renewalMessages = [authority, ...leaves].flatMap((one) => one.renewalMessage ?? []);
+  const tls = { notAfter, renewalMessages, ...(serverCertificate && { serverCertificate }) };
+  const credentials = { ...agentState.pair, authority: authority.trustBundle };
   return {
     ...(foreign.length === 0 && { tls }),
-    ...(agentState.isGood && { credentials }),
+    ...(agentState.isValid && { credentials }),
     ...appendNameConflicts(context, foreign),
   };
 }
 
 /** A user who supplies the CA and every certificate does not have to supply the CA's key. */
-const issuesAgentCertificate = ({ secrets, name }: ReconcileContext, { isOwn }: Authority): boolean =>
-  isOwn || secrets.has(resourceNames.agentSecret(name));
+const issuesAgentCertificate = ({ secrets, name }: ReconcileContext, { isManaged }: Authority): boolean =>
+  isManaged || secrets.has(resourceNames.agentSecret(name));
 
 /**
  * A damaged CA must not replace certificates that still work. It is not regenerated either, because clients
@@ -110,9 +110,9 @@ async function keepCertificates({ secrets, name }: ReconcileContext): Promise<Pa
   const authorityProblem = `Secret ${resourceNames.caSecret(name)} does not hold a certificate in tls.crt with its private key in tls.key, so no certificate can be issued. Restore the Secret, or delete it to create a new CA.`;
   const agent = secrets.get(resourceNames.agentSecret(name));
   const credentials = agent && { ...readKeyPair(agent), authority: decodeSecretValue(agent, "ca.crt") };
-  const facts = credentials && (await inspectCertificate(credentials.certificate, credentials.authority));
-  if (!credentials || !facts || !isMatchingKeyPair(credentials)) throw new Error(authorityProblem);
-  return { credentials, tls: { notAfter: facts.notAfter, renewed: [], authorityProblem } };
+  const info = credentials && (await inspectCertificate(credentials.certificate, credentials.authority));
+  if (!credentials || !info || !isMatchingKeyPair(credentials)) throw new Error(authorityProblem);
+  return { credentials, tls: { notAfter: info.notAfter, renewalMessages: [], authorityProblem } };
 }
 
 /** Summarises mysqld's certificate for `status.tls`. */
@@ -120,17 +120,17 @@ async function readCertificateStatus(
   server: CertificateKeyPair,
   authority: CertificateKeyPair,
 ): Promise<CertificateStatus | undefined> {
-  const facts = await inspectCertificate(server.certificate, authority.certificate);
-  return facts && { issuer: facts.issuer.slice(0, 512), notAfter: formatRfc3339(facts.notAfter) };
+  const info = await inspectCertificate(server.certificate, authority.certificate);
+  return info && { issuer: info.issuer.slice(0, 512), notAfter: formatRfc3339(info.notAfter) };
 }
 
 interface Authority extends CertificateKeyPair {
   /** The trust bundle, which holds two CAs during a rotation. */
-  readonly trusted: string;
+  readonly trustBundle: string;
   /** True if Porpoise created the CA for this cluster. A user's CA may also sign unrelated certificates. */
-  readonly isOwn: boolean;
+  readonly isManaged: boolean;
   /** The event message, if the certificate was renewed in this reconcile. */
-  readonly renewed?: string;
+  readonly renewalMessage?: string;
 }
 
 async function ensureAuthority(context: ReconcileContext): Promise<Authority> {
@@ -149,20 +149,21 @@ async function ensureAuthority(context: ReconcileContext): Promise<Authority> {
     return buildTlsSecretValues(made, made.certificate);
   });
   const stored = readKeyPair(secret);
-  const isOwn =
+  const isManaged =
     findForeignObject(secret, buildSecret(context, secret.metadata.name, {}), "every pod") === undefined;
-  const facts = await inspectCertificate(stored.certificate, stored.certificate);
-  const next = isOwn && facts?.identified === false ? await addKeyIdentifiersToCa(stored) : undefined;
+  const info = await inspectCertificate(stored.certificate, stored.certificate);
+  const next =
+    isManaged && info?.hasKeyIdentifiers === false ? await addKeyIdentifiersToCa(stored) : undefined;
   if (next === undefined)
-    return { ...stored, isOwn, trusted: isOwn ? readCaTrustBundle(secret) : stored.certificate };
+    return { ...stored, isManaged, trustBundle: isManaged ? readCaTrustBundle(secret) : stored.certificate };
   await context.kube.apply(
     buildSecret(context, secret.metadata.name, buildTlsSecretValues(next, next.certificate)),
   );
   return {
     ...next,
-    isOwn,
-    trusted: next.certificate,
-    renewed: describeRenewal(secret.metadata.name, MISSING_KEY_IDENTIFIERS),
+    isManaged,
+    trustBundle: next.certificate,
+    renewalMessage: describeRenewal(secret.metadata.name, MISSING_KEY_IDENTIFIERS),
   };
 }
 
@@ -170,9 +171,9 @@ interface LeafState {
   readonly pair: CertificateKeyPair;
   readonly notAfter: Date;
   /** True if the CA signed the certificate and it has not expired. */
-  readonly isGood: boolean;
+  readonly isValid: boolean;
   /** The event message, if the certificate was renewed in this reconcile. */
-  readonly renewed?: string;
+  readonly renewalMessage?: string;
   /**
    * Set if the certificate needs renewal but Porpoise does not manage its Secret, which another server may
    * use.
@@ -190,8 +191,8 @@ async function ensureServerCertificate(
   if (!stored || !hasExternalCertificate(stored) || !usesExternalCertificate(context.cluster.spec))
     return ensureLeaf(context, authority, leaf);
   const pair = readKeyPair(stored);
-  const facts = await inspectCertificate(pair.certificate, authority.certificate);
-  return facts ? { pair, notAfter: facts.notAfter, isGood: true } : ensureLeaf(context, authority, leaf);
+  const info = await inspectCertificate(pair.certificate, authority.certificate);
+  return info ? { pair, notAfter: info.notAfter, isValid: true } : ensureLeaf(context, authority, leaf);
 }
 
 async function ensureLeaf(
@@ -203,39 +204,39 @@ async function ensureLeaf(
   const { duration } = context.cluster.spec.tls;
   const validity = computeValidityFromMs(parseDurationMs(duration), now, MEMBER_CERTIFICATE_BACKDATE_MS);
   const make = async () =>
-    buildTlsSecretValues(await issueCertificate(authority, { ...leaf, ...validity }), authority.trusted);
+    buildTlsSecretValues(await issueCertificate(authority, { ...leaf, ...validity }), authority.trustBundle);
   const stored = await ensureSecret(context, leaf.secret, make);
   const pair = readKeyPair(stored);
-  const facts = await inspectCertificate(pair.certificate, authority.certificate);
+  const info = await inspectCertificate(pair.certificate, authority.certificate);
   const found = findForeignObject(stored, buildSecret(context, leaf.secret, {}), "every pod");
   const reason = isMatchingKeyPair(pair)
-    ? filterRenewalCause(findRenewalCause(context, leaf, facts), found)
+    ? filterRenewalCause(findRenewalCause(context, leaf, info), found)
     : "missing";
-  if (reason === undefined && facts) {
+  if (reason === undefined && info) {
     if (!found && !hasCurrentTrustBundle(stored, authority))
       await replaceCertificate(context, stored, { pair, authority });
-    return { pair, notAfter: facts.notAfter, isGood: true };
+    return { pair, notAfter: info.notAfter, isValid: true };
   }
   // If the cluster's own CA signed the certificate, this is Porpoise's Secret, restored without its label.
-  const isOurs = found?.cluster === undefined && authority.isOwn && facts?.trusted === true;
-  const foreignObject = isOurs ? undefined : found;
-  if (foreignObject) return { pair, ...getValidity(facts, now), foreignObject };
+  const isManaged = found?.cluster === undefined && authority.isManaged && info?.isTrusted === true;
+  const foreignObject = isManaged ? undefined : found;
+  if (foreignObject) return { pair, ...getValidity(info, now), foreignObject };
   const renewed = await issueCertificate(authority, { ...leaf, ...validity });
   await replaceCertificate(context, stored, { pair: renewed, authority });
   return {
     pair: renewed,
     notAfter: validity.notAfter,
-    isGood: true,
-    renewed: describeRenewal(leaf.secret, reason),
+    isValid: true,
+    renewalMessage: describeRenewal(leaf.secret, reason),
   };
 }
 
 const getValidity = (
-  facts: CertificateInfo | undefined,
+  info: CertificateInfo | undefined,
   now: Date,
-): Pick<LeafState, "notAfter" | "isGood"> => ({
-  notAfter: facts?.notAfter ?? now,
-  isGood: facts?.trusted === true && facts.notAfter > now,
+): Pick<LeafState, "notAfter" | "isValid"> => ({
+  notAfter: info?.notAfter ?? now,
+  isValid: info?.isTrusted === true && info.notAfter > now,
 });
 
 type RenewalCause = ReturnType<typeof findCertificateRenewalReason> | "requested";
@@ -255,27 +256,27 @@ function describeRenewal(secret: string, cause: RenewalCause = "missing"): strin
 function findRenewalCause(
   { cluster, now, secrets, name }: ReconcileContext,
   leaf: LeafSpec,
-  facts: CertificateInfo | undefined,
+  info: CertificateInfo | undefined,
 ): RenewalCause {
   // The loopback address is optional, because a user-supplied certificate may not have it.
   const wanted = [...leaf.dnsNames, ...leaf.ipAddresses.filter((ip) => ip !== LOOPBACK)];
   const { renewBefore } = cluster.spec.tls;
-  const due = findCertificateRenewalReason(facts, wanted, {
+  const due = findCertificateRenewalReason(info, wanted, {
     now,
     renewBeforeMs: parseDurationMs(renewBefore),
   });
   const requestedMs = getRotationRequestMs(secrets.get(resourceNames.caSecret(name)), "rotateCertificates");
-  return due ?? (facts && requestedMs > getCertificateIssuedMs(facts) ? "requested" : undefined);
+  return due ?? (info && requestedMs > getCertificateIssuedMs(info) ? "requested" : undefined);
 }
 
 /**
  * Checks that ca.crt holds the trust bundle. While an external certificate is involved, it may also hold that
  * certificate's CAs.
  */
-function hasCurrentTrustBundle(stored: Secret, { trusted }: Authority): boolean {
+function hasCurrentTrustBundle(stored: Secret, { trustBundle }: Authority): boolean {
   const known = decodeSecretValue(stored, "ca.crt");
-  if (decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY) === "") return known === trusted;
-  return splitPemCertificates(trusted).every((one) => splitPemCertificates(known).includes(one));
+  if (decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY) === "") return known === trustBundle;
+  return splitPemCertificates(trustBundle).every((one) => splitPemCertificates(known).includes(one));
 }
 
 /** When an external certificate is replaced, its CA stays published, because some members still serve it. */
@@ -285,10 +286,10 @@ async function replaceCertificate(
   { pair, authority }: { readonly pair: CertificateKeyPair; readonly authority: Authority },
 ): Promise<void> {
   const { name } = stored.metadata;
-  const values = buildTlsSecretValues(pair, authority.trusted);
+  const values = buildTlsSecretValues(pair, authority.trustBundle);
   const clients = decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY);
   const known = {
-    [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(splitPemCertificates(`${authority.trusted}\n${clients}`)),
+    [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(splitPemCertificates(`${authority.trustBundle}\n${clients}`)),
   };
   const changed = { [ANNOTATION.changed]: formatRfc3339(context.now) };
   await context.kube.apply(

@@ -24,34 +24,34 @@ const EXPIRY_WARNING_MS = 7 * DAY_MS;
 
 export const certificatesReconciler: Reconciler = {
   name: "tls",
-  rights: [
+  permissions: [
     SECRET_PERMISSION,
     {
       apiVersion: CERT_MANAGER,
       kinds: ["Certificate"],
       verbs: ["get", "create", "patch", "delete"],
-      why: "requests the certificate for `spec.tls.issuer`; has no effect without cert-manager",
+      reason: "requests the certificate for `spec.tls.issuer`; has no effect without cert-manager",
     },
     {
       apiVersion: CERT_MANAGER,
       kinds: ["CertificateRequest"],
       verbs: ["get"],
-      why: "reports the issuer's progress and errors",
+      reason: "reports the issuer's progress and errors",
     },
   ],
   podsDependOnIt: true,
-  alsoWhileHeld: true,
+  runsWhileSuspended: true,
   reconcile: reconcileTls,
   conditions: (facts) => [buildTlsValidCondition(facts)],
-  status: ({ observed, cluster }) => ({ tls: observed.tls?.shown ?? cluster.status?.tls }),
+  status: ({ observed, cluster }) => ({ tls: observed.tls?.serverCertificate ?? cluster.status?.tls }),
   events: ({ observed }) =>
-    (observed.tls?.renewed ?? []).map((message) => ({ reason: "CertificateRenewed", message })),
+    (observed.tls?.renewalMessages ?? []).map((message) => ({ reason: "CertificateRenewed", message })),
 };
 
 /** Runs after the members reconciler, because each member reports whether it uses the admin port. */
 export const certificateRolloutReconciler: Reconciler = {
   name: "certified",
-  alsoWhileHeld: true,
+  runsWhileSuspended: true,
   reconcile: async (context) => ({
     ...(await reconcileCaRotation(context)),
     ...(await reconcileExternalCertificate(context)),
@@ -98,20 +98,20 @@ const describeUncoveredHost = (host: string, cluster: string): string =>
   `The certificate is not valid for ${host}, the host in Secret ${resourceNames.appSecret(cluster)}, so clients that verify the host name cannot connect. Add that name to the certificate, or connect with a name that it covers.`;
 
 function buildExternalCertificateCondition(
-  { observed: { certified }, cluster }: ClusterStatusContext,
+  { observed: { externalCertificate }, cluster }: ClusterStatusContext,
   until: string,
 ): ConditionFinding | undefined {
-  if (certified === undefined) return undefined;
-  if ("problem" in certified)
+  if (externalCertificate === undefined) return undefined;
+  if ("problem" in externalCertificate)
     return falseCondition(
       "TLSValid",
-      certified.isOfIssuer ? "IssuerFailed" : "SecretInvalid",
-      `${certified.problem} The previous certificate stays in use and is valid until ${until}.`,
+      externalCertificate.isIssuerProblem ? "IssuerFailed" : "SecretInvalid",
+      `${externalCertificate.problem} The previous certificate stays in use and is valid until ${until}.`,
     );
-  const { waitsFor, lacks } = certified;
+  const { waitsFor, uncoveredHost } = externalCertificate;
   const notes = [
     ...(waitsFor === undefined ? [] : [`The certificate change is waiting for ${waitsFor}.`]),
-    ...(lacks === undefined ? [] : [describeUncoveredHost(lacks, cluster.metadata.name)]),
+    ...(uncoveredHost === undefined ? [] : [describeUncoveredHost(uncoveredHost, cluster.metadata.name)]),
   ];
   return notes.length === 0
     ? undefined

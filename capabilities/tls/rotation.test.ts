@@ -11,10 +11,10 @@ import type { Secret } from "../../lib/kube/objects";
 import { CA_PROPAGATION_MS } from "./changeover";
 import { splitPemCertificates } from "./validateExternalCert";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
 const value = (name: string, key: string): string =>
-  decodeSecretValue(w.kube.find<Secret>(`Secret retail/${name}`), key);
+  decodeSecretValue(harness.kube.find<Secret>(`Secret retail/${name}`), key);
 const LEAVES = ["shop-tls", "shop-agent"] as const;
 const trustedBy = (name: string): readonly string[] => splitPemCertificates(value(name, "ca.crt"));
 
@@ -32,8 +32,8 @@ function loadCertificates(): void {
   const [mysqld, agent] = LEAVES.map((name) =>
     digestActiveCertificate(value(name, "tls.crt"), value(name, "ca.crt")),
   );
-  for (const [name, member] of w.agents.members)
-    w.agents.members.set(name, { ...member, certificates: { agent: agent ?? "", mysqld } });
+  for (const [name, member] of harness.agents.members)
+    harness.agents.members.set(name, { ...member, certificates: { agent: agent ?? "", mysqld } });
 }
 
 const isTrusted = (leaf: string, by: readonly string[]): boolean =>
@@ -48,40 +48,42 @@ function assertTrust(): void {
 
 async function runs(count = 4): Promise<void> {
   for (let i = 0; i < count; i += 1) {
-    await w.run();
+    await harness.reconcile();
     assertTrust();
   }
 }
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   loadCertificates();
 });
 
 test("a CA rotation trusts the new CA, signs with it and removes the old one without ever breaking trust", async () => {
   const former = value("shop-ca", "tls.crt");
-  w.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
+  harness.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
   await runs();
   expect(trustedBy("shop-app")).toHaveLength(2);
   expect(value("shop-ca", "tls.crt")).toBe(former);
-  w.nowMs += 2 * CA_PROPAGATION_MS;
+  harness.nowMs += 2 * CA_PROPAGATION_MS;
   await runs();
-  expect(w.getProgressMessage("renew")).toContain("shop-0, shop-1, shop-2 to load the updated certificates");
+  expect(harness.getProgressMessage("renew")).toContain(
+    "shop-0, shop-1, shop-2 to load the updated certificates",
+  );
   loadCertificates();
   await runs();
   expect(value("shop-ca", "tls.crt")).not.toBe(former);
   const signed = LEAVES.map((name) => isTrusted(value(name, "tls.crt"), [value("shop-ca", "tls.crt")]));
   expect(signed).toEqual([true, true]);
-  expect(w.status("renew").phase).toBe("Running");
+  expect(harness.status("renew").phase).toBe("Running");
   loadCertificates();
   await runs();
-  expect(w.status("renew")).toMatchObject({
+  expect(harness.status("renew")).toMatchObject({
     phase: "Succeeded",
     result: "Rotated the CA and all certificates. The previous CA remains trusted for one more day.",
   });
   expect(trustedBy("shop-app")).toHaveLength(2);
-  w.nowMs += 86_400_000;
+  harness.nowMs += 86_400_000;
   await runs();
   expect([...LEAVES, "shop-app", "shop-ca"].map((name) => value(name, "ca.crt"))).toEqual(
     Array(4).fill(value("shop-ca", "tls.crt")),
@@ -90,14 +92,14 @@ test("a CA rotation trusts the new CA, signs with it and removes the old one wit
 
 test("rotating only the certificates keeps the CA", async () => {
   const [ca, before] = [value("shop-ca", "tls.crt"), inSecrets().leaves];
-  w.nowMs += 60_000;
-  w.createOperation("renew", { type: "rotate", rotate: { what: "certificates" } });
+  harness.nowMs += 60_000;
+  harness.createOperation("renew", { type: "rotate", rotate: { what: "certificates" } });
   await runs();
   const after = inSecrets().leaves;
   expect(after.map((leaf, at) => leaf !== before[at])).toEqual([true, true]);
   loadCertificates();
   await runs();
-  expect(w.status("renew")).toMatchObject({
+  expect(harness.status("renew")).toMatchObject({
     phase: "Succeeded",
     result: "All instances have new certificates.",
   });
@@ -106,10 +108,12 @@ test("rotating only the certificates keeps the CA", async () => {
 
 test("a user-supplied CA is not rotated", async () => {
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-ca" };
-  await w.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null }, ownerReferences: null } });
-  w.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
+  await harness.kube.patch(ref, {
+    metadata: { labels: { "porpoise.dev/cluster": null }, ownerReferences: null },
+  });
+  harness.createOperation("renew", { type: "rotate", rotate: { what: "ca" } });
   await runs(2);
-  expect(w.status("renew")).toMatchObject({
+  expect(harness.status("renew")).toMatchObject({
     phase: "Failed",
     result: "The cluster's CA is not managed by Porpoise. To rotate it, update its Secret.",
   });

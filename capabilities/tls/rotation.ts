@@ -9,13 +9,13 @@ export interface CaRotationState {
   /** A rotation was requested after the current CA was created. */
   readonly isDue: boolean;
   /** The new CA exists but signs nothing yet. */
-  readonly isAnnounced: boolean;
+  readonly hasNextCa: boolean;
   /** A previous CA is still trusted. */
-  readonly hasFormer: boolean;
+  readonly hasPreviousCa: boolean;
   /** The time of the last step, in Unix milliseconds. */
   readonly changedMs: number;
   /** What has not received the current certificates yet, as a phrase that follows "Waiting for". */
-  readonly behind?: string;
+  readonly waitsFor?: string;
 }
 
 export type CaRotationStep =
@@ -23,16 +23,18 @@ export type CaRotationStep =
   | { readonly do: "wait"; readonly waitsFor: string };
 
 export function planCaRotationStep(rotation: CaRotationState, nowMs: number): CaRotationStep {
-  const { isDue, isAnnounced, hasFormer, changedMs, behind } = rotation;
-  if (isAnnounced) {
+  const { isDue, hasNextCa, hasPreviousCa, changedMs, waitsFor } = rotation;
+  if (hasNextCa) {
     const untilMs = changedMs + CA_PROPAGATION_MS;
-    if (behind !== undefined) return { do: "wait", waitsFor: behind };
+    if (waitsFor !== undefined) return { do: "wait", waitsFor };
     const until = new Date(untilMs).toISOString();
     return nowMs < untilMs
       ? { do: "wait", waitsFor: `clients to pick up the new CA certificate (until ${until})` }
       : { do: "sign" };
   }
-  if (behind !== undefined) return isDue || hasFormer ? { do: "wait", waitsFor: behind } : { do: "nothing" };
+  if (waitsFor !== undefined) return isDue || hasPreviousCa ? { do: "wait", waitsFor } : { do: "nothing" };
   if (isDue) return { do: "announce" };
-  return hasFormer && nowMs >= changedMs + PREVIOUS_CA_RETENTION_MS ? { do: "forget" } : { do: "nothing" };
+  return hasPreviousCa && nowMs >= changedMs + PREVIOUS_CA_RETENTION_MS
+    ? { do: "forget" }
+    : { do: "nothing" };
 }

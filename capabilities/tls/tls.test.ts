@@ -107,21 +107,26 @@ test("mysqld's certificate covers every name that a client may use", () => {
 });
 
 test("the certificate honours spec.tls.sans and spec.tls.duration", async () => {
-  const w = new ClusterTestHarness();
+  const harness = new ClusterTestHarness();
   const tls = {
     sans: ["mysql.example.com", "2001:0DB8::0005", "10.1.2.3"],
     duration: "48h",
     renewBefore: "12h",
   };
-  w.kube.put(buildSampleCluster({ tls }));
-  await w.run();
+  harness.kube.put(buildSampleCluster({ tls }));
+  await harness.reconcile();
   const shown = async () => {
-    const pem = Buffer.from(w.kube.find<Secret>("Secret retail/shop-tls")?.data?.["tls.crt"] ?? "", "base64");
+    const pem = Buffer.from(
+      harness.kube.find<Secret>("Secret retail/shop-tls")?.data?.["tls.crt"] ?? "",
+      "base64",
+    );
     return inspectCertificate(pem.toString(), pem.toString());
   };
   const made = await shown();
-  expect(made?.names).toEqual(expect.arrayContaining(["mysql.example.com", "2001:db8::5", "10.1.2.3"]));
-  expect((made?.notAfter.getTime() ?? 0) - w.nowMs).toBe(48 * 3_600_000);
-  await w.run();
+  expect(made?.subjectAltNames).toEqual(
+    expect.arrayContaining(["mysql.example.com", "2001:db8::5", "10.1.2.3"]),
+  );
+  expect((made?.notAfter.getTime() ?? 0) - harness.nowMs).toBe(48 * 3_600_000);
+  await harness.reconcile();
   expect(await shown()).toEqual(made);
 });

@@ -42,18 +42,21 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 const validate = (data: Partial<ExternalCertificateInput>, publicAuthorities: readonly string[] = []) =>
   validateExternalCertificate(
-    { from: "Secret corp", ...leaf, authority: root.certificate, ...data },
+    { source: "Secret corp", ...leaf, authority: root.certificate, ...data },
     { names, now, publicAuthorities },
   );
 
 test("accepts a key pair with its CA, and publishes only the CA to clients", () => {
-  expect(validate({})).toMatchObject({ clients: splitPemCertificates(root.certificate), notAfter: at(90) });
+  expect(validate({})).toMatchObject({
+    publishedCas: splitPemCertificates(root.certificate),
+    notAfter: at(90),
+  });
 });
 
 test("publishes the public root CA when ca.crt is empty", async () => {
   const other = await createCertificateAuthority("Other", at(-10), at(3_650));
   const found = validate({ authority: "" }, [other.certificate, root.certificate]);
-  expect(found).toMatchObject({ clients: splitPemCertificates(root.certificate) });
+  expect(found).toMatchObject({ publishedCas: splitPemCertificates(root.certificate) });
 });
 
 test("reports each certificate problem with a remedy", async () => {
@@ -95,10 +98,10 @@ test("treats a self-signed certificate from cert-manager as its own root", () =>
   const files = ["-keyout", "self.key", "-out", "self.crt", "-days", "9", "-subj", "/CN=db"];
   openssl("req", "-x509", ...key, ...files, ...added);
   const [certificate, authority] = [text("self.crt"), text("self.crt")];
-  const data = { from: "Secret corp", key: text("self.key"), certificate, authority };
+  const data = { source: "Secret corp", key: text("self.key"), certificate, authority };
   const found = validateExternalCertificate(data, { names, now: new Date(), publicAuthorities: [] });
   expect(found).toMatchObject({
-    clients: splitPemCertificates(authority),
+    publishedCas: splitPemCertificates(authority),
     chain: splitPemCertificates(authority),
   });
 });
@@ -115,11 +118,11 @@ test("gives intermediate certificates to mysqld but not to clients", () => {
     const sign = ["-CA", `${by}.crt`, "-CAkey", `${by}.key`, "-CAcreateserial", "-extfile", extensions];
     openssl("x509", "-req", "-in", `${name}.csr`, ...sign, "-days", "9", "-out", `${name}.crt`);
   }
-  const data = { from: "Secret corp", key: text("l.key"), certificate: text("l.crt") + text("i.crt") };
+  const data = { source: "Secret corp", key: text("l.key"), certificate: text("l.crt") + text("i.crt") };
   const today = { names, now: new Date(), publicAuthorities: [] };
   const found = validateExternalCertificate({ ...data, authority: text("r.crt") }, today);
   expect(found).toMatchObject({
-    clients: splitPemCertificates(text("r.crt")),
+    publishedCas: splitPemCertificates(text("r.crt")),
     chain: splitPemCertificates(text("i.crt") + text("r.crt")),
   });
   expect(validateExternalCertificate({ ...data, authority: text("i.crt") }, today)).toEqual({

@@ -7,14 +7,14 @@ import { isIP } from "node:net";
 
 export interface ExternalCertificateInput {
   /** The source, for messages, such as "Secret corp". */
-  readonly from: string;
+  readonly source: string;
   /** The contents of tls.crt: the certificate, followed by all or part of its chain. */
   readonly certificate: string;
   readonly key: string;
   /** The contents of ca.crt, or "" for a public CA. */
   readonly authority: string;
   /** Where the user should add a missing CA certificate. Defaults to "ca.crt". */
-  readonly addTo?: string;
+  readonly caLocation?: string;
 }
 
 export interface CertificateRequirements {
@@ -29,7 +29,7 @@ export interface ValidatedCertificate {
   readonly certificate: string;
   readonly key: string;
   /** The PEM CA certificates that clients need, with the certificate's own root first. */
-  readonly clients: readonly string[];
+  readonly publishedCas: readonly string[];
   /** The CA certificates that mysqld needs. It rejects a certificate that these do not link to a root. */
   readonly chain: readonly string[];
   readonly notAfter: Date;
@@ -55,34 +55,34 @@ export function validateExternalCertificate(
   data: ExternalCertificateInput,
   expected: CertificateRequirements,
 ): ValidatedCertificate | CertificateProblem {
-  const { from, certificate, key, authority, addTo = "ca.crt" } = data;
+  const { source, certificate, key, authority, caLocation = "ca.crt" } = data;
   const [leaf, ...others] = parseCertificates(certificate);
   if (leaf === undefined)
     return buildProblem(
-      from,
+      source,
       "tls.crt contains no certificate",
       "Store the PEM certificate there, followed by any intermediate certificates.",
     );
   const problem = checkKey(key, leaf) ?? checkUsageAndNames(leaf, expected);
-  if (problem) return buildProblem(from, ...problem);
+  if (problem) return buildProblem(source, ...problem);
   const known = parseCertificates(authority);
-  const { path, unknown } = buildChain(leaf, [...others, ...known], expected.publicAuthorities);
-  if (unknown !== undefined)
+  const { path, withoutIssuer } = buildChain(leaf, [...others, ...known], expected.publicAuthorities);
+  if (withoutIssuer !== undefined)
     return buildProblem(
-      from,
-      `the certificate chain is missing the issuer of ${formatSubject(unknown)}`,
-      `Add the certificate of ${oneLine(unknown.issuer)} to ${addTo}.`,
+      source,
+      `the certificate chain is missing the issuer of ${formatSubject(withoutIssuer)}`,
+      `Add the certificate of ${oneLine(withoutIssuer.issuer)} to ${caLocation}.`,
     );
   const dateProblem = [leaf, ...path]
     .map((one) => checkValidityPeriod(one, expected.now))
     .find((one) => one !== undefined);
-  if (dateProblem) return buildProblem(from, ...dateProblem);
+  if (dateProblem) return buildProblem(source, ...dateProblem);
   const root = path.at(-1) ?? leaf;
   const clients = [root, ...known].map(toPem);
   return {
     certificate: joinPemCertificates([leaf, ...others].map(toPem)),
     key,
-    clients: [...new Set(clients)],
+    publishedCas: [...new Set(clients)],
     chain: [...new Set([...path.map(toPem), ...clients])],
     notAfter: [leaf, ...path].map(getExpiry).reduce((a, b) => (a < b ? a : b)),
   };
@@ -155,12 +155,12 @@ function buildChain(
   leaf: X509Certificate,
   others: readonly X509Certificate[],
   publicAuthorities: readonly string[],
-): { readonly path: readonly X509Certificate[]; readonly unknown?: X509Certificate } {
+): { readonly path: readonly X509Certificate[]; readonly withoutIssuer?: X509Certificate } {
   const path: X509Certificate[] = [];
   for (let current = leaf; !isSelfSigned(current);) {
     const isNext = (one: X509Certificate): boolean => !path.includes(one) && isSignedBy(current, one);
     const signer = others.find(isNext) ?? parseCertificates(publicAuthorities.join("\n")).find(isNext);
-    if (signer === undefined) return { path, unknown: current };
+    if (signer === undefined) return { path, withoutIssuer: current };
     path.push(signer);
     current = signer;
   }

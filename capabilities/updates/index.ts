@@ -2,7 +2,7 @@ import type { CapabilityDefinition } from "../capability";
 import { imageCatalogReconciler } from "./catalog/reconciler";
 import { configReconciler } from "./config/reconciler";
 import { rolloutReconciler } from "./rollout/reconciler";
-import { templatesReconciler } from "./rollout/templates";
+import { templatePreflightReconciler } from "./rollout/templates";
 import { watchOwned } from "../watching";
 
 export const updatesCapability: CapabilityDefinition = {
@@ -10,6 +10,6 @@ export const updatesCapability: CapabilityDefinition = {
   description: "Applies configuration and image changes with rolling updates",
   setUp: () => ({
     watches: [watchOwned("v1", "ConfigMap")],
-    reconcilers: [imageCatalogReconciler, configReconciler, templatesReconciler, rolloutReconciler],
+    reconcilers: [imageCatalogReconciler, configReconciler, templatePreflightReconciler, rolloutReconciler],
   }),
 };

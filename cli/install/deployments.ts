@@ -91,7 +91,7 @@ export function buildOperatorDeployment(
   const spec = manifest["spec"] as DeploymentSpec;
   const { template } = spec;
   const isWatcher = manifest.metadata.name === CONTROLLER_DEPLOYMENT_NAME;
-  const program = buildModulePodSettings(options, {
+  const moduleSettings = buildModulePodSettings(options, {
     packages: isWatcher ? packages : packages.filter(({ name }) => name === "module"),
     resources: OPERATOR_POD_RESOURCES[isWatcher ? "watcher" : "admission"],
   });
@@ -102,12 +102,18 @@ export function buildOperatorDeployment(
     nodeSelector: LINUX_NODE_SELECTOR,
     tolerations: TOLERATIONS,
     ...(!isWatcher && { topologySpreadConstraints: buildSpreadConstraints(template.metadata.labels) }),
-    ...(program.installer && { initContainers: [program.installer] }),
-    containers: template.spec.containers.map((one) => buildContainer(one, options, { isWatcher, program })),
+    ...(moduleSettings.installer && { initContainers: [moduleSettings.installer] }),
+    containers: template.spec.containers.map((one) =>
+      buildContainer(one, options, { isWatcher, moduleSettings }),
+    ),
     // This exceeds the time that a pod keeps serving after SIGTERM plus a slow request
     // (capabilities/core/startup/webhookServer.ts).
     terminationGracePeriodSeconds: 30,
-    volumes: [buildCertificateVolume(isWatcher), { name: "tmp", emptyDir: {} } as never, ...program.volumes],
+    volumes: [
+      buildCertificateVolume(isWatcher),
+      { name: "tmp", emptyDir: {} } as never,
+      ...moduleSettings.volumes,
+    ],
     securityContext: { ...template.spec.securityContext, seccompProfile: { type: "RuntimeDefault" } },
   };
   // Pepr's buildTimestamp is dropped, so that a release without changes restarts nothing.
@@ -135,7 +141,10 @@ export function findWebhookPort(manifest: KubernetesManifest): number | undefine
 /** Returns a Deployment's image if the user chose it, or undefined if it is the default. */
 export function findCustomOperatorImage(manifest: KubernetesManifest): string | undefined {
   const [container] = (manifest["spec"] as DeploymentSpec).template.spec.containers;
-  const choices: readonly string[] = [COMPONENT_IMAGES.porpoise.variable, COMPONENT_IMAGES.node.variable];
+  const choices: readonly string[] = [
+    COMPONENT_IMAGES.porpoise.envVariable,
+    COMPONENT_IMAGES.node.envVariable,
+  ];
   const isChosen = container?.env?.some(({ name, value = "" }) => choices.includes(name) && value !== "");
   return isChosen ? container?.image : undefined;
 }
@@ -177,7 +186,7 @@ export function annotateAgentRevision(
 function buildContainer(
   generated: Container,
   options: InstallOptions,
-  { isWatcher, program }: { readonly isWatcher: boolean; readonly program: ModulePodSettings },
+  { isWatcher, moduleSettings }: { readonly isWatcher: boolean; readonly moduleSettings: ModulePodSettings },
 ): Container {
   // Probe Porpoise's own health endpoints (capabilities/core/startup/healthServer.ts). Pepr's /healthz passes even
   // when other parts of the process have failed.
@@ -188,12 +197,12 @@ function buildContainer(
   const tuned = {
     ...generated,
     imagePullPolicy: "IfNotPresent",
-    ...program.container,
+    ...moduleSettings.container,
     env: [
       ...(generated.env ?? []),
       ...(isWatcher ? [] : [{ name: "PEPR_API_PATH", value: WEBHOOK_API_PATH }]),
       // The Porpoise image sets this variable, but a standard Node.js image does not.
-      ...(program.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
+      ...(moduleSettings.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
       ...(isWatcher ? [OPENSHIFT_SCC_VARIABLE] : []),
       // These come last, because the chart appends the optional ones.
       ...buildEnvironment(options),
@@ -212,7 +221,7 @@ function buildContainer(
     volumeMounts: [
       ...(generated.volumeMounts ?? []).filter(({ name }) => name === "tls-certs"),
       { name: "tmp", mountPath: "/tmp" },
-      ...program.mounts,
+      ...moduleSettings.mounts,
     ],
   };
   return tuned;
@@ -223,7 +232,7 @@ function buildEnvironment(options: InstallOptions): { name: string; value: strin
   const all: Record<string, string | undefined> = {
     SSL_KEY_PATH: "/etc/certs/tls.key",
     SSL_CERT_PATH: "/etc/certs/tls.crt",
-    [COMPONENT_IMAGES.porpoise.variable]: image,
+    [COMPONENT_IMAGES.porpoise.envVariable]: image,
     // These settings detect stalled watches within minutes and wait out API server outages. By default,
     // Pepr's client exits after a few failures, five seconds apart. capabilities/core/startup/health.ts
     // decides that instead.

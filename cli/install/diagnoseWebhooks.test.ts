@@ -17,9 +17,9 @@ const buildPolicies = (environment: Record<string, string> = {}) =>
   buildOperatorNetworkPolicies(
     parseInstallOptions(environment),
   ) as unknown as readonly ObservedNetworkPolicy[];
-const network: WebhookNetworkState = { port: 3000, ready: 2, policies: buildPolicies() };
-const diagnose = (answer: string, seen: Partial<WebhookNetworkState> = {}) =>
-  diagnoseWebhookFailure({ status: 500, reason: buildWebhookError(answer) }, { ...network, ...seen });
+const network: WebhookNetworkState = { port: 3000, readyPods: 2, policies: buildPolicies() };
+const diagnose = (answer: string, overrides: Partial<WebhookNetworkState> = {}) =>
+  diagnoseWebhookFailure({ status: 500, reason: buildWebhookError(answer) }, { ...network, ...overrides });
 
 describe("webhook diagnosis", () => {
   test.each<[string, Partial<WebhookNetworkState>, string]>([
@@ -48,8 +48,8 @@ describe("webhook diagnosis", () => {
       { policies: [{ metadata: { name: "deny-all" }, spec: { podSelector: {} } }] },
       "the network policies (deny-all) block all traffic to port 3000",
     ],
-    ["context deadline exceeded", { ready: 0 }, "no admission pod is ready"],
-    ['no endpoints available for service "pepr-porpoise"', { ready: 0 }, "no admission pod is ready"],
+    ["context deadline exceeded", { readyPods: 0 }, "no admission pod is ready"],
+    ['no endpoints available for service "pepr-porpoise"', { readyPods: 0 }, "no admission pod is ready"],
     [
       "dial tcp 10.96.4.1:443: connect: connection refused",
       {},
@@ -66,17 +66,17 @@ describe("webhook diagnosis", () => {
       "the API server calls the webhooks through a proxy",
     ],
     ["EOF", {}, "the webhooks did not return a valid response"],
-  ])('explains "%s" with the network state %j', (answer, seen, wanted) => {
-    const { what, isOurs } = diagnose(answer, seen);
-    expect(what.startsWith(wanted)).toBe(true);
+  ])('explains "%s" with the network state %j', (answer, overrides, expectedMessage) => {
+    const { problem, reachedPorpoise } = diagnose(answer, overrides);
+    expect(problem.startsWith(expectedMessage)).toBe(true);
     // The API server's message is kept, because users search for it.
-    expect(what).toContain(answer);
-    expect(isOurs).toBe(true);
+    expect(problem).toContain(answer);
+    expect(reachedPorpoise).toBe(true);
   });
 
   test("does not blame network policies if one of them allows all sources", () => {
     const denies: ObservedNetworkPolicy = { metadata: { name: "deny-all" }, spec: { podSelector: {} } };
-    expect(diagnose("context deadline exceeded", { policies: [denies, ...buildPolicies()] }).what).toMatch(
+    expect(diagnose("context deadline exceeded", { policies: [denies, ...buildPolicies()] }).problem).toMatch(
       /^port 3000 /,
     );
   });
@@ -91,16 +91,16 @@ describe("errors that are not attributed to Porpoise", () => {
       'Internal error occurred: failed calling webhook "validate.kyverno.svc-fail": context deadline exceeded',
     ],
   ])("%d %s", (status, reason) => {
-    const obstacle = diagnoseWebhookFailure({ status, reason }, network);
-    expect(obstacle.isOurs).toBe(false);
-    expect(obstacle.what).toContain(reason);
+    const diagnosis = diagnoseWebhookFailure({ status, reason }, network);
+    expect(diagnosis.reachedPorpoise).toBe(false);
+    expect(diagnosis.problem).toContain(reason);
   });
 });
 
 test("a missing CRD is attributed to Porpoise, so that the installer waits for it", () => {
   const reason = "the server could not find the requested resource";
   expect(diagnoseWebhookFailure({ status: 404, reason }, network)).toEqual({
-    what: `the MySQLCluster CRD is missing: install Porpoise (${reason})`,
-    isOurs: true,
+    problem: `the MySQLCluster CRD is missing: install Porpoise (${reason})`,
+    reachedPorpoise: true,
   });
 });

@@ -30,15 +30,15 @@ export interface WebhookNetworkState {
   /** The port on which the admission pods listen. */
   readonly port: number;
   /** The number of ready pods behind the Service, or undefined if it could not be read. */
-  readonly ready?: number;
+  readonly readyPods?: number;
   /** The policies in the operator's namespace. */
   readonly policies: readonly ObservedNetworkPolicy[];
 }
 
 export interface WebhookDiagnosis {
-  readonly what: string;
+  readonly problem: string;
   /** False if the request failed before it reached Porpoise's webhooks, so that their state is unknown. */
-  readonly isOurs: boolean;
+  readonly reachedPorpoise: boolean;
 }
 
 /**
@@ -60,16 +60,22 @@ export function diagnoseWebhookFailure(
 ): WebhookDiagnosis {
   const name = /failed calling webhook "([^"]+)"/.exec(reason)?.[1];
   if (status === 404)
-    return { what: `the MySQLCluster CRD is missing: install Porpoise (${reason})`, isOurs: true };
+    return {
+      problem: `the MySQLCluster CRD is missing: install Porpoise (${reason})`,
+      reachedPorpoise: true,
+    };
   if (name === undefined) {
     const isTransient = status === 0 || status >= 500;
     return isTransient
-      ? { what: reason, isOurs: true }
-      : { what: `the dry run of a MySQLCluster was rejected: ${reason}`, isOurs: false };
+      ? { problem: reason, reachedPorpoise: true }
+      : { problem: `the dry run of a MySQLCluster was rejected: ${reason}`, reachedPorpoise: false };
   }
   if (!name.startsWith(PEPR_MODULE_NAME))
-    return { what: `webhook ${name}, which is not part of Porpoise, failed: ${reason}`, isOurs: false };
-  return { what: `${describeCause(reason, network)} (${reason})`, isOurs: true };
+    return {
+      problem: `webhook ${name}, which is not part of Porpoise, failed: ${reason}`,
+      reachedPorpoise: false,
+    };
+  return { problem: `${describeCause(reason, network)} (${reason})`, reachedPorpoise: true };
 }
 
 function describeCause(reason: string, network: WebhookNetworkState): string {
@@ -81,7 +87,8 @@ function describeCause(reason: string, network: WebhookNetworkState): string {
   }
   if (/proxyconnect/.test(reason))
     return "the API server calls the webhooks through a proxy: add .svc and the Service network to its NO_PROXY";
-  if (network.ready === 0) return `no admission pod is ready: see kubectl -n ${OPERATOR_NAMESPACE} get pods`;
+  if (network.readyPods === 0)
+    return `no admission pod is ready: see kubectl -n ${OPERATOR_NAMESPACE} get pods`;
   if (NO_ENDPOINT_ERROR.test(reason))
     return `the webhook Service does not reach any admission pod: see kubectl -n ${OPERATOR_NAMESPACE} get endpointslices,pods`;
   return UNREACHABLE_ERROR.test(reason)

@@ -22,7 +22,7 @@ interface Flow {
   readonly port: number;
   readonly protocol?: "UDP";
   /** The peer's labels. Absent if the peer is not a pod, such as a node, the API server or the internet. */
-  readonly other?: Readonly<Record<string, string>>;
+  readonly peerLabels?: Readonly<Record<string, string>>;
   /** The peer's namespace. */
   readonly namespace?: string;
   /** The address of a peer that is not a pod. */
@@ -41,7 +41,7 @@ const ALLOWED: readonly Flow[] = [
     pod: "watcher",
     way: "ingress",
     port: 8081,
-    other: { app: "prometheus" },
+    peerLabels: { app: "prometheus" },
     namespace: "monitoring",
   },
   { what: "admission's reads from the API server", pod: "admission", way: "egress", port: 6443 },
@@ -53,12 +53,12 @@ const ALLOWED: readonly Flow[] = [
 ];
 
 /** A request from the controller to an agent. */
-const call = (what: string, namespace: string, other = mysql): Flow => ({
+const call = (what: string, namespace: string, peerLabels = mysql): Flow => ({
   what,
   pod: "watcher",
   way: "egress",
   port: 9443,
-  other,
+  peerLabels,
   namespace,
 });
 
@@ -77,7 +77,7 @@ const REFUSED: readonly Flow[] = [
     pod: "watcher",
     way: "ingress",
     port: 9229,
-    other: unrelatedPod,
+    peerLabels: unrelatedPod,
     namespace: "retail",
   },
   {
@@ -85,7 +85,7 @@ const REFUSED: readonly Flow[] = [
     pod: "watcher",
     way: "ingress",
     port: 9443,
-    other: mysql,
+    peerLabels: mysql,
     namespace: "retail",
   },
 ];
@@ -128,16 +128,16 @@ function matches(
  * that have an address.
  */
 function isPeer({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, flow: Flow): boolean {
-  const { other, namespace, address } = flow;
+  const { peerLabels, namespace, address } = flow;
   if (ipBlock !== undefined) {
     const [network = "", bits = ""] = ipBlock.cidr.split("/");
     const list = new BlockList();
     list.addSubnet(network, Number(bits));
     return address !== undefined && list.check(address);
   }
-  if (other === undefined || namespace === undefined) return false;
+  if (peerLabels === undefined || namespace === undefined) return false;
   const where = namespaceSelector ?? { matchLabels: { [NAME]: OPERATOR_NAMESPACE } };
-  return matches(where, { [NAME]: namespace }) && matches(podSelector ?? {}, other);
+  return matches(where, { [NAME]: namespace }) && matches(podSelector ?? {}, peerLabels);
 }
 
 /** A flow is allowed if any of the pod's policies has a rule for it, or if the pod has no policy. */
@@ -175,7 +175,7 @@ describe("the operator's network policies", () => {
       isAllowed({ what: "a request", pod: "admission", way: "ingress", port, ...end }, named);
     expect(["10.9.0.1", "10.8.0.1"].map((address) => asks(3000, { address }))).toEqual([true, true]);
     expect(asks(3000, { address: "10.9.0.16" })).toBe(false);
-    expect(asks(3000, { other: unrelatedPod, namespace: "retail" })).toBe(false);
+    expect(asks(3000, { peerLabels: unrelatedPod, namespace: "retail" })).toBe(false);
     expect(asks(8081, { address: "192.0.2.1" })).toBe(true);
   });
 

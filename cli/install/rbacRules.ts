@@ -15,11 +15,11 @@ export const getApiGroup = ({ apiVersion }: Pick<RbacPermission, "apiVersion">):
 
 /** Returns the resource and subresource as RBAC names them, for example "endpointslices/restricted". */
 export function getRbacResourceName(
-  { apiVersion, part }: Pick<RbacPermission, "apiVersion" | "part">,
+  { apiVersion, subresource }: Pick<RbacPermission, "apiVersion" | "subresource">,
   kind: string,
 ): string {
   const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
-  return part === undefined ? plural : `${plural}/${part}`;
+  return subresource === undefined ? plural : `${plural}/${subresource}`;
 }
 
 /** Merges all permissions on a kind, and combines kinds with the same verbs into one rule. */

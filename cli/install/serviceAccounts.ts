@@ -39,14 +39,14 @@ export const PEPR_STORE_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
     verbs: ["create"],
-    why: "Pepr creates its store before it serves requests; Porpoise keeps nothing in it",
+    reason: "Pepr creates its store before it serves requests; Porpoise keeps nothing in it",
   },
   {
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
     names: [`${PEPR_MODULE_NAME}-store`, `${PEPR_MODULE_NAME}-schedule`],
     verbs: ["get", "list", "watch", "patch"],
-    why: "Pepr reads its store",
+    reason: "Pepr reads its store",
   },
 ];
 
@@ -54,9 +54,9 @@ export interface RbacRulesByScope {
   /** Rules for cluster-scoped resources. */
   readonly cluster: readonly RbacRule[];
   /** Rules for the namespaces that Porpoise watches. */
-  readonly watched: readonly RbacRule[];
+  readonly watchedNamespaces: readonly RbacRule[];
   /** Rules for the installation's own objects in pepr-system. */
-  readonly own: readonly RbacRule[];
+  readonly operatorNamespace: readonly RbacRule[];
 }
 
 /** Named objects are the installation's own, except for the request history, which any namespace can have. */
@@ -72,8 +72,8 @@ export function groupRbacRulesByScope(rules: readonly RbacRule[]): RbacRulesBySc
   const namespaced = part(false);
   return {
     cluster: part(true),
-    watched: namespaced.filter((rule) => !namesOwnObjects(rule)),
-    own: [...buildRbacRules(PEPR_STORE_PERMISSIONS), ...namespaced.filter(namesOwnObjects)],
+    watchedNamespaces: namespaced.filter((rule) => !namesOwnObjects(rule)),
+    operatorNamespace: [...buildRbacRules(PEPR_STORE_PERMISSIONS), ...namespaced.filter(namesOwnObjects)],
   };
 }
 
@@ -95,12 +95,13 @@ function buildAccountRbac(
   scopes: RbacRulesByScope,
   namespaces: readonly string[],
 ): KubernetesManifest[] {
-  const everywhere = namespaces.length === 0 ? [...scopes.cluster, ...scopes.watched] : scopes.cluster;
+  const clusterWide =
+    namespaces.length === 0 ? [...scopes.cluster, ...scopes.watchedNamespaces] : scopes.cluster;
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace: OPERATOR_NAMESPACE } },
-    ...(everywhere.length > 0 ? buildRoleAndBinding(name, everywhere) : []),
-    ...buildRoleAndBinding(name, scopes.own, OPERATOR_NAMESPACE),
-    ...namespaces.flatMap((namespace) => buildRoleAndBinding(name, scopes.watched, namespace)),
+    ...(clusterWide.length > 0 ? buildRoleAndBinding(name, clusterWide) : []),
+    ...buildRoleAndBinding(name, scopes.operatorNamespace, OPERATOR_NAMESPACE),
+    ...namespaces.flatMap((namespace) => buildRoleAndBinding(name, scopes.watchedNamespaces, namespace)),
   ];
 }
 

@@ -69,7 +69,7 @@ test("uninstall at a terminal names the context, and removes nothing until it is
   const ann = new Administrator();
   await ann.runCommand("install");
   ann.isAtTerminal = true;
-  ann.answers = ["no", "uninstall"];
+  ann.promptReplies = ["no", "uninstall"];
   const installed = ann.api.objects.size;
   expect((await ann.runCommand("uninstall", "--context=live")).code).toBe(1);
   expect(ann.prompts).toEqual([expect.stringMatching(/context live\nType uninstall/)]);
@@ -85,7 +85,7 @@ test("install --dry-run prints the manifests for the flags and environment witho
   const environment = { PORPOISE_IMAGE: "r/porpoise:1", PORPOISE_NAMESPACES: "retail" };
   expect(items).toEqual(JSON.parse(JSON.stringify(manifestsFor(parseInstallOptions(environment)))));
   expect((await ann.runCommand("install", "--dry-run")).out).toContain("kind: Deployment");
-  expect(ann.api.asked).toEqual([]);
+  expect(ann.api.requests).toEqual([]);
 });
 
 test.each([
@@ -119,8 +119,8 @@ function simulateQuickstart(ann: Administrator, memory = "4Gi"): void {
       allocatable: { cpu: "2", memory },
     },
   };
-  api.pages.set("/apis", {});
-  api.pages.set("/version", { gitVersion: "v1.33.1" });
+  api.responsesByPath.set("/apis", {});
+  api.responsesByPath.set("/version", { gitVersion: "v1.33.1" });
   api.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a" }, ...node });
   const annotations = { "storageclass.kubernetes.io/is-default-class": "true" };
   api.put({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "fast", annotations } });
@@ -143,7 +143,7 @@ function simulateQuickstart(ann: Administrator, memory = "4Gi"): void {
     const readers = api.find<KubeObject>("Pod porpoise-quickstart/quickstart-readers");
     if (readers) api.put({ ...readers, status: { phase: "Succeeded" } } as KubeObject);
   };
-  ann.meanwhile = advance;
+  ann.onSleep = advance;
 }
 
 test("quickstart installs Porpoise, creates a cluster, fails over twice and finds every row", async () => {
@@ -157,7 +157,7 @@ test("quickstart installs Porpoise, creates a cluster, fails over twice and find
   expect(out).toMatch(/Killed mysqld on the primary: shop-\d -> shop-\d, \d+ ms of write downtime/);
   expect(out).toMatch(/No data was lost: all \d+ acknowledged rows were found on 1 of 1 instances/);
   expect([code, err]).toEqual([0, expect.not.stringContaining("error")]);
-  expect(ann.programs.at(-1)?.slice(0, 5)).toEqual([
+  expect(ann.executedCommands.at(-1)?.slice(0, 5)).toEqual([
     "kubectl",
     "--context=test",
     "-n",
@@ -182,7 +182,7 @@ test.each([
 ])("quickstart with the API group %s creates the OpenShift RoleBinding: %s", async (name, isCreated) => {
   const ann = new Administrator();
   simulateQuickstart(ann);
-  ann.api.pages.set("/apis", { groups: [{ name }] });
+  ann.api.responsesByPath.set("/apis", { groups: [{ name }] });
   expect((await ann.runCommand("quickstart")).code).toBe(0);
   expect(ann.api.objects.has("RoleBinding porpoise-quickstart/pepr-porpoise-openshift")).toBe(isCreated);
 });
@@ -206,5 +206,5 @@ test("quickstart runs without a schedulable node if --skip-capacity-check is giv
 
 test("every image of an installation has a flag", () => {
   const variables = Object.keys(INSTALL_FLAGS).map(flagToEnvVariable);
-  for (const { variable } of Object.values(COMPONENT_IMAGES)) expect(variables).toContain(variable);
+  for (const { envVariable } of Object.values(COMPONENT_IMAGES)) expect(variables).toContain(envVariable);
 });

@@ -16,10 +16,10 @@ const NAMESPACE_FLAGS: readonly string[] = ["namespace", "all-namespaces"];
 
 export const INSTALLER_PROGRAM: CliProgram = {
   name: "porpoise",
-  about: "Install and maintain Porpoise, a Kubernetes operator for highly available MySQL.",
+  summary: "Install and maintain Porpoise, a Kubernetes operator for highly available MySQL.",
   // This must match earlier releases, because server-side apply tracks field ownership by this name.
   fieldManager: "porpoise-deploy",
-  common: Object.fromEntries(
+  globalFlags: Object.fromEntries(
     Object.entries(GLOBAL_FLAGS).filter(([name]) => !NAMESPACE_FLAGS.includes(name)),
   ),
 };
@@ -38,7 +38,7 @@ export const buildInstallerCommands = (product: InstallableRelease): readonly Cl
 const rejectNamespaceFlags = (command: CliCommand): CliCommand => ({
   ...command,
   run: (call) => {
-    if (call.common.namespace !== undefined || call.common["all-namespaces"])
+    if (call.globalFlags.namespace !== undefined || call.globalFlags["all-namespaces"])
       throw createUsageError(
         `${command.name} does not accept -n or -A, because Porpoise runs in its own namespace. To limit the namespaces that it watches, install it with --namespaces`,
       );

@@ -7,18 +7,18 @@ import { INSTALLER_PROGRAM, buildInstallerCommands } from "./commands";
 export function runInstallerCli(line: readonly string[], product: InstallableRelease): Promise<number> {
   // Ctrl-C also ends a reader such as `tee`. Progress that cannot be written must not prevent a cleanup.
   process.stderr.on("error", () => undefined);
-  const world = createCliHost(INSTALLER_PROGRAM, buildInstallerCommands(product));
+  const host = createCliHost(INSTALLER_PROGRAM, buildInstallerCommands(product));
   return runCommandLine(line, {
-    ...world,
-    connect: (common, warned) => world.connect(common, hideChangePlans(warned)),
+    ...host,
+    connect: (common, onWarning) => host.connect(common, hideChangePlans(onWarning)),
   });
 }
 
 /** Admission returns a plan even for a dry run. A long line continues in warnings that start with an ellipsis. */
-function hideChangePlans(warned: (text: string) => void): (text: string) => void {
+function hideChangePlans(onWarning: (text: string) => void): (text: string) => void {
   let isPlan = false;
   return (text) => {
     if (!text.startsWith("… ")) isPlan = text.startsWith("plan: ");
-    if (!isPlan) warned(text);
+    if (!isPlan) onWarning(text);
   };
 }

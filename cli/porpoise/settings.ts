@@ -7,8 +7,8 @@ import { parseInstallOptions } from "../install/options";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const defineStringFlag = (value: string, help: string, defaultText?: string) =>
-  ({ type: "string", value, help, defaultText }) as const satisfies FlagDefinition;
+const defineStringFlag = (valueName: string, help: string, defaultText?: string) =>
+  ({ type: "string", valueName, help, defaultText }) as const satisfies FlagDefinition;
 
 /** Each flag overrides the variable that `flagToEnvVariable` returns. */
 export const INSTALL_FLAGS = {
@@ -19,32 +19,32 @@ export const INSTALL_FLAGS = {
   "node-image": defineStringFlag(
     "IMAGE",
     "Node.js image that runs Porpoise if --image is not set.",
-    COMPONENT_IMAGES.node.standard,
+    COMPONENT_IMAGES.node.defaultImage,
   ),
   "mysql-image": defineStringFlag(
     "IMAGE",
     "Repository of the MySQL images. The release series is used as the tag.",
-    COMPONENT_IMAGES.engine.standard,
+    COMPONENT_IMAGES.engine.defaultImage,
   ),
   "exporter-image": defineStringFlag(
     "IMAGE",
     "mysqld_exporter image, for clusters with spec.monitoring.",
-    COMPONENT_IMAGES.exporter.standard,
+    COMPONENT_IMAGES.exporter.defaultImage,
   ),
   "haproxy-image": defineStringFlag(
     "IMAGE",
     "HAProxy image, for clusters with spec.proxy.",
-    COMPONENT_IMAGES.haproxy.standard,
+    COMPONENT_IMAGES.haproxy.defaultImage,
   ),
   "router-image": defineStringFlag(
     "IMAGE",
     "MySQL Router image, for clusters whose spec.proxy.type is router.",
-    COMPONENT_IMAGES.router.standard,
+    COMPONENT_IMAGES.router.defaultImage,
   ),
   "proxysql-image": defineStringFlag(
     "IMAGE",
     "ProxySQL image, for clusters whose spec.proxy.type is proxysql.",
-    COMPONENT_IMAGES.proxysql.standard,
+    COMPONENT_IMAGES.proxysql.defaultImage,
   ),
   namespaces: defineStringFlag("NAMES", "Comma-separated namespaces to watch. Defaults to all namespaces."),
   "cluster-domain": defineStringFlag("DOMAIN", "DNS domain of the Kubernetes cluster.", "cluster.local"),

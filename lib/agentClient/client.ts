@@ -97,7 +97,7 @@ export interface AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     message: InPlaceRestoreRequest,
-  ): Promise<InPlaceRestoreResponse | { readonly refused: string }>;
+  ): Promise<InPlaceRestoreResponse | { readonly refusal: string }>;
   /**
    * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
    * @throws AgentTooOldError
@@ -114,7 +114,7 @@ export interface AgentClient {
   planRecovery(
     address: AgentAddress,
     credentials: AgentTlsCredentials,
-  ): Promise<QuorumRecoveryPlan | { readonly refused: string }>;
+  ): Promise<QuorumRecoveryPlan | { readonly refusal: string }>;
   /**
    * Executes the recovery plan with this token. @throws if it is unknown whether the agent received the
    * request.
@@ -123,7 +123,7 @@ export interface AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     token: string,
-  ): Promise<QuorumRecoveryResult | { readonly refused: string }>;
+  ): Promise<QuorumRecoveryResult | { readonly refusal: string }>;
   /**
    * Starts comparing all members' data, or reports the progress. A rejection is returned. @throws
    * AgentTooOldError
@@ -132,7 +132,7 @@ export interface AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     message: DataVerificationRequest,
-  ): Promise<DataVerificationReport | { readonly refused: string }>;
+  ): Promise<DataVerificationReport | { readonly refusal: string }>;
   /**
    * Sends a promotion step to the leader of a source or replica cluster.
    * @throws AgentTooOldError, or an error with the agent's reason.
@@ -189,11 +189,13 @@ export interface AgentBundle {
 }
 
 /** Adds the agent's name to any parse error. */
-function parseResponse<T>({ host }: AgentAddress, what: string, read: () => T): T {
+function parseResponse<T>({ host }: AgentAddress, description: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`invalid ${what} response from ${host}: ${getErrorMessage(error)}`, { cause: error });
+    throw new Error(`invalid ${description} response from ${host}: ${getErrorMessage(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -216,7 +218,7 @@ interface ConnectionPool {
   readonly certificate: string;
   readonly agent: https.Agent;
   /** Unix time in milliseconds. */
-  readonly usedMs: number;
+  readonly lastUsedAtMs: number;
 }
 
 interface AgentCall {
@@ -226,9 +228,9 @@ interface AgentCall {
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
   /** The maximum response size. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /** Additional HTTP statuses that are returned instead of thrown. */
-  readonly alsoFine?: readonly number[];
+  readonly acceptedStatuses?: readonly number[];
 }
 
 export class HttpAgentClient implements AgentClient {
@@ -287,7 +289,7 @@ export class HttpAgentClient implements AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     message: InPlaceRestoreRequest,
-  ): Promise<InPlaceRestoreResponse | { readonly refused: string }> {
+  ): Promise<InPlaceRestoreResponse | { readonly refusal: string }> {
     const payload = JSON.stringify(message);
     const request = { method: "POST", path: "/v1/restore", payload, timeoutMs: ACTION_TIMEOUT_MS };
     const { status, body } = await this.call(address, credentials, request);
@@ -300,7 +302,7 @@ export class HttpAgentClient implements AgentClient {
     series: string,
   ): Promise<readonly UpgradeFinding[]> {
     const path = `/v1/gone/${encodeURIComponent(series)}`;
-    const request = { method: "GET", path, timeoutMs: ACTION_TIMEOUT_MS, alsoFine: [404] };
+    const request = { method: "GET", path, timeoutMs: ACTION_TIMEOUT_MS, acceptedStatuses: [404] };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404)
       throw new AgentTooOldError(`the agent on ${address.host} is too old to run the upgrade check`);
@@ -315,8 +317,8 @@ export class HttpAgentClient implements AgentClient {
   async planRecovery(
     address: AgentAddress,
     credentials: AgentTlsCredentials,
-  ): Promise<QuorumRecoveryPlan | { readonly refused: string }> {
-    const { status, body } = await this.recovery(address, credentials, { step: "plan" });
+  ): Promise<QuorumRecoveryPlan | { readonly refusal: string }> {
+    const { status, body } = await this.callRecovery(address, credentials, { step: "plan" });
     return parseResponse(address, "recovery plan", () => parseRecoveryPlanResponse(status, body));
   }
 
@@ -324,13 +326,13 @@ export class HttpAgentClient implements AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     token: string,
-  ): Promise<QuorumRecoveryResult | { readonly refused: string }> {
+  ): Promise<QuorumRecoveryResult | { readonly refusal: string }> {
     const accepted = { step: "execute", token, acceptDataLoss: true } as const;
-    const { status, body } = await this.recovery(address, credentials, accepted);
+    const { status, body } = await this.callRecovery(address, credentials, accepted);
     return parseResponse(address, "recovery", () => parseRecoveryResultResponse(status, body));
   }
 
-  private recovery(
+  private callRecovery(
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     request: QuorumRecoveryRequest,
@@ -343,8 +345,13 @@ export class HttpAgentClient implements AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     message: DataVerificationRequest,
-  ): Promise<DataVerificationReport | { readonly refused: string }> {
-    const request = { method: "POST", path: "/v1/verify", payload: JSON.stringify(message), alsoFine: [404] };
+  ): Promise<DataVerificationReport | { readonly refusal: string }> {
+    const request = {
+      method: "POST",
+      path: "/v1/verify",
+      payload: JSON.stringify(message),
+      acceptedStatuses: [404],
+    };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404) throw new AgentTooOldError(`the agent on ${address.host} is too old to verify data`);
     return parseResponse(address, "verification", () => parseVerificationResponse(status, body));
@@ -361,7 +368,7 @@ export class HttpAgentClient implements AgentClient {
       path: getSiteRequestPath(message),
       payload,
       timeoutMs: ACTION_TIMEOUT_MS,
-      alsoFine: [404],
+      acceptedStatuses: [404],
     };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404)
@@ -396,7 +403,7 @@ export class HttpAgentClient implements AgentClient {
       method: "POST",
       path: "/v1/accounts/inspection",
       payload: JSON.stringify(message),
-      alsoFine: [404],
+      acceptedStatuses: [404],
     });
     if (status === 404)
       throw new AgentTooOldError(`the agent on ${address.host} is too old to inspect replicated accounts`);
@@ -413,7 +420,7 @@ export class HttpAgentClient implements AgentClient {
       method: "POST",
       path: "/v1/passwords",
       payload: JSON.stringify(passwords),
-      alsoFine: [404],
+      acceptedStatuses: [404],
     };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404)
@@ -428,7 +435,7 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     request: Omit<AgentCall, "path">,
   ): Promise<AccountsReport> {
-    const call = { ...request, path: "/v1/accounts", alsoFine: [404, 413] };
+    const call = { ...request, path: "/v1/accounts", acceptedStatuses: [404, 413] };
     const { status, body } = await this.call(address, credentials, call);
     if (status === 413)
       throw new Error(
@@ -447,9 +454,9 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     { method, path, payload, headers, ...limits }: AgentCall,
   ): Promise<{ status: number; body: string }> {
-    const { timeoutMs = CALL_TIMEOUT_MS, mostBytes = MAX_RESPONSE_BYTES, alsoFine = [] } = limits;
+    const { timeoutMs = CALL_TIMEOUT_MS, maxBytes = MAX_RESPONSE_BYTES, acceptedStatuses = [] } = limits;
     const agent = this.getHttpsAgent(host, credentials);
-    const failed = (why: string): Error => new Error(`${method} ${path} on ${host} failed: ${why}`);
+    const failed = (reason: string): Error => new Error(`${method} ${path} on ${host} failed: ${reason}`);
     const where = { address: ip, port: this.port, servername: host };
     const { status, body } = await sendHttpsRequest(agent, {
       ...where,
@@ -458,7 +465,7 @@ export class HttpAgentClient implements AgentClient {
       body: payload,
       headers,
       timeoutMs,
-      mostBytes,
+      maxBytes,
     }).catch((error: unknown) => {
       const code = (error as { readonly code?: unknown } | null)?.code;
       if (UNTRUSTED_CERTIFICATE_CODES.has(code))
@@ -467,7 +474,7 @@ export class HttpAgentClient implements AgentClient {
     });
     // A 409 response carries a reason, for example that the agent has a newer generation or is not the
     // leader.
-    if (status < 300 || status === 409 || alsoFine.includes(status)) return { status, body };
+    if (status < 300 || status === 409 || acceptedStatuses.includes(status)) return { status, body };
     throw failed([`HTTP ${status}`, parseAgentErrorReason(body) ?? []].flat().join(": "));
   }
 
@@ -480,15 +487,15 @@ export class HttpAgentClient implements AgentClient {
     if (!isSame) known?.agent.destroy();
     const agent = isSame ? known.agent : createHttpsAgent(credentials);
     const nowMs = Date.now();
-    this.pool.set(cluster, { certificate: credentials.certificate, agent, usedMs: nowMs });
+    this.pool.set(cluster, { certificate: credentials.certificate, agent, lastUsedAtMs: nowMs });
     this.closeIdlePools(nowMs - IDLE_POOL_TIMEOUT_MS);
     return agent;
   }
 
   /** The map is ordered from least to most recently used. */
   private closeIdlePools(beforeMs: number): void {
-    for (const [cluster, { agent, usedMs }] of this.pool) {
-      if (usedMs >= beforeMs) return;
+    for (const [cluster, { agent, lastUsedAtMs }] of this.pool) {
+      if (lastUsedAtMs >= beforeMs) return;
       agent.destroy();
       this.pool.delete(cluster);
     }
@@ -499,9 +506,9 @@ export class HttpAgentClient implements AgentClient {
  * A cluster's owner controls what its agents send, so the response size is limited by the number of
  * resources.
  */
-const accountsLimits = (count: number): Pick<AgentCall, "timeoutMs" | "mostBytes"> => ({
+const accountsLimits = (count: number): Pick<AgentCall, "timeoutMs" | "maxBytes"> => ({
   timeoutMs: ACCOUNTS_TIMEOUT_MS,
-  mostBytes: MAX_RESPONSE_BYTES + count * MAX_BYTES_PER_ACCOUNT,
+  maxBytes: MAX_RESPONSE_BYTES + count * MAX_BYTES_PER_ACCOUNT,
 });
 
 /**

@@ -49,7 +49,7 @@ const parseWith = (status: object): MemberStatus =>
 
 test("parses a complete status and drops fields from later releases", () => {
   expect(parseWith({})).toEqual(FULL_STATUS);
-  expect(parseWith({ later: { than: "this" } })).toEqual(FULL_STATUS);
+  expect(parseWith({ advanceSeconds: { than: "this" } })).toEqual(FULL_STATUS);
 });
 
 test("accepts a status from another release with missing fields or an unknown role", () => {

@@ -66,32 +66,32 @@ export function parseAgentUpgradeResponse(status: number, body: string): AgentUp
 export function parseRestoreResponse(
   status: number,
   body: string,
-): InPlaceRestoreResponse | { readonly refused: string } {
-  if (status >= 300) return { refused: parseAgentErrorReason(body) ?? `HTTP ${status}` };
+): InPlaceRestoreResponse | { readonly refusal: string } {
+  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
   return validate(IN_PLACE_RESTORE_RESPONSE_SCHEMA, parseAndTruncate(body));
 }
 
 export function parseRecoveryPlanResponse(
   status: number,
   body: string,
-): QuorumRecoveryPlan | { readonly refused: string } {
-  if (status >= 300) return { refused: parseAgentErrorReason(body) ?? `HTTP ${status}` };
+): QuorumRecoveryPlan | { readonly refusal: string } {
+  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
   return validate(QUORUM_RECOVERY_PLAN_SCHEMA, parseAndTruncate(body));
 }
 
 export function parseRecoveryResultResponse(
   status: number,
   body: string,
-): QuorumRecoveryResult | { readonly refused: string } {
-  if (status >= 300) return { refused: parseAgentErrorReason(body) ?? `HTTP ${status}` };
+): QuorumRecoveryResult | { readonly refusal: string } {
+  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
   return validate(QUORUM_RECOVERY_RESULT_SCHEMA, parseAndTruncate(body));
 }
 
 export function parseVerificationResponse(
   status: number,
   body: string,
-): DataVerificationReport | { readonly refused: string } {
-  if (status >= 300) return { refused: parseAgentErrorReason(body) ?? `HTTP ${status}` };
+): DataVerificationReport | { readonly refusal: string } {
+  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
   return validate(VERIFICATION_REPORT_SCHEMA, parseAndTruncate(body));
 }
 

@@ -14,15 +14,15 @@ export class TruncatedBinlogError extends Error {
 export class ByteWindow {
   /** The buffered bytes are those from `at` to `limit`. */
   buffer: Buffer = Buffer.alloc(0);
-  at = 0;
+  position = 0;
   private limit = 0;
   /** The stream offset of `buffer[0]`. */
-  private base = 0;
+  private baseOffset = 0;
 
   constructor(private readonly chunks?: AsyncIterator<Buffer>) {}
 
   /** Creates a window over bytes that are already in memory. */
-  static of(bytes: Buffer): ByteWindow {
+  static fromBuffer(bytes: Buffer): ByteWindow {
     const window = new ByteWindow();
     window.buffer = bytes;
     window.limit = bytes.length;
@@ -31,21 +31,21 @@ export class ByteWindow {
 
   /** The stream offset of `at`. */
   get offset(): number {
-    return this.base + this.at;
+    return this.baseOffset + this.position;
   }
 
   has(count: number): boolean {
-    return this.at + count <= this.limit;
+    return this.position + count <= this.limit;
   }
 
   /** Returns buffered bytes without consuming them. They are valid until the next await. */
   peek(count: number): Buffer {
-    return this.buffer.subarray(this.at, this.at + count);
+    return this.buffer.subarray(this.position, this.position + count);
   }
 
   /** Moves forward to a stream offset. The bytes before it are discarded by the next `fill`. */
   skipTo(offset: number): void {
-    this.at = offset - this.base;
+    this.position = offset - this.baseOffset;
   }
 
   /** Buffers `count` bytes. @returns false if the stream ends first */
@@ -64,15 +64,15 @@ export class ByteWindow {
   }
 
   private append(chunk: Buffer): void {
-    const consumed = Math.min(this.at, this.limit);
+    const consumed = Math.min(this.position, this.limit);
     const kept = this.buffer.subarray(consumed, this.limit);
-    const added = chunk.subarray(this.at - consumed);
+    const added = chunk.subarray(this.position - consumed);
     const discarded = consumed + chunk.length - added.length;
     this.limit = kept.length + added.length;
     if (this.limit > this.buffer.length) this.buffer = Buffer.alloc(Math.max(INITIAL_BYTES, 2 * this.limit));
     kept.copy(this.buffer);
     added.copy(this.buffer, kept.length);
-    this.base += discarded;
-    this.at -= discarded;
+    this.baseOffset += discarded;
+    this.position -= discarded;
   }
 }

@@ -45,17 +45,17 @@ function readImageColumns(window: ByteWindow, length: number, columns: readonly 
   const bitmaps = ROW_EVENT_KINDS.get(type) === "update" ? [bitmapsAt, bitmapsAt + bitmapBytes] : [bitmapsAt];
   const rowsAt = bitmapsAt + bitmaps.length * bitmapBytes;
   if (width !== columns.length || rowsAt > length) throw createMismatchError();
-  window.at += rowsAt;
+  window.position += rowsAt;
   return bitmaps.map((at) => columns.filter((_, column) => isSet(prefix, at, column)));
 }
 
 export class RowCounter {
   /** A copy of the NULL bitmap of the current image, because the window moves on. */
-  private readonly nulls: Buffer;
+  private readonly nullBitmap: Buffer;
   private readonly jsonColumns: number;
 
   constructor(private readonly columns: readonly MappedColumn[]) {
-    this.nulls = Buffer.alloc(getBitmapBytes(columns.length));
+    this.nullBitmap = Buffer.alloc(getBitmapBytes(columns.length));
     this.jsonColumns = columns.filter(({ type }) => type === JSON_COLUMN_TYPE).length;
   }
 
@@ -66,7 +66,7 @@ export class RowCounter {
   async count(window: ByteWindow, end: number): Promise<number> {
     const prefixBytes = Math.min(end - window.offset, MAX_PREFIX_BYTES);
     if (!window.has(prefixBytes)) await window.require(prefixBytes);
-    const isPartial = window.buffer[window.at + 4] === BINLOG_EVENT.partialUpdate;
+    const isPartial = window.buffer[window.position + 4] === BINLOG_EVENT.partialUpdate;
     const images = readImageColumns(window, prefixBytes, this.columns);
     let rows = 0;
     // A minimal image can be empty, but every event has at least one row.
@@ -76,7 +76,7 @@ export class RowCounter {
         if (isPartial && image === images[1]) await this.skipValueOptions(window);
         const nullBytes = getBitmapBytes(image.length);
         if (!window.has(nullBytes)) await window.require(nullBytes);
-        for (let at = 0; at < nullBytes; at += 1) this.nulls[at] = window.buffer[window.at++] ?? 0;
+        for (let at = 0; at < nullBytes; at += 1) this.nullBitmap[at] = window.buffer[window.position++] ?? 0;
         for (let next = this.skipValues(window, image, 0, end); next < image.length;) {
           await window.require(Math.min(MAX_LENGTH_BYTES, end - window.offset));
           next = this.skipValues(window, image, next, end);
@@ -91,11 +91,11 @@ export class RowCounter {
   /** Skips values for as long as their lengths are buffered. @returns the index of the next column */
   private skipValues(window: ByteWindow, image: readonly MappedColumn[], from: number, end: number): number {
     for (let index = from; index < image.length; index += 1) {
-      if (isSet(this.nulls, 0, index)) continue;
+      if (isSet(this.nullBitmap, 0, index)) continue;
       const left = end - window.offset;
       if (left < 0) throw createMismatchError();
       if (!window.has(Math.min(MAX_LENGTH_BYTES, left))) return index;
-      window.at += (image[index] as MappedColumn).readLength(window.buffer, window.at);
+      window.position += (image[index] as MappedColumn).readLength(window.buffer, window.position);
     }
     return image.length;
   }
@@ -103,7 +103,7 @@ export class RowCounter {
   /** A difference has a length prefix like a complete document, so the bitmap is not needed. */
   private async skipValueOptions(window: ByteWindow): Promise<void> {
     await window.require(1);
-    const options = window.buffer[window.at++] ?? 0;
-    if ((options & PARTIAL_JSON) !== 0) window.at += getBitmapBytes(this.jsonColumns);
+    const options = window.buffer[window.position++] ?? 0;
+    if ((options & PARTIAL_JSON) !== 0) window.position += getBitmapBytes(this.jsonColumns);
   }
 }

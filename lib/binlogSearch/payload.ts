@@ -34,7 +34,7 @@ async function* copyChunks(window: ByteWindow, end: number): AsyncGenerator<Buff
     const count = Math.min(end - window.offset, CHUNK_BYTES);
     await window.require(count);
     const chunk = Buffer.from(window.peek(count));
-    window.at += count;
+    window.position += count;
     yield chunk;
   }
 }
@@ -52,14 +52,14 @@ export async function readPayloadEvents(
   const headerBytes = Math.min(end - window.offset, MAX_HEADER_BYTES);
   await window.require(headerBytes);
   const { fields, bytes } = parsePayloadHeader(window.peek(headerBytes));
-  window.at += bytes;
+  window.position += bytes;
   if (fields.get(FIELD.compression) !== ZSTD) return read(window, end);
   const size = fields.get(FIELD.uncompressedBytes) ?? 0;
   const compressedBytes = end - window.offset;
   if (size <= CHUNK_BYTES && compressedBytes <= CHUNK_BYTES) {
     await window.require(compressedBytes);
     const options = { chunkSize: size + zlib.constants.Z_MIN_CHUNK, maxOutputLength: CHUNK_BYTES };
-    return read(ByteWindow.of(zstd.zstdDecompressSync(window.peek(compressedBytes), options)), size);
+    return read(ByteWindow.fromBuffer(zstd.zstdDecompressSync(window.peek(compressedBytes), options)), size);
   }
   const chunks = copyChunks(window, end);
   const decompressor = zstd.createZstdDecompress({ chunkSize: CHUNK_BYTES });

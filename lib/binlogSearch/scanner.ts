@@ -52,7 +52,7 @@ export async function searchBinlog(source: AsyncIterable<Buffer>, search: Binlog
     const window = new ByteWindow(chunks);
     if (!(await window.fill(BINLOG_MAGIC.length)) || !window.peek(BINLOG_MAGIC.length).equals(BINLOG_MAGIC))
       throw new Error("the data is not a binary log");
-    window.at += BINLOG_MAGIC.length;
+    window.position += BINLOG_MAGIC.length;
     await new BinlogScanner(search).scan(window);
   } catch (cause) {
     throw cause instanceof RangeError ? new Error("a binary log event is malformed", { cause }) : cause;
@@ -62,8 +62,8 @@ export async function searchBinlog(source: AsyncIterable<Buffer>, search: Binlog
 }
 
 /** The header must be buffered. */
-function readEventLength({ buffer, at }: ByteWindow, checksumBytes: number): number {
-  const length = buffer.readUInt32LE(at + 9);
+function readEventLength({ buffer, position }: ByteWindow, checksumBytes: number): number {
+  const length = buffer.readUInt32LE(position + 9);
   if (length < EVENT_HEADER_BYTES + checksumBytes) throw new Error(`invalid event length ${length}`);
   return length;
 }
@@ -77,23 +77,26 @@ class BinlogScanner {
   async scan(window: ByteWindow): Promise<void> {
     while (window.has(EVENT_HEADER_BYTES) || (await window.fill(EVENT_HEADER_BYTES))) {
       const { offset } = window;
-      const type = window.buffer[window.at + 4] ?? 0;
+      const type = window.buffer[window.position + 4] ?? 0;
       const length = readEventLength(window, 0);
       if (type !== BINLOG_EVENT.formatDescription && !GTID_EVENT_TYPES.has(type)) {
-        window.at += length;
+        window.position += length;
         continue;
       }
       if (length > MAX_BUFFERED_EVENT_BYTES) throw new Error(`invalid event length ${length}`);
       if (!window.has(length) && !(await window.fill(length))) return;
-      const body = window.buffer.subarray(window.at + EVENT_HEADER_BYTES, window.at + length);
-      window.at += length;
+      const body = window.buffer.subarray(window.position + EVENT_HEADER_BYTES, window.position + length);
+      window.position += length;
       if (type === BINLOG_EVENT.formatDescription) {
         this.checksumBytes = hasEventChecksums(body) ? EVENT_CHECKSUM_BYTES : 0;
         continue;
       }
       const header = parseTransactionHeader(type, body);
       if (header.bytes < length) throw new Error(`transaction ${header.gtid} has an invalid length`);
-      if (matchesTimeFilter(this.search.filter, header.committed) && this.search.includesGtid(header.gtid))
+      if (
+        matchesTimeFilter(this.search.filter, header.committedMicros) &&
+        this.search.includesGtid(header.gtid)
+      )
         await this.readTransaction(window, header, offset + header.bytes);
       window.skipTo(offset + header.bytes);
     }
@@ -105,7 +108,8 @@ class BinlogScanner {
     await this.readEvents(window, end, changes, this.checksumBytes);
     if (!window.has(0)) await window.require(0);
     const summary = changes.summarise();
-    if (summary) this.search.onMatch({ gtid: header.gtid, committedMicros: header.committed, ...summary });
+    if (summary)
+      this.search.onMatch({ gtid: header.gtid, committedMicros: header.committedMicros, ...summary });
   }
 
   private async readEvents(
@@ -116,7 +120,7 @@ class BinlogScanner {
   ): Promise<void> {
     while (window.offset < end) {
       if (!window.has(EVENT_HEADER_BYTES)) await window.require(EVENT_HEADER_BYTES);
-      const type = window.buffer[window.at + 4] ?? 0;
+      const type = window.buffer[window.position + 4] ?? 0;
       const next = window.offset + readEventLength(window, checksumBytes);
       if (next > end) throw new Error("an event is longer than its transaction");
       const bodyEnd = next - checksumBytes;
@@ -159,7 +163,9 @@ class BinlogScanner {
   ): Promise<void> {
     const idEnd = EVENT_HEADER_BYTES + TABLE_ID_BYTES;
     if (!window.has(idEnd)) await window.require(idEnd);
-    const table = this.tables.get(window.buffer.readUIntLE(window.at + EVENT_HEADER_BYTES, TABLE_ID_BYTES));
+    const table = this.tables.get(
+      window.buffer.readUIntLE(window.position + EVENT_HEADER_BYTES, TABLE_ID_BYTES),
+    );
     if (table === undefined) throw new Error("a row event has no table map");
     const counter = matchesKindFilter(this.search.filter, kind) ? table.counter : undefined;
     changes.addRows(kind, table.database, table.name, counter && (await counter.count(window, end)));

@@ -141,8 +141,8 @@ describe("a member's keyring", () => {
         key: "key",
         secret: path("secret"),
         folder: path("memory"),
-        rotation: () => rotation,
-        beside: [path("beside"), path("nowhere")],
+        getRotationRequest: () => rotation,
+        otherDatadirs: [path("beside"), path("nowhere")],
       },
     });
   });

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 
-interface Element {
+interface KeyringElement {
   readonly user: string;
   readonly data_id: string;
   readonly data_type: string;
@@ -16,7 +16,7 @@ interface Element {
 
 export interface Keyring {
   readonly version: string;
-  readonly elements: readonly Element[];
+  readonly elements: readonly KeyringElement[];
 }
 
 export const EMPTY_KEYRING: Keyring = { version: "1.0", elements: [] };
@@ -38,7 +38,7 @@ export function parseKeyring(text: string): Keyring {
   return parsed as Keyring;
 }
 
-const isElement = (value: Partial<Element> | null): boolean =>
+const isElement = (value: Partial<KeyringElement> | null): boolean =>
   typeof value?.data_id === "string" &&
   typeof value.data === "string" &&
   /^([0-9a-f]{2})*$/i.test(value.data);
@@ -52,7 +52,7 @@ const binlogKeyName = (server: string, suffix: number | string): string =>
 const binlogKeyPattern = (server: string): RegExp => new RegExp(`^${binlogKeyName(server, "(\\d+)")}$`);
 const currentKeyPointerName = (server: string): string => `MySQLReplicationKey_${server}`;
 
-const buildElement = (data_id: string, data: Buffer): Element => ({
+const buildElement = (data_id: string, data: Buffer): KeyringElement => ({
   user: "",
   data_id,
   data_type: "AES",
@@ -61,19 +61,19 @@ const buildElement = (data_id: string, data: Buffer): Element => ({
 });
 
 const KEY_BYTES = 32;
-const generateKey = (data_id: string): Element => buildElement(data_id, randomBytes(KEY_BYTES));
+const generateKey = (data_id: string): KeyringElement => buildElement(data_id, randomBytes(KEY_BYTES));
 
 /** Encodes a number in the way that mysqld stores it in the keyring. */
-function encodeNumber(data_id: string, number: number): Element {
+function encodeNumber(data_id: string, number: number): KeyringElement {
   const data = Buffer.alloc(16);
   data.writeUInt32LE(number);
   return buildElement(data_id, data);
 }
 
-const decodeNumber = (found: Element | undefined): number =>
+const decodeNumber = (found: KeyringElement | undefined): number =>
   found === undefined ? 0 : Buffer.from(found.data, "hex").readUInt32LE(0);
 
-const find = ({ elements }: Keyring, name: string): Element | undefined =>
+const find = ({ elements }: Keyring, name: string): KeyringElement | undefined =>
   elements.find(({ data_id }) => data_id === name);
 
 export function findMasterKey(keyring: Keyring, name: string): Buffer | undefined {
@@ -81,14 +81,14 @@ export function findMasterKey(keyring: Keyring, name: string): Buffer | undefine
   return found && Buffer.from(found.data, "hex");
 }
 
-function upsertElements({ version, elements }: Keyring, more: readonly Element[]): Keyring {
+function upsertElements({ version, elements }: Keyring, more: readonly KeyringElement[]): Keyring {
   const names = new Set(more.map(({ data_id }) => data_id));
   return { version, elements: [...elements.filter(({ data_id }) => !names.has(data_id)), ...more] };
 }
 
 /** Adds the other keyring's binary log keys. Returns the same object if none are missing. */
 export function mergeBinlogKeys(keyring: Keyring, other: Keyring): Keyring {
-  const isMissing = ({ data_id }: Element): boolean =>
+  const isMissing = ({ data_id }: KeyringElement): boolean =>
     binlogKeyPattern(".*").test(data_id) && find(keyring, data_id) === undefined;
   const missing = other.elements.filter(isMissing);
   return missing.length === 0 ? keyring : upsertElements(keyring, missing);
@@ -136,9 +136,9 @@ function ensureBinlogKey(keyring: Keyring, server: string): Keyring {
  */
 export function addRotationKeys(keyring: Keyring, server: string): Keyring {
   const next = 1 + findHighestKeyNumber(keyring, /^INNODBKey-.*-(\d+)$/);
-  const forTables = Array.from({ length: next }, (_, before) => tablespaceKeyName(server, before + 1)).filter(
-    (name) => find(keyring, name) === undefined,
-  );
-  const forLogs = binlogKeyName(server, 1 + findHighestKeyNumber(keyring, binlogKeyPattern(server)));
-  return ensureServerKeys(upsertElements(keyring, [...forTables, forLogs].map(generateKey)), server);
+  const tablespaceKeys = Array.from({ length: next }, (_, before) =>
+    tablespaceKeyName(server, before + 1),
+  ).filter((name) => find(keyring, name) === undefined);
+  const binlogKey = binlogKeyName(server, 1 + findHighestKeyNumber(keyring, binlogKeyPattern(server)));
+  return ensureServerKeys(upsertElements(keyring, [...tablespaceKeys, binlogKey].map(generateKey)), server);
 }

@@ -43,9 +43,9 @@ import {
 
 export type MemberEncryptionConfig = KeyringConfig & {
   /** Returns when a master key rotation was last requested, if ever. */
-  rotation?(): string | undefined;
+  getRotationRequest?(): string | undefined;
   /** Other data directories on the volume, which need not exist. */
-  readonly beside?: readonly string[];
+  readonly otherDatadirs?: readonly string[];
 };
 
 export interface KeyringManagerOptions {
@@ -60,13 +60,13 @@ interface OpenedKeyring {
   readonly keyring: Keyring;
   readonly sealed?: SealedKeyring;
   /** Whether the keyring is sealed with the user's current key. */
-  readonly isCurrent: boolean;
+  readonly usesCurrentKey: boolean;
   /** The user key that unsealed the keyring. Absent if the keyring was still in memory. */
-  readonly by?: Buffer;
+  readonly unsealingKey?: Buffer;
 }
 
 export class KeyringManager {
-  private program: KeyringMysqldCommand | undefined;
+  private mysqldCommand: KeyringMysqldCommand | undefined;
   /** Operations run one at a time, because each replaces the whole file. */
   private queue: Promise<unknown> = Promise.resolve();
   private status: KeyringStatus = {};
@@ -76,8 +76,8 @@ export class KeyringManager {
   constructor(private readonly options: KeyringManagerOptions) {}
 
   get state(): KeyringStatus {
-    const asked = this.options.encryption.rotation?.();
-    return { ...this.status, ...(asked !== undefined && { asked }) };
+    const requestedRotation = this.options.encryption.getRotationRequest?.();
+    return { ...this.status, ...(requestedRotation !== undefined && { asked: requestedRotation }) };
   }
 
   /**
@@ -95,15 +95,15 @@ export class KeyringManager {
         server,
       );
       if (desired !== opened.keyring) await this.store(desired, opened);
-      else if (!opened.isCurrent)
+      else if (!opened.usesCurrentKey)
         await this.store(desired, opened).catch((error) => this.reportProblem(error));
       await writePlaintextKeyring(encryption.folder, formatKeyring(desired));
-      this.program ??= await prepareKeyringCommand(
+      this.mysqldCommand ??= await prepareKeyringCommand(
         encryption.folder,
         command,
         await readMysqldDirectories(command),
       );
-      return this.program;
+      return this.mysqldCommand;
     });
   }
 
@@ -139,7 +139,7 @@ export class KeyringManager {
       const { datadir, encryption } = this.options;
       const sealed = await readSealedKeyring(datadir);
       if (sealed === undefined) return;
-      const rotation = encryption.rotation?.();
+      const rotation = encryption.getRotationRequest?.();
       await writeSealedKeyring(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
       this.status = { ...this.status, ...(rotation !== undefined && { rotation }) };
     });
@@ -155,8 +155,8 @@ export class KeyringManager {
 
   /** Restored data may record a later rotation request than its new cluster. */
   private needsRotation(sealed: SealedKeyring | undefined): boolean {
-    const asked = this.options.encryption.rotation?.() ?? "";
-    return sealed !== undefined && asked > (sealed.rotation ?? "");
+    const requestedRotation = this.options.encryption.getRotationRequest?.() ?? "";
+    return sealed !== undefined && requestedRotation > (sealed.rotation ?? "");
   }
 
   /**
@@ -168,7 +168,7 @@ export class KeyringManager {
       if (this.sealingKey === undefined) return; // The keyring has not been opened yet.
       if (!this.sealingKey.equals(await readCurrentUserKey(this.options.encryption))) {
         const opened = await this.open();
-        if (!opened.isCurrent) await this.store(opened.keyring, opened);
+        if (!opened.usesCurrentKey) await this.store(opened.keyring, opened);
         this.options.log?.("re-encrypted the keyring with the new key", { ...this.status });
       }
       const { problem: _, ...known } = this.status;
@@ -197,7 +197,7 @@ export class KeyringManager {
         throw new KeyringUnavailableError(
           `keyring ${join(datadir, SEALED_KEYRING_FILE)} is missing, and the data cannot be decrypted without it`,
         );
-      return { keyring: EMPTY_KEYRING, isCurrent: false };
+      return { keyring: EMPTY_KEYRING, usesCurrentKey: false };
     }
     const problems: string[] = [];
     for (const [name, read] of Object.entries({
@@ -208,29 +208,35 @@ export class KeyringManager {
       const text = secretKey && (await unsealKeyring(sealed, secretKey));
       if (secretKey === undefined || text === undefined) continue;
       if (name === "current") await this.recordSealingKey(secretKey, sealed.rotation);
-      return { keyring: parseKeyring(text), sealed, isCurrent: name === "current", by: secretKey };
+      return {
+        keyring: parseKeyring(text),
+        sealed,
+        usesCurrentKey: name === "current",
+        unsealingKey: secretKey,
+      };
     }
     // After a container restart, the keyring is still in the memory-backed folder.
-    const held = await readFile(getPlaintextKeyringPath(encryption.folder), "utf8").catch(() => "");
-    if (computeKeyringDigest(held) === sealed.sha256)
-      return { keyring: parseKeyring(held), sealed, isCurrent: false };
+    const plaintext = await readFile(getPlaintextKeyringPath(encryption.folder), "utf8").catch(() => "");
+    if (computeKeyringDigest(plaintext) === sealed.sha256)
+      return { keyring: parseKeyring(plaintext), sealed, usesCurrentKey: false };
     // A key file that is only late needs no other key.
     if (problems[0] !== undefined && "file" in encryption) throw new KeyringUnavailableError(problems[0]);
     const { name, formerPlace } = describeUserKey(encryption);
-    const why = problems[0] ?? `${name} is not the key that this data was encrypted with`;
-    throw new KeyringUnavailableError(`${why}. Restore the original key, or add it ${formerPlace}`);
+    const reason = problems[0] ?? `${name} is not the key that this data was encrypted with`;
+    throw new KeyringUnavailableError(`${reason}. Restore the original key, or add it ${formerPlace}`);
   }
 
   private async store(
     keyring: Keyring,
-    { sealed: before, isCurrent, by = this.sealingKey }: OpenedKeyring,
+    { sealed: before, usesCurrentKey, unsealingKey = this.sealingKey }: OpenedKeyring,
   ): Promise<void> {
     const { datadir, encryption } = this.options;
     const secretKey = await readCurrentUserKey(encryption);
     // Reseal the other keyrings first, so that this step is repeated after a crash.
-    if (!isCurrent && by !== undefined) await resealKeyrings(encryption.beside ?? [], by, secretKey);
+    if (!usesCurrentKey && unsealingKey !== undefined)
+      await resealKeyrings(encryption.otherDatadirs ?? [], unsealingKey, secretKey);
     // A new data directory has new keys, which satisfies any pending rotation.
-    const rotation = before === undefined ? encryption.rotation?.() : before.rotation;
+    const rotation = before === undefined ? encryption.getRotationRequest?.() : before.rotation;
     const sealed = await sealKeyring(formatKeyring(keyring), secretKey);
     await writeSealedKeyring(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });
     await this.recordSealingKey(secretKey, rotation);

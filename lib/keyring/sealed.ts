@@ -47,12 +47,12 @@ export function parseEncryptionKey(file: Buffer, keyDescription: string): Buffer
   return file.subarray(0, end);
 }
 
-interface Derived {
+interface DerivedKey {
   readonly key: Buffer;
   readonly keyId: string;
 }
 
-async function derive(userKey: Buffer, salt: Buffer): Promise<Derived> {
+async function derive(userKey: Buffer, salt: Buffer): Promise<DerivedKey> {
   const derived = await promisify<Buffer, Buffer, number, object, Buffer>(scrypt)(
     userKey,
     salt,

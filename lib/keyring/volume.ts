@@ -19,7 +19,7 @@ export async function readSealedKeyring(datadir: string): Promise<SealedKeyring 
 /** The file is durable when the promise resolves. */
 export async function writeSealedKeyring(datadir: string, sealed: SealedKeyring): Promise<void> {
   const file = join(datadir, SEALED_KEYRING_FILE);
-  await replaceFileAtomically(file, `${JSON.stringify(sealed)}\n`, { synced: "contentAndName" });
+  await replaceFileAtomically(file, `${JSON.stringify(sealed)}\n`, { durability: "contentAndName" });
 }
 
 /**

@@ -36,12 +36,12 @@ test("applies a changed object, and rechecks an unchanged one after it is forgot
 
 test("applies the remaining objects when one is rejected, and retries only the rejected one", async () => {
   const kube = new FakeKube();
-  kube.refused.add("Service n/x");
+  kube.rejectedKeys.add("Service n/x");
   const applier = new KubeObjectApplier(kube, () => 0);
   const objects = [object("Service"), object("ConfigMap")];
   await expect(applier.applyAll(objects)).rejects.toThrow("refused by the test");
   expect(kube.find("ConfigMap n/x")).toBeDefined();
-  kube.refused.clear();
+  kube.rejectedKeys.clear();
   kube.calls.length = 0;
   await applier.applyAll(objects);
   expect(kube.calls).toEqual(["apply Service n/x"]);

@@ -40,7 +40,7 @@ export interface ObjectApplyOptions {
   /** Returns which pods depend on the object. Defaults to none. */
   readonly dependents?: (object: KubeObject) => DependentPods;
   /** Returns true to skip the object because of earlier objects that are foreign or failed to apply. */
-  readonly isLeftOut?: (
+  readonly shouldSkip?: (
     object: KubeObject,
     unusable: readonly Pick<ForeignObject, "ref" | "dependents">[],
   ) => boolean;
@@ -52,7 +52,7 @@ export interface ObjectApplyOptions {
 export class ObjectApplyError extends AggregateError {
   constructor(
     readonly failures: readonly ObjectApplyFailure[],
-    readonly foreign: readonly ForeignObject[],
+    readonly foreignObjects: readonly ForeignObject[],
   ) {
     const reasons = failures.map(({ reason }) => reason);
     super(reasons, reasons.map(getErrorMessage).join("; "));
@@ -61,15 +61,15 @@ export class ObjectApplyError extends AggregateError {
 }
 
 export class KubeObjectApplier {
-  private readonly applied = new Map<string, { readonly hash: string; readonly atMs: number }>();
+  private readonly lastApplied = new Map<string, { readonly hash: string; readonly atMs: number }>();
 
   /** @param stored returns the object from a watch's cache. Objects that it does not return are fetched. */
   constructor(
     private readonly kube: Pick<KubeClient, "apply" | "get">,
     private readonly nowMs: () => number,
-    private readonly stored: (ref: KubeObjectRef) => KubeObject | undefined = () => undefined,
+    private readonly getCached: (ref: KubeObjectRef) => KubeObject | undefined = () => undefined,
     /** May be shared with another applier of the same objects. */
-    readonly rewritten: WebhookMutationTracker = new WebhookMutationTracker(),
+    readonly mutationTracker: WebhookMutationTracker = new WebhookMutationTracker(),
   ) {}
 
   /**
@@ -79,14 +79,14 @@ export class KubeObjectApplier {
    */
   async applyAll(
     objects: readonly KubeObject[],
-    { dependents = () => "no pod", isLeftOut = () => false, expectsAbsent = false }: ObjectApplyOptions = {},
+    { dependents = () => "no pod", shouldSkip = () => false, expectsAbsent = false }: ObjectApplyOptions = {},
   ): Promise<readonly ForeignObject[]> {
     const foreign: ForeignObject[] = [];
     const failed: ObjectApplyFailure[] = [];
     for (const wave of groupIntoWaves(objects)) {
       const unusable = [...foreign, ...failed];
       const safe = wave.filter(
-        (object) => !bindsForeignObject(object, unusable) && !isLeftOut(object, unusable),
+        (object) => !bindsForeignObject(object, unusable) && !shouldSkip(object, unusable),
       );
       const tryApply = async (object: KubeObject) => {
         try {
@@ -104,7 +104,7 @@ export class KubeObjectApplier {
 
   /** Forces a check on the next apply, for an object that is known to have been changed or deleted. */
   forget(object: KubeObject): void {
-    this.applied.delete(describeObjectRef(toObjectRef(object)));
+    this.lastApplied.delete(describeObjectRef(toObjectRef(object)));
   }
 
   private async applyOne(
@@ -121,14 +121,14 @@ export class KubeObjectApplier {
       .digest("hex");
     const nowMs = this.nowMs();
     this.expire(nowMs);
-    const last = this.applied.get(key);
+    const last = this.lastApplied.get(key);
     if (last?.hash === hash && nowMs - last.atMs < RECENTLY_APPLIED_MS) return undefined;
     const marked = withAppliedHash(desired, hash.slice(0, 16));
-    const known = this.stored(ref);
+    const known = this.getCached(ref);
     const isUpToDate = (found: unknown): boolean =>
-      containsDesiredFields(found, marked) || this.rewritten.matchesLastApply(key, found, marked);
+      containsDesiredFields(found, marked) || this.mutationTracker.matchesLastApply(key, found, marked);
     if (isUpToDate(known)) return undefined;
-    this.applied.delete(key);
+    this.lastApplied.delete(key);
     const isCreated = expectsAbsent && !known && (await this.tryCreate(key, marked));
     if (!isCreated) {
       const stored = known ?? (await this.kube.get<KubeObject>(ref));
@@ -136,7 +136,7 @@ export class KubeObjectApplier {
       if (foreignObject) return foreignObject;
       if (!isUpToDate(stored)) this.recordMutations(key, await this.kube.apply(marked), marked);
     }
-    this.applied.set(key, { hash, atMs: nowMs });
+    this.lastApplied.set(key, { hash, atMs: nowMs });
     return undefined;
   }
 
@@ -155,15 +155,15 @@ export class KubeObjectApplier {
   }
 
   private recordMutations(key: string, result: KubeObject, marked: KubeObject): void {
-    if (containsDesiredFields(result, marked)) this.rewritten.forget(key);
-    else this.rewritten.record(key, result, marked);
+    if (containsDesiredFields(result, marked)) this.mutationTracker.forget(key);
+    else this.mutationTracker.record(key, result, marked);
   }
 
   /** The map is ordered from oldest to newest, because reapplied objects move to the end. */
   private expire(nowMs: number): void {
-    for (const [key, { atMs }] of this.applied) {
+    for (const [key, { atMs }] of this.lastApplied) {
       if (nowMs - atMs < RECENTLY_APPLIED_MS) return;
-      this.applied.delete(key);
+      this.lastApplied.delete(key);
     }
   }
 }

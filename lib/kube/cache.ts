@@ -30,7 +30,7 @@ const PORPOISE_QUERIES: readonly KubeListQuery[] = [MYSQLCLUSTER_KIND, MYSQLBACK
 const buildLabelledQuery = ({ apiVersion, kind }: WatchedKubeKind): KubeListQuery => ({
   apiVersion,
   kind,
-  labelled: [LABEL.cluster],
+  requiredLabels: [LABEL.cluster],
   ...(kind === SECRET.kind && { metadataOnly: true, trim: trimToObjectIdentity }),
 });
 
@@ -41,12 +41,17 @@ export interface KubeObjectCacheOptions {
   /** The built-in kinds of which clusters own objects. */
   readonly kinds: readonly WatchedKubeKind[];
   /** Queries that only trigger the hooks. Reads are never served from them. */
-  readonly told: readonly KubeListQuery[];
+  readonly notifyOnlyQueries: readonly KubeListQuery[];
 }
 
 /** True if one of the `known` queries already selects everything that this query does. */
-const isCoveredBy = (known: readonly KubeListQuery[], { kind, labelled = [] }: KubeListQuery): boolean =>
-  known.some((one) => one.kind === kind && (one.labelled ?? []).every((label) => labelled.includes(label)));
+const isCoveredBy = (
+  known: readonly KubeListQuery[],
+  { kind, requiredLabels = [] }: KubeListQuery,
+): boolean =>
+  known.some(
+    (one) => one.kind === kind && (one.requiredLabels ?? []).every((label) => requiredLabels.includes(label)),
+  );
 
 export class KubeObjectCache {
   private readonly informers: readonly KubeInformer[];
@@ -58,23 +63,23 @@ export class KubeObjectCache {
   constructor(
     source: KubeWatchSource,
     namespaces: WatchedNamespaces,
-    { hooks, kinds, told }: KubeObjectCacheOptions,
+    { hooks, kinds, notifyOnlyQueries }: KubeObjectCacheOptions,
   ) {
-    const gone = (object: KubeObject): void => {
+    const onDelete = (object: KubeObject): void => {
       if (object.kind === SECRET.kind) this.secrets.forget(object);
-      hooks.gone?.(object);
+      hooks.onDelete?.(object);
     };
     const known = [...PORPOISE_QUERIES, ...kinds.map(buildLabelledQuery)];
     const queries = known.flatMap((query) => expandQueryToNamespaces(query, namespaces));
-    this.informers = queries.map((query) => new KubeInformer(source, query, { ...hooks, gone }));
-    const notifiers = told
+    this.informers = queries.map((query) => new KubeInformer(source, query, { ...hooks, onDelete }));
+    const notifiers = notifyOnlyQueries
       .filter((query) => !isCoveredBy(known, query))
       .flatMap((query) => expandQueryToNamespaces(query, namespaces));
     this.notifiers = notifiers.map((query) => new KubeInformer(source, query, hooks));
   }
 
   /** Caches a Secret that was just read or written, until a watch reports that it has changed. */
-  remember(object: KubeObject | undefined): void {
+  cacheSecret(object: KubeObject | undefined): void {
     if (object?.kind === SECRET.kind) this.secrets.put(object);
   }
 
@@ -87,7 +92,7 @@ export class KubeObjectCache {
   }
 
   /** True if every watch of this namespace is open. Otherwise the cache may be stale. */
-  syncedIn(namespace: string | undefined): boolean {
+  isNamespaceSynced(namespace: string | undefined): boolean {
     return this.informers.every(
       ({ query, synced }) =>
         synced || (query.namespace !== undefined && namespace !== undefined && query.namespace !== namespace),
@@ -97,7 +102,7 @@ export class KubeObjectCache {
   /** Waits until every watch is open or denied. Returns false on timeout. */
   async whenSynced(limitMs: number): Promise<boolean> {
     const endMs = Date.now() + limitMs;
-    const isSettled = () => this.informers.every(({ synced, refused }) => synced || refused);
+    const isSettled = () => this.informers.every(({ synced, isDenied }) => synced || isDenied);
     while (!isSettled() && Date.now() < endMs) await new Promise((wake) => setTimeout(wake, 50));
     return isSettled();
   }
@@ -113,7 +118,7 @@ export class KubeObjectCache {
   /** True if the kind is watched without a label selector, so that a cache miss proves absence. */
   private watchesAllObjects({ apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">): boolean {
     const found = this.findInformers({ apiVersion, kind });
-    return found.length > 0 && found.every(({ query }) => query.labelled === undefined);
+    return found.length > 0 && found.every(({ query }) => query.requiredLabels === undefined);
   }
 
   /**
@@ -124,10 +129,10 @@ export class KubeObjectCache {
     const cluster = query.labels?.[LABEL.cluster];
     if (informers.length === 0) return undefined;
     if (cluster === undefined && !this.watchesAllObjects(query)) return undefined;
-    const allIn = (informer: KubeInformer) =>
+    const listInNamespace = (informer: KubeInformer) =>
       query.metadataOnly ? informer.listIncludingStubs() : informer.all();
     const found = informers.flatMap((informer) =>
-      cluster === undefined ? allIn(informer) : informer.listByCluster(query.namespace, cluster),
+      cluster === undefined ? listInNamespace(informer) : informer.listByCluster(query.namespace, cluster),
     );
     const matching = requireAll(found)?.filter((object) => matchesQuery(object, query));
     if (query.kind !== SECRET.kind) return matching;
@@ -156,12 +161,12 @@ function requireAll<T extends KubeObject>(objects: readonly (T | undefined)[]): 
 
 function matchesQuery(
   { metadata }: KubeObject,
-  { namespace, labels = {}, labelled = [] }: KubeListQuery,
+  { namespace, labels = {}, requiredLabels = [] }: KubeListQuery,
 ): boolean {
   const own = metadata.labels ?? {};
   return (
     (namespace === undefined || metadata.namespace === namespace) &&
     Object.entries(labels).every(([key, value]) => own[key] === value) &&
-    labelled.every((key) => own[key] !== undefined)
+    requiredLabels.every((key) => own[key] !== undefined)
   );
 }

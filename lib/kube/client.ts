@@ -73,11 +73,11 @@ function encodePathSegment(name: string, kind: string): string {
 interface ApiRequest {
   readonly method: "GET" | "POST" | "PATCH" | "DELETE";
   readonly path: string;
-  readonly what: string;
+  readonly action: string;
   readonly contentType?: string;
   readonly accept?: string;
   /** The maximum response size. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   readonly timeoutMs?: number;
   readonly body?: object;
 }
@@ -108,7 +108,7 @@ export interface KubeClientOptions {
   /** The timeout of each request. 0 disables it. */
   readonly timeoutMs?: number;
   /** Called with each admission warning for an accepted change. */
-  readonly warned?: (text: string) => void;
+  readonly onWarning?: (text: string) => void;
   /** Called with the method and path of each request. */
   readonly onRequest?: (request: string) => void;
   /** Called for each response, except those of watches and log streams. */
@@ -139,13 +139,18 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     const ref = toObjectRef(object);
     const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}&force=true&fieldValidation=Strict`;
     const call = { method: "PATCH", path, contentType: APPLY_PATCH, body: object } as const;
-    return (await this.send({ ...call, what: `apply ${describeObjectRef(ref)}` })) as T;
+    return (await this.send({ ...call, action: `apply ${describeObjectRef(ref)}` })) as T;
   }
 
   async create(object: KubeObject): Promise<KubeObject | false> {
     const ref = toObjectRef(object);
     const path = `${buildKubeApiPath({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&fieldValidation=Strict`;
-    const call: ApiRequest = { method: "POST", path, body: object, what: `create ${describeObjectRef(ref)}` };
+    const call: ApiRequest = {
+      method: "POST",
+      path,
+      body: object,
+      action: `create ${describeObjectRef(ref)}`,
+    };
     return ((await ignoreStatus(409, this.send(call))) as KubeObject | undefined) ?? false;
   }
 
@@ -157,24 +162,28 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       method: "POST",
       path,
       body: object,
-      what: `dry-run create ${describeObjectRef(ref)}`,
+      action: `dry-run create ${describeObjectRef(ref)}`,
     })) as T;
   }
 
   /** @param mostBytes the maximum size of the object */
-  async get<T extends KubeObject>(ref: KubeObjectRef, mostBytes?: number): Promise<T | undefined> {
+  async get<T extends KubeObject>(ref: KubeObjectRef, maxBytes?: number): Promise<T | undefined> {
     const call: ApiRequest = {
       method: "GET",
       path: buildKubeApiPath(ref),
-      what: `get ${describeObjectRef(ref)}`,
-      mostBytes,
+      action: `get ${describeObjectRef(ref)}`,
+      maxBytes,
     };
     return (await ignoreStatus(404, this.send(call))) as T | undefined;
   }
 
   async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
     try {
-      return (await readAllPages((part) => this.page(query, part), query, isStatus(410))) as T[];
+      return (await readAllPages(
+        (pageOptions) => this.page(query, pageOptions),
+        query,
+        isStatus(410),
+      )) as T[];
     } catch (error) {
       if (!(error instanceof ListTooLargeError)) throw error;
       throw new KubeError(TOO_LARGE, `list ${query.kind}`, error.message, { cause: error });
@@ -197,7 +206,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
   ): Promise<T> {
     const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}${extraParams}`;
     const call = { method: "PATCH", path, contentType: MERGE_PATCH, body: change } as const;
-    return (await this.send({ ...call, what: `patch ${describeObjectRef(ref)}` })) as T;
+    return (await this.send({ ...call, action: `patch ${describeObjectRef(ref)}` })) as T;
   }
 
   async resize(pod: KubeObjectRef, container: ContainerResizeRequest): Promise<void> {
@@ -207,7 +216,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     await this.send({
       ...call,
       body: { spec: { containers: [container] } },
-      what: `resize ${describeObjectRef(pod)}`,
+      action: `resize ${describeObjectRef(pod)}`,
     });
   }
 
@@ -215,7 +224,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     const path = `${buildKubeApiPath(ref)}/status?fieldManager=${this.fieldManager}`;
     const body = { ...(resourceVersion !== undefined && { metadata: { resourceVersion } }), status };
     const call = { method: "PATCH", path, contentType: MERGE_PATCH, body } as const;
-    return (await this.send({ ...call, what: `patch status of ${describeObjectRef(ref)}` })) as KubeObject;
+    return (await this.send({ ...call, action: `patch status of ${describeObjectRef(ref)}` })) as KubeObject;
   }
 
   async delete(
@@ -232,7 +241,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     return this.remove(ref, {}, { dryRun: ["All"] });
   }
 
-  async release(ref: KubeObjectRef, uid?: string): Promise<void> {
+  async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
     return this.remove(ref, { uid }, { propagationPolicy: "Orphan" });
   }
 
@@ -249,33 +258,33 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       method: "DELETE",
       path: buildKubeApiPath(ref),
       body,
-      what: `delete ${describeObjectRef(ref)}`,
+      action: `delete ${describeObjectRef(ref)}`,
     };
     const gone = ignoreStatus(404, this.send(call));
     // If the UID is the only precondition, 409 means that the intended object is already gone.
     await (uid === undefined || resourceVersion !== undefined ? gone : ignoreStatus(409, gone));
   }
 
-  page(query: KubeListQuery, part: Parameters<ListPageReader>[0]): Promise<KubeListPage> {
+  page(query: KubeListQuery, pageOptions: Parameters<ListPageReader>[0]): Promise<KubeListPage> {
     const read: ListPageReader = (one) => this.fetchPage(query, one);
-    return query.mostBytes === undefined
-      ? readPageWithinSizeLimit(read, part, isStatus(TOO_LARGE))
-      : read(part);
+    return query.maxBytes === undefined
+      ? readPageWithinSizeLimit(read, pageOptions, isStatus(TOO_LARGE))
+      : read(pageOptions);
   }
 
   private async fetchPage(
     query: KubeListQuery,
-    { limit, next }: Parameters<ListPageReader>[0],
+    { limit, continueToken }: Parameters<ListPageReader>[0],
   ): Promise<KubeListPage> {
-    const more = next === undefined ? "" : `&continue=${encodeURIComponent(next)}`;
+    const more = continueToken === undefined ? "" : `&continue=${encodeURIComponent(continueToken)}`;
     const path = `${buildKubeApiPath(query)}?${buildSelectorParams(query)}&limit=${limit}${more}`;
     const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadataList") };
-    const { kind: of, mostBytes } = query;
+    const { kind: of, maxBytes } = query;
     const { body } = await this.sendWithRetries({
       method: "GET",
       path,
-      what: `list ${of}`,
-      mostBytes,
+      action: `list ${of}`,
+      maxBytes,
       ...accept,
     });
     const list = JSON.parse(body) as {
@@ -287,19 +296,19 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     // List items have no apiVersion or kind, or those of PartialObjectMetadata.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
     const page = { items, resourceVersion, bytes: body.length };
-    return { ...page, ...(rest !== undefined && rest !== "" && { next: rest }) };
+    return { ...page, ...(rest !== undefined && rest !== "" && { continueToken: rest }) };
   }
 
   async watch(query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void> {
-    const what = `watch ${query.kind}`;
+    const action = `watch ${query.kind}`;
     // Between 4 and 8 minutes, so that the watches of one controller do not all end together.
     const seconds = 240 + Math.floor(Math.random() * 240);
     const selector = `${buildSelectorParams(query)}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${seconds}`;
     const path = `${buildKubeApiPath(query)}?${selector}&resourceVersion=${from}`;
     const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadata") };
-    const { url, options } = await this.prepare({ method: "GET", path, what, ...accept });
-    await withDedicatedConnection(options, (own) =>
-      streamWatchEvents(url, own, { what, heard: listener, silenceMs: WATCH_IDLE_TIMEOUT_MS }),
+    const { url, options } = await this.prepare({ method: "GET", path, action, ...accept });
+    await withDedicatedConnection(options, (dedicated) =>
+      streamWatchEvents(url, dedicated, { action, listener, idleTimeoutMs: WATCH_IDLE_TIMEOUT_MS }),
     );
   }
 
@@ -307,30 +316,30 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
    * Streams a pod's log. `query` has the API's parameters, for example { container: "mysql", follow: "true"
    * }.
    */
-  async log(
+  async streamPodLog(
     pod: KubeObjectRef,
     query: Readonly<Record<string, string>>,
     listener: TextLineListener,
   ): Promise<void> {
-    const what = `read the log of ${describeObjectRef(pod)}`;
+    const action = `read the log of ${describeObjectRef(pod)}`;
     const path = `${buildKubeApiPath(pod)}/log?${new URLSearchParams(query)}`;
-    const { url, options } = await this.prepare({ method: "GET", path, what, accept: "*/*" });
-    const refused = (status: number, body: string): KubeError =>
-      new KubeError(status, what, parseStatusMessage({ status, body }));
+    const { url, options } = await this.prepare({ method: "GET", path, action, accept: "*/*" });
+    const createError = (status: number, body: string): KubeError =>
+      new KubeError(status, action, parseStatusMessage({ status, body }));
     const idleLimitMs = query["follow"] === "true" ? 0 : this.clientOptions.timeoutMs;
-    await withDedicatedConnection(options, (own) =>
-      streamTextLines(url, own, { heard: listener, refused, idleLimitMs }),
+    await withDedicatedConnection(options, (dedicated) =>
+      streamTextLines(url, dedicated, { listener, createError, idleLimitMs }),
     );
   }
 
   /** Reads a JSON endpoint that is not a resource, such as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown> {
-    return this.send({ method: "GET", path, what: `read ${path}`, timeoutMs });
+    return this.send({ method: "GET", path, action: `read ${path}`, timeoutMs });
   }
 
   /** Reads an endpoint that is not JSON, such as a pod's metrics. */
-  async text(path: string, timeoutMs?: number): Promise<string> {
-    const call: ApiRequest = { method: "GET", path, what: `read ${path}`, accept: "*/*", timeoutMs };
+  async readText(path: string, timeoutMs?: number): Promise<string> {
+    const call: ApiRequest = { method: "GET", path, action: `read ${path}`, accept: "*/*", timeoutMs };
     return (await this.sendWithRetries(call)).body;
   }
 
@@ -359,25 +368,25 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
 
   private async sendOnce(call: ApiRequest): Promise<KubeHttpResponse> {
     const { url, options, payload } = await this.prepare(call);
-    const limits = { mostBytes: call.mostBytes, timeoutMs: call.timeoutMs ?? this.clientOptions.timeoutMs };
+    const limits = { maxBytes: call.maxBytes, timeoutMs: call.timeoutMs ?? this.clientOptions.timeoutMs };
     const startMs = Date.now();
     const response = await sendKubeRequest(url, payload, options, limits).catch((cause: unknown) => {
       if (cause instanceof ResponseTooLargeError)
-        throw new KubeError(TOO_LARGE, call.what, cause.message, { cause });
-      throw new KubeError(0, call.what, `no response: ${getErrorMessage(cause)}`, { cause });
+        throw new KubeError(TOO_LARGE, call.action, cause.message, { cause });
+      throw new KubeError(0, call.action, `no response: ${getErrorMessage(cause)}`, { cause });
     });
     this.clientOptions.onResponse?.(`${call.method} ${call.path}`, response.status, Date.now() - startMs);
     if (response.status >= 300) {
       const { retryAfterMs } = response;
-      throw new KubeError(response.status, call.what, parseStatusMessage(response), { retryAfterMs });
+      throw new KubeError(response.status, call.action, parseStatusMessage(response), { retryAfterMs });
     }
-    for (const warning of response.warnings) this.clientOptions.warned?.(warning);
+    for (const warning of response.warnings) this.clientOptions.onWarning?.(warning);
     return response;
   }
 
   private async prepare(call: ApiRequest): Promise<PreparedRequest> {
     const { server, proxyUrl } = this.config.getCurrentCluster() ?? {};
-    if (server === undefined) throw new KubeError(0, call.what, "the kubeconfig has no current cluster");
+    if (server === undefined) throw new KubeError(0, call.action, "the kubeconfig has no current cluster");
     this.clientOptions.onRequest?.(`${call.method} ${call.path}`);
     const isPlain = server.startsWith("http:");
     const credentials: https.RequestOptions = {};
@@ -416,13 +425,13 @@ interface PreparedRequest {
 /** Runs a long request outside the pool, where it would occupy a connection for minutes. */
 async function withDedicatedConnection(
   options: https.RequestOptions,
-  act: (own: https.RequestOptions) => Promise<void>,
+  act: (dedicated: https.RequestOptions) => Promise<void>,
 ): Promise<void> {
-  const own = options.agent ? createDedicatedHttpsAgent(options.agent as https.Agent) : undefined;
+  const dedicated = options.agent ? createDedicatedHttpsAgent(options.agent as https.Agent) : undefined;
   try {
-    await act({ ...options, ...(own && { agent: own }) });
+    await act({ ...options, ...(dedicated && { agent: dedicated }) });
   } finally {
-    own?.destroy();
+    dedicated?.destroy();
   }
 }
 
@@ -431,11 +440,11 @@ const isStatus =
   (error: unknown): boolean =>
     error instanceof KubeError && error.status === status;
 
-function buildSelectorParams({ labels = {}, labelled = [], fields = {} }: KubeListQuery): string {
+function buildSelectorParams({ labels = {}, requiredLabels = [], fields = {} }: KubeListQuery): string {
   const equal = (pairs: Readonly<Record<string, string>>) =>
     Object.entries(pairs).map(([key, value]) => `${key}=${value}`);
   const byFields = equal(fields).join(",");
-  const byLabels = `labelSelector=${encodeURIComponent([...equal(labels), ...labelled].join(","))}`;
+  const byLabels = `labelSelector=${encodeURIComponent([...equal(labels), ...requiredLabels].join(","))}`;
   return byFields === "" ? byLabels : `${byLabels}&fieldSelector=${encodeURIComponent(byFields)}`;
 }
 

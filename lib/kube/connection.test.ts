@@ -90,8 +90,8 @@ async function getAndWatch(kube: HttpKubeClient): Promise<(string | undefined)[]
   const seen: string[] = [];
   const got = await kube.get(retail);
   await kube.watch({ apiVersion: "v1", kind: "Namespace" }, "7", {
-    open: () => undefined,
-    event: ({ object }) => void seen.push(object.metadata.name),
+    onOpen: () => undefined,
+    onEvent: ({ object }) => void seen.push(object.metadata.name),
     signal: new AbortController().signal,
   });
   return [got?.metadata.name, ...seen];

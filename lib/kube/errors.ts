@@ -165,7 +165,7 @@ export function describeRetriedApiErrors(errors: readonly unknown[]): string | u
   const each = errors
     .flatMap(unwrapKubeErrors)
     .filter(({ status }) => status !== 404 && status !== 409)
-    .map(({ what, reason }) => `to ${what}: ${toSingleLine(reason)}`);
+    .map(({ action, reason }) => `to ${action}: ${toSingleLine(reason)}`);
   if (each.length === 0) return undefined;
   return `Porpoise is retrying the failed API request ${[...new Set(each)].sort().join("; ")}.`;
 }
@@ -182,7 +182,7 @@ function unwrapKubeErrors(error: unknown): readonly KubeError[] {
  */
 function describeRejections(errors: readonly KubeError[], remedy: string): string {
   if (errors.length === 0) return "";
-  const each = errors.map(({ what, reason }) => `to ${what}: ${toSingleLine(sortCauses(reason))}`);
+  const each = errors.map(({ action, reason }) => `to ${action}: ${toSingleLine(sortCauses(reason))}`);
   const all = [...new Set(each)].sort();
   const omitted = all.length - MAX_QUOTED_REJECTIONS;
   const more = omitted > 0 ? `; and ${formatCount(omitted, "other request")}` : "";

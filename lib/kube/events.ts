@@ -72,7 +72,8 @@ export const EVENT_PERMISSIONS: RbacPermission = {
   apiVersion: "v1",
   kinds: ["Event"],
   verbs: ["get", "list", "create", "patch"],
-  why: "reports what it does and counts repetitions; lists them because only events say why a pod does not start",
+  reason:
+    "reports what it does and counts repetitions; lists them because only events say why a pod does not start",
 };
 
 export interface KubeEventSink {
@@ -94,8 +95,8 @@ export async function recordKubeEvents(
     if (EVENT_TYPE_BY_REASON[event.reason] === "Warning") log?.warn(details, message);
     else log?.info(details, message);
     await createOrIncrement(kube, buildEventObject(subject, event, now)).catch((error: unknown) => {
-      const why = getErrorMessage(error);
-      log?.warn({ ...details, error: why }, "failed to record the event");
+      const reason = getErrorMessage(error);
+      log?.warn({ ...details, error: reason }, "failed to record the event");
     });
   }
 }

@@ -24,22 +24,22 @@ function foreign(kind: string, name: string, cluster?: string): KubeObject {
   return { apiVersion: API[kind] ?? "v1", kind, metadata, data, spec: { type: "ClusterIP" } } as KubeObject;
 }
 
-let world: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  world = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 const stored = (object: KubeObject) =>
-  JSON.stringify(world.kube.find(describeObjectRef(toObjectRef(object))));
+  JSON.stringify(harness.kube.find(describeObjectRef(toObjectRef(object))));
 
 /** Creates a cluster alongside the object and reconciles twice. Returns the object's original JSON. */
 async function createClusterAlongside(object: KubeObject, spec: MySQLClusterSpec = {}): Promise<string> {
-  world.kube.put(object);
+  harness.kube.put(object);
   const before = stored(object);
-  world.kube.put(buildSampleCluster(spec));
-  await world.run();
-  world.nowMs += 30_000;
-  await world.run();
+  harness.kube.put(buildSampleCluster(spec));
+  await harness.reconcile();
+  harness.nowMs += 30_000;
+  await harness.reconcile();
   return before;
 }
 
@@ -64,8 +64,8 @@ describe("a new cluster with a pre-existing object", () => {
     const object = foreign(kind, name);
     const before = await createClusterAlongside(object);
     expect(stored(object)).toBe(before);
-    expect(world.listStatefulSetNames()).toEqual([]);
-    expect(world.condition("Stalled")).toEqual({
+    expect(harness.listStatefulSetNames()).toEqual([]);
+    expect(harness.condition("Stalled")).toEqual({
       status: "True",
       reason: "NameTaken",
       message:
@@ -73,18 +73,20 @@ describe("a new cluster with a pre-existing object", () => {
         "Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster. " +
         "No pods are created or restarted until this is resolved.",
     });
-    expect(world.condition("Ready")).toMatchObject({ status: "False", reason: "NameTaken" });
-    expect(world.cluster().status?.phase).toBe("Failed");
-    expect(world.events("Refused")).toHaveLength(1);
+    expect(harness.condition("Ready")).toMatchObject({ status: "False", reason: "NameTaken" });
+    expect(harness.cluster().status?.phase).toBe("Failed");
+    expect(harness.events("Refused")).toHaveLength(1);
   });
 
   test.each(OTHER_OBJECTS)("leaves %s %s unchanged and creates everything else", async (kind, name) => {
     const object = foreign(kind, name);
     const before = await createClusterAlongside(object);
     expect(stored(object)).toBe(before);
-    expect(world.listStatefulSetNames()).toHaveLength(3);
-    expect(world.condition("Stalled").message).toContain(`${kind} retail/${name} is not managed by Porpoise`);
-    expect(world.cluster().status?.phase).toBe("Creating");
+    expect(harness.listStatefulSetNames()).toHaveLength(3);
+    expect(harness.condition("Stalled").message).toContain(
+      `${kind} retail/${name} is not managed by Porpoise`,
+    );
+    expect(harness.cluster().status?.phase).toBe("Creating");
   });
 
   test.each([...POD_DEPENDENCIES, ...OTHER_OBJECTS])(
@@ -92,12 +94,12 @@ describe("a new cluster with a pre-existing object", () => {
     async (kind, name) => {
       const object = foreign(kind, name);
       await createClusterAlongside(object);
-      await world.kube.delete(toObjectRef(object));
-      await world.run();
-      await world.run();
-      expect(world.condition("Stalled").status).toBe("False");
-      expect(world.listStatefulSetNames()).toHaveLength(3);
-      expect(world.kube.find(describeObjectRef(toObjectRef(object)))?.metadata.labels).toMatchObject({
+      await harness.kube.delete(toObjectRef(object));
+      await harness.reconcile();
+      await harness.reconcile();
+      expect(harness.condition("Stalled").status).toBe("False");
+      expect(harness.listStatefulSetNames()).toHaveLength(3);
+      expect(harness.kube.find(describeObjectRef(toObjectRef(object)))?.metadata.labels).toMatchObject({
         "porpoise.dev/cluster": "shop",
       });
     },
@@ -107,17 +109,17 @@ describe("a new cluster with a pre-existing object", () => {
     const object = foreign("ConfigMap", "shop-config");
     await createClusterAlongside(object);
     const labels = { "porpoise.dev/cluster": "shop" };
-    await world.kube.patch(toObjectRef(object), { metadata: { labels } });
-    await world.run();
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
+    await harness.kube.patch(toObjectRef(object), { metadata: { labels } });
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
     expect(stored(object)).toContain("my.cnf");
   });
 
   test("reports two conflicting objects together", async () => {
-    world.kube.put(foreign("ConfigMap", "shop-config"));
+    harness.kube.put(foreign("ConfigMap", "shop-config"));
     await createClusterAlongside(foreign("Service", "shop"));
-    expect(world.condition("Stalled").message).toMatch(
+    expect(harness.condition("Stalled").message).toMatch(
       /ConfigMap retail\/shop-config.*Service retail\/shop is/,
     );
   });
@@ -125,49 +127,49 @@ describe("a new cluster with a pre-existing object", () => {
 
 describe("when a reconciler fails", () => {
   test("its foreign objects are still reported and block pod creation", async () => {
-    world.kube.refused.add("Service retail/shop-replicas");
-    world.kube.put(foreign("Service", "shop-primary"));
-    world.kube.put(buildSampleCluster());
-    for (let i = 0; i < 2; i++) await expect(world.run()).rejects.toThrow("refused by the test");
-    expect(world.listStatefulSetNames()).toEqual([]);
-    expect(world.condition("Stalled").message).toContain(
+    harness.kube.rejectedKeys.add("Service retail/shop-replicas");
+    harness.kube.put(foreign("Service", "shop-primary"));
+    harness.kube.put(buildSampleCluster());
+    for (let i = 0; i < 2; i++) await expect(harness.reconcile()).rejects.toThrow("refused by the test");
+    expect(harness.listStatefulSetNames()).toEqual([]);
+    expect(harness.condition("Stalled").message).toContain(
       "Service retail/shop-primary is not managed by Porpoise",
     );
   });
 
   test("no pods are created until it has checked the ownership of its objects", async () => {
-    world.kube.put(buildSampleCluster());
-    const list = world.kube.list.bind(world.kube);
-    world.kube.list = async (query) => {
+    harness.kube.put(buildSampleCluster());
+    const list = harness.kube.list.bind(harness.kube);
+    harness.kube.list = async (query) => {
       if (query.kind === "Service") throw new Error("no answer");
       return list(query);
     };
-    await expect(world.run()).rejects.toThrow("no answer");
-    expect(world.listStatefulSetNames()).toEqual([]);
-    world.kube.list = list;
-    await world.run();
-    expect(world.listStatefulSetNames()).toHaveLength(3);
+    await expect(harness.reconcile()).rejects.toThrow("no answer");
+    expect(harness.listStatefulSetNames()).toEqual([]);
+    harness.kube.list = list;
+    await harness.reconcile();
+    expect(harness.listStatefulSetNames()).toHaveLength(3);
   });
 
   test("a running cluster's StatefulSets and pods stay unchanged until the ConfigMap is applied", async () => {
-    await world.createReadyCluster({ config: { innodb_page_cleaners: 2 } });
-    const sets = () => JSON.stringify(world.kube.all("StatefulSet").map(({ metadata }) => metadata));
+    await harness.createReadyCluster({ config: { innodb_page_cleaners: 2 } });
+    const sets = () => JSON.stringify(harness.kube.all("StatefulSet").map(({ metadata }) => metadata));
     const before = sets();
-    world.kube.refused.add("ConfigMap retail/shop-config");
-    world.applySpec({ config: { innodb_page_cleaners: 4 } });
-    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    world.nowMs += 30_000;
-    for (let i = 0; i < 3; i++) await expect(world.run()).rejects.toThrow("refused by the test");
+    harness.kube.rejectedKeys.add("ConfigMap retail/shop-config");
+    harness.applySpec({ config: { innodb_page_cleaners: 4 } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.nowMs += 30_000;
+    for (let i = 0; i < 3; i++) await expect(harness.reconcile()).rejects.toThrow("refused by the test");
     expect(sets()).toBe(before);
-    expect(world.listDeleteCalls("Pod")).toEqual([]);
-    expect(world.condition("Available").status).toBe("True");
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.condition("Available").status).toBe("True");
   });
 
   test("StatefulSets that depend on a failed object are not applied", async () => {
-    world.kube.refused.add("ServiceAccount retail/shop");
-    world.kube.put(buildSampleCluster());
-    await expect(world.run()).rejects.toThrow("refused by the test");
-    expect(world.listStatefulSetNames()).toEqual([]);
+    harness.kube.rejectedKeys.add("ServiceAccount retail/shop");
+    harness.kube.put(buildSampleCluster());
+    await expect(harness.reconcile()).rejects.toThrow("refused by the test");
+    expect(harness.listStatefulSetNames()).toEqual([]);
   });
 });
 
@@ -180,173 +182,177 @@ describe("a name conflict with another cluster", () => {
     const object = foreign(kind, name, owner);
     const before = await createClusterAlongside(object);
     expect(stored(object)).toBe(before);
-    expect(world.condition("Stalled").message).toContain(
+    expect(harness.condition("Stalled").message).toContain(
       `${kind} retail/${name} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`,
     );
   });
 
   test("blocks only the affected read replica pool", async () => {
-    world.kube.put(foreign("StatefulSet", "shop-eu-0", "shop-eu"));
+    harness.kube.put(foreign("StatefulSet", "shop-eu-0", "shop-eu"));
     const object = foreign("Service", "shop-eu", "shop-eu");
     const before = await createClusterAlongside(object, { readReplicas: [{ name: "eu" }, { name: "us" }] });
     expect(stored(object)).toBe(before);
-    expect(world.listStatefulSetNames().sort()).toEqual([
+    expect(harness.listStatefulSetNames().sort()).toEqual([
       "shop-0",
       "shop-1",
       "shop-2",
       "shop-eu-0",
       "shop-us-0",
     ]);
-    expect(world.kube.find("StatefulSet retail/shop-eu-0")?.metadata.labels).toMatchObject({
+    expect(harness.kube.find("StatefulSet retail/shop-eu-0")?.metadata.labels).toMatchObject({
       "porpoise.dev/cluster": "shop-eu",
     });
-    expect(world.condition("Stalled").message).toContain("Service retail/shop-eu belongs to cluster shop-eu");
-    expect(world.condition("Stalled").message).not.toContain("No pods");
+    expect(harness.condition("Stalled").message).toContain(
+      "Service retail/shop-eu belongs to cluster shop-eu",
+    );
+    expect(harness.condition("Stalled").message).not.toContain("No pods");
   });
 });
 
 describe("a running cluster", () => {
   test("restarts no pods but is still managed when its ConfigMap becomes foreign", async () => {
-    await world.createReadyCluster();
+    await harness.createReadyCluster();
     const object = foreign("ConfigMap", "shop-config");
-    world.kube.put(object);
+    harness.kube.put(object);
     const before = stored(object);
-    const sets = () => JSON.stringify(world.kube.all("StatefulSet"));
+    const sets = () => JSON.stringify(harness.kube.all("StatefulSet"));
     const setsBefore = sets();
-    world.applySpec({ config: { innodb_page_cleaners: 2 }, pod: { labels: { team: "x" } } });
-    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    for (let i = 0; i < 3; i++) await world.run();
+    harness.applySpec({ config: { innodb_page_cleaners: 2 }, pod: { labels: { team: "x" } } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    for (let i = 0; i < 3; i++) await harness.reconcile();
     expect(stored(object)).toBe(before);
     expect(sets()).toBe(setsBefore);
-    expect(world.listDeleteCalls("Pod")).toEqual([]);
-    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
-    expect(world.condition("Available").status).toBe("True");
-    expect(world.cluster().status?.primary).toBe("shop-0");
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    expect(harness.condition("Available").status).toBe("True");
+    expect(harness.cluster().status?.primary).toBe("shop-0");
   });
 
   test("is not revalidated against newer rules when it is stalled by a foreign Service", async () => {
-    await world.createReadyCluster();
-    world.kube.put(foreign("Service", "shop"));
-    world.nowMs += 30_000;
-    await world.run();
+    await harness.createReadyCluster();
+    harness.kube.put(foreign("Service", "shop"));
+    harness.nowMs += 30_000;
+    await harness.reconcile();
     const validations: boolean[] = [];
-    const rules: ReconcileDependencies["rules"] = (_, previous) => {
+    const validate: ReconcileDependencies["validate"] = (_, previous) => {
       validations.push(previous !== undefined);
       return [];
     };
-    world.ports = { ...world.ports, rules };
-    await world.run();
-    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    harness.dependencies = { ...harness.dependencies, validate };
+    await harness.reconcile();
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
     expect(validations).toEqual([]);
   });
 
   test("restores the label of an object that it owns", async () => {
-    await world.createReadyCluster();
+    await harness.createReadyCluster();
     const ref = { apiVersion: "v1", kind: "Service", namespace: "retail", name: "shop" };
-    await world.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null } } });
-    world.nowMs += 30_000;
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
-    expect(world.kube.find("Service retail/shop")?.metadata.labels).toMatchObject({
+    await harness.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null } } });
+    harness.nowMs += 30_000;
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
+    expect(harness.kube.find("Service retail/shop")?.metadata.labels).toMatchObject({
       "porpoise.dev/cluster": "shop",
     });
   });
 
   test("does not delete a foreign EndpointSlice when a pool is removed", async () => {
-    await world.createReadyCluster({ readReplicas: [{ name: "eu" }] });
-    world.kube.put(foreign("EndpointSlice", "shop-eu"));
-    world.applySpec({});
-    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    await world.run();
-    expect(world.listDeleteCalls("Service")).toEqual(["delete Service retail/shop-eu"]);
-    expect(world.listDeleteCalls("EndpointSlice")).toEqual([]);
+    await harness.createReadyCluster({ readReplicas: [{ name: "eu" }] });
+    harness.kube.put(foreign("EndpointSlice", "shop-eu"));
+    harness.applySpec({});
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    await harness.reconcile();
+    expect(harness.listDeleteCalls("Service")).toEqual(["delete Service retail/shop-eu"]);
+    expect(harness.listDeleteCalls("EndpointSlice")).toEqual([]);
   });
 
   test.each([
     ["deletes an instance's unlabelled data volume", undefined, 1, "is deleted"],
     ["keeps another cluster's volume and reports that", "other", 0, "is retained"],
-  ])("with scaleIn: delete, %s", async (_, owner, gone, said) => {
-    await world.createReadyCluster();
-    world.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
-    world.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
-    world.simulateHealthyMembers(["shop-0", "shop-1"]);
-    world.agents.members.delete("shop-2");
-    await world.run();
-    expect(world.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
-    expect(world.listDeleteCalls("PersistentVolumeClaim")).toHaveLength(gone);
-    expect(world.events("MemberRemoved").join()).toContain(`Its volume data-shop-2-0 ${said}.`);
+  ])("with scaleIn: delete, %s", async (_, owner, gone, expectedMessage) => {
+    await harness.createReadyCluster();
+    harness.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
+    harness.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1"]);
+    harness.agents.members.delete("shop-2");
+    await harness.reconcile();
+    expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
+    expect(harness.listDeleteCalls("PersistentVolumeClaim")).toHaveLength(gone);
+    expect(harness.events("MemberRemoved").join()).toContain(`Its volume data-shop-2-0 ${expectedMessage}.`);
   });
 
   const AGENT = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-agent" };
-  const agentSecret = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
+  const agentSecret = () => JSON.stringify(harness.kube.find("Secret retail/shop-agent"));
 
   /** Removes the label and owner, as a restore from a backup would. */
   async function unlabel(name: string): Promise<void> {
     const bare = { labels: { "porpoise.dev/cluster": null }, ownerReferences: null };
-    await world.kube.patch({ ...AGENT, name }, { metadata: bare });
+    await harness.kube.patch({ ...AGENT, name }, { metadata: bare });
   }
 
   test("renews an unlabelled agent certificate that its own CA signed", async () => {
-    await world.createReadyCluster();
+    await harness.createReadyCluster();
     await unlabel("shop-agent");
     const before = agentSecret();
-    world.nowMs += 70 * 24 * 3_600_000;
-    await world.run();
+    harness.nowMs += 70 * 24 * 3_600_000;
+    await harness.reconcile();
     expect(agentSecret()).not.toBe(before);
-    expect(world.kube.find("Secret retail/shop-agent")?.metadata.labels).toMatchObject({
+    expect(harness.kube.find("Secret retail/shop-agent")?.metadata.labels).toMatchObject({
       "porpoise.dev/cluster": "shop",
     });
-    expect(world.condition("Stalled").status).toBe("False");
-    expect(world.condition("Available").status).toBe("True");
+    expect(harness.condition("Stalled").status).toBe("False");
+    expect(harness.condition("Available").status).toBe("True");
   });
 
   test("uses an unlabelled agent certificate from the user's CA until it expires, without overwriting it", async () => {
-    await world.createReadyCluster();
+    await harness.createReadyCluster();
     await unlabel("shop-ca");
     await unlabel("shop-agent");
     const before = agentSecret();
-    world.nowMs += 70 * 24 * 3_600_000;
-    await world.run();
+    harness.nowMs += 70 * 24 * 3_600_000;
+    await harness.reconcile();
     expect(agentSecret()).toBe(before);
-    expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
-    expect(world.condition("Available").status).toBe("True");
-    world.nowMs += 30 * 24 * 3_600_000;
-    await world.run();
-    expect(world.condition("Available").status).toBe("Unknown");
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "NameTaken" });
+    expect(harness.condition("Available").status).toBe("True");
+    harness.nowMs += 30 * 24 * 3_600_000;
+    await harness.reconcile();
+    expect(harness.condition("Available").status).toBe("Unknown");
   });
 
   test("reads but does not write a TLS Secret that has become foreign", async () => {
-    await world.createReadyCluster();
+    await harness.createReadyCluster();
     const object = foreign("Secret", "shop-tls");
-    world.kube.put(object);
+    harness.kube.put(object);
     const before = stored(object);
     let tries = 0;
-    const create = world.kube.create.bind(world.kube);
-    world.kube.create = async (one) => {
+    const create = harness.kube.create.bind(harness.kube);
+    harness.kube.create = async (one) => {
       if (one.kind === "Secret") tries += 1;
       return create(one);
     };
-    await world.run();
+    await harness.reconcile();
     expect(stored(object)).toBe(before);
     expect(tries).toBe(0);
-    expect(world.condition("Stalled").message).toContain("Secret retail/shop-tls is not managed by Porpoise");
-    expect(world.condition("TLSValid").status).toBe("Unknown");
-    expect(world.condition("Available").status).toBe("True");
+    expect(harness.condition("Stalled").message).toContain(
+      "Secret retail/shop-tls is not managed by Porpoise",
+    );
+    expect(harness.condition("TLSValid").status).toBe("Unknown");
+    expect(harness.condition("Available").status).toBe("True");
   });
 
   test("leaves foreign EndpointSlices in place when it is deleted", async () => {
-    await world.createReadyCluster();
-    world.kube.put(foreign("EndpointSlice", "shop-primary"));
-    world.kube.put(foreign("EndpointSlice", "shop-replicas", "shop"));
-    const { metadata } = world.cluster();
-    world.kube.put({
-      ...world.cluster(),
+    await harness.createReadyCluster();
+    harness.kube.put(foreign("EndpointSlice", "shop-primary"));
+    harness.kube.put(foreign("EndpointSlice", "shop-replicas", "shop"));
+    const { metadata } = harness.cluster();
+    harness.kube.put({
+      ...harness.cluster(),
       metadata: { ...metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
     });
-    for (const pod of world.kube.all("Pod")) await world.kube.delete(toObjectRef(pod));
-    for (let i = 0; i < 4; i++) if (world.kube.all("MySQLCluster").length > 0) await world.run();
-    expect(world.kube.all("MySQLCluster")).toEqual([]);
-    expect(world.kube.all("EndpointSlice").map(({ metadata: { name } }) => name)).toEqual(["shop-primary"]);
+    for (const pod of harness.kube.all("Pod")) await harness.kube.delete(toObjectRef(pod));
+    for (let i = 0; i < 4; i++) if (harness.kube.all("MySQLCluster").length > 0) await harness.reconcile();
+    expect(harness.kube.all("MySQLCluster")).toEqual([]);
+    expect(harness.kube.all("EndpointSlice").map(({ metadata: { name } }) => name)).toEqual(["shop-primary"]);
   });
 });
 

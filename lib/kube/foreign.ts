@@ -9,7 +9,7 @@
  * data volume of a pod of one of its StatefulSets (instances/scaleIn.ts, operations/).
  */
 import { LABEL } from "../../api/kinds/labels";
-import { INSTANCES_GROUP, type MemberGroupName } from "../../api/kinds/members";
+import { INSTANCES_GROUP, type PodTemplateGroup } from "../../api/kinds/members";
 import { describeNameConflict } from "../../api/kinds/nameConflict";
 import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "./objects";
 import type { KubeClient } from "./port";
@@ -18,7 +18,7 @@ import type { KubeClient } from "./port";
  * The pods that depend on an object, such as their configuration, certificates, permissions or Service. The
  * reconciler that applies the object declares this.
  */
-export type DependentPods = "every pod" | "no pod" | { readonly group: MemberGroupName };
+export type DependentPods = "every pod" | "no pod" | { readonly group: PodTemplateGroup };
 
 /** An object that has a name which the cluster needs, but does not belong to the cluster. */
 export interface ForeignObject {
@@ -29,7 +29,7 @@ export interface ForeignObject {
   readonly dependents: DependentPods;
 }
 
-export function isGroupAmongDependents(dependents: DependentPods, group: MemberGroupName): boolean {
+export function isGroupAmongDependents(dependents: DependentPods, group: PodTemplateGroup): boolean {
   return typeof dependents === "string" ? dependents === "every pod" : dependents.group === group;
 }
 
@@ -59,7 +59,7 @@ function hasSameController(stored: KubeObject, desired: Pick<KubeObject, "metada
 /** True if a foreign object prevents this group's pods from being created or restarted. */
 export function arePodsBlockedByForeignObjects(
   foreign: readonly ForeignObject[] | undefined,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
 ): boolean {
   return foreign?.some(({ dependents }) => isGroupAmongDependents(dependents, group)) ?? false;
 }

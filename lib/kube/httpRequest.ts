@@ -15,7 +15,7 @@ export interface KubeHttpResponse {
 
 /** The defaults suit the controller. */
 export interface KubeRequestLimits {
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /** 0 disables the timeout. */
   readonly timeoutMs?: number;
 }
@@ -26,8 +26,8 @@ const CALL_TIMEOUT_MS = 15_000;
 const MAX_RESPONSE_BYTES = 8 * 2 ** 20;
 
 export class ResponseTooLargeError extends Error {
-  constructor(mostBytes: number) {
-    super(`the response is larger than ${mostBytes / 2 ** 20} MiB`);
+  constructor(maxBytes: number) {
+    super(`the response is larger than ${maxBytes / 2 ** 20} MiB`);
     this.name = "ResponseTooLargeError";
   }
 }
@@ -37,7 +37,7 @@ export function sendKubeRequest(
   url: URL,
   payload: string | undefined,
   options: https.RequestOptions,
-  { mostBytes = MAX_RESPONSE_BYTES, timeoutMs = CALL_TIMEOUT_MS }: KubeRequestLimits = {},
+  { maxBytes = MAX_RESPONSE_BYTES, timeoutMs = CALL_TIMEOUT_MS }: KubeRequestLimits = {},
 ): Promise<KubeHttpResponse> {
   return new Promise((resolve, reject) => {
     const request = selectHttpRequestFunction(url)(url, options, (response) => {
@@ -46,8 +46,8 @@ export function sendKubeRequest(
       response.on("data", (chunk: Buffer) => {
         chunks.push(chunk);
         size += chunk.length;
-        if (size <= mostBytes) return;
-        reject(new ResponseTooLargeError(mostBytes));
+        if (size <= maxBytes) return;
+        reject(new ResponseTooLargeError(maxBytes));
         request.destroy();
       });
       response.on("error", reject);

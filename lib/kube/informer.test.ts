@@ -19,33 +19,33 @@ const pod = (name: string, version: number): KubeObject => ({
 /** A fake API server whose lists and watches the test controls. */
 class Server implements KubeWatchSource {
   items: KubeObject[] = [];
-  lists = 0;
-  readonly from: string[] = [];
-  heard?: KubeWatchListener;
-  private end: { resolve: () => void; reject: (error: Error) => void } | undefined;
+  listCount = 0;
+  readonly watchedVersions: string[] = [];
+  listener?: KubeWatchListener;
+  private watchEnd: { resolve: () => void; reject: (error: Error) => void } | undefined;
 
   async page(): Promise<KubeListPage> {
-    this.lists += 1;
+    this.listCount += 1;
     return { items: this.items, resourceVersion: "10" };
   }
 
-  watch(_query: object, from: string, heard: KubeWatchListener): Promise<void> {
-    this.from.push(from);
-    this.heard = heard;
-    heard.open();
-    return new Promise((resolve, reject) => (this.end = { resolve, reject }));
+  watch(_query: object, from: string, listener: KubeWatchListener): Promise<void> {
+    this.watchedVersions.push(from);
+    this.listener = listener;
+    listener.onOpen();
+    return new Promise((resolve, reject) => (this.watchEnd = { resolve, reject }));
   }
 
   emit(type: KubeWatchEvent["type"], object: KubeObject): void {
-    this.heard?.event({ type, object });
+    this.listener?.onEvent({ type, object });
   }
 
   closeWatch(): void {
-    this.end?.resolve();
+    this.watchEnd?.resolve();
   }
 
   failWatch(error: Error): void {
-    this.end?.reject(error);
+    this.watchEnd?.reject(error);
   }
 }
 
@@ -63,8 +63,8 @@ async function startInformer(items: KubeObject[]) {
     server,
     { apiVersion: "v1", kind: "Pod" },
     {
-      changed: ({ metadata }) => void changed.push(metadata.name),
-      failed: (_query, error) => void failed.push(error),
+      onChange: ({ metadata }) => void changed.push(metadata.name),
+      onError: (_query, error) => void failed.push(error),
     },
   );
   informer.start();
@@ -92,8 +92,8 @@ test("an informer resumes a broken watch at the last version and is not synced m
   server.failWatch(new Error("cut"));
   await until(() => !informer.synced);
   await until(() => informer.synced);
-  expect(server.from).toEqual(["10", "20"]);
-  expect(server.lists).toBe(1);
+  expect(server.watchedVersions).toEqual(["10", "20"]);
+  expect(server.listCount).toBe(1);
   expect(failed).toHaveLength(1);
   informer.stop();
 });
@@ -103,7 +103,7 @@ test("an informer stays synced while it reopens a watch that the server closed n
   await new Promise((wake) => setTimeout(wake, 1_050));
   const seen: boolean[] = [];
   server.closeWatch();
-  await until(() => seen.push(informer.synced) > 0 && server.from.length === 2);
+  await until(() => seen.push(informer.synced) > 0 && server.watchedVersions.length === 2);
   expect(seen).not.toContain(false);
   expect(failed).toEqual([]);
   informer.stop();
@@ -113,7 +113,7 @@ test("an informer relists after a 410 and reports the changes that it missed", a
   const { server, informer, changed } = await startInformer([pod("a", 1), pod("b", 2)]);
   server.items = [pod("b", 2), pod("c", 3)];
   server.failWatch(new WatchRejectedError(410, "watch Pod"));
-  await until(() => server.lists === 2 && informer.synced);
+  await until(() => server.listCount === 2 && informer.synced);
   expect(names(informer.all())).toEqual(["b", "c"]);
   expect(changed.sort()).toEqual(["a", "c"]);
   informer.stop();

@@ -25,17 +25,17 @@ import {
 
 export interface InformerHooks {
   /** Called when an object is added, changed or deleted, except during the initial list. */
-  changed(object: KubeObject): void;
+  onChange(object: KubeObject): void;
   /** Called when a relist finds a change that the watch missed. */
-  missed?(query: KubeListQuery): void;
+  onMissedChange?(query: KubeListQuery): void;
   /** Called after `changed` when an object is deleted. */
-  gone?(object: KubeObject): void;
+  onDelete?(object: KubeObject): void;
   /** Called for each object of the initial list. */
-  listed?(object: KubeObject): void;
+  onInitialObject?(object: KubeObject): void;
   /** Called when a list or watch fails. The informer retries automatically. */
-  failed(query: KubeListQuery, error: unknown): void;
+  onError(query: KubeListQuery, error: unknown): void;
   /** Called when a watch opens or delivers an event or bookmark. */
-  alive?(query: KubeListQuery): void;
+  onActivity?(query: KubeListQuery): void;
 }
 
 const PAGE_SIZE = 50;
@@ -54,7 +54,7 @@ interface CacheEntry {
   readonly object: KubeObject;
   readonly bytes: number;
   /** False if only the object's name is cached. */
-  readonly isWhole: boolean;
+  readonly isFullyCached: boolean;
 }
 
 export class KubeInformer {
@@ -62,16 +62,16 @@ export class KubeInformer {
   private readonly quotas = new NamespaceMemoryQuotas();
   /** Keys of the objects of a cluster, by "namespace/cluster". */
   private readonly keysByCluster = new Map<string, Set<string>>();
-  private readonly stopping = new AbortController();
-  private version = "";
+  private readonly abortController = new AbortController();
+  private resourceVersion = "";
   private isOpen = false;
   /**
    * The deadline (Unix milliseconds) for reopening a watch that the server closed normally, as it does every
    * few minutes.
    */
-  private resumesUntilMs = 0;
+  private resumeDeadlineMs = 0;
   private failures = 0;
-  private isRefused = false;
+  private wasDenied = false;
 
   constructor(
     private readonly source: KubeWatchSource,
@@ -81,12 +81,12 @@ export class KubeInformer {
 
   /** True if the cache matches the API server, apart from events in flight. */
   get synced(): boolean {
-    return this.isOpen || Date.now() < this.resumesUntilMs;
+    return this.isOpen || Date.now() < this.resumeDeadlineMs;
   }
 
   /** True if the last attempt was forbidden or the kind does not exist. */
-  get refused(): boolean {
-    return this.isRefused;
+  get isDenied(): boolean {
+    return this.wasDenied;
   }
 
   get size(): number {
@@ -99,14 +99,14 @@ export class KubeInformer {
   }
 
   stop(): void {
-    this.stopping.abort();
+    this.abortController.abort();
   }
 
   /** Returns null if the object does not exist, and undefined if only its name is cached. */
   get(namespace: string | undefined, name: string): KubeObject | null | undefined {
     const kept = this.objects.get(buildKey(namespace, name));
     if (kept === undefined) return null;
-    return kept.isWhole ? kept.object : undefined;
+    return kept.isFullyCached ? kept.object : undefined;
   }
 
   /** Returns undefined unless all objects are fully cached. */
@@ -129,47 +129,47 @@ export class KubeInformer {
   }
 
   private async run(): Promise<void> {
-    while (!this.stopping.signal.aborted) {
+    while (!this.abortController.signal.aborted) {
       try {
-        if (this.version === "") await this.relist();
+        if (this.resourceVersion === "") await this.relist();
         await this.listen();
       } catch (error) {
         this.handleError(error);
       }
       this.isOpen = false;
-      if (!this.stopping.signal.aborted) await this.backOff();
+      if (!this.abortController.signal.aborted) await this.backOff();
     }
   }
 
   private async listen(): Promise<void> {
     const sinceMs = Date.now();
-    await this.source.watch(this.query, this.version, {
-      signal: this.stopping.signal,
-      open: () => {
+    await this.source.watch(this.query, this.resourceVersion, {
+      signal: this.abortController.signal,
+      onOpen: () => {
         this.isOpen = true;
-        this.isRefused = false;
-        this.hooks.alive?.(this.query);
+        this.wasDenied = false;
+        this.hooks.onActivity?.(this.query);
       },
-      event: (event) => this.handleEvent(event),
+      onEvent: (event) => this.handleEvent(event),
     });
     // Back off if the server closes every watch immediately, as it does while shutting down.
     const isBrief = Date.now() - sinceMs < 1_000;
     this.failures = isBrief ? this.failures + 1 : 0;
-    if (!isBrief) this.resumesUntilMs = Date.now() + RESUME_GRACE_MS;
+    if (!isBrief) this.resumeDeadlineMs = Date.now() + RESUME_GRACE_MS;
   }
 
   /** After a 410 the missed events are no longer available, so the next attempt relists. */
   private handleError(error: unknown): void {
-    if (this.stopping.signal.aborted) return;
+    if (this.abortController.signal.aborted) return;
     this.failures += 1;
-    this.resumesUntilMs = 0;
-    this.isRefused = isForbiddenError(error) || isUnknownKindError(error);
-    if (error instanceof WatchRejectedError && error.status === 410) this.version = "";
-    this.hooks.failed(this.query, error);
+    this.resumeDeadlineMs = 0;
+    this.wasDenied = isForbiddenError(error) || isUnknownKindError(error);
+    if (error instanceof WatchRejectedError && error.status === 410) this.resourceVersion = "";
+    this.hooks.onError(this.query, error);
   }
 
   private async backOff(): Promise<void> {
-    const maxMs = this.isRefused ? MAX_DENIED_BACKOFF_MS : BACKOFF.maxMs;
+    const maxMs = this.wasDenied ? MAX_DENIED_BACKOFF_MS : BACKOFF.maxMs;
     const full = computeBackoffMs({ ...BACKOFF, maxMs }, this.failures);
     const waitMs = this.failures === 0 ? 0 : full / 2 + Math.random() * (full / 2);
     await new Promise((wake) => setTimeout(wake, waitMs).unref());
@@ -180,26 +180,29 @@ export class KubeInformer {
     const seen = new Set<string>();
     let page: KubeListPage | undefined;
     do {
-      page = await this.source.page(this.query, { limit: page?.limit ?? PAGE_SIZE, next: page?.next });
+      page = await this.source.page(this.query, {
+        limit: page?.limit ?? PAGE_SIZE,
+        continueToken: page?.continueToken,
+      });
       for (const object of page.items) {
         const { namespace, name, resourceVersion } = object.metadata;
         const known = this.objects.get(buildKey(namespace, name))?.object.metadata.resourceVersion;
-        if (!isFirst && known !== resourceVersion) this.hooks.missed?.(this.query);
+        if (!isFirst && known !== resourceVersion) this.hooks.onMissedChange?.(this.query);
         seen.add(this.put(object, !isFirst));
       }
-    } while (page.next !== undefined);
+    } while (page.continueToken !== undefined);
     for (const [key, { object }] of this.objects) if (!seen.has(key)) this.remove(key, object);
-    this.version = page.resourceVersion;
+    this.resourceVersion = page.resourceVersion;
   }
 
   private handleEvent({ type, object }: KubeWatchEvent): void {
-    this.hooks.alive?.(this.query);
+    this.hooks.onActivity?.(this.query);
     if (type === "ERROR") {
       // This is usually a 410 within the stream, which requires a relist.
-      this.version = "";
+      this.resourceVersion = "";
       throw new Error(object.message ?? "watch ended with an error");
     }
-    this.version = object.metadata.resourceVersion ?? this.version;
+    this.resourceVersion = object.metadata.resourceVersion ?? this.resourceVersion;
     if (type === "BOOKMARK") return;
     const whole = { ...object, apiVersion: this.query.apiVersion, kind: this.query.kind };
     if (type === "DELETED") this.remove(buildKey(object.metadata.namespace, object.metadata.name), whole);
@@ -207,29 +210,29 @@ export class KubeInformer {
   }
 
   private put(object: KubeObject, shouldNotify: boolean): string {
-    const slim = (this.query.trim ?? withoutManagedFields)(object);
-    const { namespace, name, resourceVersion } = slim.metadata;
+    const trimmed = (this.query.trim ?? withoutManagedFields)(object);
+    const { namespace, name, resourceVersion } = trimmed.metadata;
     const key = buildKey(namespace, name);
     const before = this.forget(key);
-    this.store(key, slim);
-    if (!shouldNotify) this.hooks.listed?.(slim);
-    else if (before?.metadata.resourceVersion !== resourceVersion) this.hooks.changed(slim);
+    this.store(key, trimmed);
+    if (!shouldNotify) this.hooks.onInitialObject?.(trimmed);
+    else if (before?.metadata.resourceVersion !== resourceVersion) this.hooks.onChange(trimmed);
     return key;
   }
 
   private remove(key: string, object: KubeObject): void {
     if (!this.forget(key)) return;
-    const slim = (this.query.trim ?? withoutManagedFields)(object);
-    this.hooks.changed(slim);
-    this.hooks.gone?.(slim);
+    const trimmed = (this.query.trim ?? withoutManagedFields)(object);
+    this.hooks.onChange(trimmed);
+    this.hooks.onDelete?.(trimmed);
   }
 
   private store(key: string, object: KubeObject): void {
     const { namespace = "" } = object.metadata;
     const bytes = JSON.stringify(object).length;
-    const isWhole = bytes <= MAX_OBJECT_BYTES && this.quotas.tryReserve(namespace, bytes);
-    const kept = isWhole ? { object, bytes } : { object: trimToObjectIdentity(object), bytes: 0 };
-    this.objects.set(key, { ...kept, isWhole });
+    const isFullyCached = bytes <= MAX_OBJECT_BYTES && this.quotas.tryReserve(namespace, bytes);
+    const kept = isFullyCached ? { object, bytes } : { object: trimToObjectIdentity(object), bytes: 0 };
+    this.objects.set(key, { ...kept, isFullyCached });
     this.link(key, object);
   }
 
@@ -270,5 +273,7 @@ function getClusterKey({ metadata }: KubeObject): string | undefined {
 }
 
 function requireFullObjects(entries: readonly CacheEntry[]): KubeObject[] | undefined {
-  return entries.every(({ isWhole }) => isWhole) ? entries.map(({ object }) => object) : undefined;
+  return entries.every(({ isFullyCached }) => isFullyCached)
+    ? entries.map(({ object }) => object)
+    : undefined;
 }

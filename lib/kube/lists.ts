@@ -8,7 +8,7 @@ import type { KubeListPage, KubeListQuery } from "./port";
 /** Reads at most `limit` objects, starting at the continue token `next`. */
 export type ListPageReader = (options: {
   readonly limit: number;
-  readonly next?: string;
+  readonly continueToken?: string;
 }) => Promise<KubeListPage>;
 
 const PAGE_SIZE = 500;
@@ -18,8 +18,8 @@ const MAX_LIST_BYTES = 32 * 2 ** 20;
 const MAX_ATTEMPTS = 3;
 
 export class ListTooLargeError extends Error {
-  constructor(mostBytes: number) {
-    super(`the list is larger than ${mostBytes / 2 ** 20} MiB; delete unused objects of this kind`);
+  constructor(maxBytes: number) {
+    super(`the list is larger than ${maxBytes / 2 ** 20} MiB; delete unused objects of this kind`);
     this.name = "ListTooLargeError";
   }
 }
@@ -30,12 +30,15 @@ export class ListTooLargeError extends Error {
  */
 export async function readPageWithinSizeLimit(
   read: ListPageReader,
-  { limit, next }: Parameters<ListPageReader>[0],
+  { limit, continueToken }: Parameters<ListPageReader>[0],
   isTooLong: (error: unknown) => boolean,
 ): Promise<KubeListPage> {
   for (let size = limit; ; size = Math.ceil(size / 4)) {
     try {
-      return { ...(await read({ limit: size, ...(next !== undefined && { next }) })), limit: size };
+      return {
+        ...(await read({ limit: size, ...(continueToken !== undefined && { continueToken }) })),
+        limit: size,
+      };
     } catch (error) {
       if (size === 1 || !isTooLong(error)) throw error;
     }
@@ -48,12 +51,16 @@ export async function readPageWithinSizeLimit(
  */
 export async function readAllPages(
   read: ListPageReader,
-  { trim, most = Infinity, mostBytes = MAX_LIST_BYTES }: Pick<KubeListQuery, "trim" | "most" | "mostBytes">,
+  {
+    trim,
+    maxItems = Infinity,
+    maxBytes = MAX_LIST_BYTES,
+  }: Pick<KubeListQuery, "trim" | "maxItems" | "maxBytes">,
   isExpired: (error: unknown) => boolean,
 ): Promise<KubeObject[]> {
   for (let tries = 1; ; tries += 1) {
     try {
-      return await readOnce(read, { trim, most, mostBytes });
+      return await readOnce(read, { trim, maxItems, maxBytes });
     } catch (error) {
       if (tries === MAX_ATTEMPTS || !isExpired(error)) throw error;
     }
@@ -64,19 +71,22 @@ async function readOnce(
   read: ListPageReader,
   {
     trim,
-    most,
-    mostBytes,
-  }: { readonly trim?: KubeListQuery["trim"]; readonly most: number; readonly mostBytes: number },
+    maxItems,
+    maxBytes,
+  }: { readonly trim?: KubeListQuery["trim"]; readonly maxItems: number; readonly maxBytes: number },
 ): Promise<KubeObject[]> {
   const found: KubeObject[] = [];
   let bytes = 0;
   let page: KubeListPage | undefined;
   do {
-    const limit = Math.min(PAGE_SIZE, page?.limit ?? PAGE_SIZE, most - found.length);
-    page = await read({ limit, ...(page?.next !== undefined && { next: page.next }) });
+    const limit = Math.min(PAGE_SIZE, page?.limit ?? PAGE_SIZE, maxItems - found.length);
+    page = await read({
+      limit,
+      ...(page?.continueToken !== undefined && { continueToken: page.continueToken }),
+    });
     for (const object of page.items) found.push(trim ? trim(object) : object);
     bytes += trim ? 0 : (page.bytes ?? 0);
-    if (bytes > mostBytes) throw new ListTooLargeError(mostBytes);
-  } while (page.next !== undefined && found.length < most);
+    if (bytes > maxBytes) throw new ListTooLargeError(maxBytes);
+  } while (page.continueToken !== undefined && found.length < maxItems);
   return found;
 }

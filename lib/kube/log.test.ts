@@ -110,17 +110,17 @@ test("logs one line per decision, nothing for a no-op reconcile, and the failing
   const kube = new FakeKube();
   kube.put(buildSampleCluster());
   const metrics = createControllerMetrics({
-    depth: () => 0,
-    oldestMs: () => 0,
+    queueDepth: () => 0,
+    longestWaitMs: () => 0,
     watches: () => [],
     namespaces: () => [],
   });
-  const api: KubeClient = withKubeRequestMetrics(kube, metrics.api);
+  const api: KubeClient = withKubeRequestMetrics(kube, metrics.recordApiRequest);
   const ports = {
     ...createFakeControllerDependencies(kube, new FakeAgents(), () => Date.now()),
     kube: api,
     log,
-    meter: metrics,
+    metricsRecorder: metrics,
   };
   await reconcileCluster(ports, "retail/shop");
   expect(lines).toMatchObject([{ level: "info", details: { cluster: "retail/shop", reason: "Created" } }]);
@@ -129,7 +129,7 @@ test("logs one line per decision, nothing for a no-op reconcile, and the failing
 
   const stored = kube.find<DefaultedCluster>("MySQLCluster retail/shop");
   kube.put({ ...stored!, spec: { ...stored!.spec, config: { max_connections: "300" } } } as DefaultedCluster);
-  kube.refused.add("ConfigMap retail/shop-config");
+  kube.rejectedKeys.add("ConfigMap retail/shop-config");
   const controller = new ClusterController(ports, log);
   controller.metrics = metrics;
   controller.enqueue("retail/shop");

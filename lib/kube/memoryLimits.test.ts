@@ -24,42 +24,48 @@ const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeOb
 
 /** A fake API server that serves these objects and fails on responses above a size limit. */
 class Server implements KubeWatchSource {
-  readonly asked: { limit: number; next?: string }[] = [];
+  readonly pageRequests: { limit: number; continueToken?: string }[] = [];
   constructor(
     private readonly objects: readonly KubeObject[],
-    private readonly most = Infinity,
+    private readonly maxPageBytes = Infinity,
   ) {}
 
-  page(query: KubeListQuery, part: { limit: number; next?: string }): Promise<KubeListPage> {
+  page(query: KubeListQuery, part: { limit: number; continueToken?: string }): Promise<KubeListPage> {
     const all = this.objects.filter(({ kind }) => kind === query.kind);
-    const read = async ({ limit, next = "0" }: { limit: number; next?: string }): Promise<KubeListPage> => {
-      this.asked.push({ limit, next });
-      const from = Number(next);
+    const read = async ({
+      limit,
+      continueToken = "0",
+    }: {
+      limit: number;
+      continueToken?: string;
+    }): Promise<KubeListPage> => {
+      this.pageRequests.push({ limit, continueToken });
+      const from = Number(continueToken);
       const items = all.slice(from, from + limit);
       const bytes = JSON.stringify(items).length;
-      if (bytes > this.most) throw new Error("too long");
-      const more = from + limit < all.length && { next: String(from + limit) };
+      if (bytes > this.maxPageBytes) throw new Error("too long");
+      const more = from + limit < all.length && { continueToken: String(from + limit) };
       return { items, bytes, resourceVersion: "9", ...more };
     };
     return readPageWithinSizeLimit(read, part, (error) => (error as Error).message === "too long");
   }
 
   async watch(...[, , listener]: Parameters<KubeWatchSource["watch"]>): Promise<void> {
-    listener.open();
+    listener.onOpen();
     await new Promise<void>((end) => listener.signal.addEventListener("abort", () => end()));
   }
 }
 
-async function runInformer(objects: readonly KubeObject[], most?: number) {
-  const server = new Server(objects, most);
+async function runInformer(objects: readonly KubeObject[], maxPageBytes?: number) {
+  const server = new Server(objects, maxPageBytes);
   const listed: string[] = [];
   const informer = new KubeInformer(
     server,
     { apiVersion: "v1", kind: "Pod" },
     {
-      changed: () => undefined,
-      failed: (_query, error) => expect(error).toBeUndefined(),
-      listed: ({ metadata }) => void listed.push(metadata.name),
+      onChange: () => undefined,
+      onError: (_query, error) => expect(error).toBeUndefined(),
+      onInitialObject: ({ metadata }) => void listed.push(metadata.name),
     },
   );
   informer.start();
@@ -74,31 +80,31 @@ const many = (count: number, size: number, namespace = "sales") =>
 describe("a list", () => {
   test("is fetched in pages of 50, or smaller pages if those are too large", async () => {
     const small = await runInformer(many(120, 10));
-    expect(small.server.asked.map(({ limit }) => limit)).toEqual([50, 50, 50]);
+    expect(small.server.pageRequests.map(({ limit }) => limit)).toEqual([50, 50, 50]);
     const large = await runInformer(many(30, 1_000), 5_000);
     expect(large.listed).toHaveLength(30);
     // Pages of 50 and 13 are too large. The size that worked is then reused.
-    expect(large.server.asked.slice(0, 5).map(({ limit }) => limit)).toEqual([50, 13, 4, 4, 4]);
+    expect(large.server.pageRequests.slice(0, 5).map(({ limit }) => limit)).toEqual([50, 13, 4, 4, 4]);
   });
 
   test("has a size limit unless its objects are trimmed", async () => {
     const huge = many(60, 1_000_000);
-    const read = (part: { limit: number; next?: string }) =>
+    const read = (part: { limit: number; continueToken?: string }) =>
       new Server(huge, 8_000_000).page({ kind: "Pod" } as KubeListQuery, part);
     await expect(readAllPages(read, {}, () => false)).rejects.toThrow(ListTooLargeError);
-    expect(await readAllPages(read, { most: 5 }, () => false)).toHaveLength(5);
+    expect(await readAllPages(read, { maxItems: 5 }, () => false)).toHaveLength(5);
     const trim = ({ apiVersion, kind, metadata }: KubeObject) => ({ apiVersion, kind, metadata });
     expect(await readAllPages(read, { trim }, () => false)).toHaveLength(60);
   });
 
   test("restarts when its continue token has expired", async () => {
     let expired = 1;
-    const read = async ({ next }: { next?: string }): Promise<KubeListPage> => {
-      if (next !== undefined && expired-- > 0) throw new Error("expired");
+    const read = async ({ continueToken }: { continueToken?: string }): Promise<KubeListPage> => {
+      if (continueToken !== undefined && expired-- > 0) throw new Error("expired");
       return {
-        items: [object("a", next ?? "first")],
+        items: [object("a", continueToken ?? "first")],
         resourceVersion: "1",
-        ...(next === undefined && { next: "rest" }),
+        ...(continueToken === undefined && { continueToken: "rest" }),
       };
     };
     expect(await readAllPages(read, {}, () => true)).toHaveLength(2);
@@ -123,9 +129,9 @@ describe("a namespace's cache", () => {
     });
     const server = new Server([cluster("large", 200_000), cluster("shop", 10)]);
     const cache = new KubeObjectCache(server, [], {
-      hooks: { changed: () => undefined, failed: () => undefined },
+      hooks: { onChange: () => undefined, onError: () => undefined },
       kinds: [],
-      told: [],
+      notifyOnlyQueries: [],
     });
     cache.start();
     expect(await cache.whenSynced(2_000)).toBe(true);
@@ -175,9 +181,9 @@ describe("Secrets", () => {
     const page = server.page.bind(server);
     server.page = (query, part) => (queries.push(query), page(query, part));
     const cache = new KubeObjectCache(server, [], {
-      hooks: { changed: () => undefined, failed: () => undefined },
+      hooks: { onChange: () => undefined, onError: () => undefined },
       kinds: [{ apiVersion: "v1", kind: "Secret" }],
-      told: [],
+      notifyOnlyQueries: [],
     });
     cache.start();
     expect(await cache.whenSynced(2_000)).toBe(true);
@@ -191,18 +197,18 @@ describe("Secrets", () => {
     expect(queries.filter(({ kind }) => kind === "Secret").every((query) => query.metadataOnly)).toBe(true);
     expect(cache.list(secretQuery)).toBeUndefined();
     expect(cache.get({ ...secretQuery, name: "shop-app" })).toBeUndefined();
-    cache.remember(app);
+    cache.cacheSecret(app);
     expect(cache.list(secretQuery)).toEqual([app]);
     expect(cache.get({ ...secretQuery, name: "shop-app" })).toEqual(app);
-    cache.remember(secret("shop-app", "another", { version: "2" }));
+    cache.cacheSecret(secret("shop-app", "another", { version: "2" }));
     expect(cache.list(secretQuery)).toBeUndefined();
   });
 
   test("are not fetched or cached merely because they have a cluster's label", async () => {
     const own = secret("shop-app", "Tr0ub4dor");
     const { cache } = await startCache(own, ...Array.from({ length: 300 }, (_, i) => secret(`a${i}`, "x")));
-    cache.remember(own);
-    cache.remember(secret("a1", "x"));
+    cache.cacheSecret(own);
+    cache.cacheSecret(secret("a1", "x"));
     expect(cache.list(secretQuery)).toEqual([own]);
     expect(cache.get({ ...secretQuery, name: "a1" })).toBeUndefined();
   });
@@ -213,7 +219,7 @@ describe("Secrets", () => {
     kube.put(secret("shop-app", "own"));
     kube.put(secret("shop-root", "a person's", { labels: false }));
     const list = kube.list.bind(kube);
-    kube.list = async (query) => (await list(query)).slice(0, query.most) as never;
+    kube.list = async (query) => (await list(query)).slice(0, query.maxItems) as never;
     const found = await readClusterSecrets(kube, buildSampleCluster());
     expect([...found.keys()]).toEqual(["shop-app"]);
   });

@@ -21,7 +21,7 @@ test("logs a forbidden namespace immediately, then at intervals of 5, 10, 20 and
   const loggedAt: number[] = [];
   for (; nowMs <= 100 * MINUTE; nowMs += MINUTE / 2) {
     const before = lines.length;
-    tracker.refused("retail", "clusters", refusal);
+    tracker.onDenied("retail", "clusters", refusal);
     if (lines.length > before) loggedAt.push(nowMs / MINUTE);
   }
   expect(loggedAt).toEqual([0, 5, 15, 35, 75]);
@@ -32,17 +32,17 @@ test("logs a forbidden namespace immediately, then at intervals of 5, 10, 20 and
 });
 
 test("a namespace recovers once every denied request has succeeded, and can be denied again", () => {
-  tracker.refused("retail", "clusters", refusal);
-  tracker.refused("retail", "pods", refusal);
-  tracker.granted("retail", "clusters");
-  tracker.granted("retail", "services"); // This request was never denied.
-  tracker.granted("shop", "clusters");
-  const refused = () => tracker.states.filter((one) => one.refused).map(({ namespace }) => namespace);
+  tracker.onDenied("retail", "clusters", refusal);
+  tracker.onDenied("retail", "pods", refusal);
+  tracker.onGranted("retail", "clusters");
+  tracker.onGranted("retail", "services"); // This request was never denied.
+  tracker.onGranted("shop", "clusters");
+  const refused = () => tracker.states.filter((one) => one.isDenied).map(({ namespace }) => namespace);
   expect(refused()).toEqual(["retail"]);
   nowMs = MINUTE;
-  tracker.granted("retail", "pods");
+  tracker.onGranted("retail", "pods");
   expect(refused()).toEqual([]);
-  tracker.refused("retail", "clusters", refusal);
+  tracker.onDenied("retail", "clusters", refusal);
   expect(lines.map(({ level }) => level)).toEqual(["warn", "info", "warn"]);
   expect(lines[1]).toEqual({ level: "info", details: { namespace: "retail", forSeconds: 60 } });
 });

@@ -14,15 +14,15 @@ const WARNING_BACKOFF = { initialMs: 300_000, maxMs: 7_200_000 } as const;
 
 interface Denial {
   /** The denied requests. Each is removed when it succeeds. */
-  readonly what: Set<string>;
+  readonly deniedActions: Set<string>;
   readonly sinceMs: number;
   nextWarningAtMs: number;
-  warnings: number;
+  warningCount: number;
 }
 
 export interface NamespaceAccessState {
   readonly namespace: string;
-  readonly refused: boolean;
+  readonly isDenied: boolean;
 }
 
 export class NamespaceAccessTracker {
@@ -37,34 +37,34 @@ export class NamespaceAccessTracker {
 
   /** The state of every watched namespace. */
   get states(): NamespaceAccessState[] {
-    return this.namespaces.map((namespace) => ({ namespace, refused: this.denials.has(namespace) }));
+    return this.namespaces.map((namespace) => ({ namespace, isDenied: this.denials.has(namespace) }));
   }
 
   /** Records that the request `what` was denied. */
-  refused(namespace: string, what: string, error: unknown): void {
+  onDenied(namespace: string, action: string, error: unknown): void {
     const nowMs = this.nowMs();
     const denial = this.denials.get(namespace) ?? {
-      what: new Set(),
+      deniedActions: new Set(),
       sinceMs: nowMs,
       nextWarningAtMs: nowMs,
-      warnings: 0,
+      warningCount: 0,
     };
     this.denials.set(namespace, denial);
-    denial.what.add(what);
+    denial.deniedActions.add(action);
     if (nowMs < denial.nextWarningAtMs) return;
-    denial.nextWarningAtMs = nowMs + computeBackoffMs(WARNING_BACKOFF, denial.warnings);
-    denial.warnings += 1;
+    denial.nextWarningAtMs = nowMs + computeBackoffMs(WARNING_BACKOFF, denial.warningCount);
+    denial.warningCount += 1;
     const forSeconds = Math.round((nowMs - denial.sinceMs) / 1_000);
     this.log.warn(
-      { namespace, refused: [...denial.what], forSeconds, error: getErrorMessage(error) },
+      { namespace, refused: [...denial.deniedActions], forSeconds, error: getErrorMessage(error) },
       "skipping a namespace because access is forbidden (403): the operator has no permissions in it, or it does not exist or is being deleted (docs/security.md)",
     );
   }
 
   /** Records that the request `what` succeeded. */
-  granted(namespace: string, what: string): void {
+  onGranted(namespace: string, action: string): void {
     const denial = this.denials.get(namespace);
-    if (!denial?.what.delete(what) || denial.what.size > 0) return;
+    if (!denial?.deniedActions.delete(action) || denial.deniedActions.size > 0) return;
     this.denials.delete(namespace);
     const forSeconds = Math.round((this.nowMs() - denial.sinceMs) / 1_000);
     this.log.info({ namespace, forSeconds }, "access to the namespace is restored");

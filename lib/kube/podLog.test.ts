@@ -36,7 +36,11 @@ test("reassembles pod log lines across chunks, including an unterminated last li
     response.write("one\ntw");
     response.end("o\n\nthree");
   };
-  await kube.log(POD, { container: "mysql", tailLines: "3" }, { line: (text) => void lines.push(text) });
+  await kube.streamPodLog(
+    POD,
+    { container: "mysql", tailLines: "3" },
+    { onLine: (text) => void lines.push(text) },
+  );
   expect(lines).toEqual(["one", "two", "three"]);
   expect(requests).toEqual(["/api/v1/namespaces/retail/pods/shop-0-0/log?container=mysql&tailLines=3"]);
 });
@@ -46,7 +50,7 @@ test("a rejected pod log request reports the server's message", async () => {
     response.statusCode = 400;
     response.end(JSON.stringify({ kind: "Status", message: "container is waiting to start" }));
   };
-  const refused = kube.log(POD, {}, { line: () => undefined });
+  const refused = kube.streamPodLog(POD, {}, { onLine: () => undefined });
   await expect(refused).rejects.toThrow(KubeError);
   await expect(refused).rejects.toMatchObject({ status: 400, reason: "container is waiting to start" });
 });
@@ -57,14 +61,14 @@ test("an unscheduled pod has an empty log", async () => {
     response.end();
   };
   const lines: string[] = [];
-  await kube.log(POD, {}, { line: (text) => void lines.push(text) });
+  await kube.streamPodLog(POD, {}, { onLine: (text) => void lines.push(text) });
   expect(lines).toEqual([]);
 });
 
 test("a followed pod log ends when its signal is aborted", async () => {
   const stop = new AbortController();
   respond = (response) => void response.write("one\n");
-  await kube.log(POD, { follow: "true" }, { line: () => stop.abort(), signal: stop.signal });
+  await kube.streamPodLog(POD, { follow: "true" }, { onLine: () => stop.abort(), signal: stop.signal });
   expect(stop.signal.aborted).toBe(true);
 });
 
@@ -73,5 +77,5 @@ test("a broken pod log connection is an error", async () => {
     response.write("one\n");
     setImmediate(() => response.destroy());
   };
-  await expect(kube.log(POD, { follow: "true" }, { line: () => undefined })).rejects.toThrow();
+  await expect(kube.streamPodLog(POD, { follow: "true" }, { onLine: () => undefined })).rejects.toThrow();
 });

@@ -9,15 +9,15 @@ export interface KubeListQuery {
   readonly namespace?: string;
   readonly labels?: Readonly<Record<string, string>>;
   /** Labels that must exist, with any value. */
-  readonly labelled?: readonly string[];
+  readonly requiredLabels?: readonly string[];
   /** A field selector. The API server supports only a few fields. */
   readonly fields?: Readonly<Record<string, string>>;
   /** Fetches only the objects' metadata. */
   readonly metadataOnly?: true;
   /** The maximum number of objects to return. */
-  readonly most?: number;
+  readonly maxItems?: number;
   /** The maximum size of the list. Untrimmed lists have a default limit. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /** Reduces each object to the needed fields as it arrives. */
   readonly trim?: (object: KubeObject) => KubeObject;
 }
@@ -26,7 +26,7 @@ export interface KubeListQuery {
 export interface KubeListPage {
   readonly items: readonly KubeObject[];
   readonly resourceVersion: string;
-  readonly next?: string;
+  readonly continueToken?: string;
   /** The page size that fitted into a response. */
   readonly limit?: number;
   /** The size of the response. */
@@ -43,7 +43,7 @@ export interface KubeWatchEvent {
 export interface KubeWatchSource {
   page(
     query: KubeListQuery,
-    options: { readonly limit: number; readonly next?: string },
+    options: { readonly limit: number; readonly continueToken?: string },
   ): Promise<KubeListPage>;
   /**
    * Delivers events from a resourceVersion onwards until the server closes the watch. @throws if the watch
@@ -54,8 +54,8 @@ export interface KubeWatchSource {
 
 export interface KubeWatchListener {
   /** Called when the server has accepted the watch. */
-  open(): void;
-  event(event: KubeWatchEvent): void;
+  onOpen(): void;
+  onEvent(event: KubeWatchEvent): void;
   /** Ends the watch. */
   readonly signal: AbortSignal;
 }
@@ -92,7 +92,7 @@ export interface KubeClient {
   /** Succeeds if the object is already gone or, when only `uid` is required to match, has been replaced. */
   delete(ref: KubeObjectRef, uid?: string, options?: KubeDeleteOptions): Promise<void>;
   /** Like `delete`, but orphans the object's dependents, which keep running. */
-  release(ref: KubeObjectRef, uid?: string): Promise<void>;
+  deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void>;
 }
 
 export interface KubeDeleteOptions {
@@ -106,11 +106,11 @@ export interface KubeDeleteOptions {
 export class KubeError extends Error {
   constructor(
     readonly status: number,
-    readonly what: string,
+    readonly action: string,
     readonly reason: string,
     options?: ErrorOptions & { readonly retryAfterMs?: number },
   ) {
-    super(`${what}: ${reason}`, options);
+    super(`${action}: ${reason}`, options);
     this.name = "KubeError";
     this.retryAfterMs = options?.retryAfterMs;
   }
@@ -122,9 +122,9 @@ export class KubeError extends Error {
 export class WatchRejectedError extends Error {
   constructor(
     readonly status: number,
-    what: string,
+    action: string,
   ) {
-    super(`${what}: HTTP ${status}`);
+    super(`${action}: HTTP ${status}`);
     this.name = "WatchRejectedError";
   }
 }

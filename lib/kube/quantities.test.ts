@@ -58,18 +58,22 @@ const WRITTEN: MySQLClusterSpec = {
 };
 
 test("does not reapply objects whose quantities the API server has normalised", async () => {
-  const w = new ClusterTestHarness();
+  const harness = new ClusterTestHarness();
   const kube = new NormalisingKube();
-  Object.assign(w, { kube });
-  w.ports = { ...w.ports, kube, applier: new KubeObjectApplier(kube, () => w.nowMs) };
-  await w.createReadyCluster(WRITTEN);
+  Object.assign(harness, { kube });
+  harness.dependencies = {
+    ...harness.dependencies,
+    kube,
+    applier: new KubeObjectApplier(kube, () => harness.nowMs),
+  };
+  await harness.createReadyCluster(WRITTEN);
   for (let i = 0; i < 3; i++) {
-    w.nowMs += 30_000;
-    await w.run();
+    harness.nowMs += 30_000;
+    await harness.reconcile();
   }
   kube.calls.length = 0;
-  w.nowMs += 30_000;
-  await w.run();
+  harness.nowMs += 30_000;
+  await harness.reconcile();
   expect(kube.calls.filter((call) => call.startsWith("apply "))).toEqual([]);
 });
 

@@ -39,7 +39,7 @@ export function withKubeSecretRedaction(kube: KubeClient, redactor: SecretRedact
 
 function redactError(error: unknown, redactor: SecretRedactor): unknown {
   if (!(error instanceof KubeError)) return error;
-  const { status, what, reason, retryAfterMs } = error;
+  const { status, action, reason, retryAfterMs } = error;
   const hidden = redactor.redact(reason);
-  return hidden === reason ? error : new KubeError(status, what, hidden, { retryAfterMs });
+  return hidden === reason ? error : new KubeError(status, action, hidden, { retryAfterMs });
 }

@@ -26,18 +26,18 @@ test("expands an all-namespaces query to each watched namespace and leaves a nam
 
 test("a limited client merges the watched namespaces' lists and delegates other methods", async () => {
   class StubClient {
-    readonly asked: (string | undefined)[] = [];
+    readonly listedNamespaces: (string | undefined)[] = [];
     list({ namespace }: KubeListQuery): Promise<never[]> {
-      this.asked.push(namespace);
+      this.listedNamespaces.push(namespace);
       return Promise.resolve([{ metadata: { name: namespace ?? "all" } }] as never[]);
     }
     count(): number {
-      return this.asked.length;
+      return this.listedNamespaces.length;
     }
   }
   const limited = limitKubeToNamespaces(new StubClient(), ["a", "b"], {
-    refused: () => undefined,
-    granted: () => undefined,
+    onDenied: () => undefined,
+    onGranted: () => undefined,
   });
   const found = await limited.list({ apiVersion: "v1", kind: "Pod" });
   expect(found).toEqual([{ metadata: { name: "a" } }, { metadata: { name: "b" } }]);
@@ -76,8 +76,8 @@ test("reports when a namespace denies a list and when it allows it again", async
     },
   };
   const limited = limitKubeToNamespaces(client, ["retail", "shop"], {
-    refused: (namespace, what) => void reported.push(`${namespace} refused ${what}`),
-    granted: (namespace, what) => void reported.push(`${namespace} granted ${what}`),
+    onDenied: (namespace, action) => void reported.push(`${namespace} refused ${action}`),
+    onGranted: (namespace, action) => void reported.push(`${namespace} granted ${action}`),
   });
   const pods = { apiVersion: "v1", kind: "Pod" };
   expect(await limited.list(pods)).toHaveLength(1);

@@ -28,8 +28,8 @@ export function expandQueryToNamespaces<Q extends { readonly namespace?: string 
 
 /** Is notified whenever a namespace allows or denies a list. */
 export interface NamespaceAccessListener {
-  refused(namespace: string, what: string, error: unknown): void;
-  granted(namespace: string, what: string): void;
+  onDenied(namespace: string, action: string, error: unknown): void;
+  onGranted(namespace: string, action: string): void;
 }
 
 /**
@@ -42,13 +42,13 @@ export function limitKubeToNamespaces<K extends Pick<KubeClient, "list">>(
   listener: NamespaceAccessListener,
 ): K {
   const listIn = async <T extends KubeObject>(query: KubeListQuery, namespace: string): Promise<T[]> => {
-    const what = `list ${query.kind}`;
+    const action = `list ${query.kind}`;
     try {
       const found = await kube.list<T>({ ...query, namespace });
-      listener.granted(namespace, what);
+      listener.onGranted(namespace, action);
       return found;
     } catch (error) {
-      if (isForbiddenError(error)) listener.refused(namespace, what, error);
+      if (isForbiddenError(error)) listener.onDenied(namespace, action, error);
       throw error;
     }
   };

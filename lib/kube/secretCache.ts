@@ -17,7 +17,7 @@ interface CachedSecret {
 }
 
 export class SecretContentCache {
-  private readonly known = new Map<string, CachedSecret>();
+  private readonly entries = new Map<string, CachedSecret>();
   private readonly quotas = new NamespaceMemoryQuotas();
 
   /** Caches a Secret that was just read or written. */
@@ -27,21 +27,21 @@ export class SecretContentCache {
     const bytes = JSON.stringify(secret.data ?? {}).length;
     const { namespace = "" } = secret.metadata;
     if (bytes > MAX_SECRET_BYTES || !this.quotas.tryReserve(namespace, bytes)) return;
-    this.known.set(getKey(secret), { secret, bytes });
+    this.entries.set(getKey(secret), { secret, bytes });
   }
 
   /** Returns the full Secret if this version of it is cached. */
   get(stored: KubeObject): Secret | undefined {
-    const { secret } = this.known.get(getKey(stored)) ?? {};
+    const { secret } = this.entries.get(getKey(stored)) ?? {};
     return secret?.metadata.resourceVersion === stored.metadata.resourceVersion ? secret : undefined;
   }
 
   forget(stored: KubeObject): void {
     const key = getKey(stored);
-    const known = this.known.get(key);
+    const known = this.entries.get(key);
     if (!known) return;
     this.quotas.release(stored.metadata.namespace ?? "", known.bytes);
-    this.known.delete(key);
+    this.entries.delete(key);
   }
 }
 

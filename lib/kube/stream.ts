@@ -5,13 +5,13 @@ import { selectHttpRequestFunction } from "./httpRequest";
 import { WatchRejectedError, type KubeWatchEvent, type KubeWatchListener } from "./port";
 
 export interface WatchStreamOptions {
-  readonly what: string;
-  readonly heard: KubeWatchListener;
+  readonly action: string;
+  readonly listener: KubeWatchListener;
   /**
    * The stream ends after this long without an event, so that the caller reopens it and detects a dead
    * connection.
    */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 /** A healthy server sends the response headers immediately, even if it has no events. */
@@ -26,22 +26,22 @@ export function streamWatchEvents(
   options: https.RequestOptions,
   stream: WatchStreamOptions,
 ): Promise<void> {
-  const { what, heard, silenceMs } = stream;
+  const { action, listener, idleTimeoutMs } = stream;
   return new Promise((resolve, reject) => {
-    const request = selectHttpRequestFunction(url)(url, { ...options, signal: heard.signal });
+    const request = selectHttpRequestFunction(url)(url, { ...options, signal: listener.signal });
     const onTimeout = () =>
-      request.destroy(new Error(`${what}: no response within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
-    let limit = setTimeout(onTimeout, Math.min(RESPONSE_TIMEOUT_MS, silenceMs));
+      request.destroy(new Error(`${action}: no response within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
+    let limit = setTimeout(onTimeout, Math.min(RESPONSE_TIMEOUT_MS, idleTimeoutMs));
     request.on("close", () => clearTimeout(limit));
     request.on("error", reject);
     request.on("response", (response) => {
       response.on("error", reject);
       // A connection that breaks in the middle of the response emits only "close".
       response.on("close", () =>
-        response.complete ? resolve() : reject(new Error(`${what}: the connection closed unexpectedly`)),
+        response.complete ? resolve() : reject(new Error(`${action}: the connection closed unexpectedly`)),
       );
       if (response.statusCode !== 200) {
-        reject(new WatchRejectedError(response.statusCode ?? 0, what));
+        reject(new WatchRejectedError(response.statusCode ?? 0, action));
         request.destroy();
         return;
       }
@@ -50,12 +50,12 @@ export function streamWatchEvents(
         resolve();
         request.destroy();
       };
-      limit = setTimeout(onIdle, silenceMs);
-      heard.open();
+      limit = setTimeout(onIdle, idleTimeoutMs);
+      listener.onOpen();
       readLines(response, (line) => {
         limit.refresh();
         try {
-          heard.event(JSON.parse(line) as KubeWatchEvent);
+          listener.onEvent(JSON.parse(line) as KubeWatchEvent);
         } catch (error) {
           request.destroy(error instanceof Error ? error : new Error(String(error)));
         }
@@ -67,13 +67,13 @@ export function streamWatchEvents(
 
 /** Receives lines until the server closes the stream or `signal` is aborted. */
 export interface TextLineListener {
-  line(text: string): void;
+  onLine(text: string): void;
   readonly signal?: AbortSignal;
 }
 
 interface TextStreamOptions {
-  readonly heard: TextLineListener;
-  readonly refused: (status: number, body: string) => Error;
+  readonly listener: TextLineListener;
+  readonly createError: (status: number, body: string) => Error;
   /** The request fails after this long without data. 0 disables the limit. */
   readonly idleLimitMs?: number | undefined;
 }
@@ -82,31 +82,31 @@ interface TextStreamOptions {
 export function streamTextLines(
   url: URL,
   options: https.RequestOptions,
-  { heard, refused, idleLimitMs = RESPONSE_TIMEOUT_MS }: TextStreamOptions,
+  { listener, createError, idleLimitMs = RESPONSE_TIMEOUT_MS }: TextStreamOptions,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = selectHttpRequestFunction(url)(url, {
       ...options,
-      signal: heard.signal,
+      signal: listener.signal,
       timeout: idleLimitMs,
     });
     if (idleLimitMs > 0)
       request.on("timeout", () =>
         request.destroy(new Error(`no data from ${url.pathname} for ${idleLimitMs / 1_000} s`)),
       );
-    const ended = (error: Error): void => (heard.signal?.aborted ? resolve() : reject(error));
-    request.on("error", ended);
+    const onError = (error: Error): void => (listener.signal?.aborted ? resolve() : reject(error));
+    request.on("error", onError);
     request.on("response", (response) => {
-      response.on("error", ended);
+      response.on("error", onError);
       const status = response.statusCode ?? 0;
       // The log of an unscheduled pod returns 204.
       if (status === 200 || status === 204) {
         response.on("end", resolve);
-        return readLines(response, (line) => heard.line(line), { flushAtEnd: true });
+        return readLines(response, (line) => listener.onLine(line), { flushAtEnd: true });
       }
       const lines: string[] = [];
       readLines(response, (line) => lines.push(line), { flushAtEnd: true });
-      response.on("end", () => reject(refused(status, lines.join("\n"))));
+      response.on("end", () => reject(createError(status, lines.join("\n"))));
     });
     request.end();
   });

@@ -9,6 +9,10 @@ test("reading a log fails if the server stops sending", async () => {
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/log`);
-  const stream = { heard: { line: () => undefined }, refused: () => new Error("rejected"), idleLimitMs: 50 };
+  const stream = {
+    listener: { onLine: () => undefined },
+    createError: () => new Error("rejected"),
+    idleLimitMs: 50,
+  };
   await expect(streamTextLines(url, {}, stream)).rejects.toThrow("no data from /log");
 }, 10_000);

@@ -33,7 +33,7 @@ export function getClusterKeyForObject({ kind, metadata, spec }: WatchedKubeObje
 }
 
 /** When to reconcile: immediately, after a failover, or after a switchover regardless of other changes. */
-export type ReconcileUrgency = "now" | "afterFailover" | "afterHandOver";
+export type ReconcileUrgency = "now" | "afterFailover" | "afterSwitchover";
 
 /**
  * Agents write EndpointSlices during a failover, and a primary whose pod is deleted switches over. The
@@ -43,7 +43,7 @@ export type ReconcileUrgency = "now" | "afterFailover" | "afterHandOver";
 export function getReconcileUrgency({ kind, metadata }: WatchedKubeObject): ReconcileUrgency {
   if (kind === "EndpointSlice") return "afterFailover";
   const isPrimary = kind === "Pod" && metadata?.labels?.[LABEL.role] === "primary";
-  return isPrimary && metadata.deletionTimestamp !== undefined ? "afterHandOver" : "now";
+  return isPrimary && metadata.deletionTimestamp !== undefined ? "afterSwitchover" : "now";
 }
 
 /**

@@ -9,12 +9,12 @@ export interface WatchHealthStatus {
   readonly watch: string;
   readonly ageMs: number;
   /** The number of changes that the stream missed and a relist found. */
-  readonly missed: number;
+  readonly missedChanges: number;
   /**
    * True if the last attempt was forbidden (403) or the kind does not exist. Such a watch is idle but not
    * dead.
    */
-  readonly refused: boolean;
+  readonly isDenied: boolean;
 }
 
 /** The event emitter of kubernetes-fluent-client's Watcher. */
@@ -24,18 +24,18 @@ export interface FluentWatcherEvents {
 
 export interface WatchHealthReporter {
   /** Reports a list, an event or a connection. */
-  alive(): void;
+  recordActivity(): void;
   /** Reports a change that a relist found and the stream missed. */
-  missed(): void;
+  recordMissedChange(): void;
   /** Reports that the watch is forbidden (403) or the kind does not exist. */
-  refused(): void;
+  recordDenied(): void;
 }
 
 interface WatchState {
   name: string;
-  lastMs: number;
-  missed: number;
-  refused: boolean;
+  lastActiveAtMs: number;
+  missedChanges: number;
+  isDenied: boolean;
 }
 
 /** kubernetes-fluent-client's errors have no status code, so the message has to be matched. */
@@ -56,58 +56,58 @@ export class WatchHealthTracker {
 
   trackFluentWatcher(events: FluentWatcherEvents): void {
     const watch = this.add(`watch ${this.watches.length + 1}`);
-    const { alive, missed, refused } = this.createReporter(watch);
+    const { recordActivity, recordMissedChange, recordDenied } = this.createReporter(watch);
     let lists = 0;
     events.on("list", (list) => {
       lists += 1;
       this.ignoreIfPeprStore(watch, String((list as { readonly kind?: unknown }).kind));
-      alive();
+      recordActivity();
     });
-    events.on("data", alive);
+    events.on("data", recordActivity);
     events.on("connect", (path) => {
       this.ignoreIfPeprStore(watch, String(path));
       watch.name = this.assignName(watch, String(path));
-      alive();
+      recordActivity();
     });
     for (const failed of ["list_error", "watch_error"])
       events.on(failed, (error) => {
-        if (FORBIDDEN_ERROR.test(String(error))) refused();
+        if (FORBIDDEN_ERROR.test(String(error))) recordDenied();
       });
     // Every object of the first list is a cache miss.
     events.on("cache_miss", () => {
-      if (lists > 1) missed();
+      if (lists > 1) recordMissedChange();
     });
   }
 
-  ages(): WatchHealthStatus[] {
+  statuses(): WatchHealthStatus[] {
     const nowMs = this.nowMs();
-    return this.watches.map(({ name, lastMs, missed, refused }) => ({
+    return this.watches.map(({ name, lastActiveAtMs, missedChanges, isDenied }) => ({
       watch: name,
-      ageMs: nowMs - lastMs,
-      missed,
-      refused,
+      ageMs: nowMs - lastActiveAtMs,
+      missedChanges,
+      isDenied,
     }));
   }
 
   private add(name: string): WatchState {
-    const watch = { name, lastMs: this.nowMs(), missed: 0, refused: false };
+    const watch = { name, lastActiveAtMs: this.nowMs(), missedChanges: 0, isDenied: false };
     this.watches.push(watch);
     return watch;
   }
 
   private createReporter(watch: WatchState): WatchHealthReporter {
     return {
-      alive: () => {
-        watch.lastMs = this.nowMs();
-        watch.refused = false;
+      recordActivity: () => {
+        watch.lastActiveAtMs = this.nowMs();
+        watch.isDenied = false;
       },
-      missed: () => void (watch.missed += 1),
-      refused: () => void (watch.refused = true),
+      recordMissedChange: () => void (watch.missedChanges += 1),
+      recordDenied: () => void (watch.isDenied = true),
     };
   }
 
-  private ignoreIfPeprStore(watch: WatchState, what: string): void {
-    if (PEPR_STORE.test(what)) this.watches = this.watches.filter((one) => one !== watch);
+  private ignoreIfPeprStore(watch: WatchState, kindOrPath: string): void {
+    if (PEPR_STORE.test(kindOrPath)) this.watches = this.watches.filter((one) => one !== watch);
   }
 
   private assignName(watch: WatchState, path: string): string {

@@ -12,7 +12,7 @@ const user = (namespace: string, name: string): KubeObject => ({
 
 /** Watches one kind in these namespaces. The namespace "deaf" rejects its watch. */
 async function startWatching(namespaces: readonly string[], objects: readonly KubeObject[]) {
-  const heard: KubeWatchListener[] = [];
+  const listeners: KubeWatchListener[] = [];
   const server: KubeWatchSource = {
     page: async ({ namespace }: KubeListQuery): Promise<KubeListPage> => ({
       items: objects.filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
@@ -20,8 +20,8 @@ async function startWatching(namespaces: readonly string[], objects: readonly Ku
     }),
     watch: ({ namespace }, _from, listener) => {
       if (namespace === "deaf") return Promise.reject(new Error("refused"));
-      heard.push(listener);
-      listener.open();
+      listeners.push(listener);
+      listener.onOpen();
       return new Promise(() => undefined);
     },
   };
@@ -29,24 +29,28 @@ async function startWatching(namespaces: readonly string[], objects: readonly Ku
   const query = { apiVersion: "porpoise.dev/v1", kind: "MySQLUser" };
   const lists = new WatchedListCache(server, [query], {
     namespaces,
-    failed: (_query: KubeListQuery, error: unknown) => void failures.push(error),
+    onError: (_query: KubeListQuery, error: unknown) => void failures.push(error),
   });
   expect(lists.list("MySQLUser", "retail")).toBeUndefined();
   lists.start();
-  await waitUntil("the watches", () => heard.length + failures.length >= (namespaces.length || 1), 5_000);
+  await waitUntil("the watches", () => listeners.length + failures.length >= (namespaces.length || 1), 5_000);
   const names = (kind: string, namespace?: string) =>
     lists.list(kind, namespace)?.map(({ metadata }) => metadata.name);
-  return { names, heard, stop: () => lists.stop() };
+  return { names, heard: listeners, stop: () => lists.stop() };
 }
 
 test("lists a watched kind by namespace or in full, and returns undefined for other kinds", async () => {
-  const { names, heard, stop } = await startWatching([], [user("retail", "a"), user("sales", "b")]);
+  const {
+    names,
+    heard: listeners,
+    stop,
+  } = await startWatching([], [user("retail", "a"), user("sales", "b")]);
   expect([names("MySQLUser", "retail"), names("MySQLUser"), names("MySQLDatabase")]).toEqual([
     ["a"],
     ["a", "b"],
     undefined,
   ]);
-  heard[0]?.event({ type: "ADDED", object: user("retail", "c") });
+  listeners[0]?.onEvent({ type: "ADDED", object: user("retail", "c") });
   expect(names("MySQLUser", "retail")).toEqual(["a", "c"]);
   stop();
 });

@@ -14,9 +14,9 @@ export class WatchedListCache {
   constructor(
     source: KubeWatchSource,
     queries: readonly KubeListQuery[],
-    { namespaces, failed }: { readonly namespaces: WatchedNamespaces } & Pick<InformerHooks, "failed">,
+    { namespaces, onError }: { readonly namespaces: WatchedNamespaces } & Pick<InformerHooks, "onError">,
   ) {
-    const hooks: InformerHooks = { changed: () => undefined, failed };
+    const hooks: InformerHooks = { onChange: () => undefined, onError };
     this.informers = queries
       .flatMap((query) => expandQueryToNamespaces(query, namespaces))
       .map((query) => new KubeInformer(source, query, hooks));

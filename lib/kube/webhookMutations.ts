@@ -11,23 +11,23 @@ import { isJsonObject } from "../../utils/isJsonObject";
 const MAX_ENTRIES = 20_000;
 
 export class WebhookMutationTracker {
-  private readonly known = new Map<string, string>();
+  private readonly digests = new Map<string, string>();
 
   /** Records the object as it was stored right after `desired` was applied. */
   record(key: string, stored: unknown, desired: unknown): void {
-    this.known.delete(key);
-    this.known.set(key, digest(stored, desired));
-    const [oldest] = this.known.keys();
-    if (this.known.size > MAX_ENTRIES && oldest !== undefined) this.known.delete(oldest);
+    this.digests.delete(key);
+    this.digests.set(key, digest(stored, desired));
+    const [oldest] = this.digests.keys();
+    if (this.digests.size > MAX_ENTRIES && oldest !== undefined) this.digests.delete(oldest);
   }
 
   /** Call this when the object was stored without mutations. */
   forget(key: string): void {
-    this.known.delete(key);
+    this.digests.delete(key);
   }
 
   matchesLastApply(key: string, stored: unknown, desired: unknown): boolean {
-    const known = this.known.get(key);
+    const known = this.digests.get(key);
     return known !== undefined && known === digest(stored, desired);
   }
 }

@@ -27,18 +27,21 @@ export function convertStatement(statement: SqlStatement, options: ConversionOpt
     const query = editor.words.indexOf("SELECT");
     const end = query < 0 ? editor.words.length : query;
     if (open < end) for (const column of listTableElements(editor)) convertDefault(editor, column, options);
-    convertOptions(editor, editor.closeOf(open), end, options);
+    convertOptions(editor, editor.findClosingParenthesis(open), end, options);
   }
   return editor.toString();
 }
 
 /** Returns the host of the account whose user name is at `user`, and the index of the account's last token. */
-function readHost(editor: StatementEditor, user: number): { host: string; last: number } {
+function readHost(editor: StatementEditor, user: number): { host: string; lastToken: number } {
   const token = editor.word(user + 1) === "@" ? editor.tokens[user + 2] : undefined;
-  if (token === undefined) return { host: "%", last: user };
-  let last = user + 2;
-  while (editor.word(last + 1) === ".") last += 2;
-  return { host: token.kind === "word" ? editor.slice(user + 2, last) : unquoteSqlName(token), last };
+  if (token === undefined) return { host: "%", lastToken: user };
+  let lastToken = user + 2;
+  while (editor.word(lastToken + 1) === ".") lastToken += 2;
+  return {
+    host: token.kind === "word" ? editor.slice(user + 2, lastToken) : unquoteSqlName(token),
+    lastToken,
+  };
 }
 
 function convertDefiners(editor: StatementEditor, { keepsDefiner }: ConversionOptions): void {
@@ -46,11 +49,11 @@ function convertDefiners(editor: StatementEditor, { keepsDefiner }: ConversionOp
     const user = editor.tokens[at + 2];
     const isClause = /^(CREATE|REPLACE|UNDEFINED|MERGE|TEMPTABLE)$/.test(editor.word(at - 1));
     if (!isClause || editor.word(at + 1) !== "=" || !user || editor.word(at + 2) === "CURRENT_USER") continue;
-    const { host, last } = readHost(editor, at + 2);
+    const { host, lastToken } = readHost(editor, at + 2);
     const account = Buffer.from(`${unquoteSqlName(user)}@${host.toLowerCase()}`, "latin1").toString();
     if (keepsDefiner?.(account, user.kind === "name") === true) continue;
-    const isJoined = /\w/.test(editor.text.charAt(editor.tokens[last]?.end ?? 0));
-    editor.replace(at + 2, last, isJoined ? "CURRENT_USER " : "CURRENT_USER");
+    const isJoined = /\w/.test(editor.text.charAt(editor.tokens[lastToken]?.end ?? 0));
+    editor.replace(at + 2, lastToken, isJoined ? "CURRENT_USER " : "CURRENT_USER");
   }
 }
 
@@ -64,7 +67,7 @@ const convertCollation = (name: string): string =>
 
 function convertCollations(editor: StatementEditor): void {
   for (const at of editor.find(/^(COLLATE|COLLATION_(CONNECTION|DATABASE|SERVER))$/)) {
-    const value = editor.valueOf(at);
+    const value = editor.findOptionValue(at);
     editor.replace(value, value, convertCollation(editor.slice(value, value)));
   }
 }
@@ -123,7 +126,7 @@ function convertOptions(
   { isMinimal }: ConversionOptions,
 ): void {
   for (let at = from; at < end; at += 1) {
-    const [name, last] = [editor.word(at), editor.valueOf(at)];
+    const [name, last] = [editor.word(at), editor.findOptionValue(at)];
     const token = editor.tokens[last];
     const value = token ? unquoteSqlName(token).toUpperCase() : "";
     const isEncryption = name === "ENCRYPTION" && /^[YN]$/.test(value) && isMinimal !== true;
@@ -141,12 +144,12 @@ type TableElement = readonly number[];
 
 function listTableElements(editor: StatementEditor): TableElement[] {
   const open = editor.words.indexOf("(");
-  const close = editor.closeOf(open);
+  const close = editor.findClosingParenthesis(open);
   const elements: number[][] = [[]];
   for (let at = open + 1; at < close; at += 1) {
     if (editor.word(at) === ",") elements.push([]);
     else elements.at(-1)?.push(at);
-    if (editor.word(at) === "(") at = editor.closeOf(at) - 1;
+    if (editor.word(at) === "(") at = editor.findClosingParenthesis(at) - 1;
   }
   return elements;
 }
@@ -166,7 +169,7 @@ function convertDefault(
     const isAutomatic =
       /^(TIMESTAMP|DATETIME)$/.test(type) &&
       /^(CURRENT_TIMESTAMP|NOW|LOCALTIME(STAMP)?)$/.test(editor.word(at));
-    const close = editor.closeOf(at + 1);
+    const close = editor.findClosingParenthesis(at + 1);
     if (isAutomatic || close === editor.words.length) return;
     editor.replace(at, at, `(${value.text}`);
     editor.replace(close, close, "))");
@@ -193,7 +196,7 @@ export function deferGeneratedColumns(statement: SqlStatement): { create: string
     );
     if (generated === undefined || editor.word(generated + 3) !== "(") return [];
     editor.remove(generated, last);
-    const close = editor.closeOf(generated + 3);
+    const close = editor.findClosingParenthesis(generated + 3);
     const rest = /^(VIRTUAL|PERSISTENT|STORED)$/.test(editor.word(close + 1)) ? close + 2 : close + 1;
     return [`MODIFY ${editor.slice(first, close)} STORED ${editor.slice(rest, last)}`.trimEnd()];
   });

@@ -30,12 +30,12 @@ export class StatementEditor {
   }
 
   /** Returns the index of the value of the option at `at`, whose equals sign is optional. */
-  valueOf(at: number): number {
+  findOptionValue(at: number): number {
     return this.word(at + 1) === "=" ? at + 2 : at + 1;
   }
 
   /** Returns the index of the parenthesis that closes the one at `at`, or the number of tokens. */
-  closeOf(at: number): number {
+  findClosingParenthesis(at: number): number {
     let [close, depth] = [at, 0];
     for (; close < this.words.length; close += 1) {
       depth += Number(this.word(close) === "(") - Number(this.word(close) === ")");

@@ -35,7 +35,7 @@ class ImportFilter {
   private isRemoving = false;
   private createsAccounts = false;
   /** Converts the generated columns of the table whose rows are being loaded. */
-  private deferred: SqlStatement | undefined;
+  private deferredAlter: SqlStatement | undefined;
   private readonly conversion: ConversionOptions;
 
   constructor({ isMinimal = false, accounts }: ImportFilterOptions) {
@@ -48,7 +48,7 @@ class ImportFilter {
 
   convert(piece: SqlPiece): SqlPiece[] {
     if (piece.kind === "comment") this.isMariadbDump ||= piece.text.startsWith("-- MariaDB dump ");
-    if (piece.kind === "end" && this.deferred)
+    if (piece.kind === "end" && this.deferredAlter)
       return [{ kind: "lines", text: "\n" }, ...this.takeDeferred(piece), piece];
     if (piece.kind !== "statement" && piece.kind !== "rest") return [piece];
     const isAfterRows = piece.kind === "statement" && /^(UNLOCK|DROP|CREATE|USE)$/.test(piece.verb);
@@ -59,28 +59,29 @@ class ImportFilter {
   }
 
   private takeDeferred({ line, delimiter }: Pick<SqlStatement, "line" | "delimiter">): SqlPiece[] {
-    const { deferred } = this;
-    this.deferred = undefined;
-    return deferred ? [{ ...deferred, line, delimiter }] : [];
+    const { deferredAlter } = this;
+    this.deferredAlter = undefined;
+    return deferredAlter ? [{ ...deferredAlter, line, delimiter }] : [];
   }
 
   private isRemoved(statement: SqlStatement): boolean {
-    const { verb, target, text, isWhole } = statement;
+    const { verb, target, text, isComplete } = statement;
     if (target?.kind === "DATABASE" && verb !== "ALTER" && this.conversion.isMinimal !== true)
       this.isInSystemDatabase = SYSTEM_DATABASE.test(text.slice(target.start));
     if (this.isInSystemDatabase) return true;
-    const isSetting = isWhole && (verb === "SET" || verb === "CHANGE");
+    const isSetting = isComplete && (verb === "SET" || verb === "CHANGE");
     return isSetting && SERVER_SETTING.test(new StatementEditor(statement).words.join(" "));
   }
 
   private rewrite(statement: SqlStatement): SqlStatement {
-    const { verb, target, isWhole } = statement;
-    if (!isWhole || !CONVERTED_VERBS.has(verb)) return statement;
+    const { verb, target, isComplete } = statement;
+    if (!isComplete || !CONVERTED_VERBS.has(verb)) return statement;
     this.createsAccounts ||= /^CREATE\s+(USER|ROLE)\b/i.test(statement.text);
     const converted = { ...statement, text: convertStatement(statement, this.conversion) };
     if (!this.isMariadbDump || verb !== "CREATE" || target?.kind !== "TABLE") return converted;
     const { create, alter } = deferGeneratedColumns(converted);
-    if (alter !== undefined) this.deferred = { ...statement, verb: "ALTER", text: alter, target: undefined };
+    if (alter !== undefined)
+      this.deferredAlter = { ...statement, verb: "ALTER", text: alter, target: undefined };
     return { ...converted, text: create };
   }
 }

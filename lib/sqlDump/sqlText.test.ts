@@ -64,8 +64,8 @@ test.each<[string, Buffer, RegExp]>([
     /^the gzip file is corrupt or truncated .* Create it again$/,
   ],
   ["truncated UTF-16", utf16(`\ufeff${SQL}`).subarray(0, 41), /^the UTF-16 file is corrupt or truncated/],
-])("rejects %s as an SQL file", async (_, file, says) => {
-  await expect(read(file, 1_000)).rejects.toThrow(says);
+])("rejects %s as an SQL file", async (_, file, expectedMessage) => {
+  await expect(read(file, 1_000)).rejects.toThrow(expectedMessage);
 });
 
 test("keeps Windows line endings on request, but still converts classic Mac OS ones", async () => {

@@ -38,35 +38,35 @@ export async function* decodeSqlFile(
   source: AsyncIterable<Buffer>,
   options: LineEndingOptions = {},
 ): AsyncGenerator<Buffer> {
-  const { start, all } = await peekStreamStart(source);
-  const magic = start.subarray(0, 16).toString("hex");
+  const { firstBytes, stream } = await peekStreamStart(source);
+  const magic = firstBytes.subarray(0, 16).toString("hex");
   const foreign = UNSUPPORTED_FORMATS.find(([begins]) => magic.startsWith(begins))?.[1];
-  const isTar = start.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString("latin1") === "ustar";
+  const isTar = firstBytes.subarray(TAR_MAGIC_OFFSET, TAR_MAGIC_OFFSET + 5).toString("latin1") === "ustar";
   if (foreign !== undefined || isTar)
     throw new InvalidSqlFileError(
       `the file is ${foreign ?? "a tar archive"}, which is not supported. Provide SQL text, optionally compressed with gzip or zstd`,
     );
-  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(all, createGunzip(), "gzip"), options);
+  if (magic.startsWith(GZIP)) yield* decodeSqlFile(decompress(stream, createGunzip(), "gzip"), options);
   else if (magic.startsWith(ZSTD))
-    yield* decodeSqlFile(decompress(all, createZstdDecompressor(), "zstd"), options);
-  else yield* normaliseLineEndings(convertToUtf8(all, start), options);
+    yield* decodeSqlFile(decompress(stream, createZstdDecompressor(), "zstd"), options);
+  else yield* normaliseLineEndings(convertToUtf8(stream, firstBytes), options);
 }
 
 export async function peekStreamStart(
   source: AsyncIterable<Buffer>,
-): Promise<{ start: Buffer; all: AsyncIterable<Buffer> }> {
+): Promise<{ firstBytes: Buffer; stream: AsyncIterable<Buffer> }> {
   const chunks = source[Symbol.asyncIterator]();
-  let start: Buffer = Buffer.alloc(0);
-  while (start.length < START_BYTES) {
+  let firstBytes: Buffer = Buffer.alloc(0);
+  while (firstBytes.length < START_BYTES) {
     const next = await chunks.next();
     if (next.done === true) break;
-    start = Buffer.concat([start, next.value]);
+    firstBytes = Buffer.concat([firstBytes, next.value]);
   }
   const all = async function* (): AsyncGenerator<Buffer> {
-    if (start.length > 0) yield start;
+    if (firstBytes.length > 0) yield firstBytes;
     yield* { [Symbol.asyncIterator]: () => chunks };
   };
-  return { start, all: all() };
+  return { firstBytes, stream: all() };
 }
 
 async function* decompress(

@@ -11,7 +11,7 @@ export interface SqlStatement {
   /** The statement without its delimiter, or only its start unless `isWhole` is set. */
   readonly text: string;
   /** If false, the statement and its delimiter continue in pieces of the kind `rest`. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** The one-based line on which the statement starts. */
   readonly line: number;
   readonly delimiter: string;
@@ -98,7 +98,7 @@ const SQL_MODE_ASSIGNMENT =
 
 class SqlSplitter {
   private pieces: SqlPiece[] = [];
-  private unread = "";
+  private unreadText = "";
   private line = 1;
   private delimiter = ";";
   private hasEscapes = true;
@@ -106,34 +106,34 @@ class SqlSplitter {
   private readonly savedEscapes = new Map<string, boolean>();
   private patterns = buildPatterns(this.delimiter, this.hasEscapes);
   /** The text that ends the current quoted token or comment. Empty outside of them. */
-  private closer = "";
+  private closingDelimiter = "";
   /** The line on which the current statement, or a comment between statements, starts. */
   private startLine = 1;
   /** The text of the current statement that has not been passed on. Undefined between statements. */
-  private held: string | undefined;
-  private isPassing = false;
+  private bufferedText: string | undefined;
+  private isStreaming = false;
 
   push(text: string, isLast: boolean): SqlPiece[] {
-    const sql = this.unread + text;
+    const sql = this.unreadText + text;
     const limit = isLast ? sql.length : sql.length - LOOKAHEAD_BYTES;
     let at = 0;
     while (at < limit) {
-      if (this.closer !== "") at = this.readEnclosed(sql, at);
-      else at = this.held === undefined ? this.readBetween(sql, at) : this.readStatement(sql, at);
+      if (this.closingDelimiter !== "") at = this.readEnclosed(sql, at);
+      else at = this.bufferedText === undefined ? this.readBetween(sql, at) : this.readStatement(sql, at);
     }
-    this.unread = sql.slice(at);
+    this.unreadText = sql.slice(at);
     if (isLast) this.finish();
     return this.pieces.splice(0);
   }
 
   private finish(): void {
-    if (this.closer !== "" && this.closer !== "\n")
+    if (this.closingDelimiter !== "" && this.closingDelimiter !== "\n")
       throw new InvalidSqlFileError(
-        `the ${this.held === undefined ? "comment" : "statement"} on line ${this.startLine} has no closing ${this.closer}. The file may be truncated`,
+        `the ${this.bufferedText === undefined ? "comment" : "statement"} on line ${this.startLine} has no closing ${this.closingDelimiter}. The file may be truncated`,
       );
-    const lacksDelimiter = this.held !== undefined;
+    const lacksDelimiter = this.bufferedText !== undefined;
     if (lacksDelimiter) {
-      if (this.closer === "\n") this.consume("\n", 0, 1);
+      if (this.closingDelimiter === "\n") this.consume("\n", 0, 1);
       this.endStatement();
     }
     this.pieces.push({ kind: "end", line: this.line, delimiter: this.delimiter, lacksDelimiter });
@@ -153,7 +153,7 @@ class SqlSplitter {
     DELIMITER_COMMAND.lastIndex = at;
     const [command, , delimiter] = DELIMITER_COMMAND.exec(sql) ?? [];
     if (command === undefined || delimiter === undefined) {
-      this.held = "";
+      this.bufferedText = "";
       return at;
     }
     this.delimiter = delimiter;
@@ -176,16 +176,16 @@ class SqlSplitter {
   }
 
   private readEnclosed(sql: string, at: number): number {
-    const { closer } = this;
-    if (sql.startsWith(closer, at)) return this.open("", sql, at, at + closer.length);
-    const pattern = this.patterns[closer];
-    const end = pattern === undefined ? sql.indexOf(closer, at) : matchAt(pattern, sql, at);
+    const { closingDelimiter } = this;
+    if (sql.startsWith(closingDelimiter, at)) return this.open("", sql, at, at + closingDelimiter.length);
+    const pattern = this.patterns[closingDelimiter];
+    const end = pattern === undefined ? sql.indexOf(closingDelimiter, at) : matchAt(pattern, sql, at);
     // The last character may be the first half of a comment's end.
     return this.consume(sql, at, Math.max(at + 1, end < 0 ? sql.length - 1 : end));
   }
 
   private open(closer: string, sql: string, start: number, end: number): number {
-    this.closer = closer;
+    this.closingDelimiter = closer;
     return this.consume(sql, start, end);
   }
 
@@ -193,29 +193,29 @@ class SqlSplitter {
     const text = sql.slice(start, end);
     const newlines = countNewlines(text);
     this.line += newlines;
-    if (this.isPassing) this.pieces.push({ kind: "rest", text });
-    else if (this.held !== undefined) {
-      this.held += text;
-      this.isPassing = this.held.length > MAX_WHOLE_STATEMENT_BYTES;
-      if (this.isPassing) this.emitStatement();
+    if (this.isStreaming) this.pieces.push({ kind: "rest", text });
+    else if (this.bufferedText !== undefined) {
+      this.bufferedText += text;
+      this.isStreaming = this.bufferedText.length > MAX_WHOLE_STATEMENT_BYTES;
+      if (this.isStreaming) this.emitStatement();
     } else if (newlines > 0) this.pieces.push({ kind: "lines", text: "\n".repeat(newlines) });
     return end;
   }
 
   private endStatement(): void {
-    if (this.isPassing) this.pieces.push({ kind: "rest", text: this.delimiter });
+    if (this.isStreaming) this.pieces.push({ kind: "rest", text: this.delimiter });
     else this.emitStatement();
-    this.held = undefined;
-    this.isPassing = false;
+    this.bufferedText = undefined;
+    this.isStreaming = false;
   }
 
   private emitStatement(): void {
-    const { held: text = "", startLine: line, delimiter, hasEscapes } = this;
+    const { bufferedText: text = "", startLine: line, delimiter, hasEscapes } = this;
     const { verb, target } = describeStatement(text);
-    const isWhole = !this.isPassing;
-    this.pieces.push({ kind: "statement", text, isWhole, line, delimiter, hasEscapes, verb, target });
-    this.held = "";
-    if (verb === "SET" && isWhole && /sql_mode/i.test(text)) this.followSqlMode(text);
+    const isComplete = !this.isStreaming;
+    this.pieces.push({ kind: "statement", text, isComplete, line, delimiter, hasEscapes, verb, target });
+    this.bufferedText = "";
+    if (verb === "SET" && isComplete && /sql_mode/i.test(text)) this.followSqlMode(text);
   }
 
   /** The client follows NO_BACKSLASH_ESCAPES, which dump tools set for a program that was created under it. */
@@ -248,7 +248,7 @@ export async function* splitSqlStream(source: AsyncIterable<Buffer>): AsyncGener
 /** Comments between statements are omitted, and every statement stays on its line. */
 export function formatSqlPiece(piece: SqlPiece): string {
   if (piece.kind === "comment" || piece.kind === "end") return "";
-  return piece.kind === "statement" && piece.isWhole ? piece.text + piece.delimiter : piece.text;
+  return piece.kind === "statement" && piece.isComplete ? piece.text + piece.delimiter : piece.text;
 }
 
 export const isRowStatement = ({ verb }: SqlStatement): boolean =>

@@ -37,8 +37,8 @@ export async function readTableDefinition(
     }),
   );
   const database = quoteIdentifier(db);
-  const at = `${database}.${quoteIdentifier(name)}`;
-  const [row] = await query(`SHOW CREATE TABLE ${at}`);
+  const table = `${database}.${quoteIdentifier(name)}`;
+  const [row] = await query(`SHOW CREATE TABLE ${table}`);
   let definition = String(row?.["Create Table"]);
   for (const column of columns.filter(mayHaveLostCharacters)) {
     const before = `  ${quoteIdentifier(column.name)} ${column.fullType}`;
@@ -46,7 +46,10 @@ export async function readTableDefinition(
       throw new Error(
         `cannot dump table ${db}.${name}: SHOW CREATE TABLE and information_schema disagree on the ENUM or SET values of column ${column.name}`,
       );
-    const members = await readMembers(query, column, { at, own: `${database}.porpoise_members` });
+    const members = await readMembers(query, column, {
+      table,
+      temporaryTable: `${database}.porpoise_members`,
+    });
     const list = members.map((member) => quoteSqlString(member)).join(",");
     definition = definition.replace(
       before,
@@ -66,21 +69,26 @@ export const ENUM_MEMBER_PATTERN = /'(?:[^'\\]|''|\\.)*'/gs;
 async function readMembers(
   query: QueryFunction,
   { name, type, fullType }: DumpedColumn,
-  { at, own }: { readonly at: string; /** The name for a temporary table. */ readonly own: string },
+  {
+    table,
+    temporaryTable,
+  }: { readonly table: string; /** The name for a temporary table. */ readonly temporaryTable: string },
 ): Promise<string[]> {
   const column = quoteIdentifier(name);
   const count = fullType.match(ENUM_MEMBER_PATTERN)?.length ?? 0;
-  await query(`CREATE TEMPORARY TABLE ${own} AS SELECT ${column} FROM ${at} WHERE FALSE`);
+  await query(`CREATE TEMPORARY TABLE ${temporaryTable} AS SELECT ${column} FROM ${table} WHERE FALSE`);
   try {
     const members: string[] = [];
     for (let number = 1; number <= count; number += 1) {
-      await query(`INSERT INTO ${own} VALUES (${type === "enum" ? number : 2n ** BigInt(number - 1)})`);
-      const [row] = await query(`SELECT HEX(CONVERT(${column} USING utf8mb4)) text FROM ${own}`);
+      await query(
+        `INSERT INTO ${temporaryTable} VALUES (${type === "enum" ? number : 2n ** BigInt(number - 1)})`,
+      );
+      const [row] = await query(`SELECT HEX(CONVERT(${column} USING utf8mb4)) text FROM ${temporaryTable}`);
       members.push(Buffer.from(String(row?.["text"]), "hex").toString());
-      await query(`DELETE FROM ${own}`);
+      await query(`DELETE FROM ${temporaryTable}`);
     }
     return members;
   } finally {
-    await query(`DROP TEMPORARY TABLE ${own}`);
+    await query(`DROP TEMPORARY TABLE ${temporaryTable}`);
   }
 }

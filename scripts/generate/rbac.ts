@@ -80,17 +80,20 @@ fails if a request is denied or a permission is never used.
 }
 
 interface ExplainedRule extends RbacRule {
-  readonly why: string;
+  readonly reason: string;
 }
 
 /** Returns one row per distinct rule with all its purposes. Rows for the same resources are adjacent. */
-function explainPermissions(rights: readonly RbacPermission[]): readonly ExplainedRule[] {
+function explainPermissions(permissions: readonly RbacPermission[]): readonly ExplainedRule[] {
   const rules = new Map<string, ExplainedRule>();
-  for (const right of rights)
-    for (const rule of buildRbacRules([right])) {
+  for (const permission of permissions)
+    for (const rule of buildRbacRules([permission])) {
       const key = JSON.stringify(rule);
-      const earlier = rules.get(key)?.why;
-      rules.set(key, { ...rule, why: earlier === undefined ? right.why : `${earlier}<br>${right.why}` });
+      const earlier = rules.get(key)?.reason;
+      rules.set(key, {
+        ...rule,
+        reason: earlier === undefined ? permission.reason : `${earlier}<br>${permission.reason}`,
+      });
     }
   const keyOf = ({ apiGroups, resourceNames, resources }: RbacRule) =>
     JSON.stringify([apiGroups, resourceNames?.join() ?? "", resources]);
@@ -99,9 +102,9 @@ function explainPermissions(rights: readonly RbacPermission[]): readonly Explain
 
 /** Describes a rule's scope, unless it is the watched namespaces. */
 function describeScope(rule: RbacRule): string {
-  const { cluster, watched } = groupRbacRulesByScope([rule]);
+  const { cluster, watchedNamespaces } = groupRbacRulesByScope([rule]);
   if (cluster.length > 0) return ", cluster-scoped";
-  return watched.length > 0 ? "" : `, in ${OPERATOR_NAMESPACE}`;
+  return watchedNamespaces.length > 0 ? "" : `, in ${OPERATOR_NAMESPACE}`;
 }
 
 function renderTable(rules: readonly ExplainedRule[], where: (rule: RbacRule) => string = () => ""): string {
@@ -109,7 +112,7 @@ function renderTable(rules: readonly ExplainedRule[], where: (rule: RbacRule) =>
     formatGroups(rule) + where(rule),
     formatResources(rule),
     rule.verbs.join(", "),
-    rule.why,
+    rule.reason,
   ]);
   const head = ["API group", "Resources", "Verbs", "Purpose"];
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
@@ -124,15 +127,15 @@ const formatResources = ({ resources, resourceNames }: RbacRule): string =>
 /** @throws Error if a rule has no documented purpose. */
 function explainPodRules(): readonly ExplainedRule[] {
   const metadata = { name: "shop", namespace: "default", uid: "" };
-  const place = { name: "shop", namespace: "default", cluster: { metadata } } as ClusterLocation;
-  const role = buildPodRbacObjects(place, { instances: ["shop-0"] }).find(
+  const location = { name: "shop", namespace: "default", cluster: { metadata } } as ClusterLocation;
+  const role = buildPodRbacObjects(location, { instances: ["shop-0"] }).find(
     ({ kind }) => kind === "Role",
   ) as V1Role;
   return ((role.rules ?? []) as readonly RbacRule[]).map((rule) => {
     const what = `${formatGroups(rule)} ${formatResources(rule)}`;
-    const why = POD_RULE_PURPOSES[what];
-    if (why === undefined)
+    const reason = POD_RULE_PURPOSES[what];
+    if (reason === undefined)
       throw new Error(`the rule "${what}" has no documented purpose; add one in scripts/generate/rbac.ts`);
-    return { ...rule, why };
+    return { ...rule, reason };
   });
 }

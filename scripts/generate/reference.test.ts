@@ -52,7 +52,7 @@ const crd: CrdManifest = {
 const address: SharedStructure = {
   title: "Address",
   source: "Link.spec.first",
-  usedAt: /\.spec\.\w+(\[\])?$/,
+  pathPattern: /\.spec\.\w+(\[\])?$/,
 };
 
 test("prints a shared structure once, and only the differences where it is used", () => {

@@ -11,46 +11,46 @@ export interface SharedStructure {
   /** The object whose fields are printed, such as `MySQLCluster.spec.witness.pod`. */
   readonly source: string;
   /** Matches the paths of all objects that have this structure, written like `source`. */
-  readonly usedAt: RegExp;
+  readonly pathPattern: RegExp;
   /** Fields of the source that are not part of the structure. */
-  readonly except?: readonly string[];
+  readonly excludedFields?: readonly string[];
 }
 
 const SHARED_STRUCTURES: readonly SharedStructure[] = [
-  { title: "Pod settings", source: "MySQLCluster.spec.witness.pod", usedAt: /^MySQLCluster\..*\.pod$/ },
-  { title: "Resources", source: "MySQLCluster.spec.proxy.resources", usedAt: /\.resources$/ },
+  { title: "Pod settings", source: "MySQLCluster.spec.witness.pod", pathPattern: /^MySQLCluster\..*\.pod$/ },
+  { title: "Resources", source: "MySQLCluster.spec.proxy.resources", pathPattern: /\.resources$/ },
   {
     title: "Service settings",
     source: "MySQLCluster.spec.services.primary",
-    usedAt: /\.spec\.(services\.\w+|.+\.service)$/,
+    pathPattern: /\.spec\.(services\.\w+|.+\.service)$/,
   },
   {
     title: "File reference",
     source: "MySQLCluster.spec.configFrom[]",
-    usedAt: /\.(config|sql|queries)From\[\]$/,
+    pathPattern: /\.(config|sql|queries)From\[\]$/,
   },
   {
     title: "Data source",
     source: "MySQLCluster.spec.bootstrap.clone",
-    usedAt: /\.spec\.(bootstrap\.clone|replicaOf)$/,
-    except: ["method"],
+    pathPattern: /\.spec\.(bootstrap\.clone|replicaOf)$/,
+    excludedFields: ["method"],
   },
   {
     title: "Backup store location",
     source: "MySQLCluster.spec.backup.stores[]",
-    usedAt: /\.backup\.stores\[\]$|^MySQLBackupStore\.spec$/,
-    except: ["name", "ref"],
+    pathPattern: /\.backup\.stores\[\]$|^MySQLBackupStore\.spec$/,
+    excludedFields: ["name", "ref"],
   },
   {
     title: "Network peer",
     source: "MySQLCluster.spec.networkPolicy.clients[]",
-    usedAt: /\.networkPolicy\.\w+\[\]$/,
+    pathPattern: /\.networkPolicy\.\w+\[\]$/,
   },
   {
     title: "Condition",
     source: "MySQLCluster.status.conditions[]",
-    usedAt: /\.status\.conditions\[\]$/,
-    except: ["type"],
+    pathPattern: /\.status\.conditions\[\]$/,
+    excludedFields: ["type"],
   },
 ];
 
@@ -97,8 +97,10 @@ export function renderApiReference(
 
 /** @throws Error if the structure's source has no fields. */
 function resolveStructure(structure: SharedStructure, rows: readonly FieldRow[]): ResolvedStructure {
-  const { title, source, except = [] } = structure;
-  const own = selectRowsBelow(source, rows).filter(({ path }) => !except.includes(path.split(".")[0] ?? ""));
+  const { title, source, excludedFields = [] } = structure;
+  const own = selectRowsBelow(source, rows).filter(
+    ({ path }) => !excludedFields.includes(path.split(".")[0] ?? ""),
+  );
   if (own.length === 0) throw new Error(`the shared structure "${title}" has no fields at ${source}`);
   return { ...structure, rows: own };
 }
@@ -114,7 +116,7 @@ function foldStructure(rows: FieldRow[], structure: ResolvedStructure): FieldRow
   const repeated = new Set<string>();
   const linked = rows.map((row) => {
     const use = row.type.startsWith("list") ? `${row.path}[]` : row.path;
-    const fields = structure.usedAt.test(use) ? selectRowsBelow(use, rows) : [];
+    const fields = structure.pathPattern.test(use) ? selectRowsBelow(use, rows) : [];
     const equal = fields.filter((field) => structure.rows.some((one) => isDeepStrictEqual(one, field)));
     if (equal.length === 0) return row;
     for (const { path } of equal) repeated.add(`${use}.${path}`);

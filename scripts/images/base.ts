@@ -111,7 +111,7 @@ export async function buildBaseImage(dir: string, architecture: CpuArchitecture 
   return writeOciLayout(
     join(dir, "oci"),
     { ...PORPOISE_IMAGE_DEFAULTS, name: LOCAL_IMAGE_NAMES.base, architecture },
-    { ship: layers },
+    { layers },
   );
 }
 

@@ -18,7 +18,7 @@ interface Section {
   readonly type: number;
   readonly content: Buffer;
   /** Index of the section that holds this section's string table. */
-  readonly texts: number;
+  readonly stringTableIndex: number;
 }
 
 /** @throws Error unless the file is a 64-bit little-endian ELF file. */
@@ -26,8 +26,8 @@ export function readElfRequirements(file: Buffer): ElfRequirements {
   if (file.readUInt32BE(0) !== 0x7f454c46 || file.readUInt16BE(4) !== 0x0201)
     throw new Error("the file is not a 64-bit little-endian ELF file");
   const sections = readSections(file);
-  const readString = ({ texts }: Section, at: number): string => {
-    const content = sections[texts]?.content ?? Buffer.alloc(0);
+  const readString = ({ stringTableIndex }: Section, at: number): string => {
+    const content = sections[stringTableIndex]?.content ?? Buffer.alloc(0);
     return content.toString("latin1", at, content.indexOf(0, at));
   };
   const ofType = (wanted: number): readonly Section[] => sections.filter(({ type }) => type === wanted);
@@ -52,7 +52,7 @@ function readSections(file: Buffer): readonly Section[] {
     const header = file.subarray(start + index * size);
     const from = Number(header.readBigUInt64LE(24));
     const content = file.subarray(from, from + Number(header.readBigUInt64LE(32)));
-    return { type: header.readUInt32LE(4), texts: header.readUInt32LE(40), content };
+    return { type: header.readUInt32LE(4), stringTableIndex: header.readUInt32LE(40), content };
   });
 }
 

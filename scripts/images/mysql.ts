@@ -79,7 +79,7 @@ export async function buildMysqlImage(dir: string, architecture: CpuArchitecture
     cmd: ["mysqld"],
     labels: { "porpoise.dev/mysql-version": version },
   };
-  return writeOciLayout(join(dir, "oci"), config, { ship: [layer] });
+  return writeOciLayout(join(dir, "oci"), config, { layers: [layer] });
 }
 
 /** Replaces the package's maintainer script. mysqld does not start without its secure_file_priv directory. */

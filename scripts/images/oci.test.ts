@@ -51,7 +51,7 @@ test("OCI documents refer to each other by digest and carry containerd's image n
 
 test("an OCI layout contains the configuration, the manifest and the layers", async () => {
   const layer = await packImageLayer(writeTree("top", { agent: "1" }), join(dir, "top.tar"));
-  const layout = await writeOciLayout(join(dir, "oci"), { name: "localhost/x:1" }, { ship: [layer] });
+  const layout = await writeOciLayout(join(dir, "oci"), { name: "localhost/x:1" }, { layers: [layer] });
   const blobs = readdirSync(join(layout, "blobs/sha256"));
   expect(blobs).toHaveLength(3); // The configuration, the manifest and one layer.
   expect(blobs).toContain(layer.digest.replace("sha256:", ""));

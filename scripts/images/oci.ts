@@ -133,14 +133,14 @@ export async function packImageLayer(dir: string, file: string): Promise<OciLaye
 export async function writeOciLayout(
   dir: string,
   config: OciImageConfig,
-  { ship }: { readonly ship: readonly OciLayer[] },
+  { layers }: { readonly layers: readonly OciLayer[] },
 ): Promise<string> {
-  const { image, manifest, index } = buildOciDocuments(config, ship);
+  const { image, manifest, index } = buildOciDocuments(config, layers);
   const blobs = join(dir, "blobs", "sha256");
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(blobs, { recursive: true });
   const blobPath = (digest: string) => join(blobs, digest.replace("sha256:", ""));
-  for (const layer of ship) {
+  for (const layer of layers) {
     if (!existsSync(blobPath(layer.digest))) await linkOrCopy(layer.file, blobPath(layer.digest));
   }
   for (const { digest, content } of [image, manifest]) writeFileSync(blobPath(digest), content);

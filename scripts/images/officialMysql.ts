@@ -83,7 +83,7 @@ export async function buildOfficialMysqlStandIn(dir: string, engineLayer: string
   applyOfficialImageLayout(root);
   const layer = await packImageLayer(root, join(dir, "layer.tar"));
   rmSync(root, { recursive: true, force: true });
-  return writeOciLayout(join(dir, "oci"), CONFIG, { ship: [layer] });
+  return writeOciLayout(join(dir, "oci"), CONFIG, { layers: [layer] });
 }
 
 /** Unpacks the layer of a single-layer image as a root file system. */

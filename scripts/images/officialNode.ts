@@ -30,6 +30,6 @@ export async function buildOfficialNodejsStandIn(dir: string): Promise<string> {
   return writeOciLayout(
     join(dir, "oci"),
     { name: LOCAL_IMAGE_NAMES.node, env, cmd: ["node"] },
-    { ship: [layer] },
+    { layers: [layer] },
   );
 }

@@ -18,5 +18,5 @@ export async function buildPauseImage(dir: string): Promise<string> {
   ]);
   const layer = await packImageLayer(root, join(dir, "layer.tar"));
   const config = { name: LOCAL_IMAGE_NAMES.pause, entrypoint: ["/pause"], user: "65535:65535" };
-  return writeOciLayout(join(dir, "oci"), config, { ship: [layer] });
+  return writeOciLayout(join(dir, "oci"), config, { layers: [layer] });
 }

@@ -30,7 +30,7 @@ testOnLinux("it runs GNU tar")(
     const shared = await layer("shared");
     const layouts: string[] = [];
     for (const architecture of ["amd64", "arm64"] as const) {
-      const ship = { ship: [await layer(architecture), shared] };
+      const ship = { layers: [await layer(architecture), shared] };
       layouts.push(
         await writeOciLayout(join(dir, `${architecture}-oci`), { name: "x:1", architecture }, ship),
       );

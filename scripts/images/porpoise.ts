@@ -54,7 +54,7 @@ export async function buildPorpoiseImage(
     name: LOCAL_IMAGE_NAMES.porpoise(readPorpoiseVersion()),
     architecture,
   };
-  const layers = { ship: [...readBaseLayers(base), layer] };
+  const layers = { layers: [...readBaseLayers(base), layer] };
   return { layout: await writeOciLayout(join(dir, "oci"), config, layers), missing };
 }
 

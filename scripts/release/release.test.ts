@@ -59,8 +59,8 @@ test("formats package URLs for npm and Debian packages", () => {
 });
 
 test("the SBOM lists each package once and links it to every file that contains it", () => {
-  const a = { from: "npm", name: "a", version: "1.0.0" } as const;
-  const parts = ["x.tgz", "y.tar"].map((file) => ({ file, ingredients: [a] }));
+  const a = { ecosystem: "npm", name: "a", version: "1.0.0" } as const;
+  const parts = ["x.tgz", "y.tar"].map((file) => ({ file, packages: [a] }));
   const text = renderSpdxDocument("1.2.3", new Date("2026-01-02T03:04:05+01:00"), parts);
   const { creationInfo, packages, relationships } = JSON.parse(text) as {
     creationInfo: { created: string };

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 export interface ThirdPartyPackage {
-  readonly from: "npm" | "deb";
+  readonly ecosystem: "npm" | "deb";
   readonly name: string;
   readonly version: string;
   /** Set only for Debian packages. */
@@ -12,14 +12,14 @@ export interface ThirdPartyPackage {
 /** A release file and the third-party packages that it contains. */
 export interface ReleaseFileContents {
   readonly file: string;
-  readonly ingredients: readonly ThirdPartyPackage[];
+  readonly packages: readonly ThirdPartyPackage[];
 }
 
 /** https://github.com/package-url/purl-spec */
-export function formatPackageUrl({ from, name, version, architecture }: ThirdPartyPackage): string {
+export function formatPackageUrl({ ecosystem, name, version, architecture }: ThirdPartyPackage): string {
   const path = name.split("/").map(encodeURIComponent).join("/");
-  const [place, query] = from === "deb" ? ["debian/", `?arch=${architecture}`] : ["", ""];
-  return `pkg:${from}/${place}${path}@${encodeURIComponent(version)}${query}`;
+  const [place, query] = ecosystem === "deb" ? ["debian/", `?arch=${architecture}`] : ["", ""];
+  return `pkg:${ecosystem}/${place}${path}@${encodeURIComponent(version)}${query}`;
 }
 
 const computeSpdxId = (text: string): string =>
@@ -31,9 +31,7 @@ export function renderSpdxDocument(
   created: Date,
   parts: readonly ReleaseFileContents[],
 ): string {
-  const all = new Map(
-    parts.flatMap(({ ingredients }) => ingredients.map((one) => [formatPackageUrl(one), one])),
-  );
+  const all = new Map(parts.flatMap(({ packages }) => packages.map((one) => [formatPackageUrl(one), one])));
   const related = (from: string, relationshipType: string, to: string) => ({
     spdxElementId: from,
     relationshipType,
@@ -49,9 +47,9 @@ export function renderSpdxDocument(
         ],
       })),
     ],
-    relationships: parts.flatMap(({ file, ingredients }) => [
+    relationships: parts.flatMap(({ file, packages }) => [
       related("SPDXRef-DOCUMENT", "DESCRIBES", computeSpdxId(file)),
-      ...ingredients.map((one) =>
+      ...packages.map((one) =>
         related(computeSpdxId(file), "CONTAINS", computeSpdxId(formatPackageUrl(one))),
       ),
     ]),
@@ -86,12 +84,12 @@ export const parseDebianPackageList = (listing: string): ThirdPartyPackage[] =>
     const [, name = "", version = "", architecture = ""] = /^([^_]+)_([^_]+)_([^_]+)\.deb$/.exec(file) ?? [];
     return name === ""
       ? []
-      : [{ from: "deb", name, version: version.replaceAll("%3a", ":"), architecture } as const];
+      : [{ ecosystem: "deb", name, version: version.replaceAll("%3a", ":"), architecture } as const];
   });
 
 /** Parses lines such as `node_modules/a/node_modules/@b/c 2.0.0`. */
 export const parseNpmPackageList = (lines: readonly string[]): ThirdPartyPackage[] =>
   lines.map((line) => {
     const [path = "", version = ""] = line.split(" ");
-    return { from: "npm", name: path.replace(/^.*node_modules\//, ""), version };
+    return { ecosystem: "npm", name: path.replace(/^.*node_modules\//, ""), version };
   });

@@ -55,16 +55,16 @@ async function main(): Promise<void> {
   // The image's user must be able to reach Node.js, which rules out a cache in root's home directory.
   const directory = mkdtempSync(join(tmpdir(), "porpoise-arm64-"));
   chmodSync(directory, 0o755);
-  const node = join(directory, "node");
+  const nodeBinary = join(directory, "node");
   const undo = registerEmulator();
   let cluster: LoopbackCluster | undefined;
   try {
-    await writeNodejsBinary("arm64", node);
+    await writeNodejsBinary("arm64", nodeBinary);
     cluster = await LoopbackCluster.start({
-      net: 59,
+      subnet: 59,
       members: 1,
       image,
-      node,
+      nodeBinary,
       intentLimitMs: LIMIT_MS,
       timing: { heartbeatMs: 1_000, electionTimeoutMs: 15_000 },
       env: { PORPOISE_PEER_TIMEOUT_MS: "30000", PORPOISE_WATCHDOG_GRACE_MS: "600000" },

@@ -43,13 +43,17 @@ const MIB = 1024 ** 2;
 const SCRAPE_INTERVAL_S = 15;
 
 async function main(): Promise<void> {
-  const [writes, rounds, ms] = [
+  const [writes, rounds, durationMs] = [
     readPositiveNumberFromEnv("WRITES", 50),
     readPositiveNumberFromEnv("ROUNDS", 4),
     readPositiveNumberFromEnv("MS", 30_000),
   ];
   await installMonitoringPackages();
-  const cluster = await LoopbackCluster.start({ net: 60, template: true, ...RELAXED_FAILOVER_TIMING });
+  const cluster = await LoopbackCluster.start({
+    subnet: 60,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-day-")));
   try {
     const primary = await cluster.waitForPrimary();
@@ -61,7 +65,7 @@ async function main(): Promise<void> {
     const prometheus = await startPrometheus(started, {
       port: 29_195,
       intervalSeconds: SCRAPE_INTERVAL_S,
-      scrapes: [{ job_name: "mysql", ...target }],
+      scrapeConfigs: [{ job_name: "mysql", ...target }],
     });
     await waitUntil(
       "the first Prometheus scrape",
@@ -69,12 +73,14 @@ async function main(): Promise<void> {
     );
     const samples: UsageSample[] = [];
     for (let round = 0; round < rounds; round += 1)
-      for (const isWatched of round % 2 === 0 ? [false, true] : [true, false]) {
-        await applyLogsSpec(cluster, isWatched ? { slow: {}, audit: true } : undefined);
-        prometheus.setPaused(!isWatched);
+      for (const isMonitoringOn of round % 2 === 0 ? [false, true] : [true, false]) {
+        await applyLogsSpec(cluster, isMonitoringOn ? { slow: {}, audit: true } : undefined);
+        prometheus.setPaused(!isMonitoringOn);
         await sleep(2_000);
-        const name = `round ${round + 1}: ${isWatched ? "monitoring on" : "monitoring off"}`;
-        samples.push(await runTimedStep(name, () => measureUsage(cluster, pod, { ms, isWatched })));
+        const name = `round ${round + 1}: ${isMonitoringOn ? "monitoring on" : "monitoring off"}`;
+        samples.push(
+          await runTimedStep(name, () => measureUsage(cluster, pod, { durationMs, isMonitoringOn })),
+        );
       }
     prometheus.setPaused(false);
     application.stop();
@@ -97,7 +103,7 @@ async function main(): Promise<void> {
 
 /** Inserts rows at a fixed rate and reconnects every second. */
 class SteadyWriter {
-  private isOver = false;
+  private isStopped = false;
 
   static async start(primary: LoopbackInstance, writes: number): Promise<SteadyWriter> {
     const writer = new SteadyWriter();
@@ -110,14 +116,14 @@ class SteadyWriter {
   }
 
   stop(): void {
-    this.isOver = true;
+    this.isStopped = true;
   }
 
   private async writeUntilStopped(primary: LoopbackInstance, writes: number): Promise<void> {
-    while (!this.isOver) {
+    while (!this.isStopped) {
       const from = performance.now();
       const client = await connectAsApplication(primary.host, 10_000);
-      for (let written = 0; written < writes && !this.isOver; written += 1) {
+      for (let written = 0; written < writes && !this.isStopped; written += 1) {
         await client.query("INSERT INTO orders (what) VALUES (REPEAT('x', 80))");
         await sleep(Math.max(0, from + ((written + 1) * 1_000) / writes - performance.now()));
       }
@@ -127,45 +133,45 @@ class SteadyWriter {
 }
 
 interface UsageSample {
-  readonly isWatched: boolean;
+  readonly isMonitoringOn: boolean;
   readonly seconds: number;
   /** CPU time of all members and of the metrics pod. */
   readonly cpuMs: number;
   /** Bytes logged by all members, by log type. */
-  readonly printed: ReadonlyMap<string, number>;
+  readonly logBytesByType: ReadonlyMap<string, number>;
 }
 
 async function measureUsage(
   cluster: LoopbackCluster,
   pod: LoopbackMetricsPod,
-  { ms, isWatched }: { readonly ms: number; readonly isWatched: boolean },
+  { durationMs, isMonitoringOn }: { readonly durationMs: number; readonly isMonitoringOn: boolean },
 ): Promise<UsageSample> {
   const members = await Promise.all(
     cluster.instances.map(async (one) => [
       ...[one.supervisor?.pid ?? 0, await one.agentPid(), await one.mysqldPid()],
     ]),
   );
-  const pids = [...members.flat(), pod.program.pid ?? 0, pod.exporter.pid ?? 0];
+  const pids = [...members.flat(), pod.sidecar.pid ?? 0, pod.exporter.pid ?? 0];
   const readCpuMs = (): number => pids.reduce((sum, pid) => sum + readProcessUsage(pid).cpuMs, 0);
   const logOffsets = cluster.instances.map(({ logFile }) => statSync(logFile).size);
   const [from, before] = [performance.now(), readCpuMs()];
-  await sleep(ms);
+  await sleep(durationMs);
   const [cpuMs, passed] = [readCpuMs() - before, (performance.now() - from) / 1_000];
-  const printed = new Map<string, number>();
+  const logBytesByType = new Map<string, number>();
   cluster.instances.forEach(({ logFile }, at) => {
     const text = readFileSync(logFile).subarray(logOffsets[at]).toString();
     for (const line of text.split("\n").slice(0, -1)) {
       const kind = /^\{"log":"(\w+)"/.exec(line)?.[1] ?? "others";
-      printed.set(kind, (printed.get(kind) ?? 0) + Buffer.byteLength(line) + 1);
+      logBytesByType.set(kind, (logBytesByType.get(kind) ?? 0) + Buffer.byteLength(line) + 1);
     }
   });
-  return { isWatched, seconds: passed, cpuMs, printed };
+  return { isMonitoringOn, seconds: passed, cpuMs, logBytesByType };
 }
 
 function buildCpuRows(all: readonly UsageSample[]): BenchmarkResultRow[] {
   const percent = (isMonitored: boolean): readonly number[] =>
     all
-      .filter(({ isWatched }) => isWatched === isMonitored)
+      .filter(({ isMonitoringOn }) => isMonitoringOn === isMonitored)
       .map(({ cpuMs, seconds }) => cpuMs / seconds / 10);
   const [bare, watched] = [percent(false), percent(true)];
   return [
@@ -180,22 +186,22 @@ function buildCpuRows(all: readonly UsageSample[]): BenchmarkResultRow[] {
 }
 
 function buildLogRows(all: readonly UsageSample[]): BenchmarkResultRow[] {
-  const watched = all.filter(({ isWatched }) => isWatched);
-  const kinds = [...new Set(watched.flatMap(({ printed }) => [...printed.keys()]))].sort();
+  const watched = all.filter(({ isMonitoringOn }) => isMonitoringOn);
+  const kinds = [...new Set(watched.flatMap(({ logBytesByType }) => [...logBytesByType.keys()]))].sort();
   const toMibPerDay = (bytes: number, { seconds }: UsageSample): number => (bytes / seconds / MIB) * DAY_S;
-  const sumBytes = ({ printed }: UsageSample): number =>
-    [...printed.values()].reduce((sum, one) => sum + one, 0);
+  const sumBytes = ({ logBytesByType }: UsageSample): number =>
+    [...logBytesByType.values()].reduce((sum, one) => sum + one, 0);
   return [
     ...summariseMeasurements(
       "all logs, a day, without spec.logs",
       "MiB",
-      all.filter((one) => !one.isWatched).map((one) => toMibPerDay(sumBytes(one), one)),
+      all.filter((one) => !one.isMonitoringOn).map((one) => toMibPerDay(sumBytes(one), one)),
     ),
     ...kinds.flatMap((kind) =>
       summariseMeasurements(
         `log ${kind}, a day`,
         "MiB",
-        watched.map((one) => toMibPerDay(one.printed.get(kind) ?? 0, one)),
+        watched.map((one) => toMibPerDay(one.logBytesByType.get(kind) ?? 0, one)),
       ),
     ),
   ];

@@ -60,16 +60,16 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("TABLES", 10_000),
     readPositiveNumberFromEnv("USERS", 500),
   ];
-  const [looks, rounds, ms] = [
+  const [scrapeCount, rounds, ms] = [
     readPositiveNumberFromEnv("LOOKS", 20),
     readPositiveNumberFromEnv("ROUNDS", 4),
     readPositiveNumberFromEnv("MS", 15_000),
   ];
   await installMonitoringPackages();
   const cluster = await LoopbackCluster.start({
-    net: 59,
+    subnet: 59,
     members: 1,
-    template: true,
+    usesCachedData: true,
     config: CONFIG,
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -82,7 +82,9 @@ async function main(): Promise<void> {
     const userConnections = await runTimedStep(`creating and connecting ${users} accounts`, () =>
       createConnectedUsers(primary, users),
     );
-    const rows = await runTimedStep(`${looks} AUTO_INCREMENT scans`, () => measureScans(primary, looks));
+    const rows = await runTimedStep(`${scrapeCount} AUTO_INCREMENT scans`, () =>
+      measureScans(primary, scrapeCount),
+    );
     const defaultPod = await startMetricsPod(started, cluster, 29_124);
     const tableSizesPod = await startMetricsPod(started, cluster, 29_134, {
       collectors: ["info_schema.tables"],
@@ -93,14 +95,12 @@ async function main(): Promise<void> {
       { name: "with the sizes of tables", pod: tableSizesPod },
     ];
     for (const pod of [defaultPod, tableSizesPod])
-      await waitUntil("the first scan", async () =>
-        (await pod.metrics()).includes("porpoise_auto_increment"),
-      );
+      await waitUntil("the first scan", async () => (await pod.scrape()).includes("porpoise_auto_increment"));
     for (const { name, pod } of variants)
       if (pod)
         rows.push(
-          ...(await runTimedStep(`${looks} scrapes: ${name}`, () =>
-            measureScrapes(primary, { name, pod, looks }),
+          ...(await runTimedStep(`${scrapeCount} scrapes: ${name}`, () =>
+            measureScrapes(primary, { name, pod, scrapeCount }),
           )),
         );
     const clients = await Promise.all(
@@ -110,7 +110,7 @@ async function main(): Promise<void> {
     for (let round = 0; round < rounds; round += 1)
       for (const { name, pod } of rotate(variants, round)) {
         // One scrape during each period corresponds to a scrape interval of 15 s.
-        const scrape = pod && sleep(ms / 3).then(() => pod.metrics());
+        const scrape = pod && sleep(ms / 3).then(() => pod.scrape());
         const rate = await runTimedStep(`round ${round + 1}: ${name}`, () =>
           measureReadThroughput(clients, ms),
         );
@@ -219,29 +219,33 @@ async function measureScans(primary: LoopbackInstance, count: number): Promise<B
 /** Measures the cost of a scrape on an otherwise idle server. */
 async function measureScrapes(
   primary: LoopbackInstance,
-  { name, pod, looks }: { readonly name: string; readonly pod: LoopbackMetricsPod; readonly looks: number },
+  {
+    name,
+    pod,
+    scrapeCount,
+  }: { readonly name: string; readonly pod: LoopbackMetricsPod; readonly scrapeCount: number },
 ): Promise<BenchmarkResultRow[]> {
-  await pod.metrics();
+  await pod.scrape();
   const pids = {
     mysqld: await primary.mysqldPid(),
     mysqld_exporter: pod.exporter.pid ?? 0,
-    "Porpoise's program": pod.program.pid ?? 0,
+    "Porpoise's program": pod.sidecar.pid ?? 0,
   };
   const before = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
   const times: number[] = [];
   let bytes = 0;
-  for (let scrape = 0; scrape < looks; scrape += 1) {
+  for (let scrape = 0; scrape < scrapeCount; scrape += 1) {
     const from = performance.now();
-    bytes = (await pod.metrics()).length;
+    bytes = (await pod.scrape()).length;
     times.push(performance.now() - from);
   }
   const after = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
   return [
     ...summariseMeasurements(`a look, ${name}`, "ms", times),
     ...summariseMeasurements(`its answer, ${name}`, "KiB", [bytes / 1024]),
-    ...Object.keys(pids).flatMap((who, at) =>
-      summariseMeasurements(`CPU of ${who} for a look, ${name}`, "ms", [
-        ((after[at] ?? 0) - (before[at] ?? 0)) / looks,
+    ...Object.keys(pids).flatMap((processName, at) =>
+      summariseMeasurements(`CPU of ${processName} for a look, ${name}`, "ms", [
+        ((after[at] ?? 0) - (before[at] ?? 0)) / scrapeCount,
       ]),
     ),
   ];

@@ -26,8 +26,8 @@ async function measure(performanceSchema: string, count: number): Promise<void> 
   const config = { performance_schema: performanceSchema };
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 141,
-    template: true,
+    subnet: 141,
+    usesCachedData: true,
     config,
   });
   let writer: UniqueIdWriter | undefined;

@@ -62,11 +62,11 @@ async function measure(directory: string, rounds: number): Promise<Record<"impor
   const seconds = { import: [] as number[], pipe: [] as number[] };
   const checksums = new Set<string>();
   for (let round = 0; round < rounds; round += 1)
-    for (const way of round % 2 === 0 ? (["import", "pipe"] as const) : (["pipe", "import"] as const)) {
+    for (const method of round % 2 === 0 ? (["import", "pipe"] as const) : (["pipe", "import"] as const)) {
       const startedAtMs = performance.now();
-      await plugin(commands[way]);
-      seconds[way].push((performance.now() - startedAtMs) / 1_000);
-      printCompletedStep(`round ${round + 1}, ${way}: ${seconds[way][round]?.toFixed(1)} s`);
+      await plugin(commands[method]);
+      seconds[method].push((performance.now() - startedAtMs) / 1_000);
+      printCompletedStep(`round ${round + 1}, ${method}: ${seconds[method][round]?.toFixed(1)} s`);
       checksums.add(await plugin("sql shop -- -N -e 'CHECKSUM TABLE orders; DROP TABLE orders' < /dev/null"));
     }
   if (checksums.size !== 1)

@@ -36,9 +36,9 @@ async function main(): Promise<void> {
   const rounds = readPositiveNumberFromEnv("ROUNDS", 20);
   const ms = readPositiveNumberFromEnv("MS", 2_000);
   const cluster = await LoopbackCluster.start({
-    net: 58,
+    subnet: 58,
     members: 1,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
   });
   try {
@@ -121,14 +121,17 @@ async function measureDigestPolls(
 ): Promise<BenchmarkResultRow[]> {
   for (let at = 0; at < DIGESTS; at += 1)
     await client?.query(`SELECT left_over AS c${at} FROM stock WHERE id = 1`);
-  const ask = async (statements: readonly string[]) =>
+  const runBatch = async (statements: readonly string[]) =>
     Promise.all(statements.map((statement) => primary.sql(statement)));
-  const keeper = new StatementCostHistory({ about: { runBatch: ask }, explain: async () => ({}) });
-  await keeper.now();
+  const costHistory = new StatementCostHistory({
+    diagnosticsSession: { runBatch },
+    explain: async () => ({}),
+  });
+  await costHistory.topStatements();
   const times: number[] = [];
   for (let poll = 0; poll < 10; poll += 1) {
     const from = performance.now();
-    await keeper.now();
+    await costHistory.topStatements();
     times.push(performance.now() - from);
   }
   return summariseMeasurements("a look at what statements cost", "ms", times);

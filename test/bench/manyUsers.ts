@@ -35,11 +35,11 @@ const TIMEOUT_MS = 600_000;
 
 /** Cumulative counters of mysqld and the controller, and the controller's current memory. */
 interface UsageSnapshot {
-  readonly at: number;
+  readonly takenAt: number;
   readonly statements: number;
   readonly statementsMs: number;
-  readonly controllerMs: number;
-  readonly controllerBytes: number;
+  readonly controllerCpuMs: number;
+  readonly controllerMemoryBytes: number;
 }
 
 const buildUser = (name: string, spec: object): object => ({
@@ -50,7 +50,7 @@ const buildUser = (name: string, spec: object): object => ({
 });
 
 async function waitForReadyUsers(count: number): Promise<void> {
-  await waitFor("all MySQLUsers to become Ready", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
+  await waitFor("all MySQLUsers to become Ready", { deadlineMs: TIMEOUT_MS, intervalMs: 250 }, async () => {
     const all = await getSandboxKubeClient().list<AccountResource>({
       apiVersion: API_VERSION,
       kind: "MySQLUser",
@@ -80,30 +80,32 @@ async function readUsageSnapshot(connection: Connection): Promise<UsageSnapshot>
   const pod = await kubectl(["-n", "pepr-system", "get", "pods", ...app]);
   const usages = (await listPodProcesses(`pepr-system/${pod}`)).map(({ pid }) => readProcessUsage(pid));
   return {
-    at: Date.now(),
+    takenAt: Date.now(),
     statements: Number(found?.["n"]),
     statementsMs: Number(found?.["ms"]),
-    controllerMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
-    controllerBytes: usages.reduce((sum, { rssBytes }) => sum + rssBytes, 0),
+    controllerCpuMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+    controllerMemoryBytes: usages.reduce((sum, { rssBytes }) => sum + rssBytes, 0),
   };
 }
 
 interface Phase {
   readonly name: string;
-  readonly from: UsageSnapshot;
-  readonly to: UsageSnapshot;
+  readonly usageBefore: UsageSnapshot;
+  readonly usageAfter: UsageSnapshot;
 }
 
 async function measureIdlePhase(name: string, connection: Connection, minutes: number): Promise<Phase> {
   await sleep(10_000); // Lets the controller process the watch events of its own writes.
-  const from = await readUsageSnapshot(connection);
+  const usageBefore = await readUsageSnapshot(connection);
   await sleep(minutes * 60_000);
-  return { name, from, to: await readUsageSnapshot(connection) };
+  return { name, usageBefore, usageAfter: await readUsageSnapshot(connection) };
 }
 
 const MIB = 2 ** 20;
-const perMinute = ({ from, to }: Phase, what: "statements" | "statementsMs" | "controllerMs"): number =>
-  ((to[what] - from[what]) * 60_000) / (to.at - from.at);
+const perMinute = (
+  { usageBefore, usageAfter }: Phase,
+  what: "statements" | "statementsMs" | "controllerCpuMs",
+): number => ((usageAfter[what] - usageBefore[what]) * 60_000) / (usageAfter.takenAt - usageBefore.takenAt);
 
 async function main(): Promise<void> {
   const [count, minutes] = [readPositiveNumberFromEnv("N", 500), readPositiveNumberFromEnv("MINUTES", 2)];
@@ -121,11 +123,11 @@ async function main(): Promise<void> {
     );
     const grants = [{ scope: "orders.*", preset: "readWrite" }];
     const objects = Array.from({ length: count }, (_, at) => buildUser(`u${at}`, { grants }));
-    const from = await readUsageSnapshot(connection);
+    const usageBefore = await readUsageSnapshot(connection);
     await runTimedStep("kubectl apply", () => applyManifests(objects, { timeoutMs: TIMEOUT_MS }));
-    const appliedMs = Date.now() - from.at;
+    const appliedMs = Date.now() - usageBefore.takenAt;
     await runTimedStep("waiting for all users to become Ready", () => waitForReadyUsers(count + 1));
-    const making = { name: "until Ready", from, to: await readUsageSnapshot(connection) };
+    const making = { name: "until Ready", usageBefore, usageAfter: await readUsageSnapshot(connection) };
     const quiet = await runTimedStep("measuring idle load with users", () =>
       measureIdlePhase("with users", connection, minutes),
     );
@@ -144,18 +146,18 @@ function reportResults(
   appliedMs: number,
   { making, without, quiet }: Readonly<Record<"making" | "without" | "quiet", Phase>>,
 ): void {
-  const { from, to } = making;
+  const { usageBefore, usageAfter } = making;
   const results: readonly (readonly [string, string, number])[] = [
     ["kubectl apply", "s", appliedMs / 1_000],
-    ["kubectl apply to Ready", "s", (to.at - from.at) / 1_000],
-    ["statements until Ready", "", to.statements - from.statements],
-    ["controller, CPU until Ready", "s", (to.controllerMs - from.controllerMs) / 1_000],
-    ["controller, memory before", "MiB", from.controllerBytes / MIB],
-    ["controller, memory after", "MiB", quiet.to.controllerBytes / MIB],
+    ["kubectl apply to Ready", "s", (usageAfter.takenAt - usageBefore.takenAt) / 1_000],
+    ["statements until Ready", "", usageAfter.statements - usageBefore.statements],
+    ["controller, CPU until Ready", "s", (usageAfter.controllerCpuMs - usageBefore.controllerCpuMs) / 1_000],
+    ["controller, memory before", "MiB", usageBefore.controllerMemoryBytes / MIB],
+    ["controller, memory after", "MiB", quiet.usageAfter.controllerMemoryBytes / MIB],
     ...[without, quiet].flatMap((phase) => [
       [`statements per minute ${phase.name}`, "", perMinute(phase, "statements")] as const,
       [`statement time per minute ${phase.name}`, "ms", perMinute(phase, "statementsMs")] as const,
-      [`controller, CPU per minute ${phase.name}`, "ms", perMinute(phase, "controllerMs")] as const,
+      [`controller, CPU per minute ${phase.name}`, "ms", perMinute(phase, "controllerCpuMs")] as const,
     ]),
   ];
   console.log(`${count} users`);

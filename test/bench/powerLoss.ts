@@ -31,7 +31,7 @@ const random = createSeededRandom(SEED);
 
 interface LoadedCluster {
   readonly cluster: FaultTestCluster;
-  readonly gib: number;
+  readonly dataGib: number;
   readonly rows: number;
   readonly samples: { readonly rejoin: number[]; readonly write: number[] };
 }
@@ -49,7 +49,7 @@ async function main(): Promise<void> {
       for (const loaded of round % 2 === 0 ? [...clusters].reverse() : clusters) {
         const ms = await measurePowerCut(loaded, kind);
         loaded.samples[kind].push(ms);
-        console.log(`round ${round}, ${loaded.gib} GiB: time to ${kind} ${ms} ms`);
+        console.log(`round ${round}, ${loaded.dataGib} GiB: time to ${kind} ${ms} ms`);
       }
   report(clusters);
 }
@@ -62,17 +62,22 @@ async function startClusters(directory: string): Promise<LoadedCluster[]> {
   const shared = {
     directory,
     shimLibrary,
-    node: POD_NODEJS_BINARY,
-    bundles: directory,
-    disk: "loop",
+    nodeBinary: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
+    volumeBacking: "loop",
   } as const;
   const clusters: LoadedCluster[] = [];
-  for (const [number, gib] of SIZES_GIB.entries()) {
-    const settings = { ...shared, dataMegabytes: Math.ceil(1_100 * gib) + 700, electionTimeoutMs: 3_000 };
+  for (const [number, dataGib] of SIZES_GIB.entries()) {
+    const settings = { ...shared, dataMegabytes: Math.ceil(1_100 * dataGib) + 700, electionTimeoutMs: 3_000 };
     const cluster = await FaultTestCluster.create(settings, number, { members: 3, witness: false });
     await cluster.start();
-    clusters.push({ cluster, gib, rows: await loadData(cluster, gib), samples: { rejoin: [], write: [] } });
-    console.log(`loaded ${gib} GiB`);
+    clusters.push({
+      cluster,
+      dataGib,
+      rows: await loadData(cluster, dataGib),
+      samples: { rejoin: [], write: [] },
+    });
+    console.log(`loaded ${dataGib} GiB`);
   }
   for (const { cluster } of clusters)
     await cluster.putIntent({ timing: { ...cluster.intent.timing, electionTimeoutMs: 1_000 } });
@@ -95,11 +100,11 @@ async function loadData(cluster: FaultTestCluster, gib: number): Promise<number>
   await waitUntil("the primary to close", async () => (await cluster.primary()) === undefined);
   for (const member of cluster.members) member.signal("supervisor", "SIGTERM");
   for (const member of cluster.members) await member.waitForExit(LIMIT_MS);
-  for (const { data } of cluster.members.filter((member) => member !== source)) {
-    rmSync(join(data, "mysql"), { recursive: true });
-    execFileSync("cp", ["-a", join(source.data, "mysql"), data]);
-    rmSync(join(data, "mysql", "auto.cnf"));
-    execFileSync("sync", ["-f", data]);
+  for (const { dataDirectory } of cluster.members.filter((member) => member !== source)) {
+    rmSync(join(dataDirectory, "mysql"), { recursive: true });
+    execFileSync("cp", ["-a", join(source.dataDirectory, "mysql"), dataDirectory]);
+    rmSync(join(dataDirectory, "mysql", "auto.cnf"));
+    execFileSync("sync", ["-f", dataDirectory]);
   }
   for (const member of cluster.members) member.start();
   await cluster.putIntent({ stopped: false });
@@ -119,7 +124,11 @@ async function fillTable(member: FaultTestMember, gib: number): Promise<number> 
     "ALTER INSTANCE DISABLE INNODB REDO_LOG",
   );
   let rows = 0;
-  for (; statSync(join(member.data, "mysql/app/wide.ibd")).size < gib * 2 ** 30; rows += ROWS_PER_INSERT)
+  for (
+    ;
+    statSync(join(member.dataDirectory, "mysql/app/wide.ibd")).size < gib * 2 ** 30;
+    rows += ROWS_PER_INSERT
+  )
     await run(`INSERT INTO app.wide
       WITH RECURSIVE s (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < ${ROWS_PER_INSERT - 1})
       SELECT ${rows} + i, 0, REPEAT('0123456789', 700) FROM s`);
@@ -170,8 +179,8 @@ async function tryCommit(cluster: FaultTestCluster): Promise<boolean> {
 function report(clusters: readonly LoadedCluster[]): void {
   const labels = { rejoin: "replica rejoins", write: "first commit after a site-wide cut" };
   const times = (["rejoin", "write"] as const).flatMap((kind) => {
-    const bySize = clusters.flatMap(({ gib, samples }) =>
-      summariseMeasurements(`${labels[kind]}, ${gib} GiB`, "ms", samples[kind]),
+    const bySize = clusters.flatMap(({ dataGib, samples }) =>
+      summariseMeasurements(`${labels[kind]}, ${dataGib} GiB`, "ms", samples[kind]),
     );
     const ratio = (bySize.at(-1)?.p50 ?? NaN) / (bySize[0]?.p50 ?? NaN);
     return [...bySize, ...summariseMeasurements(`${labels[kind]}, largest / smallest`, "", [ratio])];

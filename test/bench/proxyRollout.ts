@@ -25,7 +25,7 @@ const isServing = (pod: Pod): boolean =>
 
 /** Waits until exactly `count` proxy pods exist, all ready and of one revision. */
 export const waitForReadyProxyPods = (ref: ClusterRef, count: number, deadlineMs: number): Promise<void> =>
-  waitFor(`${count} ready proxy pods`, { deadlineMs, everyMs: SAMPLE_MS }, async () => {
+  waitFor(`${count} ready proxy pods`, { deadlineMs, intervalMs: SAMPLE_MS }, async () => {
     const pods = await listProxies(ref);
     const revisions = new Set(pods.map(({ metadata }) => metadata.labels?.["pod-template-hash"]));
     const isSettled = pods.length === count && pods.every(isServing) && revisions.size === 1;
@@ -33,11 +33,11 @@ export const waitForReadyProxyPods = (ref: ClusterRef, count: number, deadlineMs
   });
 
 export interface ProxyRolloutStats {
-  readonly replaced: number;
+  readonly replacedPods: number;
   /** Replaced pods that logged that they were draining their connections. */
-  readonly drained: number;
-  readonly fewestServing: number;
-  readonly mostTerminating: number;
+  readonly drainedPods: number;
+  readonly minServing: number;
+  readonly maxTerminating: number;
 }
 
 /** Samples the proxy pods while `work` runs. */
@@ -47,20 +47,20 @@ export async function observeProxyRollout(
 ): Promise<ProxyRolloutStats> {
   const before = await listProxies(ref);
   const drained = new Set<string>();
-  let fewestServing = before.length;
-  let mostTerminating = 0;
+  let minServing = before.length;
+  let maxTerminating = 0;
   const finished = work().then(() => true);
   while ((await Promise.race([finished, sleep(SAMPLE_MS)])) !== true) {
     const pods = await listProxies(ref);
     const terminating = pods.filter(isTerminating).map(({ metadata }) => metadata.name);
-    fewestServing = Math.min(fewestServing, pods.filter(isServing).length);
-    mostTerminating = Math.max(mostTerminating, terminating.length);
+    minServing = Math.min(minServing, pods.filter(isServing).length);
+    maxTerminating = Math.max(maxTerminating, terminating.length);
     for (const name of terminating.filter((one) => !drained.has(one))) {
       const log = await kubectl(["-n", ref.namespace, "logs", name, "-c", "guide"]).catch(() => "");
       if (DRAIN_LOG_MESSAGES.some((message) => log.includes(message))) drained.add(name);
     }
   }
   const remaining = new Set((await listProxies(ref)).map(({ metadata }) => metadata.name));
-  const replaced = before.filter(({ metadata }) => !remaining.has(metadata.name)).length;
-  return { replaced, drained: drained.size, fewestServing, mostTerminating };
+  const replacedPods = before.filter(({ metadata }) => !remaining.has(metadata.name)).length;
+  return { replacedPods, drainedPods: drained.size, minServing, maxTerminating };
 }

@@ -46,14 +46,14 @@ async function main(): Promise<void> {
   const incidents: FaultImpact[] = [];
   let falseFailovers = 0;
   try {
-    const draw = createSeededRandom(seed);
+    const random = createSeededRandom(seed);
     let term = getPrimaryAndTerm(await waitForHealthyCluster(CLUSTER, { deadlineMs: 60_000 })).term;
     for (let i = 1; i <= runs; i++) {
-      await sleep(draw() * MAX_PAUSE_MS);
+      await sleep(random() * MAX_PAUSE_MS);
       const one = await measureFaultImpact(CLUSTER, writers, PRIMARY_FAULT_INJECTORS[FAULT]);
       incidents.push(one);
-      falseFailovers += one.before.term - term + one.furtherElections;
-      term = one.after.term + one.furtherElections;
+      falseFailovers += one.before.term - term + one.unexplainedElections;
+      term = one.after.term + one.unexplainedElections;
       printIncident(i, runs, one);
     }
   } finally {
@@ -68,12 +68,12 @@ async function main(): Promise<void> {
 function printIncident(
   i: number,
   runs: number,
-  { outage, before, after, comeback, wholeAfterMs }: FaultImpact,
+  { outage, before, after, rejoin, healthyAfterMs }: FaultImpact,
 ): void {
-  const downtime = outage ? `${String(outage.ms).padStart(5)} ms` : "WRITES DID NOT RESUME";
+  const downtime = outage ? `${String(outage.durationMs).padStart(5)} ms` : "WRITES DID NOT RESUME";
   const count = `${String(i).padStart(String(runs).length)}/${runs}`;
   printProgressLine(
-    `${count}  ${downtime}  ${before.primary} -> ${after.primary}  ${comeback.how}, healthy after ${formatMsAsSeconds(wholeAfterMs)}`,
+    `${count}  ${downtime}  ${before.primary} -> ${after.primary}  ${rejoin.method}, healthy after ${formatMsAsSeconds(healthyAfterMs)}`,
   );
 }
 
@@ -90,17 +90,17 @@ async function reportResults({ seed, writers, incidents, falseFailovers }: Failo
     ...summariseMeasurements(
       FAULT,
       "ms",
-      incidents.flatMap(({ outage }) => (outage ? [outage.ms] : [])),
+      incidents.flatMap(({ outage }) => (outage ? [outage.durationMs] : [])),
     ),
     ...summariseMeasurements(
       `${FAULT}, each writer`,
       "ms",
-      incidents.flatMap(({ perWriter }) => perWriter),
+      incidents.flatMap(({ writerGapsMs }) => writerGapsMs),
     ),
     ...summariseMeasurements(
       "healthy again",
       "ms",
-      incidents.map(({ wholeAfterMs }) => wholeAfterMs),
+      incidents.map(({ healthyAfterMs }) => healthyAfterMs),
     ),
   ];
   const path = writeBenchmarkResult({

@@ -23,7 +23,7 @@ interface CreationTimes {
   /** Time until `kubectl wait --for=condition=Ready` would return. */
   readonly readyMs: number;
   /** Time until every pod is also Ready and both Services have the correct endpoints. */
-  readonly wholeMs: number;
+  readonly healthyMs: number;
 }
 
 async function main(): Promise<void> {
@@ -44,7 +44,7 @@ async function main(): Promise<void> {
       ...summariseMeasurements(
         "apply to healthy",
         "ms",
-        times.map(({ wholeMs }) => wholeMs),
+        times.map(({ healthyMs }) => healthyMs),
       ),
     ],
     lost: 0,
@@ -62,7 +62,7 @@ async function measureCreation(ref: ClusterRef): Promise<CreationTimes> {
   try {
     const from = Date.now();
     await applyExampleCluster(ref.namespace);
-    const ready = waitFor("the Ready condition", { deadlineMs: 180_000, everyMs: 100 }, async () => {
+    const ready = waitFor("the Ready condition", { deadlineMs: 180_000, intervalMs: 100 }, async () => {
       const condition = (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "Ready");
       return condition?.status === "True"
         ? { value: Date.now() - from }
@@ -70,12 +70,12 @@ async function measureCreation(ref: ClusterRef): Promise<CreationTimes> {
     });
     const healthy = waitForHealthyCluster(ref, {
       deadlineMs: 180_000,
-      onView: createClusterProgressPrinter((line) => printProgressLine(styleDim(line))),
+      onSnapshot: createClusterProgressPrinter((line) => printProgressLine(styleDim(line))),
     });
     const [readyMs] = await Promise.all([ready, healthy]);
-    const times = { readyMs, wholeMs: Date.now() - from };
+    const times = { readyMs, healthyMs: Date.now() - from };
     printCompletedStep(
-      `${ref.namespace}: Ready after ${formatMsAsSeconds(times.readyMs)}, healthy after ${formatMsAsSeconds(times.wholeMs)}`,
+      `${ref.namespace}: Ready after ${formatMsAsSeconds(times.readyMs)}, healthy after ${formatMsAsSeconds(times.healthyMs)}`,
     );
     return times;
   } finally {

@@ -42,36 +42,36 @@ const WRITERS = 8;
 const DEFAULT_SCENARIOS = "mysqld-sigkill-8-writers,node-lost,partition,switchover";
 
 interface FailoverResults {
-  readonly gaps: Map<string, number[]>;
-  readonly lost: Map<string, number[]>;
-  readonly wrong: { divergent: number; falseFailovers: number };
+  readonly outagesMs: Map<string, number[]>;
+  readonly lostRows: Map<string, number[]>;
+  readonly anomalies: { divergent: number; falseFailovers: number };
 }
 
 async function main(): Promise<void> {
   const [, , benchmark] = process.argv;
   const rows = parseScenarioSelection(process.env["FORM_ROWS"] ?? DEFAULT_SCENARIOS);
-  const [n, rounds, ms] = [
+  const [n, rounds, durationMs] = [
     readPositiveNumberFromEnv("FORM_N", 5),
     readPositiveNumberFromEnv("ROUNDS", 5),
     readPositiveNumberFromEnv("MS", 4_000),
   ];
   const incidents = Array.from({ length: readPositiveNumberFromEnv("FORM_REPEAT", 1) }, () => rows).flat();
-  const draw = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
+  const random = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
   await ensureInstalledInSandbox(runTimedStep);
   const clusters = await TopologyVariantClusters.start();
-  const found: FailoverResults = {
-    gaps: new Map(),
-    lost: new Map(),
-    wrong: { divergent: 0, falseFailovers: 0 },
+  const results: FailoverResults = {
+    outagesMs: new Map(),
+    lostRows: new Map(),
+    anomalies: { divergent: 0, falseFailovers: 0 },
   };
   try {
-    if (benchmark !== "failover") publishCost(await measureLoad(clusters, { rounds, ms }));
+    if (benchmark !== "failover") publishCost(await measureLoad(clusters, { rounds, durationMs }));
     for (const [at, [round, variant]] of scheduleRounds(benchmark === "cost" ? 0 : n).entries()) {
       printProgressLine(`round ${round + 1}: ${variant}`);
-      const door = await clusters.applyVariant(variant);
-      for (const name of incidents) await runAndRecordTrial(variant, name, { door, draw, found });
+      const target = await clusters.applyVariant(variant);
+      for (const name of incidents) await runAndRecordTrial(variant, name, { target, random, results });
       // Publishes after each complete round, so that an interrupted run keeps its results.
-      if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(found, rows);
+      if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(results, rows);
     }
   } finally {
     await runTimedStep("deleting the clusters", () => clusters.remove());
@@ -88,22 +88,22 @@ const scheduleRounds = (rounds: number): readonly (readonly [number, TopologyVar
 
 async function measureLoad(
   clusters: TopologyVariantClusters,
-  { rounds, ms }: { readonly rounds: number; readonly ms: number },
+  { rounds, durationMs }: { readonly rounds: number; readonly durationMs: number },
 ): Promise<Map<TopologyVariant, number[]>> {
   const perSecond = new Map<TopologyVariant, number[]>();
   const loader = new WriteLoadProcess();
   try {
     for (const [round, variant] of scheduleRounds(rounds)) {
       const { subject, clients } = await clusters.applyVariant(variant);
-      const found = await loader.load({
+      const found = await loader.runLoad({
         ...subject.target,
         port: clients.port,
         writers: WRITERS,
-        warmMs: 1_000,
-        ms,
+        warmUpMs: 1_000,
+        durationMs,
       });
-      printProgressLine(`round ${round + 1}: ${variant}: ${found.perSecond} commits per second`);
-      appendValue(perSecond, variant, found.perSecond);
+      printProgressLine(`round ${round + 1}: ${variant}: ${found.commitsPerSecond} commits per second`);
+      appendValue(perSecond, variant, found.commitsPerSecond);
       await sleep(1_500);
     }
   } finally {
@@ -120,24 +120,33 @@ async function runAndRecordTrial(
   variant: TopologyVariant,
   name: FailoverScenarioName,
   {
-    door,
-    draw,
-    found,
-  }: { readonly door: ClusterWithClients; readonly draw: () => number; readonly found: FailoverResults },
+    target,
+    random,
+    results,
+  }: {
+    readonly target: ClusterWithClients;
+    readonly random: () => number;
+    readonly results: FailoverResults;
+  },
 ): Promise<void> {
   const key = `${variant}, ${name}`;
   try {
-    const { raw } = await runFailoverTrial({ row: name, ...door, draw, commit: describeCurrentCommit() });
-    printProgressLine(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
-    printProgressLine(`  phases in ms: ${JSON.stringify(raw.phasesMs ?? {})}`);
-    if (raw.outageMs !== undefined) appendValue(found.gaps, key, raw.outageMs);
-    appendValue(found.lost, key, raw.lost);
-    found.wrong.divergent += raw.divergent;
-    found.wrong.falseFailovers += raw.falseFailovers;
+    const { record } = await runFailoverTrial({
+      scenario: name,
+      ...target,
+      random,
+      commit: describeCurrentCommit(),
+    });
+    printProgressLine(`${key}: ${record.outageMs} ms, ${record.lost} of ${record.acknowledged} rows lost`);
+    printProgressLine(`  phases in ms: ${JSON.stringify(record.phasesMs ?? {})}`);
+    if (record.outageMs !== undefined) appendValue(results.outagesMs, key, record.outageMs);
+    appendValue(results.lostRows, key, record.lost);
+    results.anomalies.divergent += record.divergent;
+    results.anomalies.falseFailovers += record.falseFailovers;
   } catch (cause) {
     printProgressLine(`${key}: failed: ${getFirstErrorLine(cause)}`);
     process.exitCode = 1;
-    await door.subject.repair();
+    await target.subject.repair();
   }
 }
 
@@ -155,22 +164,22 @@ function publishCost(perSecond: ReadonlyMap<TopologyVariant, readonly number[]>)
 }
 
 function publishDowntime(
-  { gaps, lost, wrong }: FailoverResults,
+  { outagesMs, lostRows, anomalies }: FailoverResults,
   names: readonly FailoverScenarioName[],
 ): void {
   const listKeys = (variant: TopologyVariant): string[] => names.map((name) => `${variant}, ${name}`);
   const rows = TOPOLOGY_VARIANTS.flatMap(listKeys).flatMap((key) => [
-    ...summariseMeasurements(key, "ms", gaps.get(key) ?? []),
-    ...summariseMeasurements(`${key}: acknowledged and lost`, "rows", lost.get(key) ?? []),
+    ...summariseMeasurements(key, "ms", outagesMs.get(key) ?? []),
+    ...summariseMeasurements(`${key}: acknowledged and lost`, "rows", lostRows.get(key) ?? []),
   ]);
   const losslessKeys = TOPOLOGY_VARIANTS.filter((variant) => variant !== "async").flatMap(listKeys);
-  const unexpectedlyLost = losslessKeys.flatMap((key) => lost.get(key) ?? []).reduce((a, b) => a + b, 0);
+  const unexpectedlyLost = losslessKeys.flatMap((key) => lostRows.get(key) ?? []).reduce((a, b) => a + b, 0);
   publish({
     name: "topologies-failover",
     rows,
-    faults: [...lost.values()].flat().length,
+    faults: [...lostRows.values()].flat().length,
     lost: unexpectedlyLost,
-    ...wrong,
+    ...anomalies,
   });
   if (unexpectedlyLost > 0)
     throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");

@@ -18,7 +18,7 @@ import { ENDPOINT_SETTLE_MS } from "./trials/trial";
 
 const GROUP_CLUSTER: ClusterRef = { namespace: "bench-porpoise-group", name: "shop" };
 const WITNESS_CLUSTER: ClusterRef = { namespace: "bench-porpoise-witness", name: "shop" };
-const WAIT_OPTIONS = { deadlineMs: 240_000, everyMs: 500 };
+const WAIT_OPTIONS = { deadlineMs: 240_000, intervalMs: 500 };
 
 const SPECS = {
   raft: { topology: "raft" },

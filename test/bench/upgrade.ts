@@ -126,15 +126,14 @@ async function startProxiedWriters(): Promise<WriteLoadGenerator> {
 }
 
 function checkProxies(rollout: ProxyRolloutStats, gapMs: number | undefined): void {
-  const { replaced, drained, fewestServing, mostTerminating } = rollout;
+  const { replacedPods, drainedPods, minServing, maxTerminating } = rollout;
   printProgressLine(
-    `proxy pods: ${replaced} replaced, ${drained} drained, at most ${mostTerminating} at a time`,
+    `proxy pods: ${replacedPods} replaced, ${drainedPods} drained, at most ${maxTerminating} at a time`,
   );
-  printProgressLine(`at least ${fewestServing} proxy pods ready; longest write gap through them ${gapMs} ms`);
-  if (fewestServing < PROXIES)
-    throw new Error("a proxy pod stopped serving before its replacement was ready");
-  if (mostTerminating > 1) throw new Error("several proxy pods were terminated at the same time");
-  if (drained < replaced) throw new Error("a proxy pod was replaced without draining");
+  printProgressLine(`at least ${minServing} proxy pods ready; longest write gap through them ${gapMs} ms`);
+  if (minServing < PROXIES) throw new Error("a proxy pod stopped serving before its replacement was ready");
+  if (maxTerminating > 1) throw new Error("several proxy pods were terminated at the same time");
+  if (drainedPods < replacedPods) throw new Error("a proxy pod was replaced without draining");
   if (gapMs === undefined || gapMs > MAX_WRITE_GAP_MS)
     throw new Error(`writes through the proxies stalled for more than ${MAX_WRITE_GAP_MS} ms`);
 }
@@ -171,14 +170,16 @@ async function upgradeAndVerify(hasProxy: boolean): Promise<void> {
   printProgressLine(`before: ${before}`);
   printProgressLine(`after:  ${after}`);
   printProgressLine(
-    `longest write gap ${gap?.ms} ms; admission requests answered: ${admissionResults.answered}`,
+    `longest write gap ${gap?.durationMs} ms; admission requests answered: ${admissionResults.expectedCount}`,
   );
-  if (proxied) checkProxies(rollout, findLongestWriteGap(proxied.entries(), period)?.ms);
-  if (admissionResults.refused.length > 0)
-    throw new Error(`an admission request failed during the upgrade: ${admissionResults.refused[0]}`);
+  if (proxied) checkProxies(rollout, findLongestWriteGap(proxied.entries(), period)?.durationMs);
+  if (admissionResults.unexpectedResponses.length > 0)
+    throw new Error(
+      `an admission request failed during the upgrade: ${admissionResults.unexpectedResponses[0]}`,
+    );
   if (after !== before)
     throw new Error("the upgrade replaced a pod, restarted a process or caused an election");
-  if (gap === undefined || gap.ms > MAX_WRITE_GAP_MS)
+  if (gap === undefined || gap.durationMs > MAX_WRITE_GAP_MS)
     throw new Error(`writes stalled for more than ${MAX_WRITE_GAP_MS} ms during the upgrade`);
   const dataCheck = await checkDataConsistency(
     CLUSTER,

@@ -30,7 +30,7 @@ let openWatchCount: number;
 
 beforeAll(async () => {
   installation = await TestInstallation.start(CLUSTERS, {
-    through: async (api) => {
+    startProxy: async (api) => {
       proxy = await ChaosProxy.start(api);
       return proxy.url;
     },
@@ -43,7 +43,7 @@ afterAll(async () => {
 });
 
 beforeEach(() => {
-  proxy.fault = () => undefined;
+  proxy.chooseFault = () => undefined;
   proxy.setOffline(false);
 });
 
@@ -81,15 +81,15 @@ test("creates clusters while one in eight API requests fails", LONG_TIMEOUT, asy
     { delayMs: 1_500 },
     { cut: true },
   ];
-  proxy.fault = ({ ours, watch }) => {
-    if (!ours || watch || next() > 0.125) return undefined;
+  proxy.chooseFault = ({ isFromController, isWatch }) => {
+    if (!isFromController || isWatch || next() > 0.125) return undefined;
     return faults[Math.floor(next() * faults.length)];
   };
   for (let index = 0; index < CLUSTERS; index++) await installation.kube.create(buildNumberedCluster(index));
   await waitForAllReady();
-  const faulted = proxy.asked.filter(({ fault }) => fault !== undefined);
+  const faulted = proxy.requests.filter(({ fault }) => fault !== undefined);
   expect(faulted.length).toBeGreaterThan(CLUSTERS * 5);
-  proxy.fault = () => undefined;
+  proxy.chooseFault = () => undefined;
   await waitForAllReady();
   openWatchCount = proxy.controllerWatchCount;
   expect(openWatchCount).toBeGreaterThan(10);
@@ -115,14 +115,16 @@ test("reopens dropped watches and sees a change made in the meantime", LONG_TIME
     25_000,
   );
   await waitForAllReady();
-  const opened = proxy.listControllerRequests(since).filter(({ watch }) => watch);
+  const opened = proxy.listControllerRequests(since).filter(({ isWatch }) => isWatch);
   expect(opened.length).toBeLessThan(60);
 });
 
 test("sends no request before the Retry-After delay has passed", LONG_TIMEOUT, async () => {
   const from = Date.now();
-  proxy.fault = ({ ours, watch }) =>
-    ours && !watch && Date.now() < from + 6_000 ? { status: 429, retryAfterSeconds: 3 } : undefined;
+  proxy.chooseFault = ({ isFromController, isWatch }) =>
+    isFromController && !isWatch && Date.now() < from + 6_000
+      ? { status: 429, retryAfterSeconds: 3 }
+      : undefined;
   for (let index = 0; index < CLUSTERS; index++)
     await patchClusterSpec(index, { failover: { electionTimeout: "3s" } });
   await sleep(6_000);
@@ -130,16 +132,16 @@ test("sends no request before the Retry-After delay has passed", LONG_TIMEOUT, a
   expect(refused.length).toBeGreaterThan(0);
   // Concurrent requests are tried at most three times in six seconds. A busy loop would send hundreds.
   expect(refused.length).toBeLessThan(100);
-  const first = refused[0].at;
-  const early = refused.filter(({ at }) => at > first + 1_000 && at < first + 2_900);
+  const first = refused[0].receivedAt;
+  const early = refused.filter(({ receivedAt }) => receivedAt > first + 1_000 && receivedAt < first + 2_900);
   expect(early).toEqual([]);
   await waitForAllReady();
-  proxy.fault = () => undefined;
+  proxy.chooseFault = () => undefined;
 });
 
 test("backs off during an API server outage and catches up afterwards", LONG_TIMEOUT, async () => {
-  const pid = installation.module.controller?.pid;
-  const before = proxy.refused;
+  const pid = installation.operator.controller?.pid;
+  const before = proxy.refusedConnections;
   proxy.setOffline(true);
   await patchClusterSpec(1, { failover: { electionTimeout: "4s" } });
   await patchClusterSpec(2, { instances: 5 });
@@ -150,7 +152,7 @@ test("backs off during an API server outage and catches up afterwards", LONG_TIM
     name: resourceNames.replicasService(getNumberedClusterName(3)),
   });
   await sleep(OUTAGE_MS);
-  expect((proxy.refused - before) / (OUTAGE_MS / 1_000)).toBeLessThan(20);
+  expect((proxy.refusedConnections - before) / (OUTAGE_MS / 1_000)).toBeLessThan(20);
   expect((await readCluster(1)).status?.observedGeneration).not.toBe(
     (await readCluster(1)).metadata.generation,
   );
@@ -162,8 +164,8 @@ test("backs off during an API server outage and catches up afterwards", LONG_TIM
     async () => (await countObjects("Service", "v1", 3)) === 4,
   );
   expect(await countObjects("StatefulSet", "apps/v1", 2)).toBe(5);
-  expect(installation.module.controller?.getExitStatus()).toBeUndefined();
-  expect(installation.module.controller?.pid).toBe(pid);
+  expect(installation.operator.controller?.getExitStatus()).toBeUndefined();
+  expect(installation.operator.controller?.pid).toBe(pid);
   // Failed reconciles are retried within a minute, or by the next resync, which visits every cluster within
   // 24 s.
   const isSweep = ({ path }: ProxiedRequest): boolean =>
@@ -183,7 +185,10 @@ test("becomes idle after the faults, with no object lost or duplicated", LONG_TI
   const requests = proxy.listControllerRequests(since);
   const calls = requests.map(({ method, path }) => `${method} ${path}`);
   const twice = calls.filter((call, index) => calls.indexOf(call) !== index);
-  expect(twice, requests.map(({ at }, index) => `${at - since} ms: ${calls[index]}`).join("\n")).toEqual([]);
+  expect(
+    twice,
+    requests.map(({ receivedAt }, index) => `${receivedAt - since} ms: ${calls[index]}`).join("\n"),
+  ).toEqual([]);
   const after = new Map(
     (await installation.listClusters()).map((one) => [one.metadata.name, one.status?.clusterId]),
   );

@@ -13,21 +13,21 @@ export type ApiRequestFault =
   | { readonly cut: true };
 
 export interface ProxiedRequest {
-  readonly at: number;
+  readonly receivedAt: number;
   readonly method: string;
   readonly path: string;
-  readonly watch: boolean;
+  readonly isWatch: boolean;
   /** True if the request came from the controller's Kubernetes client rather than Pepr's. */
-  readonly ours: boolean;
+  readonly isFromController: boolean;
   readonly fault?: ApiRequestFault;
 }
 
 export class ChaosProxy {
   /** Chooses the fault for a request, or returns undefined to forward it unchanged. */
-  fault: (request: Omit<ProxiedRequest, "fault">) => ApiRequestFault | undefined = () => undefined;
-  readonly asked: ProxiedRequest[] = [];
+  chooseFault: (request: Omit<ProxiedRequest, "fault">) => ApiRequestFault | undefined = () => undefined;
+  readonly requests: ProxiedRequest[] = [];
   /** The number of connections refused during simulated outages. */
-  refused = 0;
+  refusedConnections = 0;
   private isOffline = false;
   private readonly sockets = new Set<Socket>();
   /** Maps each open watch to whether it belongs to the controller's client. */
@@ -75,12 +75,14 @@ export class ChaosProxy {
 
   /** The number of watches that the controller's client has open. */
   get controllerWatchCount(): number {
-    return [...this.watches.values()].filter((ours) => ours).length;
+    return [...this.watches.values()].filter((isFromController) => isFromController).length;
   }
 
   /** Returns the requests of the controller's client since a time (epoch ms). */
   listControllerRequests(since: number): ProxiedRequest[] {
-    return this.asked.filter(({ at, ours }) => ours && at >= since);
+    return this.requests.filter(
+      ({ receivedAt, isFromController }) => isFromController && receivedAt >= since,
+    );
   }
 
   close(): void {
@@ -91,7 +93,7 @@ export class ChaosProxy {
 
   private handleConnection(socket: Socket): void {
     if (this.isOffline) {
-      this.refused += 1;
+      this.refusedConnections += 1;
       socket.destroy();
       return;
     }
@@ -103,14 +105,14 @@ export class ChaosProxy {
   private handle(incoming: IncomingMessage, response: ServerResponse): void {
     const { method = "", url = "" } = incoming;
     const seen = {
-      at: Date.now(),
+      receivedAt: Date.now(),
       method,
       path: url,
-      watch: /[?&]watch=(true|1)/.test(url),
-      ours: incoming.headers["user-agent"] === "porpoise",
+      isWatch: /[?&]watch=(true|1)/.test(url),
+      isFromController: incoming.headers["user-agent"] === "porpoise",
     };
-    const fault = this.fault(seen);
-    this.asked.push({ ...seen, ...(fault && { fault }) });
+    const fault = this.chooseFault(seen);
+    this.requests.push({ ...seen, ...(fault && { fault }) });
     incoming.on("error", () => response.destroy());
     if (fault && "cut" in fault) response.destroy();
     else if (fault && "status" in fault) sendErrorStatus(incoming, response, fault);
@@ -120,7 +122,7 @@ export class ChaosProxy {
   private forward(
     incoming: IncomingMessage,
     response: ServerResponse,
-    { watch, ours }: Pick<ProxiedRequest, "watch" | "ours">,
+    { isWatch, isFromController }: Pick<ProxiedRequest, "isWatch" | "isFromController">,
   ): void {
     const { hostname, port } = this.target;
     const headers = { ...incoming.headers, host: this.target.host };
@@ -139,7 +141,7 @@ export class ChaosProxy {
       upstreamResponse.pipe(response);
     });
     forwarded.on("error", () => response.destroy());
-    if (watch) this.watches.set(response, ours);
+    if (isWatch) this.watches.set(response, isFromController);
     response.on("close", () => {
       this.watches.delete(response);
       forwarded.destroy();

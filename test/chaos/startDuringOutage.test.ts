@@ -24,14 +24,14 @@ afterEach(async () => {
 });
 
 test.each([
-  ["the controller", { controller: true }],
-  ["admission", { webhooks: true }],
+  ["the controller", { startsController: true }],
+  ["admission", { startsWebhooks: true }],
 ])("%s starts during an API server outage and serves without a restart", async (_which, parts) => {
   proxy.setOffline(true);
   const back = setTimeout(() => proxy.setOffline(false), OUTAGE_MS);
   // This returns once Pepr has read its store. Until then, Pepr's port responds with 404.
-  porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, server: proxy.url });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, serverUrl: proxy.url });
   clearTimeout(back);
-  expect(proxy.refused).toBeGreaterThan(0);
+  expect(proxy.refusedConnections).toBeGreaterThan(0);
   expect((porpoise.controller ?? porpoise.admission)?.getExitStatus()).toBeUndefined();
 });

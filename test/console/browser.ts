@@ -8,8 +8,10 @@ const NAMES = ["chromium", "chromium-browser", "google-chrome"];
 function findBrowserExecutable(): string {
   const named = process.env["PORPOISE_BROWSER"];
   if (named !== undefined) return named;
-  const places = (process.env["PATH"] ?? "").split(delimiter);
-  const found = places.flatMap((place) => NAMES.map((name) => join(place, name))).find(isExecutable);
+  const directories = (process.env["PATH"] ?? "").split(delimiter);
+  const found = directories
+    .flatMap((directory) => NAMES.map((name) => join(directory, name)))
+    .find(isExecutable);
   if (found !== undefined) return found;
   throw new Error(
     "Chromium was not found. Run apt-get install chromium, or set PORPOISE_BROWSER to its path",

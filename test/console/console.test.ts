@@ -22,7 +22,7 @@ afterAll(() => browser?.close());
 let session: ConsoleBrowserSession;
 afterEach(async () => {
   await session.close();
-  expect(session.complaints).toEqual([]);
+  expect(session.browserErrors).toEqual([]);
 });
 
 const DESKTOP: BrowserDisplayOptions = { width: 1180, colorScheme: "light" };
@@ -47,9 +47,9 @@ describe.each<readonly [string, BrowserDisplayOptions]>([
   ["dark theme on a desktop", { ...DESKTOP, colorScheme: "dark" }],
   ["light theme on a phone", { ...PHONE, colorScheme: "light" }],
   ["dark theme on a phone", PHONE],
-])("%s", (_, look) => {
+])("%s", (_, display) => {
   test("every page has enough contrast, fits the viewport and labels its controls", async () => {
-    session = await openConsoleSession(browser, look);
+    session = await openConsoleSession(browser, display);
     const { page } = session;
     for (const [route, text] of PAGES) {
       await session.navigate(route);
@@ -68,17 +68,20 @@ test("the cluster page's layout does not shift while it loads", async () => {
   session = await openConsoleSession(browser, DESKTOP);
   const { page } = session;
   await page.addInitScript(() => {
-    const seen = window as unknown as { moved: number };
-    seen.moved = 0;
+    const seen = window as unknown as { layoutShift: number };
+    seen.layoutShift = 0;
     new PerformanceObserver((list) => {
-      for (const entry of list.getEntries()) seen.moved += (entry as unknown as { value: number }).value;
+      for (const entry of list.getEntries())
+        seen.layoutShift += (entry as unknown as { value: number }).value;
     }).observe({ type: "layout-shift", buffered: true });
   });
   await session.navigate(SHOP);
   await page.reload();
   await page.getByText("Commits per second").waitFor();
   await page.waitForFunction(() => /\d/.test(document.querySelector(".curve strong")?.textContent ?? ""));
-  expect(await page.evaluate(() => (window as unknown as { moved: number }).moved)).toBeLessThan(0.05);
+  expect(await page.evaluate(() => (window as unknown as { layoutShift: number }).layoutShift)).toBeLessThan(
+    0.05,
+  );
 });
 
 test("the cluster page shows the version and address without scrolling, and labels bars and axes", async () => {
@@ -112,12 +115,12 @@ test.each([
   ["2026-11-20 08:15:00 Europe/Berlin", "2026-11-20T07:15:00Z"],
 ])("the target time %s means %s, whatever the browser's time zone", async (typed, time) => {
   session = await openConsoleSession(browser, { ...DESKTOP, timezoneId: "Asia/Tokyo" });
-  const { page, company } = session;
+  const { page, api } = session;
   await session.navigate(`${SHOP}/restore`);
   await page.getByLabel("Target time").fill(typed);
   await page.getByRole("button", { name: "Restore" }).click();
   await page.getByText("In progress").waitFor();
-  expect(company.find("MySQLCluster retail/shop-restored")).toMatchObject({
+  expect(api.find("MySQLCluster retail/shop-restored")).toMatchObject({
     spec: { bootstrap: { restore: { to: { time } } } },
   });
 });
@@ -140,7 +143,7 @@ test("the sessions and the most expensive queries load on request", async () => 
 /** Browsers treat a page on another port of this machine as same-site. */
 test("a page on another port can neither read nor write, even if it knows the console's URL", async () => {
   session = await openConsoleSession(browser, DESKTOP);
-  const { page, company } = session;
+  const { page, api } = session;
   await page.getByText("storefront").waitFor();
   const consoleUrl = page.url().replace(/#.*/, "");
   const other = createServer(
@@ -164,7 +167,7 @@ test("a page on another port can neither read nor write, even if it knows the co
     { url: consoleUrl, body: JSON.stringify(request) },
   );
   expect(received).toBe("nothing");
-  expect(company.asked.filter((one) => one.startsWith("create"))).toEqual([]);
+  expect(api.requests.filter((one) => one.startsWith("create"))).toEqual([]);
   other.close();
   other.closeAllConnections();
 });
@@ -186,7 +189,7 @@ async function tabTo(page: Page, name: string): Promise<void> {
 describe("a user with full permissions", () => {
   test("completes a switchover using only the keyboard", async () => {
     session = await openConsoleSession(browser, DESKTOP);
-    const { page, company } = session;
+    const { page, api } = session;
     await page.getByText("storefront").waitFor();
     await tabTo(page, "shop");
     await page.keyboard.press("Enter");
@@ -202,12 +205,12 @@ describe("a user with full permissions", () => {
     await page.keyboard.press("Enter");
     await page.getByText("In progress").waitFor();
     await page.getByText("shop-1 -> shop-2 in term 13").waitFor();
-    expect(company.all("MySQLOperation")).toHaveLength(2);
+    expect(api.all("MySQLOperation")).toHaveLength(2);
   });
 
   test("creates a cluster", async () => {
     session = await openConsoleSession(browser, PHONE);
-    const { page, company } = session;
+    const { page, api } = session;
     await page.getByRole("link", { name: "New cluster" }).click();
     await page.getByLabel("Cluster name").fill("shop");
     await page.getByRole("alert").getByText("already exists").waitFor();
@@ -217,14 +220,14 @@ describe("a user with full permissions", () => {
     await page.getByText("add: ledger-0, ledger-1, ledger-2").waitFor();
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByText("In progress").waitFor();
-    expect(company.find("MySQLCluster retail/ledger")).toMatchObject({
+    expect(api.find("MySQLCluster retail/ledger")).toMatchObject({
       spec: { storage: { size: "200Gi" } },
     });
   });
 
   test("edits a cluster and sees which changes need a restart", async () => {
     session = await openConsoleSession(browser, DESKTOP);
-    const { page, company } = session;
+    const { page, api } = session;
     await session.navigate(`${SHOP}/change`);
     await page.getByLabel("Volume size per instance").fill("1Gi");
     await page.getByText(/volumes cannot shrink/).waitFor();
@@ -235,26 +238,26 @@ describe("a user with full permissions", () => {
     await page.getByText(/^restart: /).waitFor();
     await page.getByRole("button", { name: "Apply the change" }).click();
     await page.getByText("Commits per second").waitFor();
-    expect(company.find("MySQLCluster retail/shop")).toMatchObject({
+    expect(api.find("MySQLCluster retail/shop")).toMatchObject({
       spec: { config: { max_connections: 800 }, resources: { requests: { memory: "4Gi" } } },
     });
   });
 
   test("takes a logical backup of two databases", async () => {
     session = await openConsoleSession(browser, PHONE);
-    const { page, company } = session;
+    const { page, api } = session;
     await session.navigate(`${SHOP}/backup`);
     await page.getByLabel(/^Logical backup/).check();
     await page.getByRole("textbox", { name: "Databases" }).fill("orders, customers");
     await page.getByText("- customers").waitFor();
     await page.getByRole("button", { name: "Back up now" }).click();
     await page.getByText("In progress").waitFor();
-    expect(company.all("MySQLBackup").at(-1)).toMatchObject({ spec: { databases: ["orders", "customers"] } });
+    expect(api.all("MySQLBackup").at(-1)).toMatchObject({ spec: { databases: ["orders", "customers"] } });
   });
 
   test("restores a time from the recovery window into a new cluster", async () => {
     session = await openConsoleSession(browser, DESKTOP);
-    const { page, company } = session;
+    const { page, api } = session;
     await session.navigate(SHOP);
     const bar = page.getByLabel("Point in time to restore");
     await bar.click({ position: { x: 400, y: 15 } });
@@ -265,12 +268,12 @@ describe("a user with full permissions", () => {
     await page.getByText(/is restored from backup nightly-202611/).waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("In progress").waitFor();
-    expect(company.find("MySQLCluster retail/shop-restored")).toBeDefined();
+    expect(api.find("MySQLCluster retail/shop-restored")).toBeDefined();
   });
 
   test("confirms an in-place restore and reverts it", async () => {
     session = await openConsoleSession(browser, DESKTOP);
-    const { page, company } = session;
+    const { page, api } = session;
     await session.navigate(`${SHOP}/restore`);
     await page.getByLabel(/^In place, replacing/).check();
     await page.getByText("Type shop to confirm that").waitFor();
@@ -279,20 +282,20 @@ describe("a user with full permissions", () => {
     await page.getByText("kind: MySQLRestore").waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("In progress").waitFor();
-    const [made] = company.all("MySQLRestore");
-    company.put({ ...made, status: { phase: "AwaitingConclusion", restoredTo: "then" } } as never);
+    const [restore] = api.all("MySQLRestore");
+    api.put({ ...restore, status: { phase: "AwaitingConclusion", restoredTo: "then" } } as never);
     await page.getByRole("link", { name: "Revert to the previous data" }).click();
     await page.getByText("conclude: revert").waitFor();
     await page.getByRole("button", { name: "Revert the restore" }).click();
     await page.getByText("Concluding").waitFor();
-    expect(company.all("MySQLRestore")).toMatchObject([{ spec: { conclude: "revert" } }]);
+    expect(api.all("MySQLRestore")).toMatchObject([{ spec: { conclude: "revert" } }]);
   });
 });
 
 describe("with limited permissions", () => {
   test("a tenant sees the cluster page with notices about what is missing", async () => {
     session = await openConsoleSession(browser, DESKTOP);
-    session.company.mayDo = loadTenantPermissions();
+    session.api.isAllowed = loadTenantPermissions();
     const { page } = session;
     await session.navigate(SHOP);
     await page.getByText("You do not have permission to get pods/proxy").waitFor();
@@ -302,7 +305,7 @@ describe("with limited permissions", () => {
 
   test("a read-only user learns what is hidden and whom to ask for permission", async () => {
     session = await openConsoleSession(browser, PHONE);
-    session.company.mayDo = allowOnlyClusterReads;
+    session.api.isAllowed = allowOnlyClusterReads;
     const { page } = session;
     await session.navigate(SHOP);
     await page.getByText(/Not shown\. operations: you do not have permission/).waitFor();

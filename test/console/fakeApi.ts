@@ -19,7 +19,7 @@ export const FIXTURE_START_TIME_MS = Date.parse("2026-11-21T12:00:00Z");
 const DAY = 86_400_000;
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
-const cost = (text: string, figures: Partial<StatementCost>): StatementCost => ({
+const cost = (text: string, overrides: Partial<StatementCost>): StatementCost => ({
   digest: text,
   database: "shop",
   text,
@@ -29,7 +29,7 @@ const cost = (text: string, figures: Partial<StatementCost>): StatementCost => (
   rowsExamined: 0,
   rowsSent: 0,
   errors: 0,
-  ...figures,
+  ...overrides,
 });
 const STATEMENTS = [
   cost("SELECT * FROM `orders` WHERE `customer` = ?", { count: 12_310, seconds: 1_204, rowsExamined: 5e9 }),
@@ -40,9 +40,9 @@ const AGENT = /\/namespaces\/(.*)\/pods\/(.*)-0:8080\/proxy\/status$/;
 
 /** Also serves the agents' endpoints through the pod proxy, if the user has permission. */
 export class FakeConsoleKubeApi extends FakeCliKubeApi {
-  private readonly beganMs = Date.now();
+  private readonly startedAtMs = Date.now();
   /** Simulated time, which is added to the real elapsed time. */
-  passedMs = 0;
+  simulatedElapsedMs = 0;
 
   constructor() {
     super();
@@ -53,21 +53,21 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
     for (let day = 1; day < 8; day += 1) this.put(buildNightlyBackup(FIXTURE_START_TIME_MS - day * DAY));
     this.put(switchover);
     this.put(STANDARD);
-    const trouble = loadFixture("degraded.yaml").cluster;
-    this.put(copyCluster(trouble, "web", "storefront"));
+    const degraded = loadFixture("degraded.yaml").cluster;
+    this.put(copyCluster(degraded, "web", "storefront"));
   }
 
-  nowMs = (): number => FIXTURE_START_TIME_MS + this.passedMs + Date.now() - this.beganMs;
+  nowMs = (): number => FIXTURE_START_TIME_MS + this.simulatedElapsedMs + Date.now() - this.startedAtMs;
 
   /** Returns the query statistics that the primary's agent would report. */
-  statements(): TopStatementsReport {
+  getTopStatements(): TopStatementsReport {
     const since = new Date(this.nowMs() - 3_540_000).toISOString();
     return { since, seconds: 1_700, statements: STATEMENTS };
   }
 
   /** Runs the real admission rules and emits their warnings. */
   private async admit(next: KubeObject, previous?: KubeObject): Promise<void> {
-    for (const warning of await runAdmissionRules(this, next, previous)) this.warned(warning);
+    for (const warning of await runAdmissionRules(this, next, previous)) this.onWarning(warning);
   }
 
   override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
@@ -86,7 +86,7 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
   override async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
     const before = await this.get<T>(ref);
     if (!before) throw new KubeError(404, "patch", "not found");
-    if (!this.mayDo("patch", formatRbacResource(ref))) return super.dryRunPatch(ref, change);
+    if (!this.isAllowed("patch", formatRbacResource(ref))) return super.dryRunPatch(ref, change);
     const next = applyJsonMergePatch(before, change) as T;
     await this.admit(next, before);
     return next;
@@ -109,7 +109,7 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
     return { ...found, status: { ...found.status, backup: { ...found.status.backup, restorableTo } } };
   }
 
-  override async text(path: string): Promise<string> {
+  override async readText(path: string): Promise<string> {
     await this.read(path.replace(/metrics$/, "status"));
     const seconds = Math.floor(this.nowMs() / 1_000);
     return [
@@ -122,7 +122,7 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
   override async read(path: string): Promise<unknown> {
     const [, namespace, name = ""] = AGENT.exec(path) ?? [];
     if (namespace === undefined) return super.read(path);
-    if (!this.mayDo("get", "pods/proxy"))
+    if (!this.isAllowed("get", "pods/proxy"))
       throw new KubeError(403, `read ${path}`, `pods "${name}-0" is forbidden: User "ann" cannot get it`);
     const cluster = this.find<MySQLCluster>(`MySQLCluster ${namespace}/${name.replace(/-\d+$/, "")}`);
     const member = cluster?.status?.members?.find((one) => one.name === name);

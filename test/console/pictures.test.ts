@@ -21,9 +21,9 @@ beforeAll(async () => {
 afterAll(() => browser?.close());
 
 /** Advances the page's clock and the fake API server's clock together. */
-async function fastForward(minutes: number, { page, company }: ConsoleBrowserSession): Promise<void> {
+async function fastForward(minutes: number, { page, api }: ConsoleBrowserSession): Promise<void> {
   for (let second = 0; second < minutes * 60; second += 2) {
-    company.passedMs += 2_000;
+    api.simulatedElapsedMs += 2_000;
     const answer = page.waitForResponse((response) => response.url().includes("api/live"));
     await page.clock.runFor(2_000);
     await answer;
@@ -33,48 +33,48 @@ async function fastForward(minutes: number, { page, company }: ConsoleBrowserSes
 interface Picture {
   readonly name: string;
   readonly route: string;
-  readonly look: BrowserDisplayOptions;
+  readonly display: BrowserDisplayOptions;
   /** The heading of the last section in the picture. Without it, the picture shows the whole page. */
   readonly lastSection?: string;
   /** The simulated time for which the page collects metrics before the screenshot. */
-  readonly minutes?: number;
-  readonly text: string;
+  readonly warmUpMinutes?: number;
+  readonly expectedText: string;
 }
 
 const PICTURES: readonly Picture[] = [
   {
     name: "cluster",
     route: SHOP,
-    look: { width: 1100, colorScheme: "light" },
+    display: { width: 1100, colorScheme: "light" },
     lastSection: "Recovery window",
-    minutes: 4,
-    text: "Commit latency",
+    warmUpMinutes: 4,
+    expectedText: "Commit latency",
   },
   {
     name: "restore",
     route: `${SHOP}/restore?at=2026-11-20T09:41:00Z`,
-    text: "is restored from backup",
-    look: { width: 1100, colorScheme: "light" },
+    expectedText: "is restored from backup",
+    display: { width: 1100, colorScheme: "light" },
   },
   {
     name: "phone",
     route: SHOP,
-    look: { width: 360, colorScheme: "dark" },
+    display: { width: 360, colorScheme: "dark" },
     lastSection: "Members",
-    text: "Commit latency",
+    expectedText: "Commit latency",
   },
 ];
 
 test.each(PICTURES)(
   "the $name screenshot is within the size limit",
-  async ({ name, route, look: how, lastSection, minutes = 0, text }) => {
+  async ({ name, route, display: how, lastSection, warmUpMinutes = 0, expectedText }) => {
     const session = await openConsoleSession(browser, how);
     const { page } = session;
-    if (minutes > 0) await page.clock.install();
+    if (warmUpMinutes > 0) await page.clock.install();
     await session.navigate(route);
     await page.reload();
-    await page.getByText(text).waitFor();
-    await fastForward(minutes, session);
+    await page.getByText(expectedText).waitFor();
+    await fastForward(warmUpMinutes, session);
     const picture = await takeScreenshot(page, lastSection);
     writeFileSync(join(FOLDER, `${name}.png`), picture);
     expect(picture.length).toBeLessThan(MAX_SCREENSHOT_BYTES);

@@ -75,7 +75,7 @@ async function takeBackup(name: string): Promise<void> {
       spec: { cluster: CLUSTER.name },
     },
   ]);
-  await waitFor(`backup ${name}`, { deadlineMs: STEP_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  await waitFor(`backup ${name}`, { deadlineMs: STEP_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const phase = await kubectl([
       "-n",
       namespace,
@@ -109,7 +109,7 @@ async function photographUnderLoad(page: Page): Promise<void> {
 
 /** Waits until the console would show a recovery window, and neither a problem nor work in progress. */
 const waitForNoProblems = (): Promise<void> =>
-  waitFor("a cluster without problems", { deadlineMs: STEP_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  waitFor("a cluster without problems", { deadlineMs: STEP_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const cluster = await readCluster(CLUSTER);
     if (cluster?.status?.backup?.restorableTo === undefined) return "there is no recovery window yet";
     const messages = [

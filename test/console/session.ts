@@ -19,10 +19,10 @@ export interface BrowserDisplayOptions {
 }
 
 export interface ConsoleBrowserSession {
-  readonly company: FakeConsoleKubeApi;
+  readonly api: FakeConsoleKubeApi;
   readonly page: Page;
   /** Script errors and error messages from the browser. */
-  readonly complaints: readonly string[];
+  readonly browserErrors: readonly string[];
   /** Opens a console page by its URL fragment. */
   navigate(route: string): Promise<void>;
   close(): Promise<void>;
@@ -31,18 +31,18 @@ export interface ConsoleBrowserSession {
 export async function openConsoleSession(
   browser: Browser,
   display: BrowserDisplayOptions,
-  company = new FakeConsoleKubeApi(),
+  api = new FakeConsoleKubeApi(),
 ): Promise<ConsoleBrowserSession> {
   const warnings = new AdmissionWarningCollector();
-  company.warned = warnings.onWarning;
-  const connection = { api: company, namespace: "retail", context: "test", contexts: ["test"] };
+  api.onWarning = warnings.onWarning;
+  const connection = { api, namespace: "retail", context: "test", contexts: ["test"] };
   const serving = await startConsole({
     connection,
     warnings,
-    only: undefined,
-    nowMs: company.nowMs,
+    onlyNamespace: undefined,
+    nowMs: api.nowMs,
     fetchSessions: async () => BLOCKED_ALTER,
-    fetchStatements: async () => company.statements(),
+    fetchStatements: async () => api.getTopStatements(),
   });
   const context = await browser.newContext({
     viewport: { width: display.width, height: 800 },
@@ -53,19 +53,19 @@ export async function openConsoleSession(
   });
   const page = await context.newPage();
   page.setDefaultTimeout(BROWSER_TIMEOUT_MS);
-  const complaints: string[] = [];
-  page.on("pageerror", ({ message }) => complaints.push(message));
+  const browserErrors: string[] = [];
+  page.on("pageerror", ({ message }) => browserErrors.push(message));
   page.on("console", (message) => {
     // The tests expect some 403 and 404 responses.
     const isRefusal = /status of (403|404)/.test(message.text());
-    if (message.type() === "error" && !isRefusal) complaints.push(message.text());
+    if (message.type() === "error" && !isRefusal) browserErrors.push(message.text());
   });
-  await page.goto(serving.opening);
+  await page.goto(serving.browserUrl);
   const root = page.url();
   return {
-    company,
+    api,
     page,
-    complaints,
+    browserErrors,
     navigate: async (route) => void (await page.goto(`${root}#/${route}`)),
     close: async () => {
       await context.close();
@@ -83,7 +83,7 @@ interface Role {
 }
 
 /** Allows the requests that examples/policies/tenant.yaml allows. */
-export function loadTenantPermissions(): FakeConsoleKubeApi["mayDo"] {
+export function loadTenantPermissions(): FakeConsoleKubeApi["isAllowed"] {
   const file = join(__dirname, "..", "..", "examples", "policies", "tenant.yaml");
   const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
   return (verb, resource) => {
@@ -97,5 +97,5 @@ export function loadTenantPermissions(): FakeConsoleKubeApi["mayDo"] {
   };
 }
 
-export const allowOnlyClusterReads: FakeConsoleKubeApi["mayDo"] = (verb, resource) =>
+export const allowOnlyClusterReads: FakeConsoleKubeApi["isAllowed"] = (verb, resource) =>
   resource === "porpoise.dev/mysqlclusters" && ["get", "list"].includes(verb);

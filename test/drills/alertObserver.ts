@@ -72,7 +72,7 @@ export class AlertObserver {
   }
 
   listNotifications(): readonly AlertNotification[] {
-    return this.monitoring.alertmanager.calls.filter(
+    return this.monitoring.alertmanager.notifications.filter(
       ({ labels, atMs }) => atMs >= this.startedAtMs && this.isInScope(labels),
     );
   }
@@ -81,7 +81,7 @@ export class AlertObserver {
   waitForExactly(expected: readonly string[], extraWaitMs = 0): Promise<readonly AlertmanagerAlert[]> {
     const wanted = [...expected].sort().join(", ");
     const delayMs = Math.max(0, ...expected.map(getShippedDelayMs)) / SHORTENING_FACTOR;
-    const options = { deadlineMs: DETECTION_TIMEOUT_MS + delayMs + extraWaitMs, everyMs: 1_000 };
+    const options = { deadlineMs: DETECTION_TIMEOUT_MS + delayMs + extraWaitMs, intervalMs: 1_000 };
     let mismatchedAtMs = Date.now();
     let lastState = "";
     return waitFor(`exactly the alerts [${wanted}]`, options, async () => {

@@ -80,7 +80,7 @@ export async function archiveAllCommits(
   afterwards?: () => Promise<unknown>,
 ): Promise<string> {
   await drill.stopWriter();
-  const { written } = drill;
+  const { writerLogs } = drill;
   const time = new Date().toISOString();
   await afterwards?.();
   const untilMs = Date.now();
@@ -91,6 +91,6 @@ export async function archiveAllCommits(
     return Date.parse(restorableTo) > untilMs || `restorableTo is ${restorableTo}`;
   });
   await drill.stopWriter();
-  drill.written = written;
+  drill.writerLogs = writerLogs;
   return time;
 }

@@ -27,9 +27,9 @@ const WAIT_TIMEOUT_MS = 270_000;
 export class DrillContext {
   readonly cluster: ClusterRef;
   /** The clusters that must be healthy and have every row at the end. A drill that moves the data sets it. */
-  survivors: readonly ClusterRef[];
+  survivingClusters: readonly ClusterRef[];
   /** The commits of the writers that have stopped. */
-  written: readonly WriterRunLog[] = [];
+  writerLogs: readonly WriterRunLog[] = [];
   /** The alerts that the last stage raised. */
   alerts: readonly AlertmanagerAlert[] = [];
   readonly namespaces: string[];
@@ -47,7 +47,7 @@ export class DrillContext {
     readonly directory: string,
   ) {
     this.cluster = { namespace, name: DRILL_CLUSTER_NAME };
-    this.survivors = [this.cluster];
+    this.survivingClusters = [this.cluster];
     this.namespaces = [namespace];
     rmSync(directory, { recursive: true, force: true });
     mkdirSync(directory, { recursive: true });
@@ -147,7 +147,7 @@ export class DrillContext {
 
   /** Polls until `probe` returns true. It may return a description of what is missing instead of false. */
   async waitUntil(what: string, probe: () => Promise<boolean | string>): Promise<void> {
-    await waitFor(what, { deadlineMs: WAIT_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    await waitFor(what, { deadlineMs: WAIT_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
       const answer = await probe();
       return answer === true ? { value: undefined } : String(answer);
     });
@@ -166,7 +166,7 @@ export class DrillContext {
     if (!writer) return;
     this.writer = undefined;
     await writer.stop();
-    this.written = [...this.written, { run: writer.run, entries: writer.entries() }];
+    this.writerLogs = [...this.writerLogs, { run: writer.run, entries: writer.entries() }];
     writer.deleteLog();
   }
 
@@ -174,7 +174,7 @@ export class DrillContext {
   async verifyRows(ref = this.cluster): Promise<void> {
     await this.stopWriter();
     const instances = (await readCluster(ref))?.spec?.instances;
-    const report = await checkDataConsistency(ref, this.written, { instances, deadlineMs: 60_000 });
+    const report = await checkDataConsistency(ref, this.writerLogs, { instances, deadlineMs: 60_000 });
     this.log(`${ref.name}: ${formatConsistencyReport(report)}`);
     expect(isDataConsistent(report), formatConsistencyReport(report)).toBe(true);
   }

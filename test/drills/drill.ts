@@ -12,7 +12,7 @@ export interface DrillStage {
    * Exactly the alerts that Alertmanager then delivers, without those that it inhibits. An alert about a
    * cluster other than `shop` is written as `PorpoiseMemberDown@west`.
    */
-  readonly alerts: PerSize<readonly string[]>;
+  readonly expectedAlerts: PerSize<readonly string[]>;
   /** Allows for a threshold that is not shortened, such as a minimum lag. */
   readonly extraWaitMs?: number;
 }
@@ -49,5 +49,7 @@ export interface Drill {
   readonly measuresNodeDisks?: boolean;
 }
 
-export const listExpectedAlerts = ({ alerts }: DrillStage, instances: InstanceCount): readonly string[] =>
-  typeof alerts === "function" ? alerts(instances) : alerts;
+export const listExpectedAlerts = (
+  { expectedAlerts }: DrillStage,
+  instances: InstanceCount,
+): readonly string[] => (typeof expectedAlerts === "function" ? expectedAlerts(instances) : expectedAlerts);

@@ -39,13 +39,13 @@ export async function startDrillMonitoring(): Promise<DrillMonitoring> {
     const scrapes = await loadSandboxScrapeConfigs();
     const prometheus = await startPrometheus(processes, {
       port: PORTS.prometheus,
-      scrapes: scrapes.map((job) => ({
+      scrapeConfigs: scrapes.map((job) => ({
         ...job,
         metric_relabel_configs: [...job.metric_relabel_configs, DROP_HOST_DISK_SPACE],
       })),
       intervalSeconds: SCRAPE_INTERVAL_SECONDS,
       rules: shortenRules([...buildClusterRuleGroups(), ...buildInstallationRuleGroups()]),
-      wakes: alertmanager.address,
+      alertmanagerAddress: alertmanager.address,
       externalLabels: { cluster: "production" },
     });
     const close = async (): Promise<void> => {

@@ -125,9 +125,9 @@ async function runStage(
 
 async function recoverAndVerify(drill: Drill, context: DrillContext, observer: AlertObserver): Promise<void> {
   await drill.recover?.(context);
-  for (const ref of context.survivors) await context.waitUntilHealthy(ref);
-  for (const ref of context.survivors) await context.verifyRows(ref);
-  for (const ref of context.survivors) await context.waitUntilMonitored(ref);
+  for (const ref of context.survivingClusters) await context.waitUntilHealthy(ref);
+  for (const ref of context.survivingClusters) await context.verifyRows(ref);
+  for (const ref of context.survivingClusters) await context.waitUntilMonitored(ref);
   // An alert that counts past events clears only when they have left its range.
   if (drill.recover || context.alerts.length > 0) await observer.waitForExactly([], CRASH_RANGE.ms);
   const expected = drill.stages

@@ -26,9 +26,9 @@ import {
 
 interface Source {
   readonly server: DumpServerCommands;
-  readonly extras: readonly FixtureStatement[];
+  readonly extraStatements: readonly FixtureStatement[];
   /** The dump command, with only its required options. */
-  readonly tool: readonly string[];
+  readonly dumpCommand: readonly string[];
 }
 
 /**
@@ -43,28 +43,28 @@ const SOURCES: Readonly<Record<string, Source>> = {
   // have.
   "mysql-5.7": {
     server: buildMysqlServerCommands("/opt/mysql-5.7/bin/mysqld"),
-    extras: SERVER_SPECIFIC_STATEMENTS["mysql-5.7"],
-    tool: [...MYSQLDUMP_80, "--column-statistics=0"],
+    extraStatements: SERVER_SPECIFIC_STATEMENTS["mysql-5.7"],
+    dumpCommand: [...MYSQLDUMP_80, "--column-statistics=0"],
   },
   "mysql-8.0": {
     server: buildMysqlServerCommands("/opt/mysql-8.0/bin/mysqld", MYSQL_80_ENV),
-    extras: SERVER_SPECIFIC_STATEMENTS.mysql,
-    tool: MYSQLDUMP_80,
+    extraStatements: SERVER_SPECIFIC_STATEMENTS.mysql,
+    dumpCommand: MYSQLDUMP_80,
   },
   "mysql-9.7": {
     server: buildMysqlServerCommands("/usr/sbin/mysqld"),
-    extras: SERVER_SPECIFIC_STATEMENTS.mysql,
-    tool: ["mysqldump", "--no-defaults"],
+    extraStatements: SERVER_SPECIFIC_STATEMENTS.mysql,
+    dumpCommand: ["mysqldump", "--no-defaults"],
   },
   "mariadb-10.11": {
     server: buildMariadbServerCommands("bookworm"),
-    extras: SERVER_SPECIFIC_STATEMENTS.mariadb,
-    tool: ["mariadb-dump", "--no-defaults"],
+    extraStatements: SERVER_SPECIFIC_STATEMENTS.mariadb,
+    dumpCommand: ["mariadb-dump", "--no-defaults"],
   },
   "mariadb-11.8": {
     server: buildMariadbServerCommands("mariadb"),
-    extras: SERVER_SPECIFIC_STATEMENTS.mariadb,
-    tool: ["mariadb-dump", "--no-defaults"],
+    extraStatements: SERVER_SPECIFIC_STATEMENTS.mariadb,
+    dumpCommand: ["mariadb-dump", "--no-defaults"],
   },
 };
 
@@ -97,10 +97,10 @@ async function recordDump(
 }
 
 const createSqlDumper =
-  ({ tool }: Source) =>
+  ({ dumpCommand }: Source) =>
   async (server: DumpSourceServer, directory: string): Promise<void> => {
     const dump = (...options: string[]): Promise<Buffer> =>
-      server.runClient([...tool, "--socket=SOCKET", "--user=root", ...options]);
+      server.runClient([...dumpCommand, "--socket=SOCKET", "--user=root", ...options]);
     await writeFile(join(directory, "shop.sql"), await dump("shop"));
     await writeFile(join(directory, "all.sql"), await dump("--all-databases", "--routines", "--events"));
   };
@@ -109,14 +109,15 @@ const createSqlDumper =
 async function dumpWithMydumper(server: DumpSourceServer, directory: string): Promise<void> {
   const all = ["--triggers", "--routines", "--events", "--database=shop", "--outputdir=OUTPUT"];
   await server.runClient(["mydumper", "--socket=SOCKET", "--user=root", ...all]);
-  await cp(server.output, join(directory, "dump"), { recursive: true });
+  await cp(server.outputPath, join(directory, "dump"), { recursive: true });
 }
 
 async function main(names: readonly string[]): Promise<void> {
   await installLegacyMysqlVersions(await ensureDumpChroot("mysql"));
   const isWanted = (name: string): boolean => names.length === 0 || names.includes(name);
   for (const [name, source] of Object.entries(SOURCES))
-    if (isWanted(name)) await recordDump(name, source.server, source.extras, createSqlDumper(source));
+    if (isWanted(name))
+      await recordDump(name, source.server, source.extraStatements, createSqlDumper(source));
   if (isWanted(MYDUMPER_RECORDING_NAME))
     await recordDump(
       MYDUMPER_RECORDING_NAME,

@@ -35,7 +35,7 @@ export const TIMESTAMP_CORPUS = text(
 );
 
 export const BINLOG_CORPUS = [
-  buildSampleBinlog({ previous: `${UUID}:1-5`, gtids: [`${UUID}:6`, `${UUID}:7`] }),
+  buildSampleBinlog({ previousGtids: `${UUID}:1-5`, gtids: [`${UUID}:6`, `${UUID}:7`] }),
   file("agent/binlog/testdata/tagged.000001"),
   file("agent/binlog/testdata/tagged.000002"),
 ].map((log) => log.subarray(0, 20_000));

@@ -24,7 +24,7 @@ function readPositiveNumber(name: string, fallback: number): number {
   return value;
 }
 
-type Settings = Pick<FuzzWorkerOptions, "from" | "most" | "ms">;
+type Settings = Pick<FuzzWorkerOptions, "firstSeed" | "maxInputs" | "timeLimitMs">;
 
 /** Runs all targets in one worker. If it crashes or hangs, a new worker runs the remaining targets. */
 async function runTargets(
@@ -44,9 +44,9 @@ function runWorker(
   settings: Settings,
   onResult: (tried: FuzzTargetResult) => void,
 ): Promise<number> {
-  const at = new Int32Array(new SharedArrayBuffer(8));
+  const progress = new Int32Array(new SharedArrayBuffer(8));
   const worker = new Worker(join(__dirname, "worker.ts"), {
-    workerData: { ...settings, targets, at } satisfies FuzzWorkerOptions,
+    workerData: { ...settings, targets, progress } satisfies FuzzWorkerOptions,
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
   });
   return new Promise((resolve) => {
@@ -55,12 +55,13 @@ function runWorker(
     const end = (error?: string): void => {
       clearInterval(watch);
       void worker.terminate();
-      const [seed = 0, tried = 0] = at;
-      if (error !== undefined) onResult({ target: targets[done] ?? "", tried, fault: { seed, error } });
+      const [seed = 0, inputCount = 0] = progress;
+      if (error !== undefined)
+        onResult({ target: targets[done] ?? "", inputCount, failure: { seed, error } });
       resolve(error === undefined ? done : done + 1);
     };
     const watch = setInterval(() => {
-      const now = `${done} ${at.join(" ")}`;
+      const now = `${done} ${progress.join(" ")}`;
       if (now !== seen) [seen, since] = [now, Date.now()];
       else if (Date.now() - since > HANG_TIMEOUT_MS) end(`no progress for ${HANG_TIMEOUT_MS / 1_000} s`);
     }, POLL_INTERVAL_MS);
@@ -73,9 +74,9 @@ function runWorker(
   });
 }
 
-function report({ target: name, tried, fault }: FuzzTargetResult): void {
-  if (fault === undefined) return console.log(`${name}: ${tried} inputs`);
-  const { seed, error } = fault;
+function report({ target: name, inputCount, failure }: FuzzTargetResult): void {
+  if (failure === undefined) return console.log(`${name}: ${inputCount} inputs`);
+  const { seed, error } = failure;
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, `${name}-${seed}`);
   writeFileSync(
@@ -92,17 +93,21 @@ async function main(): Promise<void> {
   const names = FUZZ_TARGETS.map(({ name }) => name);
   const chosen = names.filter((name) => only === "" || name === only);
   if (chosen.length === 0) throw new Error(`TARGET must be one of ${names.join(", ")}; got ${only}`);
-  const ms = (readPositiveNumber("MINUTES", 1) * 60_000) / chosen.length;
+  const timeLimitMs = (readPositiveNumber("MINUTES", 1) * 60_000) / chosen.length;
   const all: FuzzTargetResult[] = [];
   await runTargets(
     chosen,
-    { from: readPositiveNumber("SEED", 1), most: readPositiveNumber("COUNT", Infinity), ms },
+    {
+      firstSeed: readPositiveNumber("SEED", 1),
+      maxInputs: readPositiveNumber("COUNT", Infinity),
+      timeLimitMs,
+    },
     (tried) => {
       report(tried);
       all.push(tried);
     },
   );
-  const failed = all.filter(({ fault }) => fault !== undefined).length;
+  const failed = all.filter(({ failure }) => failure !== undefined).length;
   console.log(`${all.length - failed} passed, ${failed} failed`);
   process.exitCode = failed > 0 ? 1 : 0;
 }

@@ -69,7 +69,7 @@ export interface FuzzTarget {
   readonly name: string;
   readonly generateInput: (random: RandomNumberSource) => Buffer;
   /** May reject the input with a descriptive error. Any other exception is a bug. */
-  readonly read: (input: Buffer) => unknown;
+  readonly parse: (input: Buffer) => unknown;
 }
 
 const createByteMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
@@ -128,14 +128,14 @@ async function* splitIntoChunks(input: Buffer, size: number): AsyncGenerator<Buf
   for (let at = 0; at < input.length; at += size) yield input.subarray(at, at + size);
 }
 
-type Outcome = { readonly found: unknown } | { readonly refused: string };
+type Outcome = { readonly value: unknown } | { readonly rejection: string };
 
 async function captureOutcome(read: () => unknown): Promise<Outcome> {
   try {
-    return { found: await read() };
+    return { value: await read() };
   } catch (error) {
     assertDescriptiveError(error);
-    return { refused: (error as Error).message };
+    return { rejection: (error as Error).message };
   }
 }
 
@@ -175,9 +175,9 @@ async function checkForwardedDump(sent: Buffer): Promise<void> {
     const found: string[] = [];
     let passed = 0;
     for await (const chunk of splitIntoChunks(sent, size)) {
-      const { bytes, starts } = scanner.scan(chunk);
+      const { bytes, transactionStarts } = scanner.scan(chunk);
       assert(bytes.equals(sent.subarray(passed, passed + bytes.length)), "the bytes were changed");
-      for (const { offset, gtid } of starts) found.push(`${passed + offset} ${gtid}`);
+      for (const { offset, gtid } of transactionStarts) found.push(`${passed + offset} ${gtid}`);
       passed += bytes.length;
     }
     return [found, passed];
@@ -202,7 +202,7 @@ async function checkBinlogFile(log: Buffer): Promise<void> {
     const path = join(folder, "binlog.000001");
     writeFileSync(path, log);
     const found = await scanBinlogFile(path, () => true);
-    assert(found.end <= log.length, `the log of ${log.length} bytes ends at ${found.end}`);
+    assert(found.endOffset <= log.length, `the log of ${log.length} bytes ends at ${found.endOffset}`);
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -220,7 +220,7 @@ const STATES = [
  */
 function checkRaftMessage(body: Buffer): void {
   const parsed = parseRaftMessage(JSON.parse(body.toString()), RAFT_CLUSTER_ID);
-  if ("refused" in parsed) return;
+  if ("reason" in parsed) return;
   for (const state of STATES)
     try {
       const [after] = step(state, { type: "message", message: parsed.message }, now);
@@ -266,162 +266,163 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
   {
     name: "option-files",
     generateInput: createByteMutator(samples.OPTION_FILE_CORPUS),
-    read: checkOptionFile,
+    parse: checkOptionFile,
   },
   {
     name: "frames",
     generateInput: createJsonMutator(samples.PEER_FRAME_CORPUS),
-    read: asText(parsePeerFrame),
+    parse: asText(parsePeerFrame),
   },
   {
     name: "diskstats",
     generateInput: createByteMutator([Buffer.from("   7       1 loop1 52 0 2136 9 310 4 9120 77 0 60 86\n")]),
-    read: asText((text) =>
+    parse: asText((text) =>
       assert(Object.values(parseDiskCounters(text, "7:1") ?? {}).every((n) => Number.isFinite(n) && n >= 0)),
     ),
   },
   {
     name: "corruption messages",
     generateInput: createByteMutator(CORRUPTION_LINE_CORPUS),
-    read: asText(checkCorruptionLine),
+    parse: asText(checkCorruptionLine),
   },
-  { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), read: asText(checkGtidSet) },
+  { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), parse: asText(checkGtidSet) },
   {
     name: "quantities",
     generateInput: createByteMutator(samples.QUANTITY_CORPUS),
-    read: asText(checkQuantity),
+    parse: asText(checkQuantity),
   },
   {
     name: "durations",
     generateInput: createByteMutator(samples.DURATION_CORPUS),
-    read: asText(checkDuration),
+    parse: asText(checkDuration),
   },
   {
     name: "moments",
     generateInput: createByteMutator(samples.TIMESTAMP_CORPUS),
-    read: asText(checkTimestamp),
+    parse: asText(checkTimestamp),
   },
   {
     name: "policy-exemptions",
     generateInput: createByteMutator(POLICY_EXEMPTION_CORPUS),
-    read: asText(checkNamespacePolicy),
+    parse: asText(checkNamespacePolicy),
   },
-  { name: "table-names", generateInput: createByteMutator(TABLE_NAME_CORPUS), read: asText(checkTableName) },
-  { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), read: checkBinlogFile },
+  { name: "table-names", generateInput: createByteMutator(TABLE_NAME_CORPUS), parse: asText(checkTableName) },
+  { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), parse: checkBinlogFile },
   {
     name: "archived-logs",
     generateInput: createByteMutator(samples.BINLOG_CORPUS),
-    read: (log) =>
+    parse: (log) =>
       assertChunkSizeIndependent((size) => collect(readBinlogTransactions(splitIntoChunks(log, size)))),
   },
   {
     name: "sent-logs",
     generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
-    read: checkBinlogStream,
+    parse: checkBinlogStream,
   },
   {
     name: "forwarded-logs",
     generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
-    read: checkForwardedDump,
+    parse: checkForwardedDump,
   },
   {
     name: "encrypted-logs",
     generateInput: createByteMutator(samples.ENCRYPTED_BINLOG_CORPUS),
-    read: (log) => parseEncryptionHeader(log.subarray(0, 512)),
+    parse: (log) => parseEncryptionHeader(log.subarray(0, 512)),
   },
   {
     name: "manifests",
     generateInput: createJsonMutator(samples.BACKUP_MANIFEST_CORPUS),
-    read: asText((text) => parseBackupManifest("a/b", text)),
+    parse: asText((text) => parseBackupManifest("a/b", text)),
   },
-  { name: "differentials", generateInput: generateDifferentialSeed, read: checkDifferentialStreams },
+  { name: "differentials", generateInput: generateDifferentialSeed, parse: checkDifferentialStreams },
   {
     name: "dumps",
     generateInput: createJsonMutator(samples.DUMP_MANIFEST_CORPUS),
-    read: asText((text) => parseDumpManifest("a/b", text)),
+    parse: asText((text) => parseDumpManifest("a/b", text)),
   },
   {
     name: "pieces",
     generateInput: createJsonMutator(samples.SEGMENT_MANIFEST_CORPUS),
-    read: asText((text) => parseSegmentManifest("log/0000000007.json", text)),
+    parse: asText((text) => parseSegmentManifest("log/0000000007.json", text)),
   },
   {
     name: "reached",
     generateInput: createJsonMutator(samples.ARCHIVE_PROGRESS_CORPUS),
-    read: asText((text) => parseArchiveCheckpoint("log/reached.json", text)),
+    parse: asText((text) => parseArchiveCheckpoint("log/reached.json", text)),
   },
   {
     name: "states",
     generateInput: createJsonMutator(samples.AGENT_STATE_CORPUS),
-    read: asText(checkAgentState),
+    parse: asText(checkAgentState),
   },
   {
     name: "intents",
     generateInput: (random) => mutateSampleJson(samples.INTENT_CORPUS, random),
-    read: asJson((body) => parseWireMessage(CLUSTER_INTENT_SCHEMA, body)),
+    parse: asJson((body) => parseWireMessage(CLUSTER_INTENT_SCHEMA, body)),
   },
   {
     name: "accounts",
     generateInput: (random) => mutateSampleJson(samples.DESIRED_ACCOUNTS_CORPUS, random),
-    read: asJson((body) => parseWireMessage(DESIRED_ACCOUNTS_SCHEMA, body)),
+    parse: asJson((body) => parseWireMessage(DESIRED_ACCOUNTS_SCHEMA, body)),
   },
   {
     name: "answers",
     generateInput: createJsonMutator(samples.MEMBER_STATUS_CORPUS),
-    read: asText(parseMemberStatusResponse),
+    parse: asText(parseMemberStatusResponse),
   },
   {
     name: "accounts-reports",
     generateInput: createJsonMutator(samples.ACCOUNTS_REPORT_CORPUS),
-    read: asText(parseAccountsReport),
+    parse: asText(parseAccountsReport),
   },
   {
     name: "accounts-inspections",
     generateInput: createJsonMutator(samples.ACCOUNTS_INSPECTION_CORPUS),
-    read: asText(parseAccountsInspection),
+    parse: asText(parseAccountsInspection),
   },
   {
     name: "messages",
     generateInput: (random) => mutateSampleJson(samples.RAFT_MESSAGE_CORPUS, random),
-    read: checkRaftMessage,
+    parse: checkRaftMessage,
   },
   {
     name: "sealed-keyrings",
     generateInput: createJsonMutator(samples.SEALED_KEYRING_CORPUS),
-    read: asText((text) => parseSealedKeyring(text, "x")),
+    parse: asText((text) => parseSealedKeyring(text, "x")),
   },
-  { name: "keyrings", generateInput: createJsonMutator(samples.KEYRING_CORPUS), read: asText(checkKeyring) },
+  { name: "keyrings", generateInput: createJsonMutator(samples.KEYRING_CORPUS), parse: asText(checkKeyring) },
   {
     name: "sql-files",
     generateInput: createByteMutator(samples.SQL_FILE_CORPUS),
-    read: (file) =>
+    parse: (file) =>
       assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
   },
   {
     name: "import-filter",
     generateInput: createByteMutator(IMPORT_FILTER_CORPUS),
-    read: (file) =>
+    parse: (file) =>
       assertChunkSizeIndependent((size) => checkImportFilter(file, () => splitIntoChunks(file, size))),
   },
   {
     name: "replicated-statements",
     generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS),
-    read: checkReplicatedStatement,
+    parse: checkReplicatedStatement,
   },
   {
     name: "dump-sections",
     generateInput: createByteMutator(DUMP_SECTION_CORPUS),
-    read: (file) => assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
+    parse: (file) =>
+      assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
   },
-  { name: "row-packets", generateInput: createByteMutator(ROW_PACKET_CORPUS), read: checkRowPacket },
+  { name: "row-packets", generateInput: createByteMutator(ROW_PACKET_CORPUS), parse: checkRowPacket },
   {
     name: "transaction-search",
     generateInput: corruptLoggedChanges,
-    read: (log) => assertChunkSizeIndependent((size) => listAllTransactions(splitIntoChunks(log, size))),
+    parse: (log) => assertChunkSizeIndependent((size) => listAllTransactions(splitIntoChunks(log, size))),
   },
-  { name: "redaction", generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS), read: checkRedaction },
-  { name: "tablespaces", generateInput: corruptTablespace, read: checkCorruptedTablespace },
-  { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), read: checkQueryLogs },
+  { name: "redaction", generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS), parse: checkRedaction },
+  { name: "tablespaces", generateInput: corruptTablespace, parse: checkCorruptedTablespace },
+  { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), parse: checkQueryLogs },
 ];
 
 /**

@@ -9,30 +9,27 @@ import { assertDescriptiveError, FUZZ_TARGETS, type FuzzTarget } from "./targets
 export interface FuzzWorkerOptions {
   readonly targets: readonly string[];
   /** The first seed for each target. */
-  readonly from: number;
+  readonly firstSeed: number;
   /** The maximum number of inputs per target. */
-  readonly most: number;
+  readonly maxInputs: number;
   /** The time limit per target. */
-  readonly ms: number;
+  readonly timeLimitMs: number;
   /** Shared progress: [current seed, number of inputs tried]. */
-  readonly at: Int32Array;
+  readonly progress: Int32Array;
 }
 
 export interface FuzzTargetResult {
   readonly target: string;
-  readonly tried: number;
-  readonly fault?: { readonly seed: number; readonly error: string };
+  readonly inputCount: number;
+  readonly failure?: { readonly seed: number; readonly error: string };
 }
 
-const { targets, from, most, ms, at } = workerData as FuzzWorkerOptions;
+const { targets, firstSeed, maxInputs, timeLimitMs, progress } = workerData as FuzzWorkerOptions;
 
 /** Returns the stack trace if the input reveals a bug. */
-async function tryInput(
-  { generateInput: spoil, read }: FuzzTarget,
-  seed: number,
-): Promise<string | undefined> {
+async function tryInput({ generateInput, parse }: FuzzTarget, seed: number): Promise<string | undefined> {
   try {
-    await read(spoil(createSeededRandom(seed)));
+    await parse(generateInput(createSeededRandom(seed)));
   } catch (error) {
     try {
       assertDescriptiveError(error);
@@ -45,15 +42,19 @@ async function tryInput(
 
 async function fuzzTarget(target: FuzzTarget): Promise<FuzzTargetResult> {
   const { name } = target;
-  const until = Date.now() + ms;
-  Atomics.store(at, 1, 0);
-  for (let seed = from; seed < from + most && (seed === from || Date.now() < until); seed += 1) {
-    Atomics.store(at, 0, seed);
+  const until = Date.now() + timeLimitMs;
+  Atomics.store(progress, 1, 0);
+  for (
+    let seed = firstSeed;
+    seed < firstSeed + maxInputs && (seed === firstSeed || Date.now() < until);
+    seed += 1
+  ) {
+    Atomics.store(progress, 0, seed);
     const error = await tryInput(target, seed);
-    const tried = Atomics.add(at, 1, 1);
-    if (error !== undefined) return { target: name, tried, fault: { seed, error } };
+    const inputCount = Atomics.add(progress, 1, 1);
+    if (error !== undefined) return { target: name, inputCount, failure: { seed, error } };
   }
-  return { target: name, tried: Atomics.load(at, 1) };
+  return { target: name, inputCount: Atomics.load(progress, 1) };
 }
 
 async function main(): Promise<void> {

@@ -36,7 +36,7 @@ let api: TestApiServer;
 let kube: HttpKubeClient;
 let proxy: ChaosProxy;
 let porpoise: OperatorProcesses;
-let trial: AlertTestHarness;
+let harness: AlertTestHarness;
 /** Alerts with a long range resolve slowly, so the last test checks that they have. */
 const clearing: (() => Promise<void>)[] = [];
 
@@ -50,15 +50,15 @@ beforeAll(async () => {
   const options = parseInstallOptions({});
   const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
   const env = { PORPOISE_NAMESPACES: NAMESPACES.join(), PORPOISE_WEBHOOK_CERTIFICATE: "external" };
-  const parts = { controller: true, webhooks: true, manifests: buildInstallManifests(input) };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, env, server: proxy.url });
-  const { metrics, admissionMetrics } = porpoise;
-  const at = [metrics, admissionMetrics].map((url) => new URL(url).host);
-  trial = await AlertTestHarness.start(29_211, async () => at);
+  const parts = { startsController: true, startsWebhooks: true, manifests: buildInstallManifests(input) };
+  porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, env, serverUrl: proxy.url });
+  const { metricsUrl, admissionMetricsUrl } = porpoise;
+  const at = [metricsUrl, admissionMetricsUrl].map((url) => new URL(url).host);
+  harness = await AlertTestHarness.start(29_211, async () => at);
 }, SETUP_MS);
 
 afterAll(async () => {
-  await trial?.close();
+  await harness?.close();
   await porpoise?.stop();
   proxy?.close();
   await api?.stop();
@@ -94,20 +94,20 @@ function signalAdmission(signal: "SIGSTOP" | "SIGCONT"): void {
 }
 
 const triggerAndResolve = async (name: string, cause: AlertTrigger): Promise<void> =>
-  trial.expectFiresAndResolves(name, cause);
+  harness.expectFiresAndResolves(name, cause);
 const triggerAndResolveLater = async (name: string, cause: AlertTrigger): Promise<void> =>
-  void clearing.push(await trial.expectFires(name, cause));
-const clearProxyFault = async (): Promise<void> => void (proxy.fault = () => undefined);
+  void clearing.push(await harness.expectFires(name, cause));
+const clearProxyFault = async (): Promise<void> => void (proxy.chooseFault = () => undefined);
 
 test("PorpoiseControllerFails fires when the API server fails every write to Services", () =>
   triggerAndResolveLater("PorpoiseControllerFails", {
-    async begins() {
-      proxy.fault = ({ ours, method, path }) =>
-        ours && method !== "GET" && path.includes("/services") ? { status: 500 } : undefined;
+    async inject() {
+      proxy.chooseFault = ({ isFromController, method, path }) =>
+        isFromController && method !== "GET" && path.includes("/services") ? { status: 500 } : undefined;
       await applyCluster("shop");
     },
     // In production the fault lasts ten minutes before the alert fires, so let more errors accumulate.
-    async ends() {
+    async revert() {
       await sleep(60_000);
       await clearProxyFault();
       return Date.now();
@@ -117,51 +117,52 @@ test("PorpoiseControllerFails fires when the API server fails every write to Ser
 
 test("PorpoiseAdmissionFails fires when admission hangs and a change is rejected", () =>
   triggerAndResolveLater("PorpoiseAdmissionFails", {
-    async begins() {
+    async inject() {
       signalAdmission("SIGSTOP");
       await expect(applyCluster("refused")).rejects.toThrow("failed calling webhook");
     },
-    ends: async () => signalAdmission("SIGCONT"),
+    revert: async () => signalAdmission("SIGCONT"),
     limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("PorpoiseChangesWait fires when every write is delayed by ten seconds", () =>
   triggerAndResolve("PorpoiseChangesWait", {
-    async begins() {
-      proxy.fault = ({ ours, method }) => (ours && method !== "GET" ? { delayMs: 10_000 } : undefined);
+    async inject() {
+      proxy.chooseFault = ({ isFromController, method }) =>
+        isFromController && method !== "GET" ? { delayMs: 10_000 } : undefined;
       await applyCluster("other");
     },
-    ends: clearProxyFault,
+    revert: clearProxyFault,
     limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 
 test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted", () =>
   triggerAndResolve("PorpoiseNamespaceRefused", {
-    begins: () =>
+    inject: () =>
       kube.delete({
         apiVersion: "rbac.authorization.k8s.io/v1",
         kind: "RoleBinding",
         namespace: "web",
         name: "pepr-porpoise-watcher",
       }),
-    async ends() {
+    async revert() {
       for (const object of buildOperatorRbac(config.pepr, NAMESPACES)) await kube.apply(object);
     },
   }));
 
 test("PorpoiseWebhookCertificateEnds fires when the certificate is not renewed", () =>
   triggerAndResolve("PorpoiseWebhookCertificateEnds", {
-    begins: () => serveCertificate(15),
-    ends: () => serveCertificate(90),
+    inject: () => serveCertificate(15),
+    revert: () => serveCertificate(90),
   }));
 
 test("PorpoiseControllerDeaf fires when a gateway drops every watch", () =>
   triggerAndResolve("PorpoiseControllerDeaf", {
-    async begins() {
-      proxy.fault = ({ watch }) => (watch ? { cut: true } : undefined);
+    async inject() {
+      proxy.chooseFault = ({ isWatch }) => (isWatch ? { cut: true } : undefined);
       proxy.dropWatches();
     },
-    ends: clearProxyFault,
+    revert: clearProxyFault,
     limitMs: RANGE_RULE_TIMEOUT_MS,
   }));
 

@@ -10,11 +10,11 @@ const PATH = "5e0c/base/20261121T023000Z-4b0c1a5e";
 interface BackupCluster {
   readonly kube: HttpKubeClient;
   readonly namespace: string;
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** Schedules a backup of `shop` that fails and expires, then bootstraps another cluster from a backup. */
-export async function exerciseBackupLifecycle({ kube, namespace, patienceMs }: BackupCluster): Promise<void> {
+export async function exerciseBackupLifecycle({ kube, namespace, timeoutMs }: BackupCluster): Promise<void> {
   const buildRef = (kind: string, name: string): KubeObjectRef => ({
     apiVersion: API_VERSION,
     kind,
@@ -27,7 +27,8 @@ export async function exerciseBackupLifecycle({ kube, namespace, patienceMs }: B
     (await kube.list<KubeObject>({ apiVersion: "batch/v1", kind: "Job", namespace })).filter(({ metadata }) =>
       like.test(metadata.name),
     );
-  const until = (what: string, isSo: () => Promise<boolean>) => waitUntil(what, isSo, patienceMs);
+  const until = (description: string, condition: () => Promise<boolean>) =>
+    waitUntil(description, condition, timeoutMs);
 
   await apply(buildRef("MySQLBackupStore", "main"), { gcs: { bucket: "mysql" } });
   await until("the store's health check Job", async () => (await jobs(/^main-/)).length > 0);
@@ -64,7 +65,7 @@ export async function exerciseBackupLifecycle({ kube, namespace, patienceMs }: B
   });
   await until("the restore to begin", async () => (await jobs(/^again-restore-/)).length > 0);
   const [restore] = await jobs(/^again-restore-/);
-  await completeJob({ kube, namespace, patienceMs }, restore);
+  await completeJob({ kube, namespace, timeoutMs }, restore);
   const volume = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "data-again-0-0" };
   await until("the volume to be restored", async () => {
     const claim = await kube.get<KubeObject>(volume);

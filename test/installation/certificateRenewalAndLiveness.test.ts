@@ -173,7 +173,7 @@ test("an expiring webhook certificate is renewed without failing any admission r
   };
   const mounted = mountSecret(first);
   const env = { SSL_CERT_PATH: join(mounted, "tls.crt"), SSL_KEY_PATH: join(mounted, "tls.key") };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, env });
   // Start from a certificate that was issued two months ago.
   const old = await createWebhookCertificate(new Date(Date.now() - 61 * DAY_MS), [
     WEBHOOK_SERVICE_HOST,
@@ -197,7 +197,7 @@ test("an expiring webhook certificate is renewed without failing any admission r
     kube: createKubeClientFromFile(porpoise.kubeconfig, CERTIFICATE_FIELD_MANAGER),
     log: { info: line, warn: line, error: line },
     now: () => new Date(),
-    pause: sleep,
+    sleep,
     onCertificate: () => undefined,
   });
   certificates.start();
@@ -213,9 +213,9 @@ test("an expiring webhook certificate is renewed without failing any admission r
   // A day later only the new CA is trusted, so new connections must work without the old CA.
   await trust(decodeSecretValue(stored, "ca.crt"));
   await sleep(3_000);
-  const { answered, refused } = await writes.stop();
-  expect(refused).toEqual([]);
-  expect(answered).toBeGreaterThan(50);
+  const { expectedCount, unexpectedResponses } = await writes.stop();
+  expect(unexpectedResponses).toEqual([]);
+  expect(expectedCount).toBeGreaterThan(50);
 });
 
 /** Starts an API proxy that, after `cut()`, stops responding to watches and their list requests. */
@@ -358,8 +358,12 @@ async function generateWatchEvents(): Promise<void> {
 test("stalled watches fail the liveness probe although other API requests succeed", async () => {
   const proxy = await startWatchStallingProxy();
   const env = { PORPOISE_WATCH_LIMIT_SECONDS: "12" };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true, server: proxy.url, env });
-  const healthz = porpoise.metrics.replace(/metrics$/, "healthz");
+  porpoise = await startOperatorProcesses(api.kubeconfig, {
+    startsController: true,
+    serverUrl: proxy.url,
+    env,
+  });
+  const healthz = porpoise.metricsUrl.replace(/metrics$/, "healthz");
   await generateWatchEvents();
   await sleep(20_000);
   expect(await httpGet(healthz)).toEqual({ status: 200, body: "ok\n" });
@@ -369,7 +373,7 @@ test("stalled watches fail the liveness probe although other API requests succee
   const { status, body } = await httpGet(healthz);
   expect(status).toBe(503);
   expect(body).toContain("although the API server is available");
-  expect((await httpGet(porpoise.metrics)).body).toMatch(
+  expect((await httpGet(porpoise.metricsUrl)).body).toMatch(
     /porpoise_watch_silent_seconds\{watch="[^"]+"\} [1-9]\d/,
   );
 });

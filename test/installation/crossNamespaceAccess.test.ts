@@ -89,7 +89,7 @@ beforeAll(async () => {
   const claim = JSON.stringify([{ action: "replicate", cluster: "east/shop", approvedBy: "ada" }]);
   const unsigned = { [APPROVAL]: `${"0".repeat(64)} ${claim}` };
   await kube.create(cluster("west/unsigned", { replicaOf: inEast("shop") }, unsigned));
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
 });
 
 afterAll(async () => {

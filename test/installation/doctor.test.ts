@@ -53,7 +53,7 @@ beforeAll(async () => {
     options: parseInstallOptions({}),
   });
   const env = { PORPOISE_WEBHOOK_PORT: "10250" };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, manifests, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, manifests, env });
   installed = (await createKubeClientFromFile(api.kubeconfig).get<Configuration>(CONFIGURATION))!;
   // Give the Service an endpoint, or the doctor would always report that it has none.
   await createKubeClientFromFile(api.kubeconfig).apply({
@@ -144,7 +144,7 @@ describe("doctor reports", () => {
       (line) => void output.push(line),
       4_000,
     );
-    expect(blocker?.what).toContain(expected);
+    expect(blocker?.problem).toContain(expected);
     expect(output.join("\n")).toContain(`waiting for the webhooks: ${expected}`);
   });
 

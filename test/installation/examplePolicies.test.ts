@@ -71,7 +71,7 @@ beforeAll(async () => {
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const file of ["tenant.yaml", "controller.yaml", "endpointslices.yaml", "accounts.yaml"])
     for (const object of examples(file)) await kube.apply(object);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
   kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "probe", namespace }, type: "probe" };
   const isEnforced = async () =>
@@ -94,30 +94,34 @@ test("the example policies allow the controller to create a cluster", async () =
 });
 
 describe("the controller's service account cannot create a StatefulSet", () => {
-  test.each<{ name: string; change: object; says: string }>([
+  test.each<{ name: string; change: object; expectedMessage: string }>([
     {
       name: "with a hostPath volume",
       change: { volumes: [{ name: "x", hostPath: { path: "/" } }] },
-      says: "mount",
+      expectedMessage: "mount",
     },
-    { name: "with hostNetwork", change: { hostNetwork: true }, says: "may not use host namespaces" },
+    {
+      name: "with hostNetwork",
+      change: { hostNetwork: true },
+      expectedMessage: "may not use host namespaces",
+    },
     {
       name: "with another service account",
       change: { serviceAccountName: "default" },
-      says: "a ServiceAccount with that cluster's Role",
+      expectedMessage: "a ServiceAccount with that cluster's Role",
     },
     {
       name: "with a privileged container",
       change: { containers: [{ name: "x", image: "x", securityContext: { privileged: true } }] },
-      says: "must be unprivileged",
+      expectedMessage: "must be unprivileged",
     },
-  ])("$name", async ({ change, says }) => {
+  ])("$name", async ({ change, expectedMessage }) => {
     // Replace the containers, because their mounts would refer to volumes that a case removes.
     const bare = {
       containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
     };
     const set = withPodSpec(await copyStatefulSet(), { ...bare, initContainers: [], ...change });
-    expect(await dryRunAs(CONTROLLER, "create", set)).toContain(says);
+    expect(await dryRunAs(CONTROLLER, "create", set)).toContain(expectedMessage);
   });
 
   test("in kube-system", async () => {
@@ -175,28 +179,32 @@ describe("backup Jobs", () => {
     expect(await dryRunAs(CONTROLLER, "create", await copyJob())).toBe("accepted");
   });
 
-  test.each<{ name: string; change: object; says: string }>([
+  test.each<{ name: string; change: object; expectedMessage: string }>([
     {
       name: "with a hostPath volume",
       change: {
         containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
         volumes: [{ name: "x", hostPath: { path: "/" } }],
       },
-      says: "may not mount hostPath volumes",
+      expectedMessage: "may not mount hostPath volumes",
     },
-    { name: "with hostNetwork", change: { hostNetwork: true }, says: "may not use host namespaces" },
+    {
+      name: "with hostNetwork",
+      change: { hostNetwork: true },
+      expectedMessage: "may not use host namespaces",
+    },
     {
       name: "with privilege escalation",
       change: { containers: [{ name: "x", image: "x" }], volumes: [] },
-      says: "must be unprivileged",
+      expectedMessage: "must be unprivileged",
     },
     {
       name: "for an account that may read Secrets",
       change: { serviceAccountName: "vault" },
-      says: "must not have permission to read Secrets",
+      expectedMessage: "must not have permission to read Secrets",
     },
-  ])("are denied $name", async ({ change, says }) => {
-    expect(await dryRunAs(CONTROLLER, "create", await copyJob(change))).toContain(says);
+  ])("are denied $name", async ({ change, expectedMessage }) => {
+    expect(await dryRunAs(CONTROLLER, "create", await copyJob(change))).toContain(expectedMessage);
   });
 });
 
@@ -204,8 +212,8 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
   const input = {
     cluster: buildSampleCluster(),
     clusterId: "5e0c0000-0000-4000-8000-000000000001",
-    asked: { intervalMs: 30_000, keepMs: 86_400_000 },
-    place: { place: { nfs: { server: "nas", path: "/mysql" } } },
+    archiveSettings: { intervalMs: 30_000, keepMs: 86_400_000 },
+    resolvedStore: { location: { nfs: { server: "nas", path: "/mysql" } } },
   };
   const made = buildArchiverDeployment(input, SAMPLE_CONTROLLER_SETTINGS);
   expect(await dryRunAs(CONTROLLER, "create", made)).toBe("accepted");
@@ -217,7 +225,7 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
 });
 
 test("the proxy DaemonSet is allowed, but not with a host's network", async () => {
-  const certificate = { digest: "", isOthers: false, hasRsaKey: false };
+  const certificate = { digest: "", isExternal: false, hasRsaKey: false };
   const input = { cluster: buildSampleCluster(), clusterId: "id", proxy: {}, kind: haproxyKind, certificate };
   const made = buildProxyDaemonSet(input, SAMPLE_CONTROLLER_SETTINGS);
   expect(await dryRunAs(CONTROLLER, "create", made)).toBe("accepted");

@@ -42,7 +42,7 @@ async function apply(namespace: string, spec: object, kind = "MySQLCluster"): Pr
 }
 
 async function startOperator(): Promise<void> {
-  porpoise ??= await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise ??= await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
   kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
 }
 

@@ -31,7 +31,7 @@ const getStatusMessage = (status: AccountResource["status"]): string =>
   status?.conditions?.[0]?.message ?? "";
 
 async function untilReady(count: number): Promise<void> {
-  await waitFor(`${count} users Ready`, { deadlineMs: TIMEOUT_MS, everyMs: 500 }, async () => {
+  await waitFor(`${count} users Ready`, { deadlineMs: TIMEOUT_MS, intervalMs: 500 }, async () => {
     const all = await users();
     const ready = all.filter(({ status }) => status?.phase === "Ready").length;
     const [other] = all.filter(({ status }) => status?.phase !== "Ready");
@@ -55,7 +55,7 @@ test(
     const items = Array.from({ length: COUNT }, (_, at) => user(`u${at}`));
     const file = JSON.stringify({ apiVersion: "v1", kind: "List", items });
     await runKubectlWithConfig(installation.api.kubeconfig, ["apply", "-f", "-"], file, TIMEOUT_MS);
-    const appliedMs = Date.now() - before.at;
+    const appliedMs = Date.now() - before.sampledAtMs;
     await untilReady(COUNT);
     const after = installation.sampleUsage();
     const seconds = (whose: "controller" | "admission" | "apiserver"): string =>
@@ -79,7 +79,9 @@ test(
     }
     const often = [...counts].filter(([, count]) => count > 9);
     const memory = `${Math.round(after.controller.peakBytes / 2 ** 20)} MiB peak`;
-    console.log(`${COUNT} users: applied in ${appliedMs} ms, Ready after ${after.at - before.at} ms`);
+    console.log(
+      `${COUNT} users: applied in ${appliedMs} ms, Ready after ${after.sampledAtMs - before.sampledAtMs} ms`,
+    );
     console.log(
       `CPU: controller ${seconds("controller")} s (${memory}), admission ${seconds("admission")} s, API server ${seconds("apiserver")} s`,
     );
@@ -88,7 +90,7 @@ test(
       apiVersion: "v1",
       kind: "Secret",
       namespace: NAMESPACE,
-      labelled: [LABEL.user],
+      requiredLabels: [LABEL.user],
     });
     expect(secrets).toHaveLength(COUNT);
     // For each user, admission reads the cluster and the controller writes the Secret and the status. Neither
@@ -128,7 +130,7 @@ test(
     await installation.kube.patch(ref, { stringData: { password: "edited" } });
     await waitFor(
       "the URI to contain the new password",
-      { deadlineMs: TIMEOUT_MS, everyMs: 250 },
+      { deadlineMs: TIMEOUT_MS, intervalMs: 250 },
       async () => {
         const secret = await installation.kube.get<Secret>(ref);
         const uri = Buffer.from(secret?.data?.["uri"] ?? "", "base64").toString();
@@ -138,10 +140,12 @@ test(
     const theirs = { apiVersion: "v1", kind: "Secret", metadata: { name: "theirs", namespace: NAMESPACE } };
     await installation.kube.apply({ ...theirs, stringData: { password: "a secret" } } as KubeObject);
     await installation.kube.apply(user("curious", { password: { secretName: "theirs" } }));
-    await waitFor("the refusal", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
+    await waitFor("the refusal", { deadlineMs: TIMEOUT_MS, intervalMs: 250 }, async () => {
       const found = (await users()).find(({ metadata }) => metadata.name === "curious");
-      const why = getStatusMessage(found?.status);
-      return why.includes("add the label to allow this MySQLUser to read it") ? { value: why } : why;
+      const statusMessage = getStatusMessage(found?.status);
+      return statusMessage.includes("add the label to allow this MySQLUser to read it")
+        ? { value: statusMessage }
+        : statusMessage;
     });
   },
   TIMEOUT_MS,
@@ -155,7 +159,7 @@ test(
       names.map((name) => installation.kube.apply(user(name, { name: "twin" }))),
     );
     const refused = made.flatMap((one) => (one.status === "rejected" ? [String(one.reason)] : []));
-    await waitFor("a result for both users", { deadlineMs: TIMEOUT_MS, everyMs: 250 }, async () => {
+    await waitFor("a result for both users", { deadlineMs: TIMEOUT_MS, intervalMs: 250 }, async () => {
       const there = (await users()).filter(({ metadata }) => names.includes(metadata.name));
       const ready = there.filter(({ status }) => status?.phase === "Ready");
       const failures = there.flatMap(({ status }) =>
@@ -177,7 +181,7 @@ test(
   async () => {
     for (const { metadata } of await users())
       await installation.kube.delete({ ...user(metadata.name), name: metadata.name, namespace: NAMESPACE });
-    await waitFor("all users to be deleted", { deadlineMs: TIMEOUT_MS, everyMs: 500 }, async () => {
+    await waitFor("all users to be deleted", { deadlineMs: TIMEOUT_MS, intervalMs: 500 }, async () => {
       const left = (await users()).length;
       return left === 0 ? { value: left } : `${left} are left`;
     });

@@ -84,13 +84,13 @@ const refTo = (apiVersion: string, kind: string, name: string): KubeObjectRef =>
 const sliceRef = (name: string): KubeObjectRef => refTo("discovery.k8s.io/v1", "EndpointSlice", name);
 
 beforeAll(async () => {
-  api = await startApiServer({ plugins: ["OwnerReferencesPermissionEnforcement"] });
+  api = await startApiServer({ admissionPlugins: ["OwnerReferencesPermissionEnforcement"] });
   kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const object of [POLICY, BINDING]) await kube.apply(object);
   await untilRestricted();
-  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
   kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
   await kube.apply(shop);
   const binding = refTo("rbac.authorization.k8s.io/v1", "RoleBinding", "shop");
@@ -147,7 +147,7 @@ async function createTargetForAccount(account: string): Promise<EndpointPublishT
     ...pod,
     host,
     port: Number(port),
-    serviceAccount: directory,
+    serviceAccountDirectory: directory,
     timeoutMs: 15_000,
   });
 }

@@ -50,13 +50,13 @@ interface CommandResult {
 
 async function runAsTenant(...line: readonly string[]): Promise<CommandResult> {
   const who = ["--as=ann", "--as-group=retail-developers", `--kubeconfig=${installation.api.kubeconfig}`];
-  const [verb = "", ...words] = line;
+  const [verb = "", ...args] = line;
   const run = promisify(execFile)(process.execPath, [
     program,
     verb,
     ...who,
     `--namespace=${namespace}`,
-    ...words,
+    ...args,
   ]);
   return run.then(
     ({ stdout, stderr }) => ({ out: stdout, err: stderr, code: 0 }),

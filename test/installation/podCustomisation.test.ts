@@ -69,7 +69,7 @@ beforeAll(async () => {
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   mesh = await startMeshWebhook({ host: "127.0.0.1", namespace, image: "mesh:1" });
   await kube.apply(mesh.configuration);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
   kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
 }, 600_000);
 
@@ -92,9 +92,9 @@ test("custom pod settings and an injected sidecar are accepted and cause no repe
   }
   // Wait for the cached result of the first apply to expire.
   await new Promise((done) => setTimeout(done, IDLE_MS / 2));
-  const [before, written] = [await sets(), mesh.written.length];
+  const [before, written] = [await sets(), mesh.writtenStatefulSets.length];
   await new Promise((done) => setTimeout(done, IDLE_MS));
-  expect(mesh.written.slice(written)).toEqual([]);
+  expect(mesh.writtenStatefulSets.slice(written)).toEqual([]);
   const generations = (all: readonly StatefulSet[]) => all.map(({ metadata: { generation } }) => generation);
   expect(generations(await sets())).toEqual(generations(before));
 });

@@ -37,7 +37,7 @@ const create = (kind: string, metadata: KubeObject["metadata"], rest: object = {
   admin.apply({ apiVersion: "v1", kind, metadata, ...rest });
 
 beforeAll(async () => {
-  api = await startApiServer({ plugins: ["OwnerReferencesPermissionEnforcement"] });
+  api = await startApiServer({ admissionPlugins: ["OwnerReferencesPermissionEnforcement"] });
   admin = createKubeClientFromFile(api.kubeconfig);
   const policies = readFileSync(join(__dirname, "../../examples/policies/controller.yaml"), "utf8");
   for (const policy of loadAll(policies)) await admin.apply(policy as KubeObject);
@@ -63,7 +63,7 @@ afterAll(() => api?.stop());
 async function applyCluster(namespace: string, spec: object): Promise<StatefulSet> {
   const harness = new ClusterTestHarness();
   harness.kube.put(buildSampleCluster({ instances: 1, ...spec }));
-  await harness.run();
+  await harness.reconcile();
   for (const kind of ["ServiceAccount", "Secret", "ConfigMap", "StatefulSet"])
     for (const object of harness.kube.all(kind))
       await admin.apply({ ...object, metadata: { name: object.metadata.name, namespace } });
@@ -108,11 +108,11 @@ async function check(namespace: string, spec: object, options = {}) {
   await applyCluster(namespace, spec);
   const instance: ObservedInstance = {
     name: "shop-0",
-    wanted: true,
+    isInSpec: true,
     kind: "voter",
     group: "",
-    pod: { node: "a", terminating: false, revision: "old", startedWith: {} },
-    target: { revision: "new", settled: true, options },
+    pod: { node: "a", terminating: false, revision: "old", startupOptions: {} },
+    target: { revision: "new", isRevisionObserved: true, options },
     member: buildSampleMemberStatus("shop-0"),
   };
   const cluster = buildSampleCluster({ instances: 1, ...spec });

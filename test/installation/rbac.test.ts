@@ -67,8 +67,10 @@ const listDeniedRequests = (events: readonly AuditEvent[]): string[] => [
 /** Returns an account's permissions in all scopes. */
 function listPermissions(account: "admission" | "controller"): Set<string> {
   const { rbac, rbacAdmission } = config.pepr;
-  const { cluster, watched, own } = groupRbacRulesByScope(account === "controller" ? rbac : rbacAdmission);
-  return expandRules([...cluster, ...watched, ...own]);
+  const { cluster, watchedNamespaces, operatorNamespace } = groupRbacRulesByScope(
+    account === "controller" ? rbac : rbacAdmission,
+  );
+  return expandRules([...cluster, ...watchedNamespaces, ...operatorNamespace]);
 }
 
 /** Returns the permissions that no request used and that have no documented justification. */
@@ -86,19 +88,19 @@ describe("the controller", () => {
     await exerciseClusterLifecycle(installation);
     await exerciseUsersAndDatabases(installation);
     // The audit log records a watch only when it ends.
-    await installation.module.stop();
+    await installation.operator.stop();
   }, 600_000);
 
   afterAll(() => installation?.stop());
 
   test("has every permission that it needs", () => {
-    const events = filterByAccount(installation.api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(installation.api.readAuditLog(), "pepr-porpoise-watcher");
     expect(events.length).toBeGreaterThan(100);
     expect(listDeniedRequests(events)).toEqual([]);
   });
 
   test("has only permissions that it uses or grants to a cluster's pods", () => {
-    const events = filterByAccount(installation.api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(installation.api.readAuditLog(), "pepr-porpoise-watcher");
     const uses = new Set([...events.flatMap(listRequiredPermissions), ...delegatedPermissions]);
     expect(findUnusedPermissions(listPermissions("controller"), uses)).toEqual([]);
   });
@@ -155,7 +157,7 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
     TIMEOUT_MS,
   );
 
-  await exerciseBackupLifecycle({ kube, namespace: CLUSTER.namespace, patienceMs: TIMEOUT_MS });
+  await exerciseBackupLifecycle({ kube, namespace: CLUSTER.namespace, timeoutMs: TIMEOUT_MS });
 
   // Request a certificate from cert-manager and report that it is being issued.
   for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(buildCertManagerCrd(kind));
@@ -167,7 +169,7 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
     objectRef?.resource === "certificaterequests";
   await waitUntil(
     "the CertificateRequest to be read",
-    () => installation.api.audit().some(isRequestLookup),
+    () => installation.api.readAuditLog().some(isRequestLookup),
     TIMEOUT_MS,
   );
   await apply(fullSpec);
@@ -266,11 +268,11 @@ describe("admission", () => {
   beforeAll(async () => {
     api = await startApiServer({ audit: true });
     await installCrds(api.kubeconfig);
-    const ask = createApiRequestSender(api.kubeconfig);
+    const sendRequest = createApiRequestSender(api.kubeconfig);
     const cases = [...WEBHOOK_REJECTION_CASES, ...ADMISSION_WARNING_CASES];
-    for (const one of cases) await prepare(ask, one, cases);
-    porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
-    for (const one of cases) await dryRunCase(ask, one, cases);
+    for (const one of cases) await prepare(sendRequest, one, cases);
+    porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true });
+    for (const one of cases) await dryRunCase(sendRequest, one, cases);
     await porpoise.stop();
   }, 600_000);
 
@@ -280,20 +282,22 @@ describe("admission", () => {
   });
 
   test("has every permission that it needs", () => {
-    const events = filterByAccount(api.audit(), "pepr-porpoise");
+    const events = filterByAccount(api.readAuditLog(), "pepr-porpoise");
     expect(events.length).toBeGreaterThan(20);
     expect(listDeniedRequests(events)).toEqual([]);
   });
 
   test("has only permissions that it uses", () => {
-    const uses = new Set(filterByAccount(api.audit(), "pepr-porpoise").flatMap(listRequiredPermissions));
+    const uses = new Set(
+      filterByAccount(api.readAuditLog(), "pepr-porpoise").flatMap(listRequiredPermissions),
+    );
     expect(findUnusedPermissions(listPermissions("admission"), uses)).toEqual([]);
   });
 
   test("has only read permissions outside its own namespace", () => {
-    const { cluster, watched } = groupRbacRulesByScope(config.pepr.rbacAdmission);
+    const { cluster, watchedNamespaces } = groupRbacRulesByScope(config.pepr.rbacAdmission);
     // Creating an access review stores nothing.
-    const verbs = [...cluster, ...watched]
+    const verbs = [...cluster, ...watchedNamespaces]
       .filter(({ resources }) => resources.join() !== "localsubjectaccessreviews")
       .flatMap((rule) => rule.verbs);
     expect(verbs.filter((verb) => !["get", "list", "watch"].includes(verb))).toEqual([]);
@@ -305,16 +309,16 @@ const getCaseNamespace = (one: AdmissionCase, cases: readonly AdmissionCase[]): 
 
 /** Creates the objects that an admission test case depends on. */
 async function prepare(
-  ask: SendApiServerRequest,
+  sendRequest: SendApiServerRequest,
   one: AdmissionCase,
   cases: readonly AdmissionCase[],
 ): Promise<void> {
   const namespace = getCaseNamespace(one, cases);
   const space = (name: string) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
-  for (const name of new Set([namespace, ...(one.there ?? []).flatMap((thing) => thing.namespace ?? [])]))
-    await ask({ method: "POST", path: "/api/v1/namespaces", body: space(name) });
-  for (const thing of one.there ?? [])
-    await ask({
+  for (const name of new Set([namespace, ...(one.existing ?? []).flatMap((thing) => thing.namespace ?? [])]))
+    await sendRequest({ method: "POST", path: "/api/v1/namespaces", body: space(name) });
+  for (const thing of one.existing ?? [])
+    await sendRequest({
       method: "POST",
       path: buildFixtureApiPath(thing, thing.namespace ?? namespace),
       body: buildFixtureManifest(thing),
@@ -323,19 +327,19 @@ async function prepare(
 
 /** Sends the test case's request as a dry run. */
 async function dryRunCase(
-  ask: SendApiServerRequest,
+  sendRequest: SendApiServerRequest,
   one: AdmissionCase,
   cases: readonly AdmissionCase[],
 ): Promise<void> {
   const namespace = getCaseNamespace(one, cases);
-  const { create, there: [first] = [], patch, remove } = one;
+  const { create, existing: [first] = [], patch, remove } = one;
   if (create) {
     const path = buildFixtureApiPath(create, namespace);
-    await ask({ method: "POST", path, body: buildFixtureManifest(create), dryRun: true });
+    await sendRequest({ method: "POST", path, body: buildFixtureManifest(create), dryRun: true });
   } else if (first) {
     const path = buildFixtureApiPath(first, namespace, first.name);
-    if (remove === true) await ask({ method: "DELETE", path, dryRun: true });
-    else await ask({ method: "PATCH", path, body: patch ?? {}, dryRun: true });
+    if (remove === true) await sendRequest({ method: "DELETE", path, dryRun: true });
+    else await sendRequest({ method: "PATCH", path, body: patch ?? {}, dryRun: true });
   }
 }
 
@@ -350,7 +354,7 @@ describe("a controller that watches one namespace", () => {
     await installCrds(api.kubeconfig);
     for (const name of ["retail", "outside"])
       await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", name]);
-    porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true, env });
+    porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true, env });
     for (const name of ["retail", "outside"])
       await runKubectlWithConfig(api.kubeconfig, ["apply", "-f", "-"], shop(name));
   }, 300_000);
@@ -375,12 +379,12 @@ describe("a controller that watches one namespace", () => {
     };
     expect(found.status).toEqual({ observedGeneration: -1 });
     expect(found.metadata.finalizers).toBeUndefined();
-    const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(api.readAuditLog(), "pepr-porpoise-watcher");
     expect(events.filter(({ objectRef }) => objectRef?.namespace === "outside")).toEqual([]);
   });
 
   test("makes no denied request, and none cluster-wide except for its webhooks and StorageClasses", () => {
-    const events = filterByAccount(api.audit(), "pepr-porpoise-watcher");
+    const events = filterByAccount(api.readAuditLog(), "pepr-porpoise-watcher");
     expect(listDeniedRequests(events)).toEqual([]);
     const elsewhere = events.filter(
       ({ objectRef }) => objectRef && !["retail", "pepr-system"].includes(objectRef.namespace ?? ""),

@@ -53,7 +53,7 @@ beforeAll(async () => {
 afterAll(() => installation?.stop());
 
 const findControllerLogLines = (message: string): string[] =>
-  readFileSync(installation.module.controller?.log ?? "", "utf8")
+  readFileSync(installation.operator.controller?.logFile ?? "", "utf8")
     .split("\n")
     .filter((line) => line.includes(message));
 
@@ -89,7 +89,7 @@ test("an operation from another namespace is rejected even if its status is forg
 });
 
 test("admission rejects a cross-namespace operation on a missing cluster and survives many large objects", async () => {
-  const ask = createApiRequestSender(installation.api.kubeconfig);
+  const sendRequest = createApiRequestSender(installation.api.kubeconfig);
   const body = (cluster: string, clusterNamespace?: string) => ({
     apiVersion: API_VERSION,
     kind: "MySQLOperation",
@@ -97,20 +97,20 @@ test("admission rejects a cross-namespace operation on a missing cluster and sur
     spec: { cluster, type: "stop", ...(clusterNamespace !== undefined && { clusterNamespace }) },
   });
   const path = `/apis/${API_VERSION}/namespaces/sales/mysqloperations`;
-  const refused = await ask({ method: "POST", path, body: body("none", HOME), dryRun: true });
-  expect(refused.denied.join()).toContain(`cluster ${HOME}/none does not exist`);
+  const refused = await sendRequest({ method: "POST", path, body: body("none", HOME), dryRun: true });
+  expect(refused.denialReasons.join()).toContain(`cluster ${HOME}/none does not exist`);
   // Store twelve times as much as admission is willing to read.
   for (let i = 0; i < 12; i++) {
-    const each = Array.from({ length: 5 }, () => ask({ method: "POST", path, body: body("own") }));
+    const each = Array.from({ length: 5 }, () => sendRequest({ method: "POST", path, body: body("own") }));
     for (const { code } of await Promise.all(each)) expect(code).toBe(201);
   }
-  expect(installation.module.admission?.getExitStatus()).toBeUndefined();
-  const { code } = await ask({ method: "POST", path, body: body("own"), dryRun: true });
+  expect(installation.operator.admission?.getExitStatus()).toBeUndefined();
+  const { code } = await sendRequest({ method: "POST", path, body: body("own"), dryRun: true });
   expect(code).toBe(201);
 });
 
 test("the controller survives a flood of large labelled objects and keeps reconciling other clusters", async () => {
-  const pid = installation.module.controller?.pid;
+  const pid = installation.operator.controller?.pid;
   const labels = { [LABEL.cluster]: "shop" };
   const data = (i: number) => ({ [`k${i}`]: Buffer.alloc(0.7 * MIB, "x").toString("base64") });
   // Store several times the size of one list response.
@@ -123,13 +123,13 @@ test("the controller survives a flood of large labelled objects and keeps reconc
     ]);
   }
   // Restart the controller so that it lists the objects instead of receiving individual events.
-  await installation.module.restartController();
+  await installation.operator.restartController();
   await installation.kube.patch(SHOP, { spec: { config: { max_connections: "300" } } });
   await installation.waitForReadyClusters(1, TIMEOUT_MS);
-  expect(installation.module.controller?.getExitStatus()).toBeUndefined();
-  expect(installation.module.controller?.pid).not.toBe(pid);
+  expect(installation.operator.controller?.getExitStatus()).toBeUndefined();
+  expect(installation.operator.controller?.pid).not.toBe(pid);
   const secrets = installation.api
-    .audit()
+    .readAuditLog()
     .filter(isOperatorRequest)
     .filter(({ objectRef }) => objectRef?.resource === "secrets" && objectRef.namespace === "sales");
   expect(secrets.map(({ requestURI }) => requestURI)).toEqual([]);

@@ -1,5 +1,5 @@
-const justifyVerbs = (kind: string, verbs: readonly string[], why: string): Record<string, string> =>
-  Object.fromEntries(verbs.map((verb) => [`${kind} ${verb}`, why]));
+const justifyVerbs = (kind: string, verbs: readonly string[], reason: string): Record<string, string> =>
+  Object.fromEntries(verbs.map((verb) => [`${kind} ${verb}`, reason]));
 const MANAGE_VERBS = ["create", "delete", "get", "patch"];
 const NO_OPERATOR = "needed with the Prometheus Operator's CRDs, which the test does not install";
 const NO_SNAPSHOTS = "needed with the CSI snapshot CRDs, which the test does not install";

@@ -40,7 +40,7 @@ beforeAll(async () => {
   await installCrds(api.kubeconfig);
   for (const name of ["retail", "web"]) await kube.apply(buildNamespace(name));
   const env = { PORPOISE_NAMESPACES: "retail,web", PORPOISE_SWEEP_LIMIT_SECONDS: String(SWEEP_LIMIT_S) };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { controller: true, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true, env });
 }, 300_000);
 
 afterAll(async () => {
@@ -64,7 +64,7 @@ const waitForStatefulSets = (namespace: string, cluster: string) =>
     TIMEOUT_MS,
   );
 const monitor = async (path: string) => {
-  const answer = await fetch(porpoise.metrics.replace(/metrics$/, path));
+  const answer = await fetch(porpoise.metricsUrl.replace(/metrics$/, path));
   return { status: answer.status, body: await answer.text() };
 };
 const readRefusedMetric = async (namespace: string) => {

@@ -36,7 +36,7 @@ beforeAll(async () => {
   const options = parseInstallOptions({});
   const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
   const manifests = buildInstallManifests(input);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, manifests });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, manifests });
   controller = createKubeClientFromFile(porpoise.kubeconfig, "porpoise");
   for (const name of ["shop", "leaving"])
     await admin.apply({ ...buildCluster(name), spec: {} } as KubeObject);

@@ -23,7 +23,7 @@ export class DebianPackageSet {
   constructor(
     name: string,
     private readonly packages: readonly string[],
-    private readonly further: readonly string[] = [],
+    private readonly extraLibraryDirectories: readonly string[] = [],
   ) {
     this.root = join(getBuildCacheDir(), name);
   }
@@ -47,7 +47,7 @@ export class DebianPackageSet {
 
   /** Returns the command that runs a packaged program with the packaged libraries. */
   buildCommand(path: string): CommandPrefix {
-    const libraries = [DEBIAN_LIBRARY_DIRECTORY, ...this.further]
+    const libraries = [DEBIAN_LIBRARY_DIRECTORY, ...this.extraLibraryDirectories]
       .map((folder) => this.resolvePath(folder))
       .join(":");
     return [
@@ -60,9 +60,9 @@ export class DebianPackageSet {
 
   /** Lists the dynamic loader and the shared libraries of a program, relative to the unpacked root. */
   listSharedLibraries(path: string): readonly string[] {
-    const [loader, ...words] = this.buildCommand(path);
-    const [program = ""] = words.slice(-1);
-    const text = execFileSync(loader, [...words.slice(0, -1), "--list", program], { encoding: "utf8" });
+    const [loader, ...args] = this.buildCommand(path);
+    const [program = ""] = args.slice(-1);
+    const text = execFileSync(loader, [...args.slice(0, -1), "--list", program], { encoding: "utf8" });
     const found = [...text.matchAll(/=> (\/\S+)/g)].map(([, file = ""]) => relative(this.root, file));
     return [...new Set([`${DEBIAN_LIBRARY_DIRECTORY}/${LOADER}`, ...found])];
   }

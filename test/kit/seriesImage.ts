@@ -36,7 +36,7 @@ export async function buildMysqlSeriesImage(series: string): Promise<string> {
     env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
     cmd: ["mysqld"],
   };
-  const layout = await writeOciLayout(join(dir, "oci"), config, { ship: [below, layer] });
+  const layout = await writeOciLayout(join(dir, "oci"), config, { layers: [below, layer] });
   await writeOciArchive(layout, `${file}.partial`);
   for (const part of [root, layout, layer.file, `${layer.file}.json`]) rmSync(part, { recursive: true });
   renameSync(`${file}.partial`, file);

@@ -22,26 +22,26 @@ export interface StandInImageSpec {
    */
   readonly programs: readonly (readonly [from: string, to: string])[] | "everything";
   /** An unpackaged program on the host, to be installed as /usr/bin/<name>. */
-  readonly own?: { readonly name: string; readonly path: string };
+  readonly hostProgram?: { readonly name: string; readonly path: string };
 }
 
 /** Builds the image and loads it onto every sandbox node. */
 export async function loadStandInImage(standIn: StandInImageSpec): Promise<void> {
-  const { name, packages, programs, user, own } = standIn;
+  const { name, packages, programs, user, hostProgram } = standIn;
   await packages.install();
   const folder = mkdtempSync(join(tmpdir(), "porpoise-image-"));
   const root = join(folder, "root");
   try {
     if (programs === "everything") copyAll(packages, root);
     else copyPrograms(packages, programs, root);
-    if (own) copyHostProgram(own, root);
+    if (hostProgram) copyHostProgram(hostProgram, root);
     mkdirSync(join(root, "etc"), { recursive: true });
     const { id } = user;
     writeFileSync(join(root, "etc/passwd"), `${user.name}:x:${id}:${id}:${user.name}:/:/usr/sbin/nologin\n`);
     const layer = await packImageLayer(root, join(folder, "layer.tar"));
     const entrypoint = programs === "everything" ? [] : programs.slice(0, 1).map(([, to]) => `/${to}`);
     const config = { name, user: `${id}:${id}`, entrypoint };
-    const layout = await writeOciLayout(join(folder, "oci"), config, { ship: [layer] });
+    const layout = await writeOciLayout(join(folder, "oci"), config, { layers: [layer] });
     await loadImageArchive(await writeOciArchive(layout, join(folder, "image.tar")));
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -75,7 +75,10 @@ function copyAll(packages: DebianPackageSet, root: string): void {
 /**
  * Copies a host program together with its host libraries, so that it does not depend on those in the image.
  */
-function copyHostProgram({ name, path: program }: NonNullable<StandInImageSpec["own"]>, root: string): void {
+function copyHostProgram(
+  { name, path: program }: NonNullable<StandInImageSpec["hostProgram"]>,
+  root: string,
+): void {
   const folder = `/opt/${name}`;
   mkdirSync(join(root, folder), { recursive: true });
   const text = execFileSync("ldd", [program], { encoding: "utf8" });

@@ -43,7 +43,7 @@ async function loadVaultImage(): Promise<string> {
     copyFileSync(join(prefix, "bin/vault"), join(folder, "root/bin/vault"));
     const layer = await packImageLayer(join(folder, "root"), join(folder, "layer.tar"));
     const config = { name: VAULT_IMAGE, user: "100:100", entrypoint: ["/bin/vault"], env: ["PATH=/bin"] };
-    const layout = await writeOciLayout(join(folder, "oci"), config, { ship: [layer] });
+    const layout = await writeOciLayout(join(folder, "oci"), config, { layers: [layer] });
     await loadImageArchive(await writeOciArchive(layout, join(folder, "image.tar")));
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -98,9 +98,13 @@ export async function startVault(namespace: string): Promise<SandboxVault> {
     if (!response.ok) throw new Error(`Vault answered ${path} with ${response.status}: ${text}`);
     return text;
   };
-  const initialised = await waitFor("Vault to listen", { deadlineMs: 120_000, everyMs: 1_000 }, async () => ({
-    value: await post("sys/init", { secret_shares: 1, secret_threshold: 1 }),
-  }));
+  const initialised = await waitFor(
+    "Vault to listen",
+    { deadlineMs: 120_000, intervalMs: 1_000 },
+    async () => ({
+      value: await post("sys/init", { secret_shares: 1, secret_threshold: 1 }),
+    }),
+  );
   const { keys, root_token: token } = JSON.parse(initialised) as { keys: string[]; root_token: string };
   const unseal = () => post("sys/unseal", { key: keys[0] });
   await unseal();

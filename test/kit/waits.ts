@@ -6,7 +6,7 @@ export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTim
 export interface WaitOptions {
   readonly deadlineMs: number;
   /** The polling interval. Defaults to 100. */
-  readonly everyMs?: number;
+  readonly intervalMs?: number;
 }
 
 /** A wait timed out. The message is suitable for printing to the user. */
@@ -21,8 +21,8 @@ export class WaitAbandonedError extends Error {}
  * @throws WaitTimeoutError with the last description.
  */
 export async function waitFor<T>(
-  what: string,
-  { deadlineMs, everyMs = 100 }: WaitOptions,
+  description: string,
+  { deadlineMs, intervalMs = 100 }: WaitOptions,
   probe: () => Promise<{ readonly value: T } | string> | { readonly value: T } | string,
 ): Promise<T> {
   const end = Date.now() + deadlineMs;
@@ -36,10 +36,10 @@ export async function waitFor<T>(
       if (cause instanceof WaitAbandonedError) throw cause;
       last = getFirstErrorLine(cause);
     }
-    await sleep(everyMs);
+    await sleep(intervalMs);
   } while (Date.now() < end);
   throw new WaitTimeoutError(
-    `timed out after ${Math.round(deadlineMs / 1000)} s waiting for "${what}"; last seen: ${last}`,
+    `timed out after ${Math.round(deadlineMs / 1000)} s waiting for "${description}"; last seen: ${last}`,
   );
 }
 
@@ -49,7 +49,7 @@ export async function waitFor<T>(
  * @throws Error that names the condition, and the error of the last attempt if there was one.
  */
 export async function waitUntil(
-  what: string,
+  description: string,
   condition: () => boolean | Promise<boolean>,
   timeoutMs = 60_000,
 ): Promise<void> {
@@ -63,7 +63,7 @@ export async function waitUntil(
     }
     if (performance.now() > deadline) {
       const last = cause === undefined ? "" : `; last error: ${String(cause)}`;
-      throw new Error(`timed out after ${timeoutMs} ms waiting for "${what}"${last}`, { cause });
+      throw new Error(`timed out after ${timeoutMs} ms waiting for "${description}"${last}`, { cause });
     }
     await sleep(20);
   }

@@ -19,8 +19,8 @@ const SOURCE_ID = "aaaaaaaa-0000-4000-8000-000000000001";
 const NOTES = ["first", "été 東京 😀", "before the snapshot", "only in the archive"];
 const INSERT = "INSERT INTO entry (note) VALUES ('new')";
 
-const released = new ReleaseFixtures("182b52a9");
-const install = prepareMysqlPackage();
+const fixtures = new ReleaseFixtures("182b52a9");
+const mysqlPackage = prepareMysqlPackage();
 let directory = "";
 let member: ReleasedMember | undefined;
 
@@ -29,7 +29,7 @@ beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-released-"));
 });
 afterEach(async () => {
-  await member?.end();
+  await member?.close();
   member = undefined;
   rmSync(directory, { recursive: true, force: true });
 });
@@ -45,24 +45,24 @@ test.each([
   { title: "the snapshot backup", folder: "snapshot", latest: false, rows: 2 },
   { title: "the snapshot backup and the archive", folder: "snapshot", latest: true, rows: 4 },
 ])("restores $title", async ({ folder, latest, rows }) => {
-  const store = released.unpack("store", join(directory, "store"));
+  const store = fixtures.unpack("store", join(directory, "store"));
   const [backup] = readdirSync(join(store, SOURCE_ID, folder));
   const data = join(directory, "volume");
   const config = prepareRestoreJobConfig(
-    { directory, install },
+    { directory, mysqlPackage },
     {
       store: { kind: "directory", path: store },
       path: join(SOURCE_ID, folder, backup),
       data,
       clients: await resolveMysqlClientCommands(),
       ...(latest && { to: { latest } }),
-      ...(folder === "snapshot" && { snapshot: released.unpack("snapshot", data) }),
+      ...(folder === "snapshot" && { snapshot: fixtures.unpack("snapshot", data) }),
     },
   );
-  const { code, result } = await startBackupJobProcess(directory, "restore", config).ended;
+  const { code, result } = await startBackupJobProcess(directory, "restore", config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   const program = {
-    command: [writeMysqldWrapperScript(directory, install)],
+    command: [writeMysqldWrapperScript(directory, mysqlPackage)],
     signal: new AbortController().signal,
   };
   const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
@@ -72,7 +72,7 @@ test.each([
 
 test("a replica cluster starts on its volume, serves its rows and stays read-only", async () => {
   member = await ReleasedMember.start({
-    released,
+    fixtures,
     directory,
     name: "shop",
     volume: "volume-replica",
@@ -87,7 +87,7 @@ test("a replica cluster starts on its volume, serves its rows and stays read-onl
 
 test("a Group Replication member starts on its volume, serves its rows and accepts writes", async () => {
   member = await ReleasedMember.start({
-    released,
+    fixtures,
     directory,
     name: "shop",
     volume: "volume-group",

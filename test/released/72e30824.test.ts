@@ -13,7 +13,7 @@ import { ReleaseFixtures } from "./fixtures";
 const SHARED_NOTES = ["first", "été 東京 😀"];
 
 const released = new ReleaseFixtures("72e30824");
-const install = prepareMysqlPackage();
+const mysqlPackage = prepareMysqlPackage();
 let directory = "";
 
 beforeAll(async () => void (await bundlePodPrograms()));
@@ -39,10 +39,10 @@ test.each([
   const store = { kind: "directory", path: released.unpack("store", join(directory, "store")) } as const;
   const data = join(directory, "volume");
   const config = prepareRestoreJobConfig(
-    { directory, install },
+    { directory, mysqlPackage },
     { store, path: recorded.clusterId, data, to },
   );
-  const { result } = await startBackupJobProcess(directory, "restore", config).ended;
+  const { result } = await startBackupJobProcess(directory, "restore", config).exit;
   expect(result, JSON.stringify(result)).toMatchObject({ path: backup });
   const program = buildJobMysqldConfig(config, new AbortController().signal);
   const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);

@@ -21,8 +21,8 @@ import { ReleasedMember, type RunStatement, type ReleasedMemberOptions } from ".
 import { ReleaseFixtures } from "./fixtures";
 import { sampleVariants } from "../kit/variants";
 
-const released = new ReleaseFixtures("c43395c4");
-const install = prepareMysqlPackage();
+const fixtures = new ReleaseFixtures("c43395c4");
+const mysqlPackage = prepareMysqlPackage();
 let directory = "";
 let clients: RestoreJobConfig["clients"];
 beforeAll(async () => {
@@ -46,13 +46,16 @@ const [CALLED, AFTER] = [entry(3, "by a procedure"), entry(4, "after the backup"
 const LATEST = [ABROAD, CALLED, AFTER, entry(5, "after the mistake")];
 
 /** Checks the rows, the view over them, and the procedure that inserts another row. */
-async function expectEntries(ask: RunStatement, entries: readonly { readonly id: number }[]): Promise<void> {
+async function expectEntries(
+  runStatement: RunStatement,
+  entries: readonly { readonly id: number }[],
+): Promise<void> {
   const last = entries.at(-1)?.id ?? 0;
   const read = "SELECT id, note, d, UNIX_TIMESTAMP(t) t, CAST(j AS CHAR) j FROM app.entry ORDER BY id";
-  expect(await ask(read)).toEqual(entries);
-  expect(await ask("SELECT * FROM app.latest")).toEqual([{ m: last }]);
-  await ask("CALL app.add_one()");
-  expect(await ask(read)).toEqual([...entries, entry(last + 1, "by a procedure")]);
+  expect(await runStatement(read)).toEqual(entries);
+  expect(await runStatement("SELECT * FROM app.latest")).toEqual([{ m: last }]);
+  await runStatement("CALL app.add_one()");
+  expect(await runStatement(read)).toEqual([...entries, entry(last + 1, "by a procedure")]);
 }
 
 describe.each([
@@ -61,9 +64,9 @@ describe.each([
 ])("the store $name", ({ name, cluster, secret }) => {
   let found: Pick<RestoreJobConfig, "store" | "key">;
   beforeAll(() => {
-    const store = { kind: "directory", path: released.unpack(name, join(directory, name)) } as const;
+    const store = { kind: "directory", path: fixtures.unpack(name, join(directory, name)) } as const;
     const key = join(directory, `${name}.key`);
-    if (secret !== undefined) writeFileSync(key, released.secret(secret).key ?? "");
+    if (secret !== undefined) writeFileSync(key, fixtures.secret(secret).key ?? "");
     found = { store, ...(secret !== undefined && { key }) };
   });
 
@@ -86,15 +89,15 @@ describe.each([
       const data = join(directory, "volume");
       rmSync(data, { recursive: true, force: true });
       const config = { ...found, ...(to && { to }), path: join(path, only), data, clients };
-      const { ended } = startBackupJobProcess(
+      const { exit } = startBackupJobProcess(
         directory,
         "restore",
-        prepareRestoreJobConfig({ directory, install }, config),
+        prepareRestoreJobConfig({ directory, mysqlPackage }, config),
       );
-      const { code, result } = await ended;
+      const { code, result } = await exit;
       expect({ code, result }).toMatchObject({ code: 0 });
       const program = {
-        command: [writeMysqldWrapperScript(directory, install)],
+        command: [writeMysqldWrapperScript(directory, mysqlPackage)],
         signal: new AbortController().signal,
       };
       const server = await JobMysqld.start(program, join(data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
@@ -113,20 +116,22 @@ describe("opens the data volume", () => {
     more: Pick<ReleasedMemberOptions, "host" | "encryptionKey">,
   ): Promise<ReleasedMember> => {
     const own = { name, volume: `volume-${name}`, directory: join(directory, `cluster-${name}`) };
-    return ReleasedMember.start({ released, ...own, ...more });
+    return ReleasedMember.start({ fixtures, ...own, ...more });
   };
 
   test("of a plain cluster", async () => {
     const member = await start("plain", { host: "127.0.99.1" });
-    await member.withSession((ask) => expectEntries(ask, LATEST)).finally(() => member.end());
+    await member
+      .withSession((runStatement) => expectEntries(runStatement, LATEST))
+      .finally(() => member.close());
   });
 
   test("of an encrypted cluster", async () => {
-    const encryptionKey = released.secret("vault-key").key ?? "";
+    const encryptionKey = fixtures.secret("vault-key").key ?? "";
     const member = await start("vault", { host: "127.0.99.2", encryptionKey });
     const rows = member
-      .withSession((ask) => ask("SELECT * FROM entry ORDER BY id"))
-      .finally(() => member.end());
+      .withSession((runStatement) => runStatement("SELECT * FROM entry ORDER BY id"))
+      .finally(() => member.close());
     expect(await rows).toEqual(
       ["before", "été 東京 😀", "sealed at rest"].map((note, at) => ({ id: at + 1, note })),
     );

@@ -23,7 +23,7 @@ const START_MS = 280_000;
 export type RunStatement = (statement: string) => Promise<readonly object[]>;
 
 export interface ReleasedMemberOptions {
-  readonly released: ReleaseFixtures;
+  readonly fixtures: ReleaseFixtures;
   /** The cluster's name. */
   readonly name: string;
   /** Name of the archive with its volume. */
@@ -37,7 +37,7 @@ export interface ReleasedMemberOptions {
 }
 
 export class ReleasedMember implements InstanceClusterContext {
-  readonly install = prepareMysqlPackage();
+  readonly mysqlPackage = prepareMysqlPackage();
   readonly instance: LoopbackInstance;
   private certificates: CertificateSource | undefined;
 
@@ -51,7 +51,7 @@ export class ReleasedMember implements InstanceClusterContext {
   get directory(): string {
     return this.options.directory;
   }
-  get boardDirectory(): string {
+  get publishDirectory(): string {
     return join(this.directory, "board");
   }
   get hosts(): Readonly<Record<string, string>> {
@@ -67,20 +67,20 @@ export class ReleasedMember implements InstanceClusterContext {
     };
     const member = new ReleasedMember({ ...options, env });
     try {
-      const volume = options.released.unpack(options.volume, join(member.instance.directory, "data"));
-      await member.mount();
+      const volume = options.fixtures.unpack(options.volume, join(member.instance.directory, "data"));
+      await member.writeMountedFiles();
       await member.instance.start();
       const before = JSON.parse(readFileSync(join(volume, "agent/intent.json"), "utf8")) as ClusterIntent;
-      await member.serve({ ...before, generation: before.generation + 1, stopped: false });
+      await member.startWithIntent({ ...before, generation: before.generation + 1, stopped: false });
       return member;
     } catch (error) {
-      await member.end();
+      await member.close();
       const log = readFileSync(member.instance.logFile, "utf8").trimEnd().split("\n").slice(-20);
       throw new Error([String(error), ...log].join("\n"), { cause: error });
     }
   }
 
-  private async serve(intent: ClusterIntent): Promise<void> {
+  private async startWithIntent(intent: ClusterIntent): Promise<void> {
     const { instance } = this;
     const patient = { ...intent, timing: RELAXED_FAILOVER_TIMING.timing };
     const put = async (): Promise<boolean> =>
@@ -91,7 +91,7 @@ export class ReleasedMember implements InstanceClusterContext {
 
   /** Runs `work` in a session of the application account. */
   async withSession<T>(work: (withSession: RunStatement) => Promise<T>): Promise<T> {
-    const { username: user, password, database } = this.options.released.secret(`${this.name}-app`);
+    const { username: user, password, database } = this.options.fixtures.secret(`${this.name}-app`);
     const where = { host: this.options.host, port: LOOPBACK_PORTS.mysql, ssl: { rejectUnauthorized: false } };
     const connection = await createConnection({ ...where, user, password, database });
     try {
@@ -107,20 +107,20 @@ export class ReleasedMember implements InstanceClusterContext {
     return createPeerClient({
       port: LOOPBACK_PORTS.agent,
       certificates,
-      names: [getAgentCertificateName(this.name)],
+      subjectAltNames: [getAgentCertificateName(this.name)],
     });
   }
 
-  async end(): Promise<void> {
-    await this.instance.end();
+  async close(): Promise<void> {
+    await this.instance.kill();
     this.certificates?.close();
   }
 
   /**
    * Writes the files that a pod would mount. The certificates are new, because the release's would expire.
    */
-  private async mount(): Promise<void> {
-    const { released, host, encryptionKey, topology } = this.options;
+  private async writeMountedFiles(): Promise<void> {
+    const { fixtures, host, encryptionKey, topology } = this.options;
     const authority = await createTestCa();
     for (const [folder, name] of Object.entries({
       tls: this.name,
@@ -131,11 +131,11 @@ export class ReleasedMember implements InstanceClusterContext {
     }
     this.certificates = await watchCertificates(join(this.directory, "agent-tls"), silentLog);
     for (const account of ["system", "root", "app"])
-      this.write(join("secrets", account), released.secret(`${this.name}-${account}`));
+      this.write(join("secrets", account), fixtures.secret(`${this.name}-${account}`));
     if (encryptionKey !== undefined) this.write("keyring", { current: encryptionKey });
     const config = Object.entries({
       ...SMALL_MYSQLD_OPTIONS,
-      ...this.install.config,
+      ...this.mysqlPackage.config,
       ...(topology && { admin_port: MYSQL_ADMIN_PORT }),
     });
     const lines = config.map(([name, value]) => `${name}=${value}`);

@@ -22,9 +22,9 @@ const LEADERSHIP = /^event (Fenced|FailedOver|SwitchedOver|PrimaryElected)/;
 const LONG_STALL_MS = 300;
 
 interface Line {
-  readonly at: string;
-  readonly said: string;
-  readonly decisive: boolean;
+  readonly time: string;
+  readonly message: string;
+  readonly isDecisive: boolean;
 }
 
 /**
@@ -38,21 +38,24 @@ export function summariseAgentLogs(logs: readonly PodLog[], count: number): stri
   lines.sort(byTime);
   const recent = Math.ceil(count / 2);
   const older = lines.slice(0, -recent);
-  const ranked = [...older.filter(({ decisive }) => !decisive), ...older.filter(({ decisive }) => decisive)];
+  const ranked = [
+    ...older.filter(({ isDecisive }) => !isDecisive),
+    ...older.filter(({ isDecisive }) => isDecisive),
+  ];
   const chosen = ranked.slice(Math.max(0, ranked.length - (count - recent)));
   return [...chosen.sort(byTime), ...lines.slice(-recent)].map(
-    ({ at, said }) => `${at.slice(11, 23)} ${said}`,
+    ({ time, message }) => `${time.slice(11, 23)} ${message}`,
   );
 }
 
-const byTime = (a: Line, b: Line): number => a.at.localeCompare(b.at);
+const byTime = (a: Line, b: Line): number => a.time.localeCompare(b.time);
 
 function parseLine(pod: string, line: string): Line | undefined {
   const fields = parseAgentLogLine(line);
   const msg = String(fields?.["msg"]);
   if (fields === undefined || NOISE.test(msg)) return undefined;
-  const decisive = LEADERSHIP.test(msg) || Number(fields["stalledMs"]) >= LONG_STALL_MS;
-  return { at: String(fields["time"]), said: `${pod} ${formatFields(fields)}`, decisive };
+  const isDecisive = LEADERSHIP.test(msg) || Number(fields["stalledMs"]) >= LONG_STALL_MS;
+  return { time: String(fields["time"]), message: `${pod} ${formatFields(fields)}`, isDecisive };
 }
 
 function formatFields({ msg, ...fields }: Record<string, unknown>): string {

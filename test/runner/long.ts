@@ -18,8 +18,8 @@ async function main(): Promise<void> {
   const deadline = Date.now() + Number(MINUTES || Infinity) * 60_000;
   if (Number.isNaN(deadline)) throw new Error(`MINUTES must be a number; got "${MINUTES}"`);
   killChildrenOnInterrupt();
-  for (const { name, minutes, run } of LONG_TEST_PREPARATION)
-    if ((await run(minutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
+  for (const { name, timeoutMinutes, run } of LONG_TEST_PREPARATION)
+    if ((await run(timeoutMinutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
   const { results, notRun } = await runResumableSteps(steps, {
     directory: join(CHECKOUT_ROOT, "out", "long"),
     commit: execFileSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).trim(),

@@ -39,7 +39,7 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
   const resets = [];
   const steps = ["test/a.ts", "make b N=1", "c"].map((name) => ({
     name,
-    minutes: 1,
+    timeoutMinutes: 1,
     reset: () => resets.push(name),
     async run(_minutes, print) {
       started.push(name);

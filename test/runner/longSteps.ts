@@ -80,7 +80,7 @@ const defineMakeStep = (args: string, minutes: number): TestStep =>
 function requireProgram(program: string, step: TestStep): TestStep {
   if (process.env[program.toUpperCase()]) return step;
   const outcome = explainSkippedTests({ passed: 0, failed: 0, skipped: [`${step.name} > ${program}`] });
-  return { name: `${step.name} without ${program}`, minutes: 0, run: () => Promise.resolve(outcome) };
+  return { name: `${step.name} without ${program}`, timeoutMinutes: 0, run: () => Promise.resolve(outcome) };
 }
 
 /** The steps that need the sandbox come last, because even an idle sandbox takes CPU time from other tests. */

@@ -27,7 +27,7 @@ async function main([name = "test", ...args]: readonly string[]): Promise<void> 
     const done: TestStepResult[] = [];
     for (const step of steps) {
       const [start, startMinute] = [Date.now(), minutesSince(from)];
-      const outcome = await perform(step, Math.min(step.minutes, left()));
+      const outcome = await perform(step, Math.min(step.timeoutMinutes, left()));
       done.push({ ...outcome, name: step.name, startMinute, minutes: minutesSince(start) });
     }
     return done;

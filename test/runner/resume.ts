@@ -39,8 +39,10 @@ export async function runResumableSteps(
     print(`[${index + 1}/${steps.length}] ${step.name}`);
     mkdirSync(dirname(getPath(step, "json")), { recursive: true });
     const from = Date.now();
-    const outcome = await step.run(step.minutes, (output) => writeFileSync(getPath(step, "log"), output));
-    const result = { ...outcome, name: step.name, minutes: (Date.now() - from) / 60_000, commit };
+    const outcome = await step.run(step.timeoutMinutes, (output) =>
+      writeFileSync(getPath(step, "log"), output),
+    );
+    const result = { ...outcome, name: step.name, timeoutMinutes: (Date.now() - from) / 60_000, commit };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
     print(`  ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`);

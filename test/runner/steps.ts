@@ -17,7 +17,7 @@ import { runWithTimeLimit, type CommandWithArgs } from "./run";
 export interface TestStep {
   readonly name: string;
   /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
-  readonly minutes: number;
+  readonly timeoutMinutes: number;
   readonly run: (minutes: number, print?: (output: string) => void) => Promise<TestStepOutcome>;
   /** The tests that a Vitest step runs. */
   readonly selection?: VitestStepOptions & { readonly project: string };
@@ -30,10 +30,14 @@ const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 export const getToolPath = (name: string): string => join(CHECKOUT_ROOT, "node_modules", ".bin", name);
 
 /** Defines a step that passes if the command exits with 0. */
-export function defineCommandStep(name: string, minutes: number, ...commandLine: CommandWithArgs): TestStep {
+export function defineCommandStep(
+  name: string,
+  timeoutMinutes: number,
+  ...commandLine: CommandWithArgs
+): TestStep {
   return {
     name,
-    minutes,
+    timeoutMinutes,
     run: async (limitMinutes, print) => {
       const code = await runWithTimeLimit(commandLine, limitMinutes, print);
       return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
@@ -74,7 +78,7 @@ export interface VitestStepOptions {
  */
 export function defineVitestStep(
   project: string,
-  minutes: number,
+  timeoutMinutes: number,
   options: VitestStepOptions = {},
 ): TestStep {
   const { name = project, files = [], excluded = [], environment = [] } = options;
@@ -96,7 +100,7 @@ export function defineVitestStep(
   ];
   return {
     name,
-    minutes,
+    timeoutMinutes,
     selection: { project, ...options },
     run: async (limitMinutes, print) => {
       rmSync(report, { force: true });

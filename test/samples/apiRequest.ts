@@ -7,7 +7,7 @@ import { KubeConfig } from "@kubernetes/client-node";
 export interface ApiServerReply {
   readonly code: number;
   /** One line per reason for rejection. Empty if the request was accepted. */
-  readonly denied: readonly string[];
+  readonly denialReasons: readonly string[];
   readonly warnings: readonly string[];
   readonly body: unknown;
 }
@@ -18,7 +18,7 @@ export interface ApiServerRequest {
   readonly body?: object;
   readonly dryRun?: boolean;
   /** The field manager. */
-  readonly manager?: string;
+  readonly fieldManager?: string;
 }
 
 export type SendApiServerRequest = (request: ApiServerRequest) => Promise<ApiServerReply>;
@@ -28,9 +28,9 @@ export function createApiRequestSender(kubeconfig: string): SendApiServerRequest
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
   const server = config.getCurrentCluster()?.server ?? "";
-  return async ({ method, path, body, dryRun = false, manager = "test" }) => {
+  return async ({ method, path, body, dryRun = false, fieldManager = "test" }) => {
     const url = new URL(server + path);
-    url.searchParams.set("fieldManager", manager);
+    url.searchParams.set("fieldManager", fieldManager);
     if (dryRun) url.searchParams.set("dryRun", "All");
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
     if (method === "GET" || method === "DELETE") url.searchParams.delete("fieldManager");
@@ -49,8 +49,8 @@ function performRequest(url: URL, options: RequestOptions, body: string): Promis
         const text = Buffer.concat(chunks).toString();
         const code = response.statusCode ?? 0;
         const parsed: unknown = text === "" ? undefined : JSON.parse(text);
-        const denied = code < 400 ? [] : parseDenial(parsed as Status);
-        resolve({ code, denied, warnings: parseWarnings(response.rawHeaders), body: parsed });
+        const denialReasons = code < 400 ? [] : parseDenial(parsed as Status);
+        resolve({ code, denialReasons, warnings: parseWarnings(response.rawHeaders), body: parsed });
       });
       response.on("error", reject);
     });

@@ -37,13 +37,13 @@ export interface FakeApiServer {
   /** "METHOD path", in order. */
   readonly requests: string[];
   /** Fails all further requests with this HTTP status. 0 leaves them without a response. */
-  fault?: number;
+  errorStatus?: number;
   /** Fails reads of the MySQLCluster with this HTTP status. */
-  clusterFault?: number;
+  clusterErrorStatus?: number;
   /** Delays every response. */
   delayMs?: number;
   /** Updates the slice as another writer would. */
-  touch(name: string, term: number, ip: string): void;
+  overwriteSlice(name: string, term: number, ip: string): void;
   close(): Promise<void>;
 }
 
@@ -67,9 +67,9 @@ async function listen(pair: CertificateKeyPair): Promise<FakeApiServer> {
   };
   const route = (method: string, path: string, body: unknown): [number, unknown] => {
     if (path.includes("/mysqlclusters/"))
-      return fake.clusterFault === undefined
+      return fake.clusterErrorStatus === undefined
         ? [200, { metadata: { uid: "uid-1" } }]
-        : [fake.clusterFault, { message: "mysqlclusters is forbidden" }];
+        : [fake.clusterErrorStatus, { message: "mysqlclusters is forbidden" }];
     if (path.includes("/pods/") && method === "GET") return getPod(path);
     if (path.includes("/pods/"))
       return [200, Object.assign(fake.labels, (body as { metadata: { labels: object } }).metadata.labels)];
@@ -94,14 +94,14 @@ async function listen(pair: CertificateKeyPair): Promise<FakeApiServer> {
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     const respond = (): void => {
       fake.requests.push(`${request.method} ${(request.url ?? "").split("/").at(-1)}`);
-      if (fake.fault === 0) return;
+      if (fake.errorStatus === 0) return;
       const text = Buffer.concat(chunks).toString();
       const body: unknown = text === "" ? undefined : JSON.parse(text);
       const authorised = request.headers.authorization === "Bearer token-1";
       const [status, reply] = !authorised
         ? [401, { message: "Unauthorized" }]
-        : fake.fault !== undefined
-          ? [fake.fault, { message: "fault" }]
+        : fake.errorStatus !== undefined
+          ? [fake.errorStatus, { message: "fault" }]
           : route(request.method ?? "", request.url ?? "", body);
       response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(reply));
     };
@@ -113,7 +113,7 @@ async function listen(pair: CertificateKeyPair): Promise<FakeApiServer> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return Object.assign(fake, {
     port: (server.address() as AddressInfo).port,
-    touch: (name: string, term: number, ip: string) => {
+    overwriteSlice: (name: string, term: number, ip: string) => {
       store({
         metadata: { name, resourceVersion: "", annotations: { "porpoise.dev/term": String(term) } },
         endpoints: [{ addresses: [ip] }],

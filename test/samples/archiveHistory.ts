@@ -13,20 +13,20 @@ export const getSampleCommitTime = (number: number): string => new Date(number *
 
 export interface SampleArchiveHistory {
   /** Transactions 1 to `count`. */
-  readonly count: number;
-  readonly pieces: readonly ArchiveSegment[];
-  readonly reached: ArchiveCheckpoint;
+  readonly transactionCount: number;
+  readonly segments: readonly ArchiveSegment[];
+  readonly lastCheckpoint: ArchiveCheckpoint;
   readonly bases: readonly BaseBackup[];
 }
 
 export function generateArchiveHistory(next: RandomNumberSource): SampleArchiveHistory {
   const upTo = (max: number): number => Math.floor(next() * (max + 1));
   const end = 20 + upTo(40);
-  const pieces: ArchiveSegment[] = [];
+  const segments: ArchiveSegment[] = [];
   const gaps: ArchiveGap[] = [];
   for (let from = 1 + upTo(5), began = from - 1; from <= end;) {
-    const number = pieces.length + 1;
-    const lost = pieces.length > 0 && next() < 0.15 ? 1 + upTo(4) : 0;
+    const number = segments.length + 1;
+    const lost = segments.length > 0 && next() < 0.15 ? 1 + upTo(4) : 0;
     const first = from + lost;
     const last = Math.min(end, first + upTo(5));
     if (first > end) break;
@@ -37,7 +37,7 @@ export function generateArchiveHistory(next: RandomNumberSource): SampleArchiveH
         until: getSampleCommitTime(first),
         number,
       });
-    pieces.push({
+    segments.push({
       format: 1,
       number,
       data: "",
@@ -55,17 +55,17 @@ export function generateArchiveHistory(next: RandomNumberSource): SampleArchiveH
     began = last;
     from = last + 1;
   }
-  const count = listTransactionNumbers(pieces.at(-1)?.gtids).at(-1) ?? 0;
-  const bases = Array.from({ length: upTo(4) }, () => 1 + upTo(count - 1))
+  const transactionCount = listTransactionNumbers(segments.at(-1)?.gtids).at(-1) ?? 0;
+  const bases = Array.from({ length: upTo(4) }, () => 1 + upTo(transactionCount - 1))
     .sort((a, b) => a - b)
     // A backup finishes shortly after its last transaction.
     .map((held, at) => ({ path: `b${at}`, gtids: range(1, held), endedAt: getSampleCommitTime(held + 0.5) }));
-  const { gtids, number } = { gtids: range(1, count), number: pieces.length };
+  const { gtids, number } = { gtids: range(1, transactionCount), number: segments.length };
   return {
-    count,
-    pieces,
+    transactionCount,
+    segments,
     bases,
-    reached: { format: 1, at: getSampleCommitTime(count + 0.9), gtids, number },
+    lastCheckpoint: { format: 1, at: getSampleCommitTime(transactionCount + 0.9), gtids, number },
   };
 }
 

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { parseGtidSet } from "../../api/mysql/gtid";
 
 export interface SampleBinlogSpec {
-  readonly previous?: string;
+  readonly previousGtids?: string;
   readonly gtids: readonly string[];
   /** The size in bytes of the event that follows each GTID event. */
-  readonly payload?: number;
+  readonly payloadBytes?: number;
 }
 
 function event(type: number, body: Buffer): Buffer {
@@ -40,17 +40,21 @@ export function buildSampleGtidEvent(gtid: string): Buffer {
     Buffer.concat([Buffer.from([0]), encodeUuidBytes(uuid), u64(Number(number)), Buffer.alloc(20)]),
   );
 }
-export function buildSampleBinlog({ previous = "", gtids, payload = 50 }: SampleBinlogSpec): Buffer {
+export function buildSampleBinlog({
+  previousGtids = "",
+  gtids,
+  payloadBytes = 50,
+}: SampleBinlogSpec): Buffer {
   const description = Buffer.alloc(99);
   description.writeUInt8(1, 98); // CRC32.
   const transactions = gtids.flatMap((gtid) => [
     buildSampleGtidEvent(gtid),
-    event(16, Buffer.alloc(payload)),
+    event(16, Buffer.alloc(payloadBytes)),
   ]);
   return Buffer.concat([
     Buffer.from("fe62696e", "hex"),
     event(15, description),
-    previousEvent(previous),
+    previousEvent(previousGtids),
     ...transactions,
   ]);
 }

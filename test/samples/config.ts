@@ -5,10 +5,10 @@ export const SAMPLE_MYSQL_CONFIG_INPUT: MyCnfInput = {
   memberId: "shop-0-0.5f3a9c1e",
   paths: {
     datadir: "/data/mysql",
-    run: "/run/mysqld",
+    runDirectory: "/run/mysqld",
     socket: "/run/mysqld/mysqld.sock",
     supervisorSocket: "/run/mysqld/supervisor.sock",
-    discarded: "/data/discarded",
+    discardedDirectory: "/data/discarded",
     userConfig: "/etc/porpoise/config/my.cnf",
     serverTls: "/etc/porpoise/tls",
     agentTls: "/etc/porpoise/agent-tls",

@@ -70,7 +70,7 @@ export class SampleBackupStore {
     { base, key, ...overrides }: SampleBackupOptions = {},
   ): Promise<BackupManifest> {
     const config = { path, base, scratch: this.directory };
-    const context = { config, key, around: { ...this.buildDependencies(), ...overrides } };
+    const context = { config, key, dependencies: { ...this.buildDependencies(), ...overrides } };
     const manifest = {
       ...(await uploadDataDirectory(this.writeFiles(files), context)),
       clusterId: "shop",
@@ -96,7 +96,7 @@ export class SampleBackupStore {
       ...this.buildDependencies(),
       ...overrides,
       key,
-      pace: createByteRateLimiter(undefined),
+      throttle: createByteRateLimiter(undefined),
     };
     const manifest = await readBackupManifest(context.store, path);
     if (manifest === undefined) throw new Error(`there is no backup at ${path}`);
@@ -107,7 +107,7 @@ export class SampleBackupStore {
   }
 
   private buildDependencies(): BackupJobDependencies {
-    const progress = { phase() {}, add() {}, at() {} };
+    const progress = { startPhase() {}, addBytes() {}, setBytes() {} };
     return { store: this.store, progress, signal: new AbortController().signal };
   }
 }

@@ -15,9 +15,9 @@ const SPEED = 20;
 /** An accelerated clock whose timers stop firing when the member's agent has exited. */
 export const createFakeMemberClock = (member: FakeGroupMember): ClockPort => ({
   now: () => performance.now() * SPEED,
-  chance: () => 0.5,
-  after(ms, callback) {
-    const timer = setTimeout(() => (member.isGone ? undefined : callback()), ms / SPEED);
+  random: () => 0.5,
+  runAfter(ms, callback) {
+    const timer = setTimeout(() => (member.hasAgentExited ? undefined : callback()), ms / SPEED);
     return () => clearTimeout(timer);
   },
 });
@@ -25,29 +25,29 @@ export const createFakeMemberClock = (member: FakeGroupMember): ClockPort => ({
 /** The group's shared state. `members` lists the primary first. */
 export class FakeReplicationGroup {
   members: FakeGroupMember[] = [];
-  view = 0;
-  rows = 0;
-  isMulti = false;
+  viewNumber = 0;
+  transactionCount = 0;
+  isMultiPrimary = false;
   /** A member that goes offline during a mode switch is expelled. */
-  isSwitching = false;
-  named: GroupLeaderRow = { epoch: 0, holder: "" };
+  isSwitchingMode = false;
+  leaderRow: GroupLeaderRow = { epoch: 0, holder: "" };
   formatGtids = (rows: number): string => (rows === 0 ? "" : `${FAKE_GROUP_CLUSTER_ID}:1-${rows}`);
 }
 
 export class FakeGroupMember {
-  readonly orders: string[] = [];
+  readonly commands: string[] = [];
   readonly events: KubernetesEventText[] = [];
-  readonly published: number[] = [];
-  rows = 0;
+  readonly publishedTerms: number[] = [];
+  transactionCount = 0;
   offline = true;
   /** The settings with which the member last started to accept clients. */
-  terms: MultiPrimarySettings | undefined;
+  multiPrimarySettings: MultiPrimarySettings | undefined;
   isUp = false;
-  isGone = false;
-  isOutdated = false;
+  hasAgentExited = false;
+  isPasswordOutdated = false;
   lagMs = 0;
   /** A client's lock blocks the applier, and so causes the lag, until that client is disconnected. */
-  isLocked = false;
+  isApplierBlocked = false;
   /** How often the agent has disconnected the clients for a promotion. */
   disconnections = 0;
   /** It is "reject" while the primary Service may route to this member. */
@@ -62,137 +62,141 @@ export class FakeGroupMember {
     public group: FakeReplicationGroup,
   ) {}
 
-  private get isIn(): boolean {
+  private get isInGroup(): boolean {
     return this.group.members.includes(this);
   }
 
-  private enter(order: string): Promise<void> {
-    this.isOutdated = false;
-    this.orders.push(order);
+  private joinGroup(order: string): Promise<void> {
+    this.isPasswordOutdated = false;
+    this.commands.push(order);
     this.group.members.push(this);
-    this.group.view += 1;
-    this.rows = this.group.rows = Math.max(this.rows, this.group.rows);
+    this.group.viewNumber += 1;
+    this.transactionCount = this.group.transactionCount = Math.max(
+      this.transactionCount,
+      this.group.transactionCount,
+    );
     return Promise.resolve();
   }
 
-  private admit(terms: MultiPrimarySettings | undefined): Promise<void> {
+  private acceptClients(terms: MultiPrimarySettings | undefined): Promise<void> {
     this.offline = false;
-    this.terms = terms;
+    this.multiPrimarySettings = terms;
     return Promise.resolve();
   }
 
   private leave(): void {
     this.group.members = this.group.members.filter((one) => one !== this);
-    this.group.view += 1;
+    this.group.viewNumber += 1;
     this.offline = true;
   }
 
   /** Simulates mysqld exiting and being expelled immediately. */
-  die(): void {
+  crash(): void {
     this.isUp = false;
     this.leave();
-    this.listener?.exited();
+    this.listener?.onExit();
   }
 
   /** Simulates the deletion of the pod. */
   terminate(graceMs: number): void {
     this.graceMs = graceMs;
-    this.listener?.shutdown();
+    this.listener?.onShutdown();
   }
 
   /** Simulates mysqld freezing and being expelled. It then keeps reporting its stale state. */
   freeze(): void {
-    const look = this.observe();
+    const observation = this.observe();
     this.leave();
     this.offline = false;
-    this.port.observeGroup = () => Promise.resolve({ ...look, offline: this.offline });
+    this.port.observeGroup = () => Promise.resolve({ ...observation, offline: this.offline });
     this.port.claimLeadership = () => new Promise(() => undefined);
   }
 
   private observe(): GroupObservation {
-    const members = this.isIn ? this.group.members : [];
-    if (this.isIn) this.rows = this.group.rows;
-    const { isMulti, named } = this.group;
+    const members = this.isInGroup ? this.group.members : [];
+    if (this.isInGroup) this.transactionCount = this.group.transactionCount;
+    const { isMultiPrimary, leaderRow } = this.group;
     const listed = members.map(({ name }, at) => ({
       uuid: `uuid-${name}`,
       host: name,
       state: "ONLINE",
-      isPrimary: isMulti || at === 0,
+      isPrimary: isMultiPrimary || at === 0,
     }));
     const [primary] = listed;
-    const has = this.group.formatGtids(this.rows);
+    const has = this.group.formatGtids(this.transactionCount);
     return {
-      standing: this.isIn ? "in" : "out",
+      memberState: this.isInGroup ? "in" : "out",
       isExpelled: false,
       members: listed,
-      ...(isMulti ? { named } : primary && { primary }),
-      isMulti,
-      waitsForLock: this.isLocked,
-      certifying: 0,
+      ...(isMultiPrimary ? { leaderRow } : primary && { primary }),
+      isMultiPrimary,
+      waitsForLock: this.isApplierBlocked,
+      certificationQueueSize: 0,
       conflicts: 0,
-      viewNumber: this.group.view,
+      viewNumber: this.group.viewNumber,
       uuid: `uuid-${this.name}`,
       version: "9.7.4",
       purged: "",
 
       executed: has,
       received: has,
-      readOnly: !this.isIn || (!isMulti && members[0] !== this),
+      readOnly: !this.isInGroup || (!isMultiPrimary && members[0] !== this),
       offline: this.offline,
     };
   }
 
   readonly port: Partial<GroupMysqldPort> = {
     lateWriters: { decide: () => this.admission, poll: () => Promise.resolve(this.admission) },
-    unseal: () => Promise.resolve(),
+    allowAgentWrites: () => Promise.resolve(),
     listen: (listener) => void (this.listener = listener),
     inspect: () => Promise.resolve(this.isUp),
     start: () => {
       this.isUp = true;
-      return Promise.resolve({ copied: false });
+      return Promise.resolve({ wasCloned: false });
     },
     observeGroup: () => (this.isUp ? Promise.resolve(this.observe()) : Promise.reject(new Error("down"))),
     deleteData: () => {
-      this.orders.push("empty");
-      this.rows = 0;
-      return Promise.resolve(this.die());
+      this.commands.push("empty");
+      this.transactionCount = 0;
+      return Promise.resolve(this.crash());
     },
-    bootstrapGroup: ({ isMulti }) => {
-      this.group.isMulti = isMulti;
-      return this.enter("found");
+    bootstrapGroup: ({ isMultiPrimary }) => {
+      this.group.isMultiPrimary = isMultiPrimary;
+      return this.joinGroup("found");
     },
-    join: ({ copies, isMulti }) =>
-      isMulti === this.group.isMulti
-        ? this.enter(copies ? "copy" : "join")
+    join: ({ forceClone, isMultiPrimary }) =>
+      isMultiPrimary === this.group.isMultiPrimary
+        ? this.joinGroup(forceClone ? "copy" : "join")
         : Promise.reject(new Error("another mode")),
     leave: () => Promise.resolve(this.leave()),
-    claimLeadership: async (holder, above, seen = this.group.named) => {
-      while (this.lagMs > 0) await new Promise<void>((done) => createFakeMemberClock(this).after(100, done));
-      if (seen.epoch !== this.group.named.epoch) throw new Error("a conflict");
-      this.group.rows += 1;
-      this.group.named = { epoch: Math.max(above, seen.epoch) + 1, holder };
-      return this.group.named.epoch;
+    claimLeadership: async (holder, above, seen = this.group.leaderRow) => {
+      while (this.lagMs > 0)
+        await new Promise<void>((done) => createFakeMemberClock(this).runAfter(100, done));
+      if (seen.epoch !== this.group.leaderRow.epoch) throw new Error("a conflict");
+      this.group.transactionCount += 1;
+      this.group.leaderRow = { epoch: Math.max(above, seen.epoch) + 1, holder };
+      return this.group.leaderRow.epoch;
     },
-    open: (_, terms) => this.admit(terms),
-    reopen: (terms) => this.admit(terms),
-    serve: (terms) => this.admit(terms),
-    resume: ({ epoch }) => Promise.resolve(epoch === this.group.named.epoch),
-    updateLeaderRow: (_, to) => Promise.resolve(void (this.group.named = to)),
-    switchMode: async (isMulti) => {
-      Object.assign(this.group, { isMulti, isSwitching: true });
+    open: (_, terms) => this.acceptClients(terms),
+    reopen: (terms) => this.acceptClients(terms),
+    acceptClients: (terms) => this.acceptClients(terms),
+    resumeLeadership: ({ epoch }) => Promise.resolve(epoch === this.group.leaderRow.epoch),
+    updateLeaderRow: (_, to) => Promise.resolve(void (this.group.leaderRow = to)),
+    switchMode: async (isMultiPrimary) => {
+      Object.assign(this.group, { isMultiPrimary, isSwitchingMode: true });
       this.group.members.sort((a, b) => Number(b === this) - Number(a === this));
-      await new Promise<void>((done) => createFakeMemberClock(this).after(1_000, done));
-      this.group.isSwitching = false;
+      await new Promise<void>((done) => createFakeMemberClock(this).runAfter(1_000, done));
+      this.group.isSwitchingMode = false;
     },
-    close: () => Promise.resolve(this.group.isSwitching ? this.leave() : void (this.offline = true)),
+    close: () => Promise.resolve(this.group.isSwitchingMode ? this.leave() : void (this.offline = true)),
     setConsistency: () => undefined,
     disconnectClients: () => {
       this.disconnections += 1;
-      if (this.isLocked) Object.assign(this, { isLocked: false, lagMs: 0 });
+      if (this.isApplierBlocked) Object.assign(this, { isApplierBlocked: false, lagMs: 0 });
       return Promise.resolve();
     },
-    holdClients: () => Promise.resolve(),
-    isPasswordOutdated: () => Promise.resolve(this.isOutdated),
+    pauseClients: () => Promise.resolve(),
+    isPasswordOutdated: () => Promise.resolve(this.isPasswordOutdated),
     switchPrimary: (uuid) => {
       const { members } = this.group;
       members.sort((a, b) => Number(uuid.endsWith(b.name)) - Number(uuid.endsWith(a.name)));
@@ -200,7 +204,7 @@ export class FakeGroupMember {
     },
     snapshot: () => ({
       lagMs: this.lagMs,
-      lagsFor: this.isLocked ? "is waiting for a lock" : undefined,
+      lagCause: this.isApplierBlocked ? "is waiting for a lock" : undefined,
       caughtUp: true,
     }),
   };

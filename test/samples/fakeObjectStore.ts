@@ -39,7 +39,7 @@ const SECRETS: Readonly<Record<Kind, () => Readonly<Record<string, string>>>> = 
 };
 
 export class FakeObjectStore {
-  readonly asked: FakeStoreRequest[] = [];
+  readonly requests: FakeStoreRequest[] = [];
   /** Return undefined to break the connection after receiving the request. */
   respond: (received: FakeStoreRequest) => FakeStoreResponse | undefined = () => ({ status: 200 });
   private readonly folder = mkdtempSync(join(tmpdir(), "imitated-"));
@@ -52,7 +52,7 @@ export class FakeObjectStore {
       void buffer(request).then((body) => {
         const { method = "", url = "", headers } = request;
         const received = { method, url, headers: headers as FakeStoreRequest["headers"], body };
-        this.asked.push(received);
+        this.requests.push(received);
         const answer = this.respond(received);
         if (answer === undefined) return request.socket.destroy();
         response.writeHead(answer.status, { "content-type": "application/xml", ...answer.headers });

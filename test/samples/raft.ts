@@ -32,7 +32,7 @@ export const THREE_VOTER_CONFIG: RaftConfiguration = {
 };
 /** Long enough after startup that the member no longer withholds votes because of its previous run. */
 export const SAMPLE_NOW_MS = 1_000_000;
-export const RAFT_STEP_INPUT = { now: SAMPLE_NOW_MS, chance: 0.5 };
+export const RAFT_STEP_INPUT = { now: SAMPLE_NOW_MS, random: 0.5 };
 
 interface StateOverrides {
   readonly durable?: Partial<DurableRaftState>;
@@ -63,11 +63,11 @@ export function sampleRaftState({ durable, state }: StateOverrides = {}): RaftSt
 export const sampleFollowerRole = (leader: string, more: Partial<FollowerRole> = {}): FollowerRole => ({
   role: "follower",
   leader,
-  answeredAt: SAMPLE_NOW_MS - 50,
-  patienceMs: SAMPLE_RAFT_TUNING.electionMinMs,
-  follow: "done",
+  lastReplyAt: SAMPLE_NOW_MS - 50,
+  votePromiseMs: SAMPLE_RAFT_TUNING.electionMinMs,
+  followStatus: "done",
   acknowledge: true,
-  heard: sampleHeartbeat({ from: leader }),
+  lastHeartbeat: sampleHeartbeat({ from: leader }),
   ...more,
 });
 
@@ -83,15 +83,15 @@ export function sampleLeaderRole(more: Partial<LeaderRole> = {}): LeaderRole {
     rounds: [{ round: 10, sentAt: SAMPLE_NOW_MS - 10 }],
     leaseUntil: SAMPLE_NOW_MS + 400,
     reason: "test",
-    acks: 1,
-    markers: 0,
-    marking: 0,
+    requiredAcks: 1,
+    markerCount: 0,
+    pendingMarkers: 0,
     excluding: [],
     everExcluded: [],
     excluded: [],
-    admitting: [],
+    pendingReadmissions: [],
     failures: 0,
-    givenUp: 0,
+    abandonedAdditions: 0,
     peers: { [MEMBER_B]: samplePeerState(MEMBER_B), [MEMBER_C]: samplePeerState(MEMBER_C) },
     ...more,
   };
@@ -103,9 +103,9 @@ export const samplePeerState = (
 ): LeaderRole["peers"][string] => ({
   id,
   round: 9,
-  answeredAt: SAMPLE_NOW_MS - 100,
+  lastReplyAt: SAMPLE_NOW_MS - 100,
   leaseUntil: SAMPLE_NOW_MS + 400,
-  receiving: 7,
+  receivingTerm: 7,
   received: `${RAFT_CLUSTER_ID}:1-7`,
   abstain: false,
   canVote: true,
@@ -128,10 +128,10 @@ export const sampleCandidateRole = (more: Partial<CandidateRole> = {}): Candidat
   role: "candidate",
   term: 7,
   votes: [MEMBER_A],
-  transfer: 0,
+  transferTerm: 0,
   cause: "leader-silent",
-  since: SAMPLE_NOW_MS - 5,
-  standing: { lastTerm: 6, received: `${RAFT_CLUSTER_ID}:1-6` },
+  startedAt: SAMPLE_NOW_MS - 5,
+  logSummary: { lastTerm: 6, received: `${RAFT_CLUSTER_ID}:1-6` },
   ...more,
 });
 
@@ -178,10 +178,10 @@ export function summariseRaftActions(actions: readonly RaftAction[]): string[] {
       case "send":
       case "sendByName":
         return `send ${action.message.type} ${action.to}`;
-      case "verb":
-        return `verb ${action.verb.verb}`;
+      case "mysqld":
+        return `verb ${action.mysqldAction.name}`;
       case "announce":
-        return `tell ${action.event.what}`;
+        return `tell ${action.event.type}`;
       case "watchdog":
         return `watchdog ${action.armed ? "on" : "off"}`;
       default:

@@ -17,15 +17,15 @@ export const createMysqlError = (errno: number): Error =>
 
 export class SimulatedSite {
   /** Committed transactions by GTID. A client's transaction has no site row. */
-  readonly log = new Map<string, SqlRow | undefined>();
+  readonly transactions = new Map<string, SqlRow | undefined>();
   readonly server: MysqldServer;
-  readonly keeper: SiteRoleManager;
+  readonly roleManager: SiteRoleManager;
   myCnf = "";
   isUp = false;
   readOnly = true;
   offline = true;
   /** Wraps each statement, so that a test can fail it before or after it takes effect. */
-  intercept = (_sql: string, execute: () => SqlRow[]): SqlRow[] => execute();
+  interceptStatement = (_sql: string, execute: () => SqlRow[]): SqlRow[] => execute();
   private term = 0;
 
   constructor(
@@ -33,12 +33,12 @@ export class SimulatedSite {
     peerId: string,
   ) {
     const batch = async (statements: readonly string[]) =>
-      statements.map((sql) => this.intercept(sql, () => this.execute(sql)));
+      statements.map((sql) => this.interceptStatement(sql, () => this.execute(sql)));
     const query = async (sql: string) => (await batch([sql]))[0];
     const session = { batch, query, row: async (sql: string) => (await query(sql))[0] };
     this.server = {
       clusterIds: [id],
-      followedSite: { clusterId: peerId },
+      sourceCluster: { clusterId: peerId },
       isReadOnly: false,
       session: () => session,
       userConfig: async () => this.myCnf,
@@ -49,10 +49,10 @@ export class SimulatedSite {
         secrets: async () => ({ system: { username: "porpoise", password: "" } }),
       },
     } as unknown as MysqldServer;
-    this.keeper = new SiteRoleManager(this.server, {
+    this.roleManager = new SiteRoleManager(this.server, {
       openTerm: () => (this.isUp ? this.term : undefined),
-      changed: () => undefined,
-      prepare: async () => undefined,
+      onWritableChange: () => undefined,
+      beforeWritableChange: async () => undefined,
     });
   }
 
@@ -69,31 +69,32 @@ export class SimulatedSite {
     this.offline = false;
     this.isUp = true;
     this.term += 1;
-    this.keeper.opened();
+    this.roleManager.onBecamePrimary();
   }
 
   order(request: WriterRoleRequest): Promise<WriterRoleResponse> {
-    return this.keeper.handleCommand(request);
+    return this.roleManager.handleCommand(request);
   }
 
   commit(row?: SqlRow): string {
-    const gtid = `${this.id}:${this.log.size + 1}`;
-    this.log.set(gtid, row);
+    const gtid = `${this.id}:${this.transactions.size + 1}`;
+    this.transactions.set(gtid, row);
     return gtid;
   }
 
   replicateFrom(source: SimulatedSite): void {
-    if (!source.isUp || this.keeper.status?.phase !== "follows") return;
-    for (const [gtid, row] of source.log) this.log.set(gtid, row);
+    if (!source.isUp || this.roleManager.status?.phase !== "follows") return;
+    for (const [gtid, row] of source.transactions) this.transactions.set(gtid, row);
   }
 
   private get rows(): SqlRow[] {
-    return [...this.log.values()].filter((row) => row !== undefined);
+    return [...this.transactions.values()].filter((row) => row !== undefined);
   }
 
   private execute(sql: string): SqlRow[] {
     if (sql === SELECT_SITE_ROWS_SQL) return this.rows;
-    if (sql.includes("gtid_executed")) return [{ executed: [...this.log.keys()].join(","), purged: "" }];
+    if (sql.includes("gtid_executed"))
+      return [{ executed: [...this.transactions.keys()].join(","), purged: "" }];
     if (sql.includes("@@global.offline_mode")) return [{ offline: Number(this.offline) }];
     if (sql.startsWith("SET GLOBAL offline_mode=")) this.offline = sql.endsWith("ON");
     if (sql.startsWith("SET GLOBAL read_only=")) this.readOnly = /(ON|1\))$/.test(sql);

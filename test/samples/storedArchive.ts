@@ -26,7 +26,7 @@ const formatGtidsUpTo = (number: number): string => (number === 0 ? "" : `${UUID
 class MemoryStore implements BackupObjectStore {
   readonly objects = new Map<string, Buffer>();
   /** Keys that listings omit although the objects exist. */
-  readonly unlisted = new Set<string>();
+  readonly unlistedKeys = new Set<string>();
 
   async put(key: string, body: Readable): Promise<void> {
     this.objects.set(key, await buffer(body));
@@ -46,7 +46,7 @@ class MemoryStore implements BackupObjectStore {
 
   async *list(prefix: string): AsyncGenerator<StoredObject> {
     for (const [key, { length }] of new Map(this.objects))
-      if (key.startsWith(prefix) && !this.unlisted.has(key))
+      if (key.startsWith(prefix) && !this.unlistedKeys.has(key))
         yield { key, bytes: length, storedAt: new Date(0) };
   }
 
@@ -64,9 +64,9 @@ export class SampleStoredArchive {
   maintenance = this.createMaintenance();
   /** How many days the archiver's clock is ahead. */
   clockSkewDays = 0;
-  private day = 0;
+  private currentDay = 0;
   private monotonicMs = 0;
-  private last: ArchiveSegment | undefined;
+  private lastSegment: ArchiveSegment | undefined;
 
   restart(): void {
     this.maintenance = this.createMaintenance();
@@ -74,14 +74,14 @@ export class SampleStoredArchive {
 
   /** Stores one segment for each day up to this one. The clocks then show the evening of that day. */
   archiveUntil(day: number, { isFork = false } = {}): void {
-    for (let startsTimeline = isFork; this.day < day; startsTimeline = false) {
-      const number = ++this.day;
+    for (let startsTimeline = isFork; this.currentDay < day; startsTimeline = false) {
+      const number = ++this.currentDay;
       const [committed, before] = [formatSampleDay(number), formatGtidsUpTo(number - 1)];
-      const id = (this.last?.timeline?.id ?? 1) + 1;
+      const id = (this.lastSegment?.timeline?.id ?? 1) + 1;
       const fork = { timeline: id, cause: "diverged" } as const;
       const gap = { gtids: before, after: formatSampleDay(number - 1), until: committed, number, fork };
-      const gaps = listGapsToRecord({ ...this.maintenance.progress, last: this.last });
-      this.last = {
+      const gaps = listGapsToRecord({ ...this.maintenance.progress, lastSegment: this.lastSegment });
+      this.lastSegment = {
         format: 1,
         number,
         data: getDataKey(number).split("/").at(-1) ?? "",
@@ -94,10 +94,10 @@ export class SampleStoredArchive {
         version: "9.7.4",
         ...(startsTimeline
           ? { before: "", lost: before, gaps: [...gaps, gap], timeline: { id, startedAt: committed } }
-          : { before, gaps, timeline: this.last?.timeline }),
+          : { before, gaps, timeline: this.lastSegment?.timeline }),
       };
       this.store.objects.set(getDataKey(number), Buffer.from("data"));
-      this.putJson(getManifestKey(number), this.last);
+      this.putJson(getManifestKey(number), this.lastSegment);
     }
     this.writeCheckpoint(day + 0.75);
   }
@@ -106,8 +106,8 @@ export class SampleStoredArchive {
     const reached = {
       format: 1,
       at: formatSampleDay(day),
-      gtids: formatGtidsUpTo(this.day),
-      number: this.day,
+      gtids: formatGtidsUpTo(this.currentDay),
+      number: this.currentDay,
     };
     this.putJson(`${FOLDER}/log/reached.json`, reached);
   }
@@ -148,12 +148,16 @@ export class SampleStoredArchive {
   /** Checks the store and prunes with these holds. */
   async maintain(paths: readonly string[] = []): Promise<ArchiveState> {
     const { pruneRequest: request = "" } = await this.check();
-    await this.maintenance.prune(this.access, { request, at: formatSampleDay(this.day + 0.75), paths });
+    await this.maintenance.prune(this.access, {
+      request,
+      at: formatSampleDay(this.currentDay + 0.75),
+      paths,
+    });
     return this.maintenance.buildState();
   }
 
   /** The number of the first segment of which any object is left. */
-  get firstStored(): number {
+  get firstStoredSegment(): number {
     return Math.min(
       ...[...this.store.objects.keys()].flatMap((key) => /\/log\/(\d{10})/.exec(key)?.[1] ?? []).map(Number),
     );
@@ -178,7 +182,7 @@ export class SampleStoredArchive {
     return new ArchiveMaintenance(
       { clusterId: FOLDER, keepMs: 7 * DAY_MS },
       {
-        now: () => new Date(formatSampleDay(this.day + 0.75 + this.clockSkewDays)),
+        now: () => new Date(formatSampleDay(this.currentDay + 0.75 + this.clockSkewDays)),
         monotonicMs: () => this.monotonicMs,
       },
     );

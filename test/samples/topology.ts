@@ -9,7 +9,13 @@ import type { ReplicationTopology } from "../../agent/topology/topology";
 
 type TopologyMethods = Pick<
   ReplicationTopology,
-  "member" | "readers" | "selectSwitchoverTarget" | "transfer" | "getSwapReadiness" | "close" | "recovery"
+  | "member"
+  | "readers"
+  | "selectSwitchoverTarget"
+  | "startSwitchover"
+  | "getSwapReadiness"
+  | "close"
+  | "recovery"
 >;
 
 export interface FakeRaftTopologyOptions {
@@ -26,12 +32,12 @@ export const createFakeRaftTopology = (
   member: () => summariseRaftMember(state()),
   readers: () => listRaftReaders(state(), now()),
   selectSwitchoverTarget: (to) => selectRaftSwitchoverTarget(state(), to, now()),
-  transfer: (order) => post({ type: "transfer", ...order }),
+  startSwitchover: (order) => post({ type: "transfer", ...order }),
   getSwapReadiness: () => getDataSwapReadiness(state()),
   close: () => post({ type: "shutdown" }),
   recovery: {
     getSurvivorState: () => buildSurvivorState(state(), now()),
-    begin: () => post({ type: "recoveryPlanned" }),
-    continueAs: (clusterId) => post({ type: "recover", clusterId }),
+    startDeferredMysqld: () => post({ type: "recoveryPlanned" }),
+    becomeSoleMember: (clusterId) => post({ type: "recover", clusterId }),
   },
 });

@@ -34,15 +34,15 @@ export type InjectedBugName =
 export interface SimulatedActionHost {
   readonly mysqld: SimulatedMysqld;
   readonly random: SeededRandom;
-  readonly env: SimulatedReplicationHost;
+  readonly replicationHost: SimulatedReplicationHost;
   readonly bugs: ReadonlySet<InjectedBugName>;
   readonly now: () => number;
   /** SIGKILL mysqld, as the fence does. */
-  kill(): void;
+  killMysqld(): void;
   getInstanceName(memberId: string): string;
   /** Called before the agent learns that the action has finished. */
-  onFollowed(target: { readonly name: string; readonly term: RaftTerm }): void;
-  onOpened(term: RaftTerm): void;
+  onReplicationStarted(target: { readonly name: string; readonly term: RaftTerm }): void;
+  onWritable(term: RaftTerm): void;
   onExcluded(member: string, out: boolean): void;
   /** @throws SimulatedDataLossError */
   assertData(): void;

@@ -34,11 +34,11 @@ export function simulateMysqldAction(
   term: RaftTerm,
   verb: MysqldAction,
 ): SimulatedActionSteps {
-  switch (verb.verb) {
+  switch (verb.name) {
     case "startMysqld":
       return startMysqld(host);
     case "stopReceiver":
-      return stopReceiver(host, term, verb.awaits);
+      return stopReceiver(host, term, verb.awaitedGtids);
     case "readReceived":
       return readReceived(host, term);
     case "fence":
@@ -48,7 +48,7 @@ export function simulateMysqldAction(
     case "drain":
       return drain(host, term);
     case "arm":
-      return arm(host, term, verb.k);
+      return arm(host, term, verb.requiredAcks);
     case "barrier":
       return barrier(host, term, verb.clusterId);
     case "open":
@@ -66,7 +66,7 @@ export function simulateMysqldAction(
     case "mark":
       return mark(host, term, verb);
     case "setAcks":
-      return setAcks(host, term, verb.k);
+      return setAcks(host, term, verb.requiredAcks);
     case "exclude":
       return exclude(host, term, verb.member);
     case "admit":
@@ -82,13 +82,13 @@ const buildReadyEvent = (mysqld: SimulatedMysqld): MysqldActionEvent => ({
 });
 
 const inAnyOrder = (random: SeededRandom, events: ActionResultEvent[]): ActionResultEvent[] =>
-  random.odds(0.5) ? events : events.reverse();
+  random.chance(0.5) ? events : events.reverse();
 
 function* startMysqld({ mysqld, random, now, assertData }: SimulatedActionHost): SimulatedActionSteps {
-  if (!mysqld.up) {
+  if (!mysqld.isUp) {
     assertData();
     yield random.between(50, 250);
-    mysqld.volume.committed = mysqld.volume.binlog.length; // Recovery is done before anyone can connect.
+    mysqld.volume.committedCount = mysqld.volume.binlog.length; // Recovery is done before anyone can connect.
     yield random.between(50, 400);
     mysqld.boot();
   }
@@ -119,24 +119,24 @@ function* readReceived({ mysqld, random }: SimulatedActionHost, term: RaftTerm):
 }
 
 function* fence(
-  { mysqld, random, bugs, kill, now }: SimulatedActionHost,
+  { mysqld, random, bugs, killMysqld, now }: SimulatedActionHost,
   term: RaftTerm,
 ): SimulatedActionSteps {
-  yield random.odds(0.1) ? random.between(1, 40) : random.between(0.2, 1);
+  yield random.chance(0.1) ? random.between(1, 40) : random.between(0.2, 1);
   if (bugs.has("skipsFence")) return [{ type: "fenced", term, killed: false }];
-  if (!mysqld.up) return [{ type: "fenced", term, killed: true }];
+  if (!mysqld.isUp) return [{ type: "fenced", term, killed: true }];
   if (bugs.has("terminatesOnFence")) mysqld.terminate();
   const limit = now() + 60;
   yield () => mysqld.stoppedUntil <= now() || now() >= limit;
-  if (mysqld.stoppedUntil > now()) kill();
+  if (mysqld.stoppedUntil > now()) killMysqld();
   else {
     mysqld.offline = true;
     mysqld.disconnectClients();
   }
   yield random.between(0.5, 12);
-  if (!mysqld.up) return [{ type: "fenced", term, killed: true }];
-  if (mysqld.waiting > 0) {
-    kill(); // super_read_only would queue behind the waiting commits.
+  if (!mysqld.isUp) return [{ type: "fenced", term, killed: true }];
+  if (mysqld.waitingCommits > 0) {
+    killMysqld(); // super_read_only would queue behind the waiting commits.
     return [{ type: "fenced", term, killed: true }];
   }
   mysqld.superReadOnly = mysqld.readOnly = true;
@@ -151,44 +151,44 @@ function* closeAhead({ mysqld, random }: SimulatedActionHost, term: RaftTerm): S
 }
 
 function* drain(host: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps {
-  const { mysqld, random, bugs, env } = host;
+  const { mysqld, random, bugs, replicationHost } = host;
   yield random.between(0.5, 5);
   mysqld.offline = true;
   mysqld.disconnectClients();
-  if (mysqld.volume.relay.length > 0) disableSemiSyncOrKill(host);
-  mysqld.applier = true;
+  if (mysqld.volume.relayLog.length > 0) disableSemiSyncOrKill(host);
+  mysqld.isApplierRunning = true;
   if (bugs.has("drainSkipped")) return [{ type: "drained", term }];
-  env.wakeApplier(mysqld.name);
-  yield () => mysqld.volume.relay.length === 0 && mysqld.waiting === 0;
+  replicationHost.wakeApplier(mysqld.name);
+  yield () => mysqld.volume.relayLog.length === 0 && mysqld.waitingCommits === 0;
   yield random.between(0.2, 3);
-  mysqld.applier = false;
+  mysqld.isApplierRunning = false;
   return [{ type: "drained", term }];
 }
 
 function* arm(host: SimulatedActionHost, term: RaftTerm, k: number): SimulatedActionSteps {
   const { mysqld, random, bugs, onExcluded } = host;
   yield random.between(0.5, 8);
-  for (const instance of mysqld.locked) onExcluded(instance, false);
-  mysqld.locked.clear();
-  mysqld.arm(bugs.has("armsWithoutSemisync") ? 0 : k);
+  for (const instance of mysqld.lockedAccounts) onExcluded(instance, false);
+  mysqld.lockedAccounts.clear();
+  mysqld.enableSemiSync(bugs.has("armsWithoutSemisync") ? 0 : k);
   yield random.between(0.2, 2);
   if (bugs.has("finiteTimeout") || bugs.has("waitsForNoReplica"))
-    scheduleSemiSyncFallback(host, mysqld.volume.committed);
+    scheduleSemiSyncFallback(host, mysqld.volume.committedCount);
   return [{ type: "armed", term }];
 }
 
 /** For mutants: disables semi-sync after a timeout, or when no replica is connected (wait_no_replica=OFF). */
 function scheduleSemiSyncFallback(
-  host: Pick<SimulatedActionHost, "mysqld" | "env" | "bugs">,
+  host: Pick<SimulatedActionHost, "mysqld" | "replicationHost" | "bugs">,
   committed: number,
 ): void {
-  const { mysqld, env, bugs } = host;
-  env.clock.after(600, () => {
+  const { mysqld, replicationHost, bugs } = host;
+  replicationHost.clock.runAfter(600, () => {
     const { incarnation } = mysqld;
-    if (!mysqld.up || !mysqld.semisync) return;
-    const stuck = mysqld.waiting > 0 && mysqld.volume.committed === committed;
-    if (bugs.has("finiteTimeout") ? stuck : mysqld.wires.size === 0) mysqld.disarm();
-    else if (incarnation === mysqld.incarnation) scheduleSemiSyncFallback(host, mysqld.volume.committed);
+    if (!mysqld.isUp || !mysqld.semisync) return;
+    const stuck = mysqld.waitingCommits > 0 && mysqld.volume.committedCount === committed;
+    if (bugs.has("finiteTimeout") ? stuck : mysqld.dumpThreads.size === 0) mysqld.disableSemiSync();
+    else if (incarnation === mysqld.incarnation) scheduleSemiSyncFallback(host, mysqld.volume.committedCount);
   });
 }
 
@@ -200,19 +200,19 @@ function* barrier(
   yield random.between(0.5, 5);
   mysqld.superReadOnly = false;
   yield random.between(0.2, 2);
-  yield () => !mysqld.full;
+  yield () => !mysqld.isDiskFull;
   const tx = createSimulatedTransaction(clusterId, term, "barrier");
-  if (bugs.has("skipsBarrier") || mysqld.received.has(tx.gtid)) return [{ type: "barrierAcked", term }]; // MySQL skips a known GTID and returns OK.
+  if (bugs.has("skipsBarrier") || mysqld.received.hasGtid(tx.gtid)) return [{ type: "barrierAcked", term }]; // MySQL skips a known GTID and returns OK.
   mysqld.append(tx);
   yield* waitForCommit(mysqld, tx);
   return [{ type: "barrierAcked", term }];
 }
 
-function* open({ mysqld, random, onOpened }: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps {
+function* open({ mysqld, random, onWritable }: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps {
   yield random.between(0.2, 4);
   mysqld.readOnly = false;
   yield random.between(0.2, 4);
-  onOpened(term);
+  onWritable(term);
   mysqld.offline = false;
   return [{ type: "opened", term }];
 }
@@ -221,7 +221,7 @@ function* quiesce({ mysqld, random }: SimulatedActionHost, term: RaftTerm): Simu
   yield random.between(0.2, 4);
   mysqld.offline = true;
   mysqld.disconnectClients();
-  yield () => mysqld.waiting === 0;
+  yield () => mysqld.waitingCommits === 0;
   mysqld.superReadOnly = mysqld.readOnly = true;
   return [{ type: "quiesced", term, executed: mysqld.received.text() }];
 }
@@ -231,7 +231,7 @@ function* waitForCommit(
   mysqld: SimulatedMysqld,
   tx: SimulatedTransaction,
 ): Generator<DelayOrCondition, void, void> {
-  yield () => mysqld.received.holds(tx);
+  yield () => mysqld.received.hasTransaction(tx);
 }
 
 function* rewind(
@@ -242,14 +242,15 @@ function* rewind(
   yield random.between(5, 30);
   assertData();
   const elected = parseGtidSet(electedSet);
-  const isErrant = ({ source, n }: SimulatedTransaction): boolean =>
-    elected.get(source)?.some(([first, last]) => first <= n && n <= last) !== true;
+  const isErrant = ({ sourceUuid, sequenceNumber }: SimulatedTransaction): boolean =>
+    elected.get(sourceUuid)?.some(([first, last]) => first <= sequenceNumber && sequenceNumber <= last) !==
+    true;
   const { volume } = mysqld;
-  if (volume.broken || volume.relay.some(isErrant))
+  if (volume.hasUnfinishedClone || volume.relayLog.some(isErrant))
     return [{ type: "rewound", term, result: "impossible", errant: "" }];
   const first = volume.binlog.findIndex(isErrant);
   const cut = first < 0 || bugs.has("cutsNothing") ? [] : volume.binlog.slice(first);
-  const inEngine = first < 0 ? [] : volume.binlog.slice(first, volume.committed).filter(isErrant);
+  const inEngine = first < 0 ? [] : volume.binlog.slice(first, volume.committedCount).filter(isErrant);
   if (inEngine.length > 0) {
     yield random.between(100, 600);
     mysqld.boot(); // gtid_executed reveals that the engine had committed them.
@@ -259,7 +260,7 @@ function* rewind(
     ];
   }
   volume.binlog.splice(volume.binlog.length - cut.length);
-  volume.committed = Math.min(volume.committed, volume.binlog.length);
+  volume.committedCount = Math.min(volume.committedCount, volume.binlog.length);
   if (cut.length > 0 && !bugs.has("keepsServerUuid")) volume.uuid = random.uuid();
   yield random.between(100, 600);
   mysqld.boot();
@@ -275,61 +276,64 @@ const formatGtids = (list: readonly SimulatedTransaction[]): string =>
 function* clone(
   host: SimulatedActionHost,
   term: RaftTerm,
-  verb: Extract<MysqldAction, { verb: "clone" }>,
+  verb: Extract<MysqldAction, { name: "clone" }>,
 ): SimulatedActionSteps {
-  const { mysqld, random, env, kill, getInstanceName: instanceOf, bugs } = host;
+  const { mysqld, random, replicationHost, killMysqld, getInstanceName: instanceOf, bugs } = host;
   yield random.between(20, 300);
   const donor = selectDonor(host, verb);
   if (donor === undefined) return yield* abortClone(host, term);
-  const { binlog, relay } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
-  const gtids = findErrantGtids(formatGtids([...binlog, ...relay]), { ...verb, term });
+  const { binlog, relayLog } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
+  const gtids = findErrantGtids(formatGtids([...binlog, ...relayLog]), { ...verb, term });
   const discardEvents: MysqldActionEvent[] =
-    gtids === "" ? [] : [{ type: "discarded", term, gtids, kept: "" }];
-  const source = env.findMysqld(instanceOf(donor));
-  const { network } = env;
+    gtids === "" ? [] : [{ type: "discarded", term, gtids, savedCopyMessage: "" }];
+  const source = replicationHost.findMysqld(instanceOf(donor));
+  const { network } = replicationHost;
   const reachable = (): boolean =>
     network.canReach(mysqld.name, instanceOf(donor)) && network.canReach(instanceOf(donor), mysqld.name);
-  if (source === undefined || !source.up || source === mysqld || !reachable())
+  if (source === undefined || !source.isUp || source === mysqld || !reachable())
     return yield* abortClone(host, term);
   // The donor's volume may have been emptied since the leader chose it.
-  const isIntact = !mysqld.volume.broken;
-  const common = isIntact ? subtractGtidText(formatGtids([...binlog, ...relay]), gtids) : "";
-  const donorGtids = formatGtids(source.volume.binlog.slice(0, source.volume.committed));
+  const isIntact = !mysqld.volume.hasUnfinishedClone;
+  const common = isIntact ? subtractGtidText(formatGtids([...binlog, ...relayLog]), gtids) : "";
+  const donorGtids = formatGtids(source.volume.binlog.slice(0, source.volume.committedCount));
   if (findLastBarrierTerm(donorGtids, verb.clusterId) < findLastBarrierTerm(common, verb.clusterId))
     return yield* abortClone(host, term);
-  kill(); // The recipient drops its data, and restarts at the end.
-  mysqld.volume.broken = true;
+  killMysqld(); // The recipient drops its data, and restarts at the end.
+  mysqld.volume.hasUnfinishedClone = true;
   const { incarnation } = source;
-  const limit = env.clock.now + 3_000;
-  const until = env.clock.now + random.between(100, 800);
+  const limit = replicationHost.clock.now + 3_000;
+  const until = replicationHost.clock.now + random.between(100, 800);
   yield () =>
-    !source.up || env.clock.now > limit || (env.clock.now >= until && source.waiting === 0 && reachable()); // A waiting commit blocks it (H).
-  if (!source.up || source.incarnation !== incarnation || env.clock.now > limit)
+    !source.isUp ||
+    replicationHost.clock.now > limit ||
+    (replicationHost.clock.now >= until && source.waitingCommits === 0 && reachable()); // A waiting commit blocks it (H).
+  if (!source.isUp || source.incarnation !== incarnation || replicationHost.clock.now > limit)
     throw new SimulatedActionError("the clone was interrupted");
   mysqld.cloneFrom(source, bugs.has("keepsServerUuid") ? mysqld.volume.uuid : random.uuid());
   yield random.between(50, 300);
   mysqld.boot();
-  const complete = isIntact && containsGtidText(formatGtids(mysqld.volume.binlog), common);
+  const hasAllReceived = isIntact && containsGtidText(formatGtids(mysqld.volume.binlog), common);
   return [
     ...discardEvents,
-    ...inAnyOrder(random, [buildReadyEvent(mysqld), { type: "cloned", term, complete }]),
+    ...inAnyOrder(random, [buildReadyEvent(mysqld), { type: "cloned", term, hasAllReceived }]),
   ];
 }
 
 /** A replica that is closed to clients may be running on data that has not been verified since a power loss. */
 function selectDonor(
-  { env, getInstanceName, bugs }: SimulatedActionHost,
-  { donor, leader, avoidsLeader }: Extract<MysqldAction, { verb: "clone" }>,
+  { replicationHost, getInstanceName, bugs }: SimulatedActionHost,
+  { donor, leader, avoidsLeader }: Extract<MysqldAction, { name: "clone" }>,
 ): string | undefined {
-  const source = env.findMysqld(getInstanceName(donor));
-  const chosen = source?.up === true && source.offline && !bugs.has("clonesUnverifiedDonor") ? leader : donor;
+  const source = replicationHost.findMysqld(getInstanceName(donor));
+  const chosen =
+    source?.isUp === true && source.offline && !bugs.has("clonesUnverifiedDonor") ? leader : donor;
   return chosen === leader && avoidsLeader === true ? undefined : chosen;
 }
 
 /** Without a donor, starts mysqld on the existing data. */
 function* abortClone(host: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps {
   const { mysqld, random } = host;
-  if (mysqld.volume.broken) throw new SimulatedActionError("no donor");
+  if (mysqld.volume.hasUnfinishedClone) throw new SimulatedActionError("no donor");
   const [event] = yield* startMysqld(host);
   mysqld.receiver?.stop();
   mysqld.receiver = undefined;
@@ -342,35 +346,35 @@ function* abortClone(host: SimulatedActionHost, term: RaftTerm): SimulatedAction
 function* mark(
   { mysqld, random }: SimulatedActionHost,
   term: RaftTerm,
-  { to, marker }: Extract<MysqldAction, { verb: "mark" }>,
+  { forMember, marker }: Extract<MysqldAction, { name: "mark" }>,
 ): SimulatedActionSteps {
   yield random.between(0.3, 3);
-  yield () => !mysqld.full;
+  yield () => !mysqld.isDiskFull;
   const hasBarrier = (): boolean =>
-    mysqld.volume.binlog.some(({ kind, n }) => kind === "barrier" && n === term);
+    mysqld.volume.binlog.some(({ kind, sequenceNumber }) => kind === "barrier" && sequenceNumber === term);
   if (mysqld.superReadOnly && hasBarrier()) throw new SimulatedActionError("the primary is fenced");
   const [source = "", n] = marker.split(":");
   const tx = createSimulatedTransaction(source, Number(n), "marker");
   mysqld.append(tx);
   yield* waitForCommit(mysqld, tx);
-  return [{ type: "marked", term, marker, to }];
+  return [{ type: "marked", term, marker, to: forMember }];
 }
 
 function* setAcks(
   { mysqld, random, bugs }: SimulatedActionHost,
   term: RaftTerm,
-  k: number,
+  requiredAcks: number,
 ): SimulatedActionSteps {
   yield random.between(0.3, 5);
-  if (!bugs.has("setAcksIgnored")) mysqld.setAcks(k);
+  if (!bugs.has("setAcksIgnored")) mysqld.setRequiredAcks(requiredAcks);
   yield random.between(0.2, 2);
-  return [{ type: "acksSet", term, k }];
+  return [{ type: "acksSet", term, requiredAcks }];
 }
 
 function* exclude(host: SimulatedActionHost, term: RaftTerm, member: string): SimulatedActionSteps {
   const { mysqld, random, getInstanceName: instanceOf, bugs } = host;
   yield random.between(0.5, 10);
-  if (!bugs.has("excludesNobody")) mysqld.exclude(instanceOf(member));
+  if (!bugs.has("excludesNobody")) mysqld.excludeReplica(instanceOf(member));
   yield random.between(0.2, 5);
   host.onExcluded(member, true);
   return [{ type: "excluded", term, member }];
@@ -383,6 +387,6 @@ function* admit(
 ): SimulatedActionSteps {
   yield random.between(0.5, 5);
   onExcluded(member, false);
-  mysqld.locked.delete(instanceOf(member));
+  mysqld.lockedAccounts.delete(instanceOf(member));
   return [{ type: "admitted", term, member }];
 }

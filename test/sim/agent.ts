@@ -36,12 +36,12 @@ export interface SimulatedAgentHost {
   /** The speed of this machine's clock relative to true time. */
   readonly clockRate: number;
   readonly tuning: ElectionTuning;
-  readonly dataless: boolean;
+  readonly isWitness: boolean;
   /** If the volume is full, kills the process and returns true. */
   exitIfDiskFull(): boolean;
-  readonly verbs: Omit<SimulatedMysqldPortHost, "after" | "post" | "stalledUntil">;
+  readonly actionHost: Omit<SimulatedMysqldPortHost, "runAfter" | "post" | "stalledUntil">;
   stalledUntil(): number;
-  diskDelay(): number;
+  diskDelayMs(): number;
   /** Called when the state has reached the disk. */
   onPersisted(durable: DurableRaftState): void;
   /** `to` is a member ID or an instance name. */
@@ -49,13 +49,13 @@ export interface SimulatedAgentHost {
   renewLease(untilTrue: number): void;
   suspendMysqld(): void;
   /** Calls back with the voters whose agent is listening, and those whose machine refuses the connection. */
-  probe(
+  probeVoters(
     voters: readonly string[],
     timeoutMs: number,
     done: (listening: string[], refusing: string[]) => void,
   ): void;
   setWatchdog(armed: boolean): void;
-  publish(term: number): void;
+  publishPrimary(term: number): void;
   setGate(open: boolean): void;
   emitEvent(event: RaftAnnouncement): void;
   exit(clean: boolean): void;
@@ -64,14 +64,14 @@ export interface SimulatedAgentHost {
 
 export class SimulatedAgent {
   state: RaftState;
-  readonly port: SimulatedMysqldPort;
-  alive = true;
-  private clockOffset: number;
+  readonly mysqldPort: SimulatedMysqldPort;
+  isAlive = true;
+  private clockOffsetMs: number;
   private readonly bootedAt: number;
   private readonly events: RaftEvent[] = [];
   private actions: RaftAction[] = [];
-  private busy = false;
-  private writing: DurableRaftState | undefined;
+  private isBusy = false;
+  private stateBeingWritten: DurableRaftState | undefined;
   private storedBeforeStep: DurableRaftState;
   private timerAt: number | undefined;
 
@@ -79,49 +79,50 @@ export class SimulatedAgent {
     private readonly host: SimulatedAgentHost,
     durable: DurableRaftState,
   ) {
-    this.clockOffset = host.random.between(0, 50_000);
+    this.clockOffsetMs = host.random.between(0, 50_000);
     this.storedBeforeStep = durable;
     this.bootedAt = host.clock.now;
-    this.state = host.core.createInitialRaftState(durable, host.tuning, host.dataless);
-    this.port = new SimulatedMysqldPort({
-      ...host.verbs,
-      after: (ms, run) => host.clock.after(ms, run),
+    this.state = host.core.createInitialRaftState(durable, host.tuning, host.isWitness);
+    this.mysqldPort = new SimulatedMysqldPort({
+      ...host.actionHost,
+      runAfter: (ms, run) => host.clock.runAfter(ms, run),
       stalledUntil: () => host.stalledUntil(),
       post: (event) => this.post(event),
     });
   }
 
   get localNow(): number {
-    return this.clockOffset + (this.host.clock.now - this.bootedAt) * this.host.clockRate;
+    return this.clockOffsetMs + (this.host.clock.now - this.bootedAt) * this.host.clockRate;
   }
 
-  trueTime(local: number): number {
-    return this.bootedAt + (local - this.clockOffset) / this.host.clockRate;
+  toSimulationTime(local: number): number {
+    return this.bootedAt + (local - this.clockOffsetMs) / this.host.clockRate;
   }
 
   /** Shifts the local clock by `ms`. */
   shiftClock(ms: number): void {
-    this.clockOffset += ms;
+    this.clockOffsetMs += ms;
     this.armTimer();
   }
 
   post(event: RaftEvent): void {
-    if (!this.alive) return;
+    if (!this.isAlive) return;
     this.events.push(event);
-    if (!this.busy) this.processQueue();
+    if (!this.isBusy) this.processQueue();
   }
 
   /** Simulates SIGKILL. A write in progress may or may not reach the disk. */
   kill(): void {
-    this.alive = false;
-    this.port.kill();
-    if (this.writing !== undefined && this.host.random.odds(0.5)) this.host.onPersisted(this.writing);
-    this.writing = undefined;
+    this.isAlive = false;
+    this.mysqldPort.kill();
+    if (this.stateBeingWritten !== undefined && this.host.random.chance(0.5))
+      this.host.onPersisted(this.stateBeingWritten);
+    this.stateBeingWritten = undefined;
   }
 
   private processQueue(): void {
-    this.busy = true;
-    while (this.alive) {
+    this.isBusy = true;
+    while (this.isAlive) {
       if (this.waitOutStall()) return;
       const action = this.actions.shift();
       if (action !== undefined) {
@@ -133,14 +134,14 @@ export class SimulatedAgent {
       if (event === undefined) break;
       this.step(event);
     }
-    this.busy = false;
+    this.isBusy = false;
     this.armTimer();
   }
 
   private waitOutStall(): boolean {
     const stall = this.host.stalledUntil() - this.host.clock.now;
     if (stall <= 0) return false;
-    this.host.clock.after(stall, () => this.processQueue());
+    this.host.clock.runAfter(stall, () => this.processQueue());
     return true;
   }
 
@@ -148,13 +149,14 @@ export class SimulatedAgent {
     const before = this.state;
     const input: RaftStepInput = {
       now: this.localNow,
-      chance: this.host.random.next(),
+      random: this.host.random.next(),
       isCpuStarved: this.host.stalledUntil() > Math.max(0, this.host.clock.now - STARVED_AFTER_STALL_MS),
     };
     const step = this.host.core.step(before, event, input);
     this.storedBeforeStep = before.durable;
     this.state = step[0];
-    if (this.state.durable.term > before.durable.term) this.port.supersede(this.state.durable.term);
+    if (this.state.durable.term > before.durable.term)
+      this.mysqldPort.cancelOlderTerms(this.state.durable.term);
     this.actions = [...step[1]];
     this.host.onStep(this, event, before, step);
   }
@@ -166,10 +168,10 @@ export class SimulatedAgent {
     switch (action.do) {
       case "persist":
         if (host.exitIfDiskFull()) return true;
-        this.writing = action.durable;
+        this.stateBeingWritten = action.durable;
         this.keepAliveWhileWriting(this.localNow, 0);
-        return this.pause(host.diskDelay(), () => {
-          this.writing = undefined;
+        return this.pause(host.diskDelayMs(), () => {
+          this.stateBeingWritten = undefined;
           host.onPersisted(action.durable);
         });
       case "send":
@@ -178,19 +180,25 @@ export class SimulatedAgent {
       case "sendByName":
         host.send(action.to, action.message);
         return false;
-      case "verb":
-        if (host.dataless) throw new Error(`a witness received the mysqld action ${action.verb.verb}`);
-        this.port.start(action.term, action.verb);
+      case "mysqld":
+        if (host.isWitness)
+          throw new Error(`a witness received the mysqld action ${action.mysqldAction.name}`);
+        this.mysqldPort.start(action.term, action.mysqldAction);
         return false;
       case "lease":
-        host.renewLease(this.trueTime(action.until));
+        host.renewLease(this.toSimulationTime(action.until));
         return false;
       case "suspend":
         host.suspendMysqld();
         return false;
       case "probeVoters":
-        host.probe(action.voters, action.timeoutMs, (listening, refusing) =>
-          this.post({ type: "votersProbed", silentSince: action.silentSince, listening, refusing }),
+        host.probeVoters(action.voters, action.timeoutMs, (listeningVoters, refusingVoters) =>
+          this.post({
+            type: "votersProbed",
+            silentSince: action.silentSince,
+            listeningVoters,
+            refusingVoters,
+          }),
         );
         return false;
       case "watchdog":
@@ -200,7 +208,7 @@ export class SimulatedAgent {
       case "publishAhead":
       case "publish":
         host.setGate(true);
-        host.publish(action.term);
+        host.publishPrimary(action.term);
         return false;
       case "closeGate":
         host.setGate(false);
@@ -214,15 +222,15 @@ export class SimulatedAgent {
     }
   }
 
-  private keepAliveWhileWriting(startedAt: number, readCount: number): void {
-    const { host, writing } = this;
-    host.clock.after(SAVE_POLL_MS, () => {
-      if (this.writing !== writing) return;
-      if (host.stalledUntil() > host.clock.now) return this.keepAliveWhileWriting(startedAt, readCount);
-      const save = { stored: this.storedBeforeStep, startedAt, queue: this.events, readCount };
+  private keepAliveWhileWriting(startedAt: number, readEventCount: number): void {
+    const { host, stateBeingWritten } = this;
+    host.clock.runAfter(SAVE_POLL_MS, () => {
+      if (this.stateBeingWritten !== stateBeingWritten) return;
+      if (host.stalledUntil() > host.clock.now) return this.keepAliveWhileWriting(startedAt, readEventCount);
+      const save = { previousState: this.storedBeforeStep, startedAt, queue: this.events, readEventCount };
       const [state, actions] = stepWhileSaving(this.state, save, {
         now: this.localNow,
-        chance: host.random.next(),
+        random: host.random.next(),
       });
       this.state = state;
       for (const action of actions) this.execute(action);
@@ -231,8 +239,8 @@ export class SimulatedAgent {
   }
 
   private pause(ms: number, then: () => void): boolean {
-    this.host.clock.after(ms, () => {
-      if (!this.alive) return;
+    this.host.clock.runAfter(ms, () => {
+      if (!this.isAlive) return;
       then();
       this.processQueue();
     });
@@ -240,14 +248,14 @@ export class SimulatedAgent {
   }
 
   private armTimer(): void {
-    if (!this.alive) return;
+    if (!this.isAlive) return;
     const local = this.host.core.getNextTimerDeadline(this.state);
     if (local === undefined) return;
-    const at = this.trueTime(local);
+    const at = this.toSimulationTime(local);
     if (this.timerAt !== undefined && this.timerAt <= at) return; // A timer that fires early is set again.
     this.timerAt = at;
     const late = this.host.random.between(0.05, 3);
-    this.host.clock.at(Math.max(at, this.host.clock.now) + late, () => {
+    this.host.clock.runAt(Math.max(at, this.host.clock.now) + late, () => {
       if (this.timerAt !== at) return;
       this.timerAt = undefined;
       this.post({ type: "timer" });

@@ -20,7 +20,7 @@ describe("an asynchronous cluster recovers from faults and reports every lost tr
     let [lost, acknowledged] = [0, 0];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const verdict = runFaultSchedule(seed, options);
-      lost += verdict.lost;
+      lost += verdict.lostCommits;
       acknowledged += verdict.acknowledged;
       if (verdict.failure === undefined) continue;
       const shrunk = shrinkFailingSchedule(verdict, options);
@@ -34,7 +34,7 @@ describe("an asynchronous cluster recovers from faults and reports every lost tr
 
 const lossy = { waitMs: 0 };
 const isSettledWithLossy = (sim: ClusterSimulation, wanted: boolean) => (): boolean =>
-  sim.whyUnsettled() === undefined && (sim.openLeader()?.durable.config?.lossy === true) === wanted;
+  sim.unsettledReason() === undefined && (sim.writableLeader()?.durable.config?.lossy === true) === wanted;
 
 describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed) => {
   test("a switchover loses no commits", () => {
@@ -42,37 +42,37 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed)
     leader.post({ type: "transfer", reason: "requested" });
     sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
     settleSimulation(sim);
-    expect(sim.judge.lost).toBe(0);
+    expect(sim.checker.lostCommits).toBe(0);
   });
 
   test("the primary abandons a switchover and resumes if no replica has caught up", () => {
     const { sim, leader, followers } = simulateHealthyCluster({ seed, lossy });
     // The followers receive heartbeats, but no transactions.
-    for (const { name } of followers) leader.mysqld.exclude(name);
+    for (const { name } of followers) leader.mysqld.excludeReplica(name);
     sim.run(300);
     const { term } = leader.durable;
     leader.post({ type: "transfer", reason: "requested" });
     sim.runUntil(
       "the leader accepts writes again",
       5_000,
-      () => sim.openLeader() === leader && leader.durable.term > term,
+      () => sim.writableLeader() === leader && leader.durable.term > term,
     );
     settleSimulation(sim);
-    expect(sim.judge.lost).toBe(0);
+    expect(sim.checker.lostCommits).toBe(0);
   });
 
   test("changing between async and raft under load takes effect without an election", () => {
     const { sim } = simulateHealthyCluster({ seed, lossy });
-    const { term } = sim.judge.newest;
+    const { term } = sim.checker.newestWritableTerm;
     sim.controller.lossy = undefined;
     sim.runUntil("semi-sync is enabled", 5_000, isSettledWithLossy(sim, false));
     sim.run(500);
-    expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(false);
+    expect(sim.checker.acknowledgedCommits.at(-1)?.isLossy).toBe(false);
     sim.controller.lossy = lossy;
     sim.runUntil("semi-sync is disabled", 5_000, isSettledWithLossy(sim, true));
     sim.run(500);
-    expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(true);
-    expect(sim.judge.newest.term).toBe(term);
+    expect(sim.checker.acknowledgedCommits.at(-1)?.isLossy).toBe(true);
+    expect(sim.checker.newestWritableTerm.term).toBe(term);
     settleSimulation(sim);
   });
 });

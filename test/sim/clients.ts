@@ -19,64 +19,67 @@ export interface SimulatedClientsHost {
   readonly clock: SimulatedClock;
   readonly random: SeededRandom;
   readonly members: readonly SimulatedMember[];
-  readonly judge: Pick<InvariantChecker, "checkServingPrimary">;
+  readonly checker: Pick<InvariantChecker, "checkServingPrimary">;
   /** The primary's EndpointSlice. */
-  readonly slice: { readonly member: string };
+  readonly endpointSlice: { readonly member: string };
 }
 
 interface CommitProgress {
-  at: number;
-  committed: number;
-  wires: number;
+  nudgedAt: number;
+  committedCount: number;
+  dumpThreadCount: number;
   progressAt: number;
 }
 
 export class SimulatedClients {
-  ok = 0;
-  unknown = 0;
-  refused = 0;
-  paused = false;
+  okWrites = 0;
+  unknownOutcomes = 0;
+  rejectedWrites = 0;
+  isPaused = false;
 
   constructor(
     private readonly sim: SimulatedClientsHost,
-    everyMs: number,
+    intervalMs: number,
   ) {
-    for (let writer = 0; writer < WRITERS; writer++) sim.clock.after(500, () => this.runWriter(everyMs));
+    for (let writer = 0; writer < WRITERS; writer++)
+      sim.clock.runAfter(500, () => this.runWriter(intervalMs));
     for (const member of sim.members)
-      sim.clock.after(80, () => this.nudge(member, { at: 0, committed: 0, wires: 0, progressAt: 0 }));
+      sim.clock.runAfter(80, () =>
+        this.nudgeStuckCommits(member, { nudgedAt: 0, committedCount: 0, dumpThreadCount: 0, progressAt: 0 }),
+      );
   }
 
-  private runWriter(everyMs: number): void {
+  private runWriter(intervalMs: number): void {
     const { random, clock } = this.sim;
-    const pause = random.between(everyMs * 0.4, everyMs * 1.6);
-    if (this.paused) return clock.after(pause, () => this.runWriter(everyMs));
+    const pause = random.between(intervalMs * 0.4, intervalMs * 1.6);
+    if (this.isPaused) return clock.runAfter(pause, () => this.runWriter(intervalMs));
     let over = false;
     const again = (): void => {
       if (over) return;
       over = true;
-      clock.after(pause, () => this.runWriter(everyMs));
+      clock.runAfter(pause, () => this.runWriter(intervalMs));
     };
-    if (this.write(this.chooseMember(), again)) clock.after(COMMIT_TIMEOUT_MS, again);
+    if (this.write(this.chooseMember(), again)) clock.runAfter(COMMIT_TIMEOUT_MS, again);
     else again();
   }
 
   private chooseMember(): SimulatedMember {
-    const { random, slice, members } = this.sim;
-    const published = members.find(({ name }) => name === slice.member);
-    return published !== undefined && random.odds(0.7) ? published : random.pick(members);
+    const { random, endpointSlice, members } = this.sim;
+    const published = members.find(({ name }) => name === endpointSlice.member);
+    return published !== undefined && random.chance(0.7) ? published : random.pick(members);
   }
 
   /** Returns false if the member does not accept writes. */
   write(member: SimulatedMember, then: () => void): boolean {
     const { mysqld } = member;
-    if (!mysqld.openForWrites || mysqld.full || mysqld.stoppedUntil > this.sim.clock.now) {
-      this.refused++;
+    if (!mysqld.openForWrites || mysqld.isDiskFull || mysqld.stoppedUntil > this.sim.clock.now) {
+      this.rejectedWrites++;
       return false;
     }
-    this.sim.judge.checkServingPrimary(member.name);
+    this.sim.checker.checkServingPrimary(member.name);
     mysqld.write("client", (outcome) => {
-      if (outcome === "ok") this.ok++;
-      else this.unknown++;
+      if (outcome === "ok") this.okWrites++;
+      else this.unknownOutcomes++;
       then();
     });
     return true;
@@ -86,34 +89,34 @@ export class SimulatedClients {
    * If commits are stuck or a semi-sync replica has connected, writes a row whose acknowledgement releases
    * the waiting commits (mysql.md, Lost acknowledgements).
    */
-  private nudge(member: SimulatedMember, last: CommitProgress): void {
+  private nudgeStuckCommits(member: SimulatedMember, last: CommitProgress): void {
     const { clock } = this.sim;
     const { mysqld, agent } = member;
     const { now } = clock;
     const seen: CommitProgress = {
-      at: last.at,
-      committed: mysqld.volume.committed,
-      wires: mysqld.wires.size,
+      nudgedAt: last.nudgedAt,
+      committedCount: mysqld.volume.committedCount,
+      dumpThreadCount: mysqld.dumpThreads.size,
       progressAt: hasProgressed(mysqld, last) ? now : last.progressAt,
     };
     const canNudge = agent !== undefined && acceptsNudges(mysqld, now);
-    const leads = agent?.state.role.role === "leader" && member.stalledUntil <= now;
-    const stuck = mysqld.waiting > 0 && last.committed === seen.committed;
-    const due = last.wires !== seen.wires || now - last.at > 300;
-    if (canNudge && leads && stuck && due) {
+    const isLeader = agent?.state.role.role === "leader" && member.stalledUntil <= now;
+    const stuck = mysqld.waitingCommits > 0 && last.committedCount === seen.committedCount;
+    const due = last.dumpThreadCount !== seen.dumpThreadCount || now - last.nudgedAt > 300;
+    if (canNudge && isLeader && stuck && due) {
       mysqld.write("nudge");
-      seen.at = now;
+      seen.nudgedAt = now;
     }
-    if (canNudge && leads && now - seen.progressAt > STALLED_MS) {
+    if (canNudge && isLeader && now - seen.progressAt > STALLED_MS) {
       seen.progressAt = now;
       agent.post({ type: "stalled", term: agent.state.durable.term });
     }
-    clock.after(90, () => this.nudge(member, seen));
+    clock.runAfter(90, () => this.nudgeStuckCommits(member, seen));
   }
 }
 
 const acceptsNudges = (mysqld: SimulatedMember["mysqld"], now: number): boolean =>
-  mysqld.up && !mysqld.full && !mysqld.superReadOnly && mysqld.semisync && mysqld.stoppedUntil <= now;
+  mysqld.isUp && !mysqld.isDiskFull && !mysqld.superReadOnly && mysqld.semisync && mysqld.stoppedUntil <= now;
 
 const hasProgressed = (mysqld: SimulatedMember["mysqld"], last: CommitProgress): boolean =>
-  mysqld.waiting === 0 || last.committed !== mysqld.volume.committed;
+  mysqld.waitingCommits === 0 || last.committedCount !== mysqld.volume.committedCount;

@@ -11,11 +11,11 @@ interface Entry {
 export class SimulatedClock {
   now = 0;
   private readonly heap: Entry[] = [];
-  private order = 0;
+  private nextOrder = 0;
 
-  at(time: number, run: () => void): void {
+  runAt(time: number, run: () => void): void {
     const heap = this.heap;
-    const entry = { time: Math.max(time, this.now), order: this.order++, run };
+    const entry = { time: Math.max(time, this.now), order: this.nextOrder++, run };
     heap.push(entry);
     let child = heap.length - 1;
     while (child > 0) {
@@ -28,8 +28,8 @@ export class SimulatedClock {
     heap[child] = entry;
   }
 
-  after(ms: number, run: () => void): void {
-    this.at(this.now + ms, run);
+  runAfter(ms: number, run: () => void): void {
+    this.runAt(this.now + ms, run);
   }
 
   /** Runs the next callback. If none is due by `limit`, advances to `limit` and returns false. */

@@ -16,12 +16,12 @@ export interface SimulatedClusterShape {
 }
 
 export interface SimulatedControllerHost {
-  readonly judge: Pick<InvariantChecker, "openTerms">;
-  readonly wantedTuning: ElectionTuning;
+  readonly checker: Pick<InvariantChecker, "writableTerms">;
+  readonly desiredTuning: ElectionTuning;
   readonly trace: ((line: string) => void) | undefined;
-  readonly losses: number;
+  readonly dataLossCount: number;
   readonly members: readonly SimulatedMember[];
-  openLeader(): SimulatedMember | undefined;
+  writableLeader(): SimulatedMember | undefined;
   inConfiguration(leader: SimulatedMember, member: SimulatedMember): boolean;
 }
 
@@ -33,8 +33,8 @@ export const listDataMemberNames = ({ voters, learners = 0, spares = 0 }: Simula
   Array.from({ length: voters + learners + spares }, (_, i) => `m-${i}`);
 
 export class SimulatedController {
-  former: readonly string[] = [];
-  wanted: readonly IntendedMember[];
+  formerClusterIds: readonly string[] = [];
+  desiredMembers: readonly IntendedMember[];
   /** `spec.failover.onDivergence: rebuild` */
   rebuildDiverged = false;
   /** `spec.failover.zones` */
@@ -48,7 +48,7 @@ export class SimulatedController {
     public clusterId: string,
   ) {
     const role = (i: number): IntendedMember["role"] => (i < shape.voters ? "voter" : "learner");
-    this.wanted = [
+    this.desiredMembers = [
       ...listDataMemberNames({ ...shape, spares: 0 }).map((name, i): IntendedMember => ({
         name,
         role: role(i),
@@ -59,45 +59,54 @@ export class SimulatedController {
 
   /** The intent for every agent. `initialised` is true once a primary has accepted writes. */
   get intent(): RaftIntentEvent {
-    const { clusterId, former, wanted: members, rebuildDiverged, sim } = this;
-    const initialised = sim.judge.openTerms.size > 0;
-    const tuning = sim.wantedTuning;
+    const { clusterId, formerClusterIds, desiredMembers: members, rebuildDiverged, sim } = this;
+    const initialised = sim.checker.writableTerms.size > 0;
+    const tuning = sim.desiredTuning;
     const zones = { ...(this.zones && { zones: this.zones }), ...(this.lossy && { lossy: this.lossy }) };
-    return { type: "intent", clusterId, former, members, initialised, rebuildDiverged, tuning, ...zones };
+    return {
+      type: "intent",
+      clusterId,
+      formerClusterIds,
+      members,
+      initialised,
+      rebuildDiverged,
+      tuning,
+      ...zones,
+    };
   }
 
   findDesiredMember = (name: string): IntendedMember | undefined =>
-    this.wanted.find((one) => one.name === name);
+    this.desiredMembers.find((one) => one.name === name);
 
   /** Lists the names of the desired members that have one of these roles. */
   listNames(...roles: readonly IntendedMember["role"][]): string[] {
-    return this.wanted.filter(({ role }) => roles.includes(role)).map(({ name }) => name);
+    return this.desiredMembers.filter(({ role }) => roles.includes(role)).map(({ name }) => name);
   }
 
   /** Scales out by a spare pod, or makes a learner a voter. */
-  add(role: IntendedMember["role"], name: string | undefined): void {
+  addMember(role: IntendedMember["role"], name: string | undefined): void {
     const voters = this.listNames("voter").length;
     if (name === undefined || (role === "voter" && voters >= MAX_VOTERS)) return;
-    this.wanted = [...this.wanted.filter((one) => one.name !== name), { name, role }];
-    this.sim.trace?.(`wanted: ${JSON.stringify(this.wanted)}`);
+    this.desiredMembers = [...this.desiredMembers.filter((one) => one.name !== name), { name, role }];
+    this.sim.trace?.(`wanted: ${JSON.stringify(this.desiredMembers)}`);
   }
 
-  drop(name: string | undefined): void {
-    const rest = this.wanted.filter((one) => one.name !== name);
+  removeMember(name: string | undefined): void {
+    const rest = this.desiredMembers.filter((one) => one.name !== name);
     if (!rest.some(({ role }) => role === "voter")) return;
     // Two voters cannot change their configuration after losing one. That needs quorum recovery.
-    if (this.sim.losses > 0 && rest.filter(({ role }) => role !== "learner").length < 3) return;
-    this.wanted = rest;
-    this.sim.trace?.(`wanted: ${JSON.stringify(this.wanted)}`);
+    if (this.sim.dataLossCount > 0 && rest.filter(({ role }) => role !== "learner").length < 3) return;
+    this.desiredMembers = rest;
+    this.sim.trace?.(`wanted: ${JSON.stringify(this.desiredMembers)}`);
   }
 
   reconcile(): void {
     const { sim } = this;
-    const leader = sim.openLeader();
+    const leader = sim.writableLeader();
     for (const member of sim.members) {
       const { clusterId, former, config } = member.durable;
       if (former.includes(this.clusterId) && config !== undefined) {
-        this.former = former;
+        this.formerClusterIds = former;
         this.clusterId = clusterId;
         sim.trace?.(`the controller adopts cluster ${clusterId}`);
       }
@@ -108,8 +117,10 @@ export class SimulatedController {
   }
 
   /** A member with an outdated intent may still add or remove a voter. */
-  hasCurrentIntent({ agent, held }: SimulatedMember): boolean {
-    const received = (agent === undefined ? held : agent.state.intent)?.members;
-    return received === this.wanted || JSON.stringify(received) === JSON.stringify(this.wanted);
+  hasCurrentIntent({ agent, storedIntent }: SimulatedMember): boolean {
+    const received = (agent === undefined ? storedIntent : agent.state.intent)?.members;
+    return (
+      received === this.desiredMembers || JSON.stringify(received) === JSON.stringify(this.desiredMembers)
+    );
   }
 }

@@ -11,18 +11,18 @@ const LIMIT_MS = 10_000;
 
 /** Without writes, the members have the same transactions, so each of them could win. */
 function stopWrites(sim: ClusterSimulation): void {
-  sim.clients.paused = true;
+  sim.clients.isPaused = true;
   sim.run(500);
 }
 
 function waitForSuccessor(sim: ClusterSimulation, leader: SimulatedMember): SimulatedMember {
   sim.runUntil("another member opens", LIMIT_MS, hasLeaderOtherThan(sim, leader));
-  sim.clients.paused = false;
+  sim.clients.isPaused = false;
   return requireWritableLeader(sim);
 }
 
 const loseNode = (sim: ClusterSimulation, { name }: SimulatedMember): void =>
-  sim.names.forEach((other) => sim.network.cutOff([name, other]));
+  sim.memberNames.forEach((other) => sim.network.cutOff([name, other]));
 
 test.each<[string, (sim: ClusterSimulation, leader: SimulatedMember) => void]>([
   ["node is lost", loseNode],
@@ -61,8 +61,8 @@ test("a corrupt replica that alone has the last acknowledged commits is elected"
     const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
     corrupt.setCorrupt(true);
     sim.network.cutOff([leader.name, intact.name]);
-    const { ok } = sim.clients;
-    sim.runUntil("only the corrupt replica acknowledges", 1_000, () => sim.clients.ok >= ok + 3);
+    const { okWrites } = sim.clients;
+    sim.runUntil("only the corrupt replica acknowledges", 1_000, () => sim.clients.okWrites >= okWrites + 3);
     loseNode(sim, leader);
     expect(waitForSuccessor(sim, leader).name).toBe(corrupt.name);
     healAndSettleSimulation(sim);
@@ -78,7 +78,7 @@ test("a cluster whose members are all corrupt elects a primary and keeps it", ()
     const { term } = successor.durable;
     sim.network.heal();
     sim.run(5_000);
-    expect(sim.openLeader()?.durable).toMatchObject({ memberId: successor.memberId, term });
+    expect(sim.writableLeader()?.durable).toMatchObject({ memberId: successor.memberId, term });
     healAndSettleSimulation(sim);
   }
 });
@@ -86,7 +86,7 @@ test("a cluster whose members are all corrupt elects a primary and keeps it", ()
 test("agents of an earlier release replace a lost node with an intact member too", () => {
   for (const seed of SEEDS) {
     const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
-    leader.knowsCorruption = intact.knowsCorruption = false;
+    leader.readsCorruptionReports = intact.readsCorruptionReports = false;
     corrupt.setCorrupt(true);
     stopWrites(sim);
     loseNode(sim, leader);
@@ -97,7 +97,7 @@ test("agents of an earlier release replace a lost node with an intact member too
 
 test("a corrupt member accepts the leadership that an agent of an earlier release transfers to it", () => {
   const { sim, leader, f1: corrupt } = simulateDefaultCluster({});
-  leader.knowsCorruption = false;
+  leader.readsCorruptionReports = false;
   corrupt.setCorrupt(true);
   sim.run(500);
   leader.post({ type: "transfer", to: corrupt.name, reason: "requested" });
@@ -115,7 +115,7 @@ test.each([
   recipient.setCorrupt(true);
   sim.run(500);
   recipient.post({ type: "rebuild" });
-  sim.runUntil("the clone", LIMIT_MS, () => sim.events.some(({ event }) => event.what === "Cloned"));
+  sim.runUntil("the clone", LIMIT_MS, () => sim.events.some(({ event }) => event.type === "Cloned"));
   expect(recipient.mysqld.volume.corrupt).toBe(false);
   healAndSettleSimulation(sim);
 });

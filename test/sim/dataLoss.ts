@@ -9,25 +9,28 @@ import type { ClusterSimulation } from "./simulation";
  */
 export function tryReserveDataLoss(sim: ClusterSimulation, member: SimulatedMember): boolean {
   const config = sim.newestConfig();
-  if (config === undefined || sim.losses > 0) return false;
+  if (config === undefined || sim.dataLossCount > 0) return false;
   // With k = 0 only one member holds a commit, and no election is possible after losing one of two voters.
   // Voters that are about to be removed do not count.
   const wanted = sim.controller.listNames("voter", "witness");
   const staying = config.voters.filter((id) => wanted.includes(getInstanceName(id)));
   if (config.k === 0 || staying.length < 3 || sim.isChangingMembership()) return false;
   // A leader with an outdated intent may remove another voter.
-  if (!sim.members.every((one) => one.parked || sim.controller.hasCurrentIntent(one))) return false;
+  if (!sim.members.every((one) => one.isPodAbsent || sim.controller.hasCurrentIntent(one))) return false;
   if (config.witnesses.length > 0 && !sim.areAllVotersResponsive()) return false; // An unresponsive voter may be removed next.
-  const sound = areOthersIntact(sim, member.name);
-  if (sound) sim.losses++;
-  return sound;
+  const othersAreIntact = areOthersIntact(sim, member.name);
+  if (othersAreIntact) sim.dataLossCount++;
+  return othersAreIntact;
 }
 
 function areOthersIntact({ members }: ClusterSimulation, name: string): boolean {
   return members.every(
-    ({ name: other, durable, mysqld, parked }) =>
-      parked ||
+    ({ name: other, durable, mysqld, isPodAbsent }) =>
+      isPodAbsent ||
       other === name ||
-      (!durable.abstain && !durable.cloning && !mysqld.volume.unsafe && durable.quarantined === ""),
+      (!durable.abstain &&
+        !durable.cloning &&
+        !mysqld.volume.mayHaveLostWrites &&
+        durable.quarantined === ""),
   );
 }

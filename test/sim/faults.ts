@@ -51,14 +51,14 @@ export type SimulatedFaultKind =
 
 export interface SimulatedFault {
   /** Milliseconds of true time after the start of the round, when the cluster is writable. */
-  readonly at: number;
+  readonly startMs: number;
   /** Rounds are numbered from 0. The next round starts when the cluster has settled. */
   readonly round?: number;
   readonly kind: SimulatedFaultKind;
   /** The index of the target member. Kinds that target the leader use it only if there is no leader. */
-  readonly member: number;
+  readonly memberIndex: number;
   /** The duration of the fault, or the time until the restart. */
-  readonly ms: number;
+  readonly durationMs: number;
 }
 
 const WEIGHTS: readonly (readonly [SimulatedFaultKind, number])[] = [
@@ -105,9 +105,12 @@ const TOTAL_WEIGHT = WEIGHTS.reduce((sum, [, weight]) => sum + weight, 0);
 function cutPower(sim: ClusterSimulation, member: SimulatedMember, ms: number): void {
   const { random, clock } = sim;
   member.killPod(ms);
-  member.losePower(1 + random.int(12), { onlyInBinlog: random.int(4), losesEarlierRows: random.odds(0.15) });
-  if (random.odds(0.4))
-    clock.after(ms + random.between(0, 900), () => {
+  member.losePower(1 + random.int(12), {
+    onlyInBinlog: random.int(4),
+    losesEarlierRows: random.chance(0.15),
+  });
+  if (random.chance(0.4))
+    clock.runAfter(ms + random.between(0, 900), () => {
       if (member.durable.recoverable === true) cutPower(sim, member, random.between(10, 300));
     });
 }
@@ -116,25 +119,27 @@ function cutPower(sim: ClusterSimulation, member: SimulatedMember, ms: number): 
 export function generateSimulatedFaults(
   random: SeededRandom,
   members: number,
-  { spanMs, isNew }: { readonly spanMs: number; readonly isNew: boolean },
+  { spanMs, includesNewKinds }: { readonly spanMs: number; readonly includesNewKinds: boolean },
 ): SimulatedFault[] {
   const count = 2 + random.int(7);
   const bursts = Array.from({ length: 1 + random.int(3) }, () => random.between(0, spanMs));
   const faults = Array.from({ length: count }, (): SimulatedFault => {
-    const at = random.odds(0.6) ? random.pick(bursts) + random.between(0, 400) : random.between(0, spanMs);
-    const ms = random.odds(0.3) ? random.between(10, 300) : random.between(200, 2_500);
-    return { at, kind: drawFaultKind(random), member: random.int(members), ms };
+    const startMs = random.chance(0.6)
+      ? random.pick(bursts) + random.between(0, 400)
+      : random.between(0, spanMs);
+    const durationMs = random.chance(0.3) ? random.between(10, 300) : random.between(200, 2_500);
+    return { startMs, kind: drawFaultKind(random), memberIndex: random.int(members), durationMs };
   });
   const [seed = 0] = bursts;
   const kinds: SimulatedFaultKind[] = [
     "foreignWrite",
-    ...(isNew ? (["emptyData", "loseSemiSync", "clockStandsStill"] as const) : []),
+    ...(includesNewKinds ? (["emptyData", "loseSemiSync", "clockStandsStill"] as const) : []),
   ];
   const later = kinds.map((kind, n) => drawRareFault(kind, new SeededRandom(seed + n), { members, spanMs }));
-  const stalls = (isNew ? DEGRADATION_KINDS : []).map((kind, n) =>
-    drawRareFault(kind, new SeededRandom(seed + kinds.length + n), { members, spanMs, odds: 1 / 5 }),
+  const stalls = (includesNewKinds ? DEGRADATION_KINDS : []).map((kind, n) =>
+    drawRareFault(kind, new SeededRandom(seed + kinds.length + n), { members, spanMs, probability: 1 / 5 }),
   );
-  return [...faults, ...later.flat(), ...stalls.flat()].sort((a, b) => a.at - b.at);
+  return [...faults, ...later.flat(), ...stalls.flat()].sort((a, b) => a.startMs - b.startMs);
 }
 
 const DEGRADATION_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll", "corruptPage"] as const;
@@ -149,12 +154,17 @@ function drawRareFault(
   {
     members,
     spanMs,
-    odds = 1 / 12,
-  }: { readonly members: number; readonly spanMs: number; readonly odds?: number },
+    probability = 1 / 12,
+  }: { readonly members: number; readonly spanMs: number; readonly probability?: number },
 ): SimulatedFault[] {
-  if (!random.odds(odds)) return [];
+  if (!random.chance(probability)) return [];
   return [
-    { at: random.between(0, spanMs), kind, member: random.int(members), ms: random.between(200, 2_500) },
+    {
+      startMs: random.between(0, spanMs),
+      kind,
+      memberIndex: random.int(members),
+      durationMs: random.between(200, 2_500),
+    },
   ];
 }
 
@@ -170,27 +180,27 @@ function drawFaultKind(random: SeededRandom): SimulatedFaultKind {
 // oxlint-disable-next-line complexity -- one case for each kind, none deeper than a line or two
 export function injectSimulatedFault(
   sim: ClusterSimulation,
-  { kind, member: index, ms }: SimulatedFault,
+  { kind, memberIndex: index, durationMs }: SimulatedFault,
 ): void {
-  const { clock, network, members, names } = sim;
-  const leader = members.find(({ name }) => name === sim.judge.newest.member);
+  const { clock, network, members, memberNames } = sim;
+  const leader = members.find(({ name }) => name === sim.checker.newestWritableTerm.member);
   const atLeader = ["killLeaderMysqld", "isolateLeader", "transfer", "freezeLeader"].includes(kind);
   const member = (atLeader ? leader : undefined) ?? members[index % members.length];
   if (member === undefined) return;
-  const others = names.filter((name) => name !== member.name);
-  sim.trace?.(`FAULT ${kind} ${member.name} ${ms.toFixed(0)} ms`);
+  const others = memberNames.filter((name) => name !== member.name);
+  sim.trace?.(`FAULT ${kind} ${member.name} ${durationMs.toFixed(0)} ms`);
   switch (kind) {
     case "killMysqld":
     case "killLeaderMysqld":
       return member.killMysqld("SIGKILL");
     case "killAgent":
-      return member.killAgent(ms);
+      return member.killAgent(durationMs);
     case "killPod":
-      return member.killPod(ms);
+      return member.killPod(durationMs);
     case "killAll":
-      return members.forEach((one) => one.killPod(sim.random.between(50, ms + 100)));
+      return members.forEach((one) => one.killPod(sim.random.between(50, durationMs + 100)));
     case "killMajority":
-      return members.slice(0, Math.floor(members.length / 2) + 1).forEach((one) => one.killPod(ms));
+      return members.slice(0, Math.floor(members.length / 2) + 1).forEach((one) => one.killPod(durationMs));
     case "isolate":
     case "isolateLeader":
       return others.forEach(
@@ -208,20 +218,20 @@ export function injectSimulatedFault(
     case "heal":
       return network.heal();
     case "stallAgent":
-      member.stalledUntil = clock.now + ms;
+      member.stalledUntil = clock.now + durationMs;
       return;
     case "stopMysqld":
-      member.mysqld.stoppedUntil = clock.now + ms;
+      member.mysqld.stoppedUntil = clock.now + durationMs;
       return;
     case "slowDisk":
-      member.slowDiskUntil = clock.now + 2 * ms;
+      member.slowDiskUntil = clock.now + 2 * durationMs;
       return;
     case "transfer":
       return member.post({ type: "transfer", reason: "requested" });
     case "shutdown":
-      return member.shutdown(ms);
+      return member.shutdown(durationMs);
     case "wipe":
-      return tryReserveDataLoss(sim, member) ? (member.killPod(ms), member.wipe()) : undefined;
+      return tryReserveDataLoss(sim, member) ? (member.killPod(durationMs), member.wipeVolume()) : undefined;
     case "emptyData":
       return tryReserveDataLoss(sim, member) ? (member.killPod(500), member.emptyData()) : undefined;
     case "loseSemiSync":
@@ -231,65 +241,65 @@ export function injectSimulatedFault(
         ? leader.loseSemiSync()
         : undefined;
     case "losePower":
-      return tryReserveDataLoss(sim, member) ? cutPower(sim, member, ms) : undefined;
+      return tryReserveDataLoss(sim, member) ? cutPower(sim, member, durationMs) : undefined;
     case "suspend": // The whole machine stops for a while.
-      return member.freeze(ms);
+      return member.freeze(durationMs);
     case "freezeLeader": // Some stalls are ridden out and others are not.
-      return member.freeze(1.5 * ms);
+      return member.freeze(1.5 * durationMs);
     case "cutAll":
-      network.cutOff(names);
-      return clock.after(1.5 * ms, () => network.heal());
+      network.cutOff(memberNames);
+      return clock.runAfter(1.5 * durationMs, () => network.heal());
     case "corruptPage":
-      return member.dataless ? undefined : member.setCorrupt(true);
+      return member.isWitness ? undefined : member.setCorrupt(true);
     case "backlog":
-      return member.startBacklog(4 * ms);
+      return member.startBacklog(4 * durationMs);
     case "backlogAndCrash": // Every member but the target lags, and then the primary's mysqld dies.
-      for (const name of others) sim.member(name).startBacklog(4 * ms);
-      return clock.after(ms / 2, () => leader?.killMysqld("SIGKILL"));
+      for (const name of others) sim.member(name).startBacklog(4 * durationMs);
+      return clock.runAfter(durationMs / 2, () => leader?.killMysqld("SIGKILL"));
     case "clockJump":
       sim.clocksJumped = true;
-      return member.agent?.shiftClock(ms);
+      return member.agent?.shiftClock(durationMs);
     case "clockStandsStill": // Like a paused virtual machine that is unaware of the pause afterwards.
       sim.clocksJumped = true;
-      member.stalledUntil = member.mysqld.stoppedUntil = clock.now + ms;
-      return member.agent?.shiftClock(-ms);
+      member.stalledUntil = member.mysqld.stoppedUntil = clock.now + durationMs;
+      return member.agent?.shiftClock(-durationMs);
     case "fullDisk":
-      member.fullUntil = clock.now + ms;
+      member.diskFullUntil = clock.now + durationMs;
       return;
     case "newTiming": // Each member receives the new timing at a different time.
-      sim.wantedTuning = sim.tuningFor(sim.random.between(700, 4_000));
+      sim.desiredTuning = sim.tuningFor(sim.random.between(700, 4_000));
       return;
     case "verbsFail":
-      member.failingUntil = clock.now + 2 * ms;
+      member.actionsFailUntil = clock.now + 2 * durationMs;
       return;
     case "verbsHang":
-      member.hangingUntil = clock.now + 4 * ms;
+      member.actionsHangUntil = clock.now + 4 * durationMs;
       return;
     case "apiDown":
-      sim.apiDownUntil = clock.now + 2 * ms;
+      sim.apiDownUntil = clock.now + 2 * durationMs;
       return;
     case "lateNetwork": // Some messages arrive long after they were sent.
-      network.lateness = 0.1;
-      network.loss = 0.05;
+      network.lateMessageRate = 0.1;
+      network.lossRate = 0.05;
       return;
     case "rebuild": // Counts as a loss of data: a stalled agent may begin it late.
       return tryReserveDataLoss(sim, member) ? member.post({ type: "rebuild" }) : undefined;
     case "foreignWrite": // The member's vote and data do not count until it is rebuilt.
       if (
-        member.mysqld.up &&
+        member.mysqld.isUp &&
         !member.mysqld.openForWrites &&
         member !== leader &&
         tryReserveDataLoss(sim, member)
       )
-        sim.foreign.push(member.mysqld.writeErrantTransaction());
+        sim.nonDurableTransactions.push(member.mysqld.writeErrantTransaction());
       return;
     case "badNetwork":
-      network.loss = 0.15;
-      network.duplication = 0.1;
-      network.delayMs = 30;
+      network.lossRate = 0.15;
+      network.duplicationRate = 0.1;
+      network.maxDelayMs = 30;
       return;
     default:
-      return injectMembershipFault(sim, kind, member, ms);
+      return injectMembershipFault(sim, kind, member, durationMs);
   }
 }
 
@@ -299,24 +309,24 @@ export function injectSimulatedFault(
  */
 function actAsAdministrator(sim: ClusterSimulation): void {
   for (const member of sim.members) {
-    const wrote = sim.foreign.some((tx) => member.mysqld.received.holds(tx));
+    const wrote = sim.nonDurableTransactions.some((tx) => member.mysqld.received.hasTransaction(tx));
     if (member.durable.quarantined !== "" && wrote) member.post({ type: "rebuild" });
   }
-  sim.clock.after(1_000, () => actAsAdministrator(sim));
+  sim.clock.runAfter(1_000, () => actAsAdministrator(sim));
 }
 
 /** Clears all network, disk and process faults. */
 export function healSimulatedFaults(sim: ClusterSimulation): void {
   sim.trace?.("everything is healed");
-  if (!sim.hasOperator) actAsAdministrator(sim);
-  sim.hasOperator = true;
+  if (!sim.hasAdministrator) actAsAdministrator(sim);
+  sim.hasAdministrator = true;
   sim.network.heal();
-  sim.network.loss = sim.network.duplication = sim.network.lateness = 0;
-  sim.network.delayMs = 4;
+  sim.network.lossRate = sim.network.duplicationRate = sim.network.lateMessageRate = 0;
+  sim.network.maxDelayMs = 4;
   sim.apiDownUntil = 0;
-  sim.wantedTuning = sim.tuning;
+  sim.desiredTuning = sim.tuning;
   for (const member of sim.members) {
-    member.failingUntil = member.hangingUntil = member.slowDiskUntil = member.fullUntil = 0;
+    member.actionsFailUntil = member.actionsHangUntil = member.slowDiskUntil = member.diskFullUntil = 0;
     member.stalledUntil = Math.min(member.stalledUntil, sim.clock.now);
     member.mysqld.stoppedUntil = 0;
     member.setCorrupt(false); // The table is dropped.

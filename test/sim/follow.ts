@@ -11,7 +11,7 @@ import {
 
 const MAX_REPLAYED_TRANSACTIONS = 50;
 
-type FollowAction = Extract<MysqldAction, { verb: "follow" }>;
+type FollowAction = Extract<MysqldAction, { name: "follow" }>;
 
 export function* simulateFollowAction(
   host: SimulatedActionHost,
@@ -42,7 +42,7 @@ function* restartReplication(
   if (
     mysqld.received.text() === "" &&
     !verb.acknowledge &&
-    verb.replay !== true &&
+    verb.replaysAllHistory !== true &&
     needsClone(host, verb.leader)
   )
     return [{ type: "receiverLost", term, purged: true }];
@@ -50,38 +50,40 @@ function* restartReplication(
 }
 
 function* connect(host: SimulatedActionHost, term: RaftTerm, verb: FollowAction): SimulatedActionSteps {
-  const { mysqld, env, bugs } = host;
-  if (verb.via !== undefined && !bugs.has("turnsWithMore")) yield* waitForTargetToCatchUp(host, verb.via);
-  if (!bugs.has("repointsAtRest")) mysqld.applier = true;
+  const { mysqld, replicationHost, bugs } = host;
+  if (verb.repointTarget !== undefined && !bugs.has("turnsWithMore"))
+    yield* waitForTargetToCatchUp(host, verb.repointTarget);
+  if (!bugs.has("repointsAtRest")) mysqld.isApplierRunning = true;
   mysqld.changeSource();
-  mysqld.applier = true;
-  mysqld.volume.relaxed = true;
+  mysqld.isApplierRunning = true;
+  mysqld.volume.isFlushRelaxed = true;
   const target = {
-    name: host.getInstanceName(verb.via ?? verb.leader),
+    name: host.getInstanceName(verb.repointTarget ?? verb.leader),
     term,
     acknowledge: verb.acknowledge || bugs.has("learnersAcknowledge"),
   };
-  mysqld.receiver = new SimulatedReceiverThread(mysqld, target, env);
+  mysqld.receiver = new SimulatedReceiverThread(mysqld, target, replicationHost);
   mysqld.offline = false;
-  env.wakeApplier(mysqld.name);
-  host.onFollowed({ name: host.getInstanceName(verb.leader), term });
+  replicationHost.wakeApplier(mysqld.name);
+  host.onReplicationStarted({ name: host.getInstanceName(verb.leader), term });
   const limit = host.now() + 100;
-  while (verb.via !== undefined && mysqld.receiver?.connected === false && host.now() < limit) yield 2;
+  while (verb.repointTarget !== undefined && mysqld.receiver?.connected === false && host.now() < limit)
+    yield 2;
   return [{ type: "followed", term }];
 }
 
 function staysConnected(
-  { mysqld, getInstanceName: instanceOf, onFollowed }: SimulatedActionHost,
+  { mysqld, getInstanceName, onReplicationStarted }: SimulatedActionHost,
   term: RaftTerm,
   verb: FollowAction,
 ): boolean {
   const { receiver } = mysqld;
-  const name = instanceOf(verb.leader);
+  const name = getInstanceName(verb.leader);
   if (!(receiver instanceof SimulatedReceiverThread) || receiver.target.name !== name || !receiver.connected)
     return false;
   if (findErrantGtids(mysqld.received.text(), { ...verb, term }) !== "") return false;
   receiver.target = { ...receiver.target, term };
-  onFollowed({ name, term });
+  onReplicationStarted({ name, term });
   return true;
 }
 
@@ -89,12 +91,12 @@ function* waitForTargetToCatchUp(
   host: SimulatedActionHost,
   target: string,
 ): Generator<DelayOrCondition, void, void> {
-  const { mysqld, env, now, random } = host;
+  const { mysqld, replicationHost, now, random } = host;
   const name = host.getInstanceName(target);
   for (const limit = now() + 300; ; yield random.between(2, 20)) {
-    const source = env.findMysqld(name);
-    const isReachable = source?.up === true && env.network.canReach(name, mysqld.name);
-    const executed = new Set(isReachable ? source.volume.binlog.slice(0, source.volume.committed) : []);
+    const source = replicationHost.findMysqld(name);
+    const isReachable = source?.isUp === true && replicationHost.network.canReach(name, mysqld.name);
+    const executed = new Set(isReachable ? source.volume.binlog.slice(0, source.volume.committedCount) : []);
     if ([...mysqld.received.byGtid.values()].every((tx) => executed.has(tx))) return;
     if (now() > limit)
       throw new SimulatedActionError("the switchover target is missing transactions that this member has");
@@ -102,16 +104,16 @@ function* waitForTargetToCatchUp(
 }
 
 /** Disabling semi-sync would return OK for waiting commits, so mysqld is killed if there are any. */
-export function disableSemiSyncOrKill({ mysqld, kill }: SimulatedActionHost): void {
-  if (mysqld.semisync && mysqld.waiting > 0) {
-    kill();
+export function disableSemiSyncOrKill({ mysqld, killMysqld }: SimulatedActionHost): void {
+  if (mysqld.semisync && mysqld.waitingCommits > 0) {
+    killMysqld();
     throw new SimulatedActionError("a commit was waiting for acknowledgement");
   }
-  mysqld.disarm();
+  mysqld.disableSemiSync();
 }
 
 /** Models a leader whose history is purged or too long for an empty member to replay. */
-function needsClone({ env, getInstanceName: instanceOf }: SimulatedActionHost, leader: string): boolean {
-  const source = env.findMysqld(instanceOf(leader));
-  return source?.up === true && source.volume.binlog.length > MAX_REPLAYED_TRANSACTIONS;
+function needsClone({ replicationHost, getInstanceName }: SimulatedActionHost, leader: string): boolean {
+  const source = replicationHost.findMysqld(getInstanceName(leader));
+  return source?.isUp === true && source.volume.binlog.length > MAX_REPLAYED_TRANSACTIONS;
 }

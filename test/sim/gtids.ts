@@ -7,8 +7,8 @@ import { containsGtidSet, parseGtidSet } from "../../api/mysql/gtid";
  */
 export interface SimulatedTransaction {
   readonly gtid: string;
-  readonly source: string;
-  readonly n: number;
+  readonly sourceUuid: string;
+  readonly sequenceNumber: number;
   /**
    * A "foreign" transaction has no durability guarantee. A client's transaction becomes foreign when mysqld
    * stops waiting for acknowledgements.
@@ -17,24 +17,24 @@ export interface SimulatedTransaction {
 }
 
 /** Some client transactions stand for statements that change nothing, whose GTIDs InnoDB does not record. */
-export const isNoOpStatement = ({ kind, n }: SimulatedTransaction): boolean =>
-  kind === "client" && n % 4 === 0;
+export const isNoOpStatement = ({ kind, sequenceNumber }: SimulatedTransaction): boolean =>
+  kind === "client" && sequenceNumber % 4 === 0;
 
 export function createSimulatedTransaction(
-  source: string,
-  n: number,
+  sourceUuid: string,
+  sequenceNumber: number,
   kind: SimulatedTransaction["kind"],
 ): SimulatedTransaction {
-  return { gtid: `${source}:${n}`, source, n, kind };
+  return { gtid: `${sourceUuid}:${sequenceNumber}`, sourceUuid, sequenceNumber, kind };
 }
 
 export class TransactionSet {
   private readonly intervals = new Map<string, [number, number][]>();
-  private cached: string | undefined;
+  private cachedText: string | undefined;
 
   constructor(readonly byGtid = new Map<string, SimulatedTransaction>()) {}
 
-  static of(list: Iterable<SimulatedTransaction>): TransactionSet {
+  static fromList(list: Iterable<SimulatedTransaction>): TransactionSet {
     const set = new TransactionSet();
     for (const tx of list) set.add(tx);
     return set;
@@ -54,20 +54,20 @@ export class TransactionSet {
   add(tx: SimulatedTransaction): void {
     if (this.byGtid.has(tx.gtid)) return;
     this.byGtid.set(tx.gtid, tx);
-    this.cached = undefined;
-    const list = this.intervals.get(tx.source);
+    this.cachedText = undefined;
+    const list = this.intervals.get(tx.sourceUuid);
     const last = list?.at(-1);
-    if (list === undefined) this.intervals.set(tx.source, [[tx.n, tx.n]]);
-    else if (last !== undefined && last[1] + 1 === tx.n) last[1] = tx.n;
-    else insert(list, tx.n);
+    if (list === undefined) this.intervals.set(tx.sourceUuid, [[tx.sequenceNumber, tx.sequenceNumber]]);
+    else if (last !== undefined && last[1] + 1 === tx.sequenceNumber) last[1] = tx.sequenceNumber;
+    else insert(list, tx.sequenceNumber);
   }
 
   /** Compares the transaction's identity, not only its GTID. */
-  holds(tx: SimulatedTransaction): boolean {
+  hasTransaction(tx: SimulatedTransaction): boolean {
     return this.byGtid.get(tx.gtid) === tx;
   }
 
-  has(gtid: string): boolean {
+  hasGtid(gtid: string): boolean {
     return this.byGtid.has(gtid);
   }
 
@@ -76,16 +76,16 @@ export class TransactionSet {
   }
 
   /** Returns the source's highest transaction number, or 0 if it has none. */
-  last(source: string): number {
+  highestNumber(source: string): number {
     return this.intervals.get(source)?.at(-1)?.[1] ?? 0;
   }
 
   text(): string {
-    this.cached ??= [...this.intervals]
+    this.cachedText ??= [...this.intervals]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([source, list]) => [source, ...list.map(([a, b]) => (a === b ? `${a}` : `${a}-${b}`))].join(":"))
       .join(",");
-    return this.cached;
+    return this.cachedText;
   }
 }
 
@@ -101,5 +101,5 @@ function insert(list: [number, number][], n: number): void {
 }
 
 export const eventReportsDiscarded = (event: RaftAnnouncement, { gtid }: SimulatedTransaction): boolean =>
-  (event.what === "Rewound" || event.what === "TransactionsDiscarded") &&
+  (event.type === "Rewound" || event.type === "TransactionsDiscarded") &&
   containsGtidSet(parseGtidSet(event.gtids), parseGtidSet(gtid));

@@ -5,7 +5,7 @@ import { ClusterSimulation, type ClusterSimulationOptions } from "./simulation";
 /** Defaults to three members and seed 11. */
 export function simulateHealthyCluster(options: Partial<ClusterSimulationOptions> = {}) {
   const sim = new ClusterSimulation({ seed: 11, members: 3, ...options });
-  sim.runUntil("the first primary accepts writes", 10_000, () => sim.whyUnsettled() === undefined);
+  sim.runUntil("the first primary accepts writes", 10_000, () => sim.unsettledReason() === undefined);
   sim.run(800);
   const leader = requireWritableLeader(sim);
   const followers = sim.members.filter((member) => member !== leader);
@@ -13,11 +13,11 @@ export function simulateHealthyCluster(options: Partial<ClusterSimulationOptions
 }
 
 export function requireWritableLeader(sim: ClusterSimulation): SimulatedMember {
-  const leader = sim.openLeader();
+  const leader = sim.writableLeader();
   if (leader === undefined) throw new Error(`no writable leader: ${sim.describe()}`);
   return leader;
 }
 
 /** Returns a condition that holds when a leader other than `old` accepts writes. */
 export const hasLeaderOtherThan = (sim: ClusterSimulation, old: SimulatedMember) => (): boolean =>
-  sim.openLeader() !== undefined && sim.openLeader() !== old;
+  sim.writableLeader() !== undefined && sim.writableLeader() !== old;

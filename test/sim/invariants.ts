@@ -35,40 +35,43 @@ interface GrantedVote {
 interface WritableTerm {
   readonly term: number;
   readonly member: string;
-  readonly at: number;
+  readonly writableAt: number;
 }
-const NONE: WritableTerm = { term: 0, member: "", at: 0 };
+const NONE: WritableTerm = { term: 0, member: "", writableAt: 0 };
 /** Terms are unique within one cluster only. */
 const toTermKey = (clusterId: string, term: number): string => `${clusterId}/${term}`;
 
 export class InvariantChecker {
-  readonly acknowledged: AcknowledgedCommit[] = [];
-  readonly wins: ElectionWin[] = [];
-  readonly openTerms = new Map<string, string>();
+  readonly acknowledgedCommits: AcknowledgedCommit[] = [];
+  readonly electionWins: ElectionWin[] = [];
+  readonly writableTerms = new Map<string, string>();
   /** The number of configuration changes. */
-  changes = 0;
+  configChanges = 0;
   /** The number of recoveries from quorum loss. */
-  recoveries = 0;
+  quorumRecoveries = 0;
   private readonly newestByCluster = new Map<string, WritableTerm>();
   /** The cluster and term in which each member's mysqld last became writable. */
-  private readonly openedAs = new Map<string, { readonly clusterId: string; readonly term: number }>();
+  private readonly writableTermByMember = new Map<
+    string,
+    { readonly clusterId: string; readonly term: number }
+  >();
   private readonly votes = new Map<string, string>();
-  private readonly grants = new Map<string, GrantedVote>();
+  private readonly grantedVotes = new Map<string, GrantedVote>();
   /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
   private readonly disclosedTerms = new Map<string, number>();
   private readonly configByMember = new Map<string, RaftConfiguration>();
   private readonly excludedReplicas = new Set<string>();
   /** By source and removed member: the length of the source's binary log when the member was excluded. */
-  private readonly silencedAt = new Map<string, number>();
-  checks = 0;
+  private readonly exclusionPositions = new Map<string, number>();
+  checkCount = 0;
   /** The number of commits that an asynchronous cluster had lost when it last settled. */
-  lost = 0;
+  lostCommits = 0;
 
-  constructor(private readonly truth: SimulationGroundTruth) {}
+  constructor(private readonly groundTruth: SimulationGroundTruth) {}
 
   /** The newest term that became writable in the controller's cluster. */
-  get newest(): WritableTerm {
-    return this.newestByCluster.get(this.truth.clusterId()) ?? NONE;
+  get newestWritableTerm(): WritableTerm {
+    return this.newestByCluster.get(this.groundTruth.clusterId()) ?? NONE;
   }
 
   private fail(invariant: string, what: string): never {
@@ -80,12 +83,12 @@ export class InvariantChecker {
     if (before.memberId !== after.memberId) return;
     this.checkTermAndVote(before, after);
     for (const { member } of before.left)
-      if (!after.left.some((one) => one.member === member)) this.recordSilenced(before, member);
+      if (!after.left.some((one) => one.member === member)) this.recordExclusionPosition(before, member);
     this.checkStoredConfiguration(before, after);
   }
 
   private checkTermAndVote(before: DurableRaftState, after: DurableRaftState): void {
-    this.checks++;
+    this.checkCount++;
     if (after.term < before.term)
       this.fail("I3", `${after.memberId}: term ${before.term} -> ${after.term} on disk`);
     const changed = after.term === before.term && before.vote !== undefined && before.vote !== after.vote;
@@ -104,24 +107,25 @@ export class InvariantChecker {
       this.fail("I12", `${after.memberId} reverted to an older configuration`);
   }
 
-  private recordSilenced({ memberId }: DurableRaftState, left: string): void {
-    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
-    if (name !== "") this.silencedAt.set(`${name}/${left}`, this.truth.mysqld(name).volume.binlog.length);
+  private recordExclusionPosition({ memberId }: DurableRaftState, left: string): void {
+    const [name = ""] = this.groundTruth.findMembersById([memberId]).map((one) => one.name);
+    if (name !== "")
+      this.exclusionPositions.set(`${name}/${left}`, this.groundTruth.mysqld(name).volume.binlog.length);
   }
 
   /** The new cluster guarantees only the survivor's commits. An administrator accepted losing the rest. */
   private recordQuorumRecovery(old: string, { clusterId, memberId }: DurableRaftState): void {
-    this.recoveries++;
-    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
-    const { received } = this.truth.mysqld(name);
-    for (const commit of [...this.acknowledged])
-      if (commit.clusterId === old && received.holds(commit.tx))
-        this.acknowledged.push({ ...commit, clusterId });
+    this.quorumRecoveries++;
+    const [name = ""] = this.groundTruth.findMembersById([memberId]).map((one) => one.name);
+    const { received } = this.groundTruth.mysqld(name);
+    for (const commit of [...this.acknowledgedCommits])
+      if (commit.clusterId === old && received.hasTransaction(commit.tx))
+        this.acknowledgedCommits.push({ ...commit, clusterId });
   }
 
   /** I3, I4: checks an outgoing message. For a granted vote, `to` is the candidate. */
   checkSentMessage(member: string, message: RaftMessage, to: string | undefined): void {
-    const disk = this.truth.durable(member);
+    const disk = this.groundTruth.durable(member);
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
       this.fail(
         "I3",
@@ -138,7 +142,7 @@ export class InvariantChecker {
   }
 
   private countVote({ memberId: voter, clusterId }: DurableRaftState, term: number, candidate: string): void {
-    this.checks++;
+    this.checkCount++;
     const key = `${voter}/${toTermKey(clusterId, term)}`;
     const before = this.votes.get(key);
     if (before !== undefined && before !== candidate)
@@ -147,14 +151,14 @@ export class InvariantChecker {
   }
 
   private recordGrant(member: string, term: number, candidate: string): void {
-    const { abstain, clusterId } = this.truth.durable(member);
-    const { received } = this.truth.mysqld(member);
+    const { abstain, clusterId } = this.groundTruth.durable(member);
+    const { received } = this.groundTruth.mysqld(member);
     const key = `${member}/${toTermKey(clusterId, term)}`;
-    if (!this.grants.has(key))
-      this.grants.set(key, {
+    if (!this.grantedVotes.has(key))
+      this.grantedVotes.set(key, {
         candidate,
         abstain,
-        lastTerm: received.last(clusterId),
+        lastTerm: received.highestNumber(clusterId),
         // Foreign writes have no guarantee, and may be missing from the set on which the vote was based.
         received: [...received.byGtid.values()].filter(({ kind }) => kind !== "foreign"),
       });
@@ -173,8 +177,8 @@ export class InvariantChecker {
   }
 
   private servesReads(member: string): boolean {
-    const { up, offline } = this.truth.mysqld(member);
-    return up && !offline;
+    const { isUp, offline } = this.groundTruth.mysqld(member);
+    return isUp && !offline;
   }
 
   /** I12: checks a leader's new configuration. */
@@ -186,8 +190,8 @@ export class InvariantChecker {
     const [old, config] = [before.config, after.config];
     if (old === undefined || config === undefined)
       return this.fail("I12", `${member} leads without a configuration`);
-    this.checks++;
-    this.changes++;
+    this.checkCount++;
+    this.configChanges++;
     const added = config.voters.filter((id) => !old.voters.includes(id));
     const gone = old.voters.filter((id) => !config.voters.includes(id));
     if (added.length + gone.length > 1)
@@ -198,7 +202,7 @@ export class InvariantChecker {
         "I12",
         `${member} replaces configuration ${old.term}.${old.version}, stored by ${has.length} of ${old.voters.length} voters`,
       );
-    for (const commit of this.acknowledged)
+    for (const commit of this.acknowledgedCommits)
       if (commit.clusterId === after.clusterId && !commit.isLossy)
         this.checkQuorumOverlap(commit.tx, config, `${member} changes the voters to ${config.voters}`);
   }
@@ -218,9 +222,11 @@ export class InvariantChecker {
     { voters, witnesses }: RaftConfiguration,
     what: string,
   ): void {
-    if (!this.truth.intact()) return; // After data loss, the abstention rule provides this guarantee.
-    const data = this.truth.findMembersById(voters.filter((id) => !witnesses.includes(id)));
-    const holders = data.filter(({ name }) => this.truth.mysqld(name).received.holds(tx)).length;
+    if (!this.groundTruth.isDataIntact()) return; // After data loss, the abstention rule provides this guarantee.
+    const data = this.groundTruth.findMembersById(voters.filter((id) => !witnesses.includes(id)));
+    const holders = data.filter(({ name }) =>
+      this.groundTruth.mysqld(name).received.hasTransaction(tx),
+    ).length;
     if (holders + computeElectionQuorum(voters.length) - witnesses.length <= voters.length - witnesses.length)
       this.fail(
         "I12",
@@ -229,22 +235,22 @@ export class InvariantChecker {
   }
 
   private checkElectionWin(member: string, state: RaftState, before: RaftState): void {
-    this.checks++;
+    this.checkCount++;
     const { term, memberId, clusterId } = state.durable;
-    const other = this.wins.find((win) => win.clusterId === clusterId && win.term === term);
+    const other = this.electionWins.find((win) => win.clusterId === clusterId && win.term === term);
     if (other?.member === member) this.fail("I3", `${member} leads term ${term} again after stepping down`);
     if (other !== undefined) this.fail("I4", `${other.member} and ${member} both won term ${term}`);
     this.countVote(state.durable, term, memberId);
-    const { received } = this.truth.mysqld(member);
-    const own = { lastTerm: received.last(clusterId), received };
+    const { received } = this.groundTruth.mysqld(member);
+    const own = { lastTerm: received.highestNumber(clusterId), received };
     if (before.role.role === "candidate") {
-      const voters = [...this.grants].filter(
+      const voters = [...this.grantedVotes].filter(
         ([key, grant]) => key.endsWith(`/${toTermKey(clusterId, term)}`) && grant.candidate === memberId,
       );
       for (const [key, grant] of voters)
         this.checkWinnerUpToDate(own, grant, `${member} won term ${term} by the vote ${key}`);
     }
-    this.wins.push({ clusterId, term, member, memberId, received: received.copy() });
+    this.electionWins.push({ clusterId, term, member, memberId, received: received.copy() });
   }
 
   private checkWinnerUpToDate(
@@ -255,53 +261,56 @@ export class InvariantChecker {
     if (grant.abstain || winner.lastTerm > grant.lastTerm) return;
     if (winner.lastTerm < grant.lastTerm)
       this.fail("I11", `${who}, which has a later barrier (${grant.lastTerm} > ${winner.lastTerm})`);
-    const missing = grant.received.find((tx) => !winner.received.holds(tx));
+    const missing = grant.received.find((tx) => !winner.received.hasTransaction(tx));
     if (missing !== undefined) this.fail("I11", `${who}, which holds ${missing.gtid} that the winner lacks`);
   }
 
   /** I1, I5: called just before the primary of `term` disables offline_mode. */
   checkPrimaryOpening(member: string, term: number): void {
-    this.checks++;
-    const mysqld = this.truth.mysqld(member);
-    const { config, clusterId } = this.truth.durable(member);
-    const other = this.openTerms.get(toTermKey(clusterId, term));
+    this.checkCount++;
+    const mysqld = this.groundTruth.mysqld(member);
+    const { config, clusterId } = this.groundTruth.durable(member);
+    const other = this.writableTerms.get(toTermKey(clusterId, term));
     if (other !== undefined && other !== member)
       this.fail("I4", `${other} and ${member} both opened term ${term}`);
-    this.openTerms.set(toTermKey(clusterId, term), member);
-    this.openedAs.set(member, { clusterId, term });
-    const executed = TransactionSet.of(mysqld.volume.binlog.slice(0, mysqld.volume.committed));
-    const lost = this.acknowledged.find(
-      (one) => one.clusterId === clusterId && !one.isLossy && !executed.holds(one.tx),
+    this.writableTerms.set(toTermKey(clusterId, term), member);
+    this.writableTermByMember.set(member, { clusterId, term });
+    const executed = TransactionSet.fromList(mysqld.volume.binlog.slice(0, mysqld.volume.committedCount));
+    const lost = this.acknowledgedCommits.find(
+      (one) => one.clusterId === clusterId && !one.isLossy && !executed.hasTransaction(one.tx),
     );
     if (lost !== undefined)
       this.fail("I1", `${member} opens term ${term} without ${lost.tx.gtid}, acknowledged on ${lost.member}`);
     const { k } = config ?? { k: 0 };
-    if (!executed.has(`${clusterId}:${term}`))
+    if (!executed.hasGtid(`${clusterId}:${term}`))
       this.fail("I5", `${member} opens term ${term} without its barrier`);
-    if (mysqld.semisync !== k > 0 || mysqld.k !== k)
-      this.fail("I5", `${member} opens with k=${mysqld.k}, semi-sync ${mysqld.semisync}`);
-    if (mysqld.volume.relaxed) this.fail("I5", `${member} opens with relaxed flushes`);
+    if (mysqld.semisync !== k > 0 || mysqld.requiredAcks !== k)
+      this.fail("I5", `${member} opens with k=${mysqld.requiredAcks}, semi-sync ${mysqld.semisync}`);
+    if (mysqld.volume.isFlushRelaxed) this.fail("I5", `${member} opens with relaxed flushes`);
     if (term > (this.newestByCluster.get(clusterId) ?? NONE).term)
-      this.newestByCluster.set(clusterId, { term, member, at: this.truth.now() });
+      this.newestByCluster.set(clusterId, { term, member, writableAt: this.groundTruth.now() });
   }
 
   /** Called when a member returns OK to a client. */
   checkAcknowledgedCommit(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
-    this.checks++;
-    const durable = this.truth.durable(member);
+    this.checkCount++;
+    const durable = this.groundTruth.durable(member);
     // The member may just have learned of a quorum recovery. The commit still belongs to the old cluster.
-    const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: durable.clusterId };
+    const { term, clusterId } = this.writableTermByMember.get(member) ?? {
+      ...NONE,
+      clusterId: durable.clusterId,
+    };
     const config = durable.clusterId === clusterId ? durable.config : undefined;
     const isLossy = config?.lossy === true;
-    this.acknowledged.push({ clusterId, tx, member, memberId: durable.memberId, isLossy });
+    this.acknowledgedCommits.push({ clusterId, tx, member, memberId: durable.memberId, isLossy });
     const k = config?.k ?? 0;
     if (ackers.length < k)
       this.fail("I5", `${member} returns OK for ${tx.gtid} with ${ackers.length} of ${k} acknowledgements`);
     if (isLossy) return;
     if (k > 0) this.checkTwoZones(member, tx, ackers);
     if (config !== undefined) this.checkQuorumOverlap(tx, config, `${member} returns OK`);
-    for (const win of this.wins)
-      if (win.clusterId === clusterId && win.term > term && !win.received.holds(tx))
+    for (const win of this.electionWins)
+      if (win.clusterId === clusterId && win.term > term && !win.received.hasTransaction(tx))
         this.fail(
           "I2",
           `${member} returns OK for ${tx.gtid} in term ${term}; ${win.member} won term ${win.term} without it`,
@@ -309,7 +318,7 @@ export class InvariantChecker {
   }
 
   private checkTwoZones(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
-    const zones = this.truth.getGuaranteedZones(member);
+    const zones = this.groundTruth.getGuaranteedZones(member);
     if (zones && ackers.every((name) => zones[name] === zones[member]))
       this.fail("I13", `${member} returns OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
   }
@@ -326,21 +335,21 @@ export class InvariantChecker {
    * excluding.
    */
   checkReplicaAcknowledgement(source: string, voter: string, upTo: number): void {
-    this.checks++;
-    if (!this.truth.mysqld(source).semisync) return;
-    const { config, left } = this.truth.durable(source);
+    this.checkCount++;
+    if (!this.groundTruth.mysqld(source).semisync) return;
+    const { config, left } = this.groundTruth.durable(source);
     if (this.excludedReplicas.has(`${source}/${getInstanceName(voter)}`))
       this.fail("I6", `${source} counts an acknowledgement from ${voter}, which it had excluded`);
     if (left.some(({ member }) => member === voter)) return;
     // The acknowledgement was sent before the exclusion, so it covers nothing after the next marker.
-    if (upTo <= (this.silencedAt.get(`${source}/${voter}`) ?? -1)) return;
+    if (upTo <= (this.exclusionPositions.get(`${source}/${voter}`) ?? -1)) return;
     if (config !== undefined && (!config.voters.includes(voter) || config.witnesses.includes(voter)))
       this.fail("I6", `${source} counts an acknowledgement from ${voter}, which is not a data voter`);
   }
 
   /** I8: called before a replica writes transactions from the leader of `term` to its relay log. */
   checkRelayLogWrite(member: string, term: number): void {
-    const shown = this.disclosedTerms.get(this.truth.durable(member).memberId) ?? 0;
+    const shown = this.disclosedTerms.get(this.groundTruth.durable(member).memberId) ?? 0;
     if (term < shown)
       this.fail(
         "I8",
@@ -350,30 +359,30 @@ export class InvariantChecker {
 
   /** I8, I9: called when a member starts replicating from the leader of `term`. */
   checkReplicationStart(member: string, leader: string, term: number): void {
-    this.checks++;
-    if (term < this.truth.durable(member).term)
+    this.checkCount++;
+    if (term < this.groundTruth.durable(member).term)
       this.fail("I8", `${member} resumes receiving from term ${term}`);
-    const [mysqld, source] = [this.truth.mysqld(member), this.truth.mysqld(leader)];
+    const [mysqld, source] = [this.groundTruth.mysqld(member), this.groundTruth.mysqld(leader)];
     if (mysqld.semisync || !mysqld.superReadOnly) this.fail("I7", `${member} follows while it is not fenced`);
-    const { clusterId } = this.truth.durable(member);
-    const win = this.wins.find((one) => one.clusterId === clusterId && one.term === term);
+    const { clusterId } = this.groundTruth.durable(member);
+    const win = this.electionWins.find((one) => one.clusterId === clusterId && one.term === term);
     if (win?.member !== leader)
       this.fail("I8", `${member} follows ${leader} in term ${term}, won by ${win?.member}`);
     // The leader has lost its data since the election.
-    if (this.truth.durable(leader).memberId !== win.memberId || source.volume.emptied) return;
+    if (this.groundTruth.durable(leader).memberId !== win.memberId || source.volume.wasEmptied) return;
     const theirs = new Set(source.volume.binlog);
     for (const tx of mysqld.received.byGtid.values())
-      if (!win.received.holds(tx) && !theirs.has(tx))
+      if (!win.received.hasTransaction(tx) && !theirs.has(tx))
         this.fail("I9", `${member} follows ${leader} though it holds ${tx.gtid} that ${leader} lacks`);
   }
 
   /** I7: called when a member serves a client as the primary. */
   checkServingPrimary(member: string): void {
-    this.checks++;
-    const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: "" };
-    if (this.truth.clocksJumped()) return;
-    const late = this.truth.now() - this.truth.leaseUntil(member);
-    if (late > this.truth.fenceMs)
+    this.checkCount++;
+    const { term, clusterId } = this.writableTermByMember.get(member) ?? { ...NONE, clusterId: "" };
+    if (this.groundTruth.clocksJumped()) return;
+    const late = this.groundTruth.now() - this.groundTruth.leaseUntil(member);
+    if (late > this.groundTruth.fenceMs)
       this.fail("I7", `${member} serves ${late.toFixed(0)} ms after its lease expired (term ${term})`);
     const newest = this.newestByCluster.get(clusterId) ?? NONE;
     if (term < newest.term)
@@ -382,21 +391,21 @@ export class InvariantChecker {
 
   /** I10: in a settled cluster all members are equal and have every acknowledged commit. */
   checkSettledCluster(members: readonly string[], leader: string): void {
-    const reference = this.truth.mysqld(leader).received;
-    const gone = this.acknowledged.filter(
-      ({ tx, clusterId }) => clusterId === this.truth.clusterId() && !reference.holds(tx),
+    const reference = this.groundTruth.mysqld(leader).received;
+    const gone = this.acknowledgedCommits.filter(
+      ({ tx, clusterId }) => clusterId === this.groundTruth.clusterId() && !reference.hasTransaction(tx),
     );
-    this.lost = gone.length;
+    this.lostCommits = gone.length;
     for (const { tx, member, memberId, isLossy } of gone) {
       if (!isLossy) this.fail("I1", `${tx.gtid}, acknowledged on ${member}, is missing after settling`);
       // A member that was removed together with its volume has nothing left to report.
-      const hasVolume = this.truth.durable(member).memberId === memberId;
-      if (hasVolume && !this.truth.isReportedDiscarded(tx))
+      const hasVolume = this.groundTruth.durable(member).memberId === memberId;
+      if (hasVolume && !this.groundTruth.isReportedDiscarded(tx))
         this.fail("I1", `${tx.gtid}, acknowledged on ${member}, was lost, but no event reports it`);
     }
     for (const member of members) {
-      const { received } = this.truth.mysqld(member);
-      const extra = [...received.byGtid.values()].find((tx) => !reference.holds(tx));
+      const { received } = this.groundTruth.mysqld(member);
+      const extra = [...received.byGtid.values()].find((tx) => !reference.hasTransaction(tx));
       if (extra !== undefined)
         this.fail(
           "I10",
@@ -412,7 +421,7 @@ export class InvariantChecker {
   private checkExecutionOrder(member: string, leader: string): void {
     // A write on a replica that is elected before it is noticed reaches the other members later.
     const listOrdered = (name: string) =>
-      this.truth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
+      this.groundTruth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
     const history = listOrdered(leader);
     const misplaced = listOrdered(member).find((tx, at) => tx !== history[at]);
     if (misplaced !== undefined) this.fail("I10", `${member} executed ${misplaced.gtid} out of order`);

@@ -19,9 +19,9 @@ function replaySchedule(seed: number, lines: number): boolean {
   const shrunk = verdict.failure === undefined ? verdict : shrinkFailingSchedule(verdict);
   console.log(traceFaultSchedule(shrunk, {}, lines));
   if (shrunk.failure === undefined) {
-    const { acknowledged, terms, restMs } = verdict;
+    const { acknowledged, terms, settleMs } = verdict;
     console.log(
-      `seed ${seed}: passed; ${acknowledged} commits acknowledged, ${terms} terms, settled after ${restMs} ms`,
+      `seed ${seed}: passed; ${acknowledged} commits acknowledged, ${terms} terms, settled after ${settleMs} ms`,
     );
     return true;
   }
@@ -35,11 +35,11 @@ function replaySchedule(seed: number, lines: number): boolean {
 async function run(from: number, count: number): Promise<SimulationRunResult> {
   const workers = readNumericFlag("workers") ?? 2;
   console.log(`seeds ${from} to ${from + count - 1} in ${workers} processes`);
-  const stop = { at: Date.now() + (readNumericFlag("minutes") ?? Infinity) * 60_000 };
+  const deadline = { at: Date.now() + (readNumericFlag("minutes") ?? Infinity) * 60_000 };
   // A second signal terminates the process immediately.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (stop.at = 0));
-  const say = (line: string): void => console.log(line);
-  return runSchedulesInParallel({ from, count, workers, stop, reportFailure: say, progress: say });
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (deadline.at = 0));
+  const print = (line: string): void => console.log(line);
+  return runSchedulesInParallel({ from, count, workers, deadline, reportFailure: print, onProgress: print });
 }
 
 async function continueLedger(count: number): Promise<SimulationRunResult> {
@@ -71,7 +71,7 @@ async function main(): Promise<boolean> {
 }
 
 main().then(
-  (held) => (process.exitCode = held ? 0 : 1),
+  (passed) => (process.exitCode = passed ? 0 : 1),
   (error: unknown) => {
     console.error(error);
     process.exitCode = 1;

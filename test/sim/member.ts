@@ -26,18 +26,18 @@ export interface SimulatedMemberHost extends SimulatedReplicationHost {
   readonly bugs: ReadonlySet<InjectedBugName>;
   /** The timing that an agent uses until it receives an intent. */
   readonly tuning: ElectionTuning;
-  readonly judge: InvariantChecker;
+  readonly checker: InvariantChecker;
   readonly controller: { readonly intent: RaftIntentEvent };
   readonly trace: ((line: string) => void) | undefined;
   /** The user-visible events. */
   readonly events: { readonly member: string; readonly at: number; readonly event: RaftAnnouncement }[];
   /** Transactions without a durability guarantee. */
-  readonly foreign: SimulatedTransaction[];
-  readonly began: ((member: SimulatedMember, verb: MysqldActionName) => void) | undefined;
+  readonly nonDurableTransactions: SimulatedTransaction[];
+  readonly onActionStarted: ((member: SimulatedMember, verb: MysqldActionName) => void) | undefined;
   send(from: string, to: string, message: RaftMessage): void;
   /** Returns the result of a TCP handshake and the time that it takes, or undefined if there is no response. */
   handshake(from: string, to: string): { readonly isListening: boolean; readonly ms: number } | undefined;
-  publish(member: string, term: number): void;
+  publishPrimary(member: string, term: number): void;
   traceStep(member: SimulatedMember, event: RaftEvent, before: RaftState, step: RaftStepResult): void;
   assertLeases(): void;
 }
@@ -57,34 +57,34 @@ export class SimulatedMember {
   slowDiskUntil = 0;
   /** The range of the time that one write takes while the disk is slow. */
   slowWriteMs: readonly [number, number] = [50, 600];
-  failingUntil = 0;
-  hangingUntil = 0;
+  actionsFailUntil = 0;
+  actionsHangUntil = 0;
   /** The period during which the applier is busy with one long transaction. */
-  backlog = { from: 0, until: 0 };
+  applierBacklog = { from: 0, until: 0 };
   /** Actions that always fail on this member, regardless of the schedule. */
-  readonly failing = new Set<MysqldActionName>();
+  readonly failingActions = new Set<MysqldActionName>();
   gateOpen = false;
   podUp = false;
   /** The member's pod has been deleted or not yet created. */
-  parked = false;
+  isPodAbsent = false;
   /** Lets a scenario keep the pod after the member is removed from the spec. */
-  deleteNever = false;
+  keepsPod = false;
   /** The volume is full until this time. */
-  fullUntil = 0;
+  diskFullUntil = 0;
   /** The intent that the agent keeps on disk. */
-  held: RaftIntentEvent | undefined;
-  ending = false;
+  storedIntent: RaftIntentEvent | undefined;
+  isTerminating = false;
   leaseUntil = -Infinity;
   /** False for a supervisor of an earlier release, which kills mysqld when the lease expires. */
   canSuspend = true;
   /** False for an agent of an earlier release, which ignores what other members report about corruption. */
-  knowsCorruption = true;
+  readsCorruptionReports = true;
   /** The agent that renewed the lease. The watchdog suspends mysqld only while that agent is alive. */
   private leaseHolder: SimulatedAgent | undefined;
-  private armed = false;
-  private armedAt = 0;
-  private nonce = 1;
-  private applying = false;
+  private isWatchdogArmed = false;
+  private watchdogArmedAt = 0;
+  private volumeGeneration = 1;
+  private isApplying = false;
   /** mysqld returns OK without waiting for acknowledgements. */
   private hasLostSemiSync = false;
   private readonly clockRate: number;
@@ -95,21 +95,21 @@ export class SimulatedMember {
     readonly name: string,
     private readonly sim: SimulatedMemberHost,
     /** True for a witness, which runs no mysqld. */
-    readonly dataless = false,
+    readonly isWitness = false,
   ) {
     const { random } = sim;
     this.clockRate = 1 + random.between(-0.004, 0.004);
-    this.applyMs = random.odds(0.15) ? random.between(5, 30) : random.between(0.2, 2);
+    this.applyMs = random.chance(0.15) ? random.between(5, 30) : random.between(0.2, 2);
     this.durable = createDurableRaftState(`${name}.n1`);
     this.mysqld = new SimulatedMysqld(name, new SimulatedVolume(random.uuid()), {
       now: () => sim.clock.now,
-      isDiskFull: () => this.fullUntil > sim.clock.now,
+      isDiskFull: () => this.diskFullUntil > sim.clock.now,
       prepareRecovery: () =>
         this.durable.recoverable === true && !sim.bugs.has("keepsLogsAfterPowerLoss")
           ? random.uuid()
           : undefined,
       onAcknowledged: (tx, ackers) => {
-        if (!this.hasLostSemiSync) sim.judge.checkAcknowledgedCommit(name, tx, ackers);
+        if (!this.hasLostSemiSync) sim.checker.checkAcknowledgedCommit(name, tx, ackers);
       },
       onAppended: () => undefined,
     });
@@ -122,25 +122,25 @@ export class SimulatedMember {
   // ------------------------------------------------------------ pod and processes
 
   startPod(): void {
-    if (this.podUp || this.parked) return;
+    if (this.podUp || this.isPodAbsent) return;
     this.podUp = true;
-    this.ending = false;
-    this.armed = false;
+    this.isTerminating = false;
+    this.isWatchdogArmed = false;
     this.startAgent();
   }
 
   /** The controller deletes the pod and its volume. */
   deletePodAndVolume(): void {
-    if (this.parked || this.deleteNever) return;
+    if (this.isPodAbsent || this.keepsPod) return;
     this.sim.trace?.(`${this.name} is deleted`);
     this.killPod(1);
-    this.parked = true;
-    this.wipe();
+    this.isPodAbsent = true;
+    this.wipeVolume();
   }
 
   ensurePod(): void {
-    if (!this.parked) return;
-    this.parked = false;
+    if (!this.isPodAbsent) return;
+    this.isPodAbsent = false;
     this.startPod();
   }
 
@@ -150,26 +150,26 @@ export class SimulatedMember {
     const { mysqld } = this;
     this.agent = new SimulatedAgent(this.createAgentHost(), this.durable);
     const writable =
-      mysqld.up && (this.armed || !mysqld.superReadOnly || !mysqld.readOnly || mysqld.semisync);
+      mysqld.isUp && (this.isWatchdogArmed || !mysqld.superReadOnly || !mysqld.readOnly || mysqld.semisync);
     this.sim.trace?.(
-      `${this.name} agent starts (mysqld ${mysqld.up ? "running" : "down"}${writable ? ", writable" : ""})`,
+      `${this.name} agent starts (mysqld ${mysqld.isUp ? "running" : "down"}${writable ? ", writable" : ""})`,
     );
     this.agent.post({
       type: "started",
-      mysqld: mysqld.up ? "running" : "down",
+      mysqld: mysqld.isUp ? "running" : "down",
       writable,
-      unsafeData: this.mysqld.volume.unsafe,
+      unsafeData: this.mysqld.volume.mayHaveLostWrites,
       canSuspend: this.canSuspend,
     });
     this.reportCorruption();
-    if (this.held === undefined) this.postIntent();
-    else this.agent?.post(this.held);
+    if (this.storedIntent === undefined) this.postIntent();
+    else this.agent?.post(this.storedIntent);
   }
 
   postIntent(): void {
     if (this.agent === undefined) return;
-    this.held = this.sim.controller.intent;
-    this.agent.post(this.held);
+    this.storedIntent = this.sim.controller.intent;
+    this.agent.post(this.storedIntent);
   }
 
   killAgent(restartMs: number): void {
@@ -179,19 +179,19 @@ export class SimulatedMember {
     this.agent = undefined;
     this.gateOpen = false;
     if (this.mysqld.isSuspended) this.killMysqld("watchdog");
-    this.sim.clock.after(restartMs, () => this.startAgent());
+    this.sim.clock.runAfter(restartMs, () => this.startAgent());
   }
 
-  killMysqld(why: string): void {
-    if (!this.mysqld.up) {
-      this.agent?.port.mysqldDied();
+  killMysqld(reason: string): void {
+    if (!this.mysqld.isUp) {
+      this.agent?.mysqldPort.onMysqldExit();
       return;
     }
-    this.sim.trace?.(`${this.name} mysqld dies: ${why} (${this.mysqld.waiting} waiting)`);
+    this.sim.trace?.(`${this.name} mysqld dies: ${reason} (${this.mysqld.waitingCommits} waiting)`);
     this.mysqld.kill();
-    this.armed = false; // Nothing is left to kill.
-    const port = this.agent?.port;
-    if (port?.ownsMysqld === true) port.mysqldDied();
+    this.isWatchdogArmed = false; // Nothing is left to kill.
+    const port = this.agent?.mysqldPort;
+    if (port?.ownsMysqld === true) port.onMysqldExit();
     else this.agent?.post({ type: "mysqldExited" });
   }
 
@@ -203,21 +203,21 @@ export class SimulatedMember {
   loseSemiSync(): void {
     const { mysqld, sim } = this;
     const { incarnation } = mysqld;
-    const guaranteedCount = mysqld.volume.committed;
+    const guaranteedCount = mysqld.volume.committedCount;
     this.hasLostSemiSync = true;
-    mysqld.disarm();
+    mysqld.disableSemiSync();
     const poll = (): void => {
-      const isStillRunning = mysqld.up && mysqld.incarnation === incarnation;
+      const isStillRunning = mysqld.isUp && mysqld.incarnation === incarnation;
       if (isStillRunning && (this.agent === undefined || this.stalledUntil > sim.clock.now))
-        return sim.clock.after(50, poll);
+        return sim.clock.runAfter(50, poll);
       for (const tx of mysqld.volume.binlog.slice(guaranteedCount)) {
         tx.kind = "foreign";
-        sim.foreign.push(tx);
+        sim.nonDurableTransactions.push(tx);
       }
       if (isStillRunning) this.killMysqld("semi-sync is off");
       this.hasLostSemiSync = false;
     };
-    sim.clock.after(sim.random.between(1, 50), poll);
+    sim.clock.runAfter(sim.random.between(1, 50), poll);
   }
 
   killPod(restartMs: number): void {
@@ -228,25 +228,26 @@ export class SimulatedMember {
     this.stopMysqld("the pod dies");
     this.podUp = false;
     this.stalledUntil = 0;
-    this.sim.clock.after(restartMs, () => this.startPod());
+    this.sim.clock.runAfter(restartMs, () => this.startPod());
   }
 
-  private stopMysqld(why: string): void {
-    if (this.mysqld.up) this.sim.trace?.(`${this.name} mysqld dies: ${why} (${this.mysqld.waiting} waiting)`);
+  private stopMysqld(reason: string): void {
+    if (this.mysqld.isUp)
+      this.sim.trace?.(`${this.name} mysqld dies: ${reason} (${this.mysqld.waitingCommits} waiting)`);
     this.mysqld.kill();
-    this.armed = false;
+    this.isWatchdogArmed = false;
   }
 
   /**
    * Simulates SIGTERM to the pod: the agent switches over and exits, and the kubelet kills whatever remains.
    */
   shutdown(restartMs: number): void {
-    if (this.agent === undefined || this.ending) return this.killPod(restartMs);
-    this.ending = true;
+    if (this.agent === undefined || this.isTerminating) return this.killPod(restartMs);
+    this.isTerminating = true;
     this.restartMs = restartMs;
     this.agent.post({ type: "shutdown" });
     const { agent } = this;
-    this.sim.clock.after(12_000, () => this.agent === agent && this.killPod(restartMs));
+    this.sim.clock.runAfter(12_000, () => this.agent === agent && this.killPod(restartMs));
   }
 
   private restartMs = 500;
@@ -258,28 +259,28 @@ export class SimulatedMember {
     const { mysqld, agent } = this;
     const { clock, random } = this.sim;
     this.sim.trace?.(`${this.name} stops mysqld, clean=${clean}`);
-    clock.after(clean ? random.between(0, 200) : 0, () => {
+    clock.runAfter(clean ? random.between(0, 200) : 0, () => {
       if (this.agent !== agent) return;
-      if (clean && mysqld.up && mysqld.waiting === 0 && mysqld.superReadOnly) mysqld.terminate();
+      if (clean && mysqld.isUp && mysqld.waitingCommits === 0 && mysqld.superReadOnly) mysqld.terminate();
       this.stopMysqld("the pod terminates");
-      clock.after(random.between(0, 1_500), () => this.agent === agent && this.killPod(this.restartMs));
+      clock.runAfter(random.between(0, 1_500), () => this.agent === agent && this.killPod(this.restartMs));
     });
   }
 
   /** Replaces the volume, so that the pod comes back with a new member ID. */
-  wipe(): void {
-    this.durable = createDurableRaftState(`${this.name}.n${++this.nonce}`);
-    this.held = undefined;
+  wipeVolume(): void {
+    this.durable = createDurableRaftState(`${this.name}.n${++this.volumeGeneration}`);
+    this.storedIntent = undefined;
     this.mysqld.volume = new SimulatedVolume(this.sim.random.uuid());
-    this.mysqld.locked.clear();
+    this.mysqld.lockedAccounts.clear();
     this.mysqld.reloadFromVolume();
   }
 
   /** Deletes only the data directory, and keeps the agent's state. */
   emptyData(): void {
     this.mysqld.volume = new SimulatedVolume(this.sim.random.uuid());
-    this.mysqld.volume.emptied = true;
-    this.mysqld.locked.clear();
+    this.mysqld.volume.wasEmptied = true;
+    this.mysqld.lockedAccounts.clear();
     this.mysqld.reloadFromVolume();
   }
 
@@ -291,41 +292,42 @@ export class SimulatedMember {
 
   private renewLease(until: number): void {
     // Like the supervisor, the model shortens only an unlimited lease.
-    this.leaseUntil = this.armed && this.leaseUntil < Infinity ? Math.max(this.leaseUntil, until) : until;
+    this.leaseUntil =
+      this.isWatchdogArmed && this.leaseUntil < Infinity ? Math.max(this.leaseUntil, until) : until;
     this.leaseHolder = this.agent;
     if (until > this.sim.clock.now) this.mysqld.isSuspended = false;
     this.scheduleWatchdog();
   }
 
   private suspendMysqld(): void {
-    if (this.mysqld.isSuspended || !this.mysqld.up) return;
+    if (this.mysqld.isSuspended || !this.mysqld.isUp) return;
     this.sim.trace?.(`${this.name} mysqld is suspended`);
     this.mysqld.isSuspended = !this.sim.bugs.has("skipsSuspension");
   }
 
   private setWatchdog(armed: boolean): void {
     if (!armed && this.mysqld.isSuspended) this.killMysqld("disarmed while suspended");
-    this.armed = armed && this.mysqld.up;
-    this.armedAt = this.sim.clock.now;
+    this.isWatchdogArmed = armed && this.mysqld.isUp;
+    this.watchdogArmedAt = this.sim.clock.now;
     this.scheduleWatchdog();
   }
 
   private scheduleWatchdog(): void {
-    if (!this.armed || this.leaseUntil === Infinity) return;
+    if (!this.isWatchdogArmed || this.leaseUntil === Infinity) return;
     const endsAt = (): number =>
-      Math.max(this.leaseUntil, this.armedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
-    this.sim.clock.at(endsAt(), () => {
-      if (!this.armed || endsAt() > this.sim.clock.now) return;
-      if (!this.canSuspend || this.leaseHolder?.alive !== true) return this.killMysqld("watchdog");
+      Math.max(this.leaseUntil, this.watchdogArmedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
+    this.sim.clock.runAt(endsAt(), () => {
+      if (!this.isWatchdogArmed || endsAt() > this.sim.clock.now) return;
+      if (!this.canSuspend || this.leaseHolder?.isAlive !== true) return this.killMysqld("watchdog");
       this.suspendMysqld();
       const expiredAt = endsAt();
-      this.sim.clock.after(STALL_TOLERANCE_MS, () => {
-        if (this.armed && endsAt() === expiredAt) this.killMysqld("watchdog");
+      this.sim.clock.runAfter(STALL_TOLERANCE_MS, () => {
+        if (this.isWatchdogArmed && endsAt() === expiredAt) this.killMysqld("watchdog");
       });
     });
   }
 
-  private probe(...[voters, timeoutMs, done]: Parameters<SimulatedAgentHost["probe"]>): void {
+  private probeVoters(...[voters, timeoutMs, done]: Parameters<SimulatedAgentHost["probeVoters"]>): void {
     const results = voters.map((id) => ({
       id,
       ms: Infinity,
@@ -334,20 +336,21 @@ export class SimulatedMember {
     const list = (isListening: boolean): string[] =>
       results.filter((one) => one.ms <= timeoutMs && one.isListening === isListening).map(({ id }) => id);
     const slowestMs = Math.max(0, ...results.map(({ ms }) => ms));
-    this.sim.clock.after(Math.min(slowestMs, timeoutMs), () => done(list(true), list(false)));
+    this.sim.clock.runAfter(Math.min(slowestMs, timeoutMs), () => done(list(true), list(false)));
   }
 
   // ------------------------------------------------------------ applier
 
   /** Called when the applier starts or has new transactions. */
   wakeApplier(): void {
-    if (this.applying) return;
-    this.applying = true;
-    this.sim.clock.after(this.hasBacklog ? BACKLOG_POLL_MS : this.applyMs, () => {
-      this.applying = false;
+    if (this.isApplying) return;
+    this.isApplying = true;
+    this.sim.clock.runAfter(this.hasBacklog ? BACKLOG_POLL_MS : this.applyMs, () => {
+      this.isApplying = false;
       const { mysqld } = this;
-      if (!mysqld.up || !mysqld.applier || mysqld.volume.relay.length === 0) return;
-      if (mysqld.stoppedUntil <= this.sim.clock.now && !mysqld.full && !this.hasBacklog) mysqld.apply(4);
+      if (!mysqld.isUp || !mysqld.isApplierRunning || mysqld.volume.relayLog.length === 0) return;
+      if (mysqld.stoppedUntil <= this.sim.clock.now && !mysqld.isDiskFull && !this.hasBacklog)
+        mysqld.apply(4);
       this.wakeApplier();
     });
   }
@@ -355,11 +358,11 @@ export class SimulatedMember {
   /** The applier finishes no transaction for `ms`, as with an ALTER TABLE or a table without a key. */
   startBacklog(ms: number): void {
     const { now } = this.sim.clock;
-    this.backlog = { from: now, until: now + ms };
+    this.applierBacklog = { from: now, until: now + ms };
   }
 
   private get hasBacklog(): boolean {
-    return this.backlog.until > this.sim.clock.now;
+    return this.applierBacklog.until > this.sim.clock.now;
   }
 
   /** Suspends the agent and mysqld together, as the cgroup freezer does. The kernel keeps running. */
@@ -370,7 +373,7 @@ export class SimulatedMember {
   // ------------------------------------------------------------ agent inputs and outputs
 
   receive(message: RaftMessage): void {
-    const isIgnored = !this.knowsCorruption && "isCorrupt" in message;
+    const isIgnored = !this.readsCorruptionReports && "isCorrupt" in message;
     this.agent?.post({
       type: "message",
       message: isIgnored ? { ...message, isCorrupt: undefined } : message,
@@ -391,13 +394,13 @@ export class SimulatedMember {
     this.agent?.post(event);
   }
 
-  observe(): void {
+  postObservation(): void {
     const { mysqld, agent } = this;
-    if (agent === undefined || !mysqld.up || agent.port.ownsMysqld) return;
+    if (agent === undefined || !mysqld.isUp || agent.mysqldPort.ownsMysqld) return;
     this.reportCorruption();
     const serving = !mysqld.offline && mysqld.receiver !== undefined;
-    const { length } = mysqld.volume.relay;
-    const lagMs = length > 0 && this.hasBacklog ? this.sim.clock.now - this.backlog.from : length * 2;
+    const { length } = mysqld.volume.relayLog;
+    const lagMs = length > 0 && this.hasBacklog ? this.sim.clock.now - this.applierBacklog.from : length * 2;
     agent.post({
       type: "observed",
       received: mysqld.received.text(),
@@ -408,7 +411,7 @@ export class SimulatedMember {
 
   private createAgentHost(): SimulatedAgentHost {
     const { sim, name, clockRate, mysqld } = this;
-    const { clock, random, core, judge } = sim;
+    const { clock, random, core, checker } = sim;
     return {
       name,
       clock,
@@ -416,42 +419,42 @@ export class SimulatedMember {
       core,
       clockRate,
       tuning: sim.tuning,
-      dataless: this.dataless,
+      isWitness: this.isWitness,
       exitIfDiskFull: () => {
-        if (this.fullUntil <= clock.now) return false;
+        if (this.diskFullUntil <= clock.now) return false;
         this.killAgent(300); // An agent that cannot persist its state exits and is restarted.
         return true;
       },
-      verbs: {
+      actionHost: {
         mysqld,
         random,
-        env: sim,
+        replicationHost: sim,
         bugs: sim.bugs,
         now: () => clock.now,
-        kill: () => this.killMysqld("fence or clone"),
+        killMysqld: () => this.killMysqld("fence or clone"),
         getInstanceName,
-        onFollowed: (target) => judge.checkReplicationStart(name, target.name, target.term),
-        onExcluded: (memberId, out) => judge.recordExclusion(name, memberId, out),
-        onOpened: (term) => judge.checkPrimaryOpening(name, term),
+        onReplicationStarted: (target) => checker.checkReplicationStart(name, target.name, target.term),
+        onExcluded: (memberId, out) => checker.recordExclusion(name, memberId, out),
+        onWritable: (term) => checker.checkPrimaryOpening(name, term),
         assertData: () => this.assertData(),
         chooseActionFault: (verb) => this.chooseActionFault(verb),
       },
       stalledUntil: () => this.stalledUntil,
-      diskDelay: () =>
+      diskDelayMs: () =>
         clock.now < this.slowDiskUntil ? random.between(...this.slowWriteMs) : random.between(0.1, 3),
-      onPersisted: (durable) => this.store(durable),
+      onPersisted: (durable) => this.storeDurableState(durable),
       send: (to, message) => sim.send(name, to, message),
       renewLease: (until) => this.renewLease(until),
       suspendMysqld: () => this.suspendMysqld(),
-      probe: (...request) => this.probe(...request),
+      probeVoters: (...request) => this.probeVoters(...request),
       setWatchdog: (armed) => this.setWatchdog(armed),
-      publish: (term) => sim.publish(name, term),
+      publishPrimary: (term) => sim.publishPrimary(name, term),
       setGate: (open) => (this.gateOpen = open),
       emitEvent: (event) => sim.events.push({ member: name, at: clock.now, event }),
       exit: (clean) => this.onExit(clean),
       onStep: (_agent, event, before, step) => {
         sim.traceStep(this, event, before, step);
-        judge.checkStep(name, before, step[0]);
+        checker.checkStep(name, before, step[0]);
         const hasSteppedDown = before.role.role === "leader" && step[0].role.role !== "leader";
         if (hasSteppedDown && sim.bugs.has("resumesOnStepDown")) mysqld.isSuspended = false;
         sim.assertLeases();
@@ -462,25 +465,25 @@ export class SimulatedMember {
   /** Mirrors the check in agent/mysqld/lifecycle/boot.ts, which uses agent/store/record.ts. */
   private assertData(): void {
     const { config, cloning } = this.durable;
-    if (this.mysqld.volume.emptied && config !== undefined && !cloning)
+    if (this.mysqld.volume.wasEmptied && config !== undefined && !cloning)
       throw new SimulatedDataLossError("no data");
   }
 
   private chooseActionFault(verb: MysqldActionName): MysqldActionFault {
-    const { clock, began, random } = this.sim;
-    began?.(this, verb);
-    if (this.failing.has(verb)) return { failsAfterMs: 0 };
+    const { clock, onActionStarted, random } = this.sim;
+    onActionStarted?.(this, verb);
+    if (this.failingActions.has(verb)) return { failsAfterMs: 0 };
     if (verb === "fence") return {}; // Fencing has its own timeout, after which it kills mysqld.
-    if (clock.now < this.hangingUntil && random.odds(0.7))
-      return { hangs: { at: random.int(2), ms: random.between(50, 3_000) } };
-    const fails = clock.now < this.failingUntil && random.odds(0.2);
+    if (clock.now < this.actionsHangUntil && random.chance(0.7))
+      return { hangs: { statementIndex: random.int(2), durationMs: random.between(50, 3_000) } };
+    const fails = clock.now < this.actionsFailUntil && random.chance(0.2);
     return fails ? { failsAfterMs: random.between(1, 50) } : {};
   }
 
-  private store(durable: DurableRaftState): void {
-    const { bugs, judge } = this.sim;
+  private storeDurableState(durable: DurableRaftState): void {
+    const { bugs, checker } = this.sim;
     const kept = this.injectLostWrite(durable, bugs.has("votesNotPersisted"), bugs.has("termsNotPersisted"));
-    judge.checkPersistedState(this.durable, kept);
+    checker.checkPersistedState(this.durable, kept);
     this.durable = kept;
   }
 

@@ -24,28 +24,28 @@ export function injectMembershipFault(
   member: SimulatedMember,
   ms: number,
 ): void {
-  const { controller, random, names } = sim;
-  const spare = names.find(
+  const { controller, random, memberNames } = sim;
+  const spare = memberNames.find(
     (name) => name !== SIMULATED_WITNESS_NAME && controller.findDesiredMember(name)?.role !== "voter",
   );
   switch (kind) {
     case "scaleOut":
-      return controller.add("voter", spare);
+      return controller.addMember("voter", spare);
     case "scaleIn":
-      return controller.drop(random.pick(controller.listNames("voter")));
+      return controller.removeMember(random.pick(controller.listNames("voter")));
     case "addWitness":
-      return controller.add(
+      return controller.addMember(
         "witness",
-        names.find((name) => name === SIMULATED_WITNESS_NAME),
+        memberNames.find((name) => name === SIMULATED_WITNESS_NAME),
       );
     case "dropWitness":
-      return controller.drop(controller.listNames("witness")[0]);
+      return controller.removeMember(controller.listNames("witness")[0]);
     case "addLearner":
       return controller.findDesiredMember(spare ?? "") === undefined
-        ? controller.add("learner", spare)
-        : controller.drop(spare);
+        ? controller.addMember("learner", spare)
+        : controller.removeMember(spare);
     case "replace": // Like `kubectl delete pvc,pod`, which immediately replaces the volume.
-      return tryReserveDataLoss(sim, member) ? (member.killPod(50), member.wipe()) : undefined;
+      return tryReserveDataLoss(sim, member) ? (member.killPod(50), member.wipeVolume()) : undefined;
     case "loseMajority":
       return loseMajority(sim, member, ms);
   }
@@ -58,10 +58,10 @@ export function injectMembershipFault(
 function loseMajority(sim: ClusterSimulation, survivor: SimulatedMember, ms: number): void {
   const config = sim.newestConfig();
   const { memberId } = survivor;
-  if (config === undefined || sim.losses > 0 || sim.isChangingMembership()) return;
+  if (config === undefined || sim.dataLossCount > 0 || sim.isChangingMembership()) return;
   const others = sim.members.filter((one) => one !== survivor && config.voters.includes(one.memberId));
   if (others.length === 0 || !config.voters.includes(memberId) || config.witnesses.includes(memberId)) return;
-  sim.losses++;
+  sim.dataLossCount++;
   const { clusterId } = survivor.durable;
   for (const one of others.slice(0, computeElectionQuorum(config.voters.length)))
     one.killPod(RECOVERY_DECISION_MS + 1_500 + 3 * ms);
@@ -79,7 +79,7 @@ function loseMajority(sim: ClusterSimulation, survivor: SimulatedMember, ms: num
           ? { type: "recover", clusterId: to }
           : { type: "recoveryPlanned" },
       );
-    sim.clock.after(300, requestRecovery);
+    sim.clock.runAfter(300, requestRecovery);
   };
-  sim.clock.after(RECOVERY_DECISION_MS, requestRecovery);
+  sim.clock.runAfter(RECOVERY_DECISION_MS, requestRecovery);
 }

@@ -79,7 +79,7 @@ export const addTwoVotersMutant = mutateCoreAfterStep((old, next) => {
   const [was, config] = [old.durable.config, next.durable.config];
   const grown = was !== undefined && config !== undefined && config.voters.length === was.voters.length + 1;
   if (!grown || next.role.role !== "leader" || old.role.role !== "leader") return next;
-  const more = next.observers.find(({ id, dataless }) => !dataless && next.durable.memberId !== id);
+  const more = next.nonVoters.find(({ id, dataless }) => !dataless && next.durable.memberId !== id);
   if (more === undefined) return next;
   return {
     ...next,

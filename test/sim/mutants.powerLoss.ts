@@ -35,14 +35,14 @@ const leaderLostAfterRecoveryScenario: SimulationScenario = (options) => {
   sim.run(1_000);
   sim.network.heal();
   f2.mysqld.receiver?.stop();
-  f2.failing.add("follow");
+  f2.failingActions.add("follow");
   cutPower(f1, 10);
-  sim.began = (member, verb) => {
+  sim.onActionStarted = (member, verb) => {
     if (member === f1 && verb === "follow") leader.killPod(8_000);
   };
   sim.runUntil("the replica has recovered", 20_000, () => !leader.podUp);
-  sim.began = undefined;
-  f2.failing.clear();
+  sim.onActionStarted = undefined;
+  f2.failingActions.clear();
   sim.run(7_000);
   healAndSettleSimulation(sim);
 };
@@ -77,27 +77,27 @@ const withBug = (name: InjectedBugName) => ({ name, options: { bugs: new Set([na
 export const POWER_LOSS_MUTANTS = [
   {
     ...withBug("keepsLogsAfterPowerLoss"),
-    breaks: "I9: GTIDs count as executed although their rows are lost",
+    expectedViolation: "I9: GTIDs count as executed although their rows are lost",
     scenario: repeatedPowerLossScenario,
   },
   {
     ...withBug("leavesGtidGaps"),
-    breaks: "I10: a statement runs again after later transactions",
+    expectedViolation: "I10: a statement runs again after later transactions",
     scenario: repeatedPowerLossScenario,
   },
   {
     ...withBug("acceptsMissingRows"),
-    breaks: "I10: a row change is applied after later transactions",
+    expectedViolation: "I10: a row change is applied after later transactions",
     scenario: missingRowsScenario,
   },
   {
     ...withBug("clonesUnverifiedDonor"),
-    breaks: "I10: a clone inherits the GTID gaps of a recovering donor",
+    expectedViolation: "I10: a clone inherits the GTID gaps of a recovering donor",
     scenario: recoveringDonorScenario,
   },
   {
     name: "votesAfterRecovery",
-    breaks: "I1: a recovered replica votes without the commits that it acknowledged",
+    expectedViolation: "I1: a recovered replica votes without the commits that it acknowledged",
     scenario: leaderLostAfterRecoveryScenario,
     options: {
       core: mutateCoreAfterStep((_old, next, { type }) =>
@@ -107,7 +107,7 @@ export const POWER_LOSS_MUTANTS = [
   },
   {
     name: "recoversAbandonedData",
-    breaks: "I9: data that was waiting for a clone is used again",
+    expectedViolation: "I9: data that was waiting for a clone is used again",
     scenario: olderAgentStartedMysqldScenario,
     options: {
       core: mutateCoreBeforeStep((state, event) => [

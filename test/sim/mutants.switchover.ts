@@ -12,12 +12,12 @@ function ignoresVoteCondition(state: RaftState, event: RaftEvent): readonly [Raf
     return [state, { ...event, message: { ...message, votedIf: "" } }];
   if (message.type === "heartbeat") return [state, { ...event, message: { ...message, turn: undefined } }];
   if (message.type !== "heartbeatReply" || state.role.role !== "leader") return [state, event];
-  return [state, { ...event, message: { ...message, via: state.role.turn?.to } }];
+  return [state, { ...event, message: { ...message, via: state.role.pendingSwitchover?.to } }];
 }
 
 const neverRevertsRepointing = mutateCoreAfterStep((_old, next) => ({
   ...next,
-  deadlines: { ...next.deadlines, turn: undefined },
+  deadlines: { ...next.deadlines, switchoverPreparation: undefined },
 }));
 
 const recordsStaleReceivedTerm = mutateCoreAfterStep((_old, next) => {
@@ -36,7 +36,9 @@ function reconnectsAfterSwitchover(state: RaftState, event: RaftEvent): readonly
   const isPlainHeartbeat =
     event.type === "message" && event.message.type === "heartbeat" && !event.message.turn;
   return [
-    isPlainHeartbeat && role.role === "follower" ? { ...state, role: { ...role, via: undefined } } : state,
+    isPlainHeartbeat && role.role === "follower"
+      ? { ...state, role: { ...role, repointTarget: undefined } }
+      : state,
     event,
   ];
 }
@@ -44,37 +46,37 @@ function reconnectsAfterSwitchover(state: RaftState, event: RaftEvent): readonly
 export const SWITCHOVER_MUTANTS = [
   {
     name: "ignoresVoteCondition",
-    breaks: "I11: the switchover target is missing an acknowledged commit",
+    expectedViolation: "I11: the switchover target is missing an acknowledged commit",
     scenario: scenarios.laggingSwitchoverTargetScenario,
     options: { core: mutateCoreBeforeStep(ignoresVoteCondition) },
   },
   {
     name: "turnsWithMore",
-    breaks: "I9",
+    expectedViolation: "I9",
     scenario: scenarios.laggingSwitchoverTargetScenario,
     options: { bugs: new Set(["turnsWithMore"] as const) },
   },
   {
     name: "neverRevertsRepointing",
-    breaks: "transfer: all commits hang",
+    expectedViolation: "transfer: all commits hang",
     scenario: scenarios.switchoverTargetCrashScenario,
     options: { core: neverRevertsRepointing },
   },
   {
     name: "recordsStaleReceivedTerm",
-    breaks: "I1",
+    expectedViolation: "I1",
     scenario: scenarios.powerLossAfterRepointScenario,
     options: { core: recordsStaleReceivedTerm },
   },
   {
     name: "overlooksTheBarrier",
-    breaks: "transfer: a member is cloned",
+    expectedViolation: "transfer: a member is cloned",
     scenario: scenarios.staleHeartbeatAfterRepointScenario,
     options: { core: mutateCoreBeforeStep(overlooksTheBarrier) },
   },
   {
     name: "reconnectsAfterSwitchover",
-    breaks: "transfer: writers wait for a new connection",
+    expectedViolation: "transfer: writers wait for a new connection",
     scenario: scenarios.uninterruptedSwitchoverScenario,
     options: { core: mutateCoreBeforeStep(reconnectsAfterSwitchover) },
   },

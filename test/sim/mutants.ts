@@ -25,18 +25,22 @@ export const SEEDS_PER_SCENARIO = 20;
 export interface RaftMutant {
   readonly name: string;
   /** Describes the check that is expected to detect the mutant. */
-  readonly breaks: string;
+  readonly expectedViolation: string;
   /**
    * Triggers a bug that random schedules rarely reach. The failure must start with the first word of
    * `breaks`.
    */
   readonly scenario?: SimulationScenario;
-  readonly options: Pick<ClusterSimulationOptions, "core" | "bugs" | "retune">;
+  readonly options: Pick<ClusterSimulationOptions, "core" | "bugs" | "adjustTuning">;
 }
 
-const buildMutant = (name: InjectedBugName, breaks: string, scenario?: SimulationScenario): RaftMutant => ({
+const buildMutant = (
+  name: InjectedBugName,
+  expectedViolation: string,
+  scenario?: SimulationScenario,
+): RaftMutant => ({
   name,
-  breaks,
+  expectedViolation,
   scenario,
   options: { bugs: new Set([name]) },
 });
@@ -47,9 +51,12 @@ const core = membership.mutateCoreBeforeStep;
 function comparesByCount(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
   if (event.type === "receivedRead")
     return [{ ...state, preVotes: state.preVotes.map((request) => inflateStanding(request, event)) }, event];
-  if (event.type !== "receiverStopped" || state.ballot === undefined) return [state, event];
+  if (event.type !== "receiverStopped" || state.pendingVote === undefined) return [state, event];
   return [
-    { ...state, ballot: { ...state.ballot, request: inflateStanding(state.ballot.request, event) } },
+    {
+      ...state,
+      pendingVote: { ...state.pendingVote, request: inflateStanding(state.pendingVote.request, event) },
+    },
     event,
   ];
 }
@@ -73,16 +80,16 @@ const isVoteRequest = (event: RaftEvent): boolean =>
 /** Votes although the leader is alive. */
 function votesUnderALivingLeader(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
   if (!isVoteRequest(event) || state.role.role !== "follower") return [state, event];
-  return [{ ...state, startedAt: -Infinity, role: { ...state.role, answeredAt: -Infinity } }, event];
+  return [{ ...state, startedAt: -Infinity, role: { ...state.role, lastReplyAt: -Infinity } }, event];
 }
 
 /** Assumes that an already running mysqld will receive no more transactions. */
 function assumesReceiverStopped(state: RaftState, event: RaftEvent): readonly [RaftState, RaftEvent] {
-  if (event.type !== "mysqldReady" || state.ballot === undefined) return [state, event];
+  if (event.type !== "mysqldReady" || state.pendingVote === undefined) return [state, event];
   const { term } = state.durable;
-  const ballot = { ...state.ballot, stage: "stopping" } as const;
+  const pendingVote = { ...state.pendingVote, stage: "stopping" } as const;
   return [
-    { ...state, mysqld: "running", ballot },
+    { ...state, mysqld: "running", pendingVote },
     { type: "receiverStopped", term, received: event.received },
   ];
 }
@@ -129,13 +136,13 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
   buildMutant("resumesOnStepDown", "I7: a replaced primary serves again", availability.lateWakeUpScenario),
   {
     name: "renewsForever",
-    breaks: "availability: a one-way partition blocks every election",
+    expectedViolation: "availability: a one-way partition blocks every election",
     scenario: availability.deafPrimaryScenario,
     options: { core: core(renewsForever) },
   },
   {
     name: "handsOverToAnyVoter",
-    breaks: "availability: a voter that cannot win or open is asked to take over",
+    expectedViolation: "availability: a voter that cannot win or open is asked to take over",
     scenario: availability.onlyLaggardHasLastCommitsScenario,
     options: { core: core(handsOverToAnyVoter) },
   },
@@ -159,70 +166,74 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
   ),
   {
     name: "dominanceByCount",
-    breaks: "I11",
+    expectedViolation: "I11",
     scenario: scenarios.longerLogFromOldTermScenario,
     options: { core: core(comparesByCount) },
   },
   {
     name: "votesUnderALivingLeader",
-    breaks: "I7",
+    expectedViolation: "I7",
     scenario: scenarios.electionWithLiveLeaderScenario,
     options: { core: core(votesUnderALivingLeader) },
   },
   {
     name: "trustsInterruptedClone",
-    breaks: "I1",
+    expectedViolation: "I1",
     scenario: scenarios.interruptedCloneScenario,
     options: { core: core(trustsInterruptedClone) },
   },
   {
     name: "assumesReceiverStopped",
-    breaks: "I8: a member still acknowledges to the old leader after voting",
+    expectedViolation: "I8: a member still acknowledges to the old leader after voting",
     scenario: scenarios.agentRestartDuringElectionScenario,
     options: { core: core(assumesReceiverStopped) },
   },
   {
     name: "skipsSwitchoverCatchUp",
-    breaks: "transfer: a member other than the target becomes the leader",
+    expectedViolation: "transfer: a member other than the target becomes the leader",
     scenario: scenarios.switchoverAwaitsLastCommitScenario,
     options: { core: core(skipsSwitchoverCatchUp) },
   },
   {
     name: "uncommittedConfigChange",
-    breaks: "I12",
+    expectedViolation: "I12",
     scenario: membershipScenarios.promoteTwoLearnersScenario,
     options: { core: membership.uncommittedConfigChangeMutant },
   },
   {
     name: "skippedMarkerWait",
-    breaks: "I12",
+    expectedViolation: "I12",
     scenario: membershipScenarios.rejoiningVoterStallsScenario,
     options: { core: membership.skippedMarkerWaitMutant },
   },
   {
     name: "earlyAckReduction",
-    breaks: "I12: k is lowered before the remaining voters have every commit",
+    expectedViolation: "I12: k is lowered before the remaining voters have every commit",
     scenario: membershipScenarios.onlyRemovedVoterAcksScenario,
     options: { core: membership.earlyAckReductionMutant },
   },
-  { name: "forgetRemovedMembers", breaks: "I6", options: { core: membership.forgetRemovedMembersMutant } },
-  { name: "addTwoVoters", breaks: "I12", options: { core: membership.addTwoVotersMutant } },
+  {
+    name: "forgetRemovedMembers",
+    expectedViolation: "I6",
+    options: { core: membership.forgetRemovedMembersMutant },
+  },
+  { name: "addTwoVoters", expectedViolation: "I12", options: { core: membership.addTwoVotersMutant } },
   {
     name: "witnessGrantsAll",
-    breaks: "I12",
+    expectedViolation: "I12",
     scenario: membershipScenarios.witnessHasNewerConfigScenario,
     options: { core: membership.witnessGrantsAllMutant },
   },
   {
     name: "recoveryKeepsClusterId",
-    breaks: "I1",
+    expectedViolation: "I1",
     scenario: membershipScenarios.lostMajorityReturnsScenario,
     options: { core: membership.recoveryKeepsClusterIdMutant },
   },
   buildMutant("excludesNobody", "I6", membershipScenarios.removeVoterWithDeadAgentScenario),
   {
     name: "forgetRemovedOnElection",
-    breaks: "I6",
+    expectedViolation: "I6",
     scenario: membershipScenarios.reelectionWithStaleReceiverScenario,
     options: { core: membership.forgetRemovedOnElectionMutant },
   },
@@ -231,12 +242,12 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
   buildMutant("waitsForNoReplica", "I5: the client gets OK while no replica is connected"),
   {
     name: "leaseBeyondTheElectionTimeout",
-    breaks: "I7",
-    options: { retune: (tuning) => ({ ...tuning, leaseMs: 4 * tuning.electionMaxMs }) },
+    expectedViolation: "I7",
+    options: { adjustTuning: (tuning) => ({ ...tuning, leaseMs: 4 * tuning.electionMaxMs }) },
   },
   {
     name: "localLeaseTiming",
-    breaks: "I7",
+    expectedViolation: "I7",
     scenario: scenarios.leaderTimeoutRaisedFirstScenario,
     options: { core: membership.localLeaseTimingMutant },
   },
@@ -248,12 +259,16 @@ export interface MutantDetection {
 }
 
 /** Finds the first seed that fails with the mutant and passes without it. */
-export function detectMutant({ options, scenario, breaks }: RaftMutant): MutantDetection | undefined {
+export function detectMutant({
+  options,
+  scenario,
+  expectedViolation,
+}: RaftMutant): MutantDetection | undefined {
   const fails = (seed: number, how: RaftMutant["options"]): string | undefined =>
     scenario === undefined
       ? runFaultSchedule(seed, how).failure
       : runSimulationScenario(scenario, { ...how, seed });
-  const expected = scenario === undefined ? "" : `${breaks.split(/\W/, 1).join()}:`;
+  const expected = scenario === undefined ? "" : `${expectedViolation.split(/\W/, 1).join()}:`;
   for (let seed = 1; seed <= (scenario === undefined ? MAX_SCHEDULES : SEEDS_PER_SCENARIO); seed++) {
     const failure = fails(seed, options);
     if (failure?.startsWith(expected) === true && fails(seed, {}) === undefined) return { seed, failure };

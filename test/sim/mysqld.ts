@@ -16,7 +16,7 @@ import {
 export interface ReplicaReceiverThread {
   readonly target: { readonly name: string; readonly term: number; readonly acknowledge: boolean };
   readonly connected: boolean;
-  readonly wire: BinlogDumpThread | undefined;
+  readonly dumpThread: BinlogDumpThread | undefined;
   stop(): void;
 }
 
@@ -24,9 +24,9 @@ export interface ReplicaReceiverThread {
 export interface BinlogDumpThread {
   readonly replicaName: string;
   /** Sends new transactions from the binary log. */
-  pump(): void;
+  sendTransactions(): void;
   /** Called when the source's process exits. */
-  sourceGone(): void;
+  onSourceExit(): void;
   /** Drops the connection and all data in transit. */
   dropConnection(): void;
 }
@@ -35,21 +35,21 @@ export class SimulatedVolume {
   /** Replicas also log the transactions that they apply (log_replica_updates). */
   binlog: SimulatedTransaction[] = [];
   /** The length of the prefix of `binlog` that the storage engine has committed. */
-  committed = 0;
+  committedCount = 0;
   /** Transactions that have been received but not applied. */
-  relay: SimulatedTransaction[] = [];
+  relayLog: SimulatedTransaction[] = [];
   /** An unfinished CLONE has deleted the old data without completing the new data. */
-  broken = false;
+  hasUnfinishedClone = false;
   /** InnoDB has reported a corrupt page. */
   corrupt = false;
   /** Flushing is relaxed, so a power loss may lose the most recent transactions. */
-  relaxed = false;
+  isFlushRelaxed = false;
   /** Power was lost while flushing was relaxed. Every agent start sees this until mysqld has started. */
-  unsafe = false;
+  mayHaveLostWrites = false;
   /** After a power loss: the transactions in `binlog` whose rows the storage engine has lost. */
-  readonly withoutRows = new Set<SimulatedTransaction>();
+  readonly transactionsMissingRows = new Set<SimulatedTransaction>();
   /** The data directory was emptied, and no mysqld has been started since. */
-  emptied = false;
+  wasEmptied = false;
 
   constructor(public uuid: string) {}
 }
@@ -84,40 +84,40 @@ export interface SimulatedMysqldHooks {
 }
 
 export class SimulatedMysqld {
-  up = false;
+  isUp = false;
   /** Identifies the process. An action fails if mysqld restarts while it runs. */
   incarnation = 0;
   superReadOnly = true;
   readOnly = true;
   offline = true;
   semisync = false;
-  k = 0;
-  applier = false;
+  requiredAcks = 0;
+  isApplierRunning = false;
   receiver: ReplicaReceiverThread | undefined;
   /** The supervisor has suspended the process until the lease is renewed. */
   isSuspended = false;
   private frozenUntil = 0;
   /** The union of the retrieved and executed sets. Commits that await acknowledgement are in neither. */
   received = new TransactionSet();
-  readonly wires = new Set<BinlogDumpThread>();
+  readonly dumpThreads = new Set<BinlogDumpThread>();
   /** Dump threads that still read acknowledgements, unaware that the replica has closed the connection. */
-  readonly lingering = new Set<BinlogDumpThread>();
+  readonly staleDumpThreads = new Set<BinlogDumpThread>();
   /** Instances whose replication account is locked on this server. Locks survive a restart. */
-  readonly locked = new Set<string>();
-  private sessions = new Map<SimulatedTransaction, PendingClientCommit>();
+  readonly lockedAccounts = new Set<string>();
+  private pendingCommits = new Map<SimulatedTransaction, PendingClientCommit>();
   /** How far each semi-sync replica has acknowledged: an index into the binary log. */
-  private readonly acked = new Map<string, number>();
-  private next = 1;
+  private readonly ackPositions = new Map<string, number>();
+  private nextSequenceNumber = 1;
 
   constructor(
     readonly name: string,
     public volume: SimulatedVolume,
-    private readonly watcher: SimulatedMysqldHooks,
+    private readonly hooks: SimulatedMysqldHooks,
   ) {}
 
   /** The process does not run before this true time. A suspension has no known end, so callers poll. */
   get stoppedUntil(): number {
-    return Math.max(this.frozenUntil, this.isSuspended ? this.watcher.now() + SUSPENSION_POLL_MS : 0);
+    return Math.max(this.frozenUntil, this.isSuspended ? this.hooks.now() + SUSPENSION_POLL_MS : 0);
   }
 
   set stoppedUntil(until: number) {
@@ -125,75 +125,81 @@ export class SimulatedMysqld {
   }
 
   get executedText(): string {
-    const { relay, binlog, committed } = this.volume;
-    return (relay.length === 0 ? this.received : TransactionSet.of(binlog.slice(0, committed))).text();
+    const { relayLog, binlog, committedCount } = this.volume;
+    return (
+      relayLog.length === 0 ? this.received : TransactionSet.fromList(binlog.slice(0, committedCount))
+    ).text();
   }
 
-  get waiting(): number {
-    return this.volume.binlog.length - this.volume.committed;
+  get waitingCommits(): number {
+    return this.volume.binlog.length - this.volume.committedCount;
   }
 
-  get full(): boolean {
-    return this.watcher.isDiskFull();
+  get isDiskFull(): boolean {
+    return this.hooks.isDiskFull();
   }
 
   get openForWrites(): boolean {
-    return this.up && !this.offline && !this.readOnly && !this.superReadOnly;
+    return this.isUp && !this.offline && !this.readOnly && !this.superReadOnly;
   }
 
   /** Starts mysqld. Crash recovery commits the binary log up to its last complete transaction. */
   boot(): void {
     const { volume } = this;
-    if (volume.broken) this.volume = new SimulatedVolume(volume.uuid);
+    if (volume.hasUnfinishedClone) this.volume = new SimulatedVolume(volume.uuid);
     this.recoverLogs();
-    this.volume.committed = this.volume.binlog.length;
-    this.volume.unsafe = this.volume.emptied = false;
+    this.volume.committedCount = this.volume.binlog.length;
+    this.volume.mayHaveLostWrites = this.volume.wasEmptied = false;
     this.reloadFromVolume();
     this.incarnation++;
-    this.up = true;
+    this.isUp = true;
     this.superReadOnly = this.readOnly = this.offline = true;
-    this.semisync = this.applier = false;
-    this.k = 0;
+    this.semisync = this.isApplierRunning = false;
+    this.requiredAcks = 0;
     this.stoppedUntil = 0;
     this.receiver = undefined;
-    this.acked.clear();
+    this.ackPositions.clear();
   }
 
   /** With its logs, mysqld counts GTIDs whose rows are lost. Without them, it forgets recent no-op statements. */
   private recoverLogs(): void {
     const { volume } = this;
-    const { binlog, withoutRows } = volume;
-    const uuid = this.watcher.prepareRecovery();
+    const { binlog, transactionsMissingRows } = volume;
+    const uuid = this.hooks.prepareRecovery();
     if (uuid !== undefined) {
       const recent = binlog.length - GTID_TABLE_LAG;
       volume.binlog = binlog.filter(
-        (tx, at) => !withoutRows.has(tx) && !(at >= recent && isNoOpStatement(tx)),
+        (tx, at) => !transactionsMissingRows.has(tx) && !(at >= recent && isNoOpStatement(tx)),
       );
-      volume.relay = [];
+      volume.relayLog = [];
       volume.uuid = uuid;
-    } else if (withoutRows.size > 0)
-      volume.binlog = binlog.map((tx) => (withoutRows.has(tx) ? { ...tx } : tx));
-    withoutRows.clear();
+    } else if (transactionsMissingRows.size > 0)
+      volume.binlog = binlog.map((tx) => (transactionsMissingRows.has(tx) ? { ...tx } : tx));
+    transactionsMissingRows.clear();
   }
 
   /** Recomputes the GTID set and the next transaction number from the volume. */
   reloadFromVolume(): void {
-    const { binlog, committed, relay, uuid } = this.volume;
-    this.received = TransactionSet.of(binlog.slice(0, committed));
-    this.next = Math.max(0, ...binlog.filter(({ source }) => source === uuid).map(({ n }) => n)) + 1;
-    for (const tx of relay) this.received.add(tx);
+    const { binlog, committedCount, relayLog, uuid } = this.volume;
+    this.received = TransactionSet.fromList(binlog.slice(0, committedCount));
+    this.nextSequenceNumber =
+      Math.max(
+        0,
+        ...binlog.filter(({ sourceUuid }) => sourceUuid === uuid).map(({ sequenceNumber }) => sequenceNumber),
+      ) + 1;
+    for (const tx of relayLog) this.received.add(tx);
   }
 
   /** Simulates SIGKILL or a crash. Clients with waiting commits receive no result. */
   kill(): void {
-    if (!this.up) return;
-    this.up = this.isSuspended = false;
+    if (!this.isUp) return;
+    this.isUp = this.isSuspended = false;
     this.disconnectClients();
-    this.semisync = this.applier = false;
+    this.semisync = this.isApplierRunning = false;
     this.receiver?.stop();
     this.receiver = undefined;
-    for (const wire of this.wires) wire.sourceGone();
-    this.wires.clear();
+    for (const wire of this.dumpThreads) wire.onSourceExit();
+    this.dumpThreads.clear();
   }
 
   /**
@@ -208,12 +214,12 @@ export class SimulatedMysqld {
 
   /** Simulates offline_mode=ON and KILL of the remaining sessions. Their commits keep waiting. */
   disconnectClients(): void {
-    for (const { done } of this.sessions.values()) done("unknown");
-    this.sessions.clear();
+    for (const { done } of this.pendingCommits.values()) done("unknown");
+    this.pendingCommits.clear();
   }
 
   write(kind: SimulatedTransaction["kind"], done?: PendingClientCommit["done"]): SimulatedTransaction {
-    const tx = createSimulatedTransaction(this.volume.uuid, this.next++, kind);
+    const tx = createSimulatedTransaction(this.volume.uuid, this.nextSequenceNumber++, kind);
     this.append(tx, done);
     return tx;
   }
@@ -221,43 +227,43 @@ export class SimulatedMysqld {
   /** Appends to the binary log; the commit waits for acknowledgements if semi-sync is on. */
   append(tx: SimulatedTransaction, done?: PendingClientCommit["done"]): void {
     this.volume.binlog.push(tx);
-    if (done !== undefined) this.sessions.set(tx, { tx, done });
-    this.watcher.onAppended();
-    for (const wire of this.wires) wire.pump();
+    if (done !== undefined) this.pendingCommits.set(tx, { tx, done });
+    this.hooks.onAppended();
+    for (const wire of this.dumpThreads) wire.sendTransactions();
     this.tryCommit();
   }
 
   onAck(from: string, index: number): void {
     if (!this.semisync) return;
-    this.acked.set(from, Math.max(index, this.acked.get(from) ?? 0));
+    this.ackPositions.set(from, Math.max(index, this.ackPositions.get(from) ?? 0));
     this.tryCommit();
   }
 
-  arm(k: number): void {
-    this.acked.clear();
+  enableSemiSync(k: number): void {
+    this.ackPositions.clear();
     this.semisync = k > 0;
-    this.k = k;
-    this.volume.relaxed = false;
+    this.requiredAcks = k;
+    this.volume.isFlushRelaxed = false;
   }
 
   /** Changes k while commits may wait. Earlier acknowledgements still count. */
-  setAcks(k: number): void {
-    if (!this.semisync) this.acked.clear();
+  setRequiredAcks(k: number): void {
+    if (!this.semisync) this.ackPositions.clear();
     this.semisync = k > 0;
-    this.k = k;
+    this.requiredAcks = k;
     this.tryCommit();
   }
 
   /**
    * Locks an instance's account and kills its dump threads, so that its acknowledgements are no longer read.
    */
-  exclude(instance: string): void {
-    this.locked.add(instance);
-    for (const wire of [...this.wires, ...this.lingering])
+  excludeReplica(instance: string): void {
+    this.lockedAccounts.add(instance);
+    for (const wire of [...this.dumpThreads, ...this.staleDumpThreads])
       if (wire.replicaName === instance) wire.dropConnection();
   }
 
-  disarm(): void {
+  disableSemiSync(): void {
     this.semisync = false;
     this.tryCommit();
   }
@@ -265,37 +271,37 @@ export class SimulatedMysqld {
   private tryCommit(): void {
     const { volume } = this;
     const until = this.semisync ? this.acknowledgedUpTo() : volume.binlog.length;
-    while (volume.committed < until) {
-      const tx = volume.binlog[volume.committed++] as SimulatedTransaction;
+    while (volume.committedCount < until) {
+      const tx = volume.binlog[volume.committedCount++] as SimulatedTransaction;
       this.received.add(tx);
-      const session = this.sessions.get(tx);
+      const session = this.pendingCommits.get(tx);
       if (session === undefined) continue;
-      this.sessions.delete(tx);
-      this.watcher.onAcknowledged(tx, this.listAcknowledgers(volume.committed));
+      this.pendingCommits.delete(tx);
+      this.hooks.onAcknowledged(tx, this.listAcknowledgers(volume.committedCount));
       session.done("ok");
     }
   }
 
   /** The k-th furthest acknowledgement. */
   private acknowledgedUpTo(): number {
-    if (this.acked.size < this.k) return 0;
-    return [...this.acked.values()].sort((a, b) => b - a)[this.k - 1] ?? 0;
+    if (this.ackPositions.size < this.requiredAcks) return 0;
+    return [...this.ackPositions.values()].sort((a, b) => b - a)[this.requiredAcks - 1] ?? 0;
   }
 
   private listAcknowledgers(index: number): string[] {
-    return [...this.acked].filter(([, upTo]) => upTo >= index).map(([name]) => name);
+    return [...this.ackPositions].filter(([, upTo]) => upTo >= index).map(([name]) => name);
   }
 
   /** Appends a transaction from the source to the relay log, where it survives a process crash. */
   receive(tx: SimulatedTransaction): void {
-    if (this.received.has(tx.gtid)) return; // MySQL compares only the GTID.
+    if (this.received.hasGtid(tx.gtid)) return; // MySQL compares only the GTID.
     this.received.add(tx);
-    this.volume.relay.push(tx);
+    this.volume.relayLog.push(tx);
   }
 
   /** Applies up to `limit` transactions from the relay log. */
   apply(limit: number): void {
-    for (const tx of this.volume.relay.splice(0, limit)) this.append(tx);
+    for (const tx of this.volume.relayLog.splice(0, limit)) this.append(tx);
   }
 
   /**
@@ -303,8 +309,8 @@ export class SimulatedMysqld {
    * Changing the source).
    */
   changeSource(): void {
-    if (this.applier || this.volume.relay.length === 0) return;
-    this.volume.relay = [];
+    if (this.isApplierRunning || this.volume.relayLog.length === 0) return;
+    this.volume.relayLog = [];
     this.reloadFromVolume();
   }
 
@@ -316,24 +322,24 @@ export class SimulatedMysqld {
   /** Discards the last `lost` transactions if flushing is relaxed. */
   losePower(lost: number, { onlyInBinlog = 0, losesEarlierRows = false }: PowerLossDamage = {}): void {
     const { volume } = this;
-    if (!volume.relaxed) return;
-    volume.unsafe = true;
-    const rest = lost - volume.relay.length;
-    volume.relay.splice(Math.max(0, volume.relay.length - lost));
+    if (!volume.isFlushRelaxed) return;
+    volume.mayHaveLostWrites = true;
+    const rest = lost - volume.relayLog.length;
+    volume.relayLog.splice(Math.max(0, volume.relayLog.length - lost));
     if (rest > 0) volume.binlog.splice(Math.max(0, volume.binlog.length - rest));
-    volume.committed = Math.min(volume.committed, volume.binlog.length);
+    volume.committedCount = Math.min(volume.committedCount, volume.binlog.length);
     const end = Math.max(0, volume.binlog.length - onlyInBinlog);
     const earlier = losesEarlierRows ? volume.binlog.slice(0, end).slice(-5, -3) : [];
-    for (const tx of [...earlier, ...volume.binlog.slice(end)]) volume.withoutRows.add(tx);
+    for (const tx of [...earlier, ...volume.binlog.slice(end)]) volume.transactionsMissingRows.add(tx);
   }
 
   /** Copies the donor's engine-committed data, under a new server UUID. */
   cloneFrom(donor: SimulatedMysqld, uuid: string): void {
     const copy = new SimulatedVolume(uuid);
-    copy.binlog = donor.volume.binlog.slice(0, donor.volume.committed);
-    copy.committed = copy.binlog.length;
+    copy.binlog = donor.volume.binlog.slice(0, donor.volume.committedCount);
+    copy.committedCount = copy.binlog.length;
     copy.corrupt = donor.volume.corrupt;
-    for (const instance of donor.locked) this.locked.add(instance); // Accounts are data, too.
+    for (const instance of donor.lockedAccounts) this.lockedAccounts.add(instance); // Accounts are data, too.
     this.volume = copy;
   }
 }

@@ -2,20 +2,20 @@
 import type { SeededRandom } from "./random";
 
 export class SimulatedNetwork {
-  private readonly blocked = new Set<string>();
-  loss = 0;
-  duplication = 0;
+  private readonly blockedLinks = new Set<string>();
+  lossRate = 0;
+  duplicationRate = 0;
   /** The fraction of messages that are delayed by up to three seconds. */
-  lateness = 0;
+  lateMessageRate = 0;
   /** The maximum normal delay. One message in a hundred takes ten times as long. */
-  delayMs = 4;
+  maxDelayMs = 4;
   /** The one-way delay that distance adds to every message. */
-  distanceMs = 0;
+  baseLatencyMs = 0;
 
   constructor(private readonly random: SeededRandom) {}
 
   block(from: string, to: string): void {
-    this.blocked.add(`${from}>${to}`);
+    this.blockedLinks.add(`${from}>${to}`);
   }
 
   /** Blocks every direction between these members. */
@@ -24,23 +24,26 @@ export class SimulatedNetwork {
   }
 
   heal(): void {
-    this.blocked.clear();
+    this.blockedLinks.clear();
   }
 
   canReach(from: string, to: string): boolean {
-    return this.blocked.size === 0 || !this.blocked.has(`${from}>${to}`);
+    return this.blockedLinks.size === 0 || !this.blockedLinks.has(`${from}>${to}`);
   }
 
-  delay(): number {
-    const usual = this.random.between(0.2, this.delayMs);
-    return this.distanceMs + (this.random.odds(0.01) ? usual * 10 : usual);
+  drawDelayMs(): number {
+    const usual = this.random.between(0.2, this.maxDelayMs);
+    return this.baseLatencyMs + (this.random.chance(0.01) ? usual * 10 : usual);
   }
 
   /** Returns the delay of each copy of a message that will arrive, or none if the message is lost. */
   drawDeliveryDelays(from: string, to: string): number[] {
-    if (!this.canReach(from, to) || this.random.odds(this.loss)) return [];
-    const delays = [this.random.odds(this.lateness) ? this.random.between(200, 3_000) : this.delay()];
-    if (this.random.odds(this.duplication)) delays.push(this.delay() + this.random.between(0, 300));
+    if (!this.canReach(from, to) || this.random.chance(this.lossRate)) return [];
+    const delays = [
+      this.random.chance(this.lateMessageRate) ? this.random.between(200, 3_000) : this.drawDelayMs(),
+    ];
+    if (this.random.chance(this.duplicationRate))
+      delays.push(this.drawDelayMs() + this.random.between(0, 300));
     return delays;
   }
 }

@@ -14,7 +14,7 @@ const awaitVoters = (sim, count) =>
   sim.runUntil(
     `${count} voters`,
     120_000,
-    () => sim.newestConfig().voters.length === count && sim.whyUnsettled() === undefined,
+    () => sim.newestConfig().voters.length === count && sim.unsettledReason() === undefined,
   );
 
 test.each(SEEDS)(
@@ -23,9 +23,9 @@ test.each(SEEDS)(
     const { sim, leader } = simulateHealthyCluster({ seed, shape: { voters: 3, spares: 2 } });
     const { term } = leader.durable;
     for (const member of sim.members) slowDown(member, 100, 1_500);
-    for (const name of ["m-3", "m-4"]) sim.controller.add("voter", name);
+    for (const name of ["m-3", "m-4"]) sim.controller.addMember("voter", name);
     awaitVoters(sim, 5);
-    for (const name of ["m-3", "m-4"]) sim.controller.drop(name);
+    for (const name of ["m-3", "m-4"]) sim.controller.removeMember(name);
     awaitVoters(sim, 3);
     expect(requireWritableLeader(sim).durable.term).toBe(term);
   },
@@ -35,7 +35,7 @@ test.each(SEEDS)(
 function createClusterWithHungLeader() {
   const { sim, leader } = simulateHealthyCluster({ shape: { voters: 3, spares: 1 } });
   slowDown(leader, 60_000, 60_001);
-  sim.controller.add("voter", "m-3");
+  sim.controller.addMember("voter", "m-3");
   sim.runUntil("the leader writes its state", 15_000, () => leader.agent.state.durable !== leader.durable);
   return { sim, leader };
 }
@@ -63,17 +63,17 @@ test("a single instance keeps serving while its agent is stalled", () => {
 
 test("I7: the watchdog fences a stalled primary again after a single instance is scaled out", () => {
   const { sim, leader } = simulateHealthyCluster({ shape: { voters: 1, spares: 2 } });
-  for (const name of ["m-1", "m-2"]) sim.controller.add("voter", name);
+  for (const name of ["m-1", "m-2"]) sim.controller.addMember("voter", name);
   awaitVoters(sim, 3);
   leader.stalledUntil = sim.clock.now + 10_000;
-  expect(sim.tryRunUntil(5_000, () => !leader.mysqld.up)).toBe(true);
+  expect(sim.tryRunUntil(5_000, () => !leader.mysqld.isUp)).toBe(true);
   settleSimulation(sim);
 });
 
 test.each(SEEDS)("scaling from 3 to 1 keeps the primary when its disk is slow (seed %i)", (seed) => {
   const { sim, leader, followers } = simulateHealthyCluster({ seed, shape: { voters: 3 } });
   slowDown(leader, 3_000, 4_000);
-  for (const { name } of followers) sim.controller.drop(name);
+  for (const { name } of followers) sim.controller.removeMember(name);
   expect(sim.tryRunUntil(30_000, () => !leader.mysqld.openForWrites)).toBe(false);
   expect(leader.durable.config.voters).toHaveLength(1);
 });
@@ -82,7 +82,7 @@ test.each(SEEDS)("scaling from 1 to 3 keeps the primary when its disk is slow (s
   const { sim, leader } = simulateHealthyCluster({ seed, shape: { voters: 1, spares: 2 } });
   const { term } = leader.durable;
   slowDown(leader, 1_000, 3_000);
-  for (const name of ["m-1", "m-2"]) sim.controller.add("voter", name);
+  for (const name of ["m-1", "m-2"]) sim.controller.addMember("voter", name);
   awaitVoters(sim, 3);
   expect(requireWritableLeader(sim).durable.term).toBe(term);
 });

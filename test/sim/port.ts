@@ -19,23 +19,23 @@ const POLL_MS = 8;
 export interface MysqldActionFault {
   readonly failsAfterMs?: number;
   /** The first (0) or second (1) statement hangs, as if waiting for a lock. Other actions continue. */
-  readonly hangs?: { readonly at: number; readonly ms: number };
+  readonly hangs?: { readonly statementIndex: number; readonly durationMs: number };
 }
 
-interface Job {
+interface ActionJob {
   readonly term: RaftTerm;
-  readonly verb: MysqldAction;
-  readonly program: SimulatedActionSteps;
+  readonly action: MysqldAction;
+  readonly steps: SimulatedActionSteps;
   /** The mysqld process on which the action started. Undefined for actions that start mysqld. */
   readonly incarnation: number | undefined;
-  ended: boolean;
+  hasEnded: boolean;
   hangs: MysqldActionFault["hangs"];
   /** The number of statements started. */
-  statements: number;
+  statementCount: number;
 }
 
 export interface SimulatedMysqldPortHost extends SimulatedActionHost {
-  after(ms: number, run: () => void): void;
+  runAfter(ms: number, run: () => void): void;
   /** Returns the true time until which the agent is suspended, or 0 if it is running. */
   stalledUntil(): number;
   post(event: RaftEvent): void;
@@ -60,82 +60,83 @@ const getQueueName = (verb: MysqldActionName): MysqldActionName =>
   verb === "follow" ? "stopReceiver" : verb;
 
 export class SimulatedMysqldPort {
-  private readonly running = new Map<MysqldActionName, Job>();
-  private readonly queued: Job[] = [];
-  private dead = false;
+  private readonly runningJobs = new Map<MysqldActionName, ActionJob>();
+  private readonly queuedJobs: ActionJob[] = [];
+  private isKilled = false;
 
   constructor(private readonly host: SimulatedMysqldPortHost) {}
 
-  start(term: RaftTerm, verb: MysqldAction): void {
-    const program = simulateMysqldAction(this.host, term, verb);
-    const needsMysqld = !TERM_INDEPENDENT_ACTIONS.has(verb.verb);
-    const job: Job = {
+  start(term: RaftTerm, action: MysqldAction): void {
+    const steps = simulateMysqldAction(this.host, term, action);
+    const needsMysqld = !TERM_INDEPENDENT_ACTIONS.has(action.name);
+    const job: ActionJob = {
       term,
-      verb,
-      program,
+      action,
+      steps,
       incarnation: needsMysqld ? this.host.mysqld.incarnation : undefined,
-      ended: false,
+      hasEnded: false,
       hangs: undefined,
-      statements: 0,
+      statementCount: 0,
     };
-    if (verb.verb === "fence") this.cancelForFence();
-    if (this.running.has(getQueueName(verb.verb))) this.queued.push(job);
+    if (action.name === "fence") this.cancelForFence();
+    if (this.runningJobs.has(getQueueName(action.name))) this.queuedJobs.push(job);
     else this.begin(job);
   }
 
   /** Cancels the actions that could undo the fence. */
   private cancelForFence(): void {
-    for (const job of [...this.running.values(), ...this.queued])
-      if (CANCELLED_BY_FENCE.has(job.verb.verb)) this.fail(job, "fenced");
+    for (const job of [...this.runningJobs.values(), ...this.queuedJobs])
+      if (CANCELLED_BY_FENCE.has(job.action.name)) this.fail(job, "fenced");
   }
 
-  supersede(term: RaftTerm): void {
-    for (const job of [...this.running.values(), ...this.queued])
-      if (job.term < term && !TERM_INDEPENDENT_ACTIONS.has(job.verb.verb)) this.fail(job, "superseded");
+  cancelOlderTerms(term: RaftTerm): void {
+    for (const job of [...this.runningJobs.values(), ...this.queuedJobs])
+      if (job.term < term && !TERM_INDEPENDENT_ACTIONS.has(job.action.name)) this.fail(job, "superseded");
   }
 
   /** While one of these actions runs, it handles mysqld's exit. */
   get ownsMysqld(): boolean {
     return (["startMysqld", "rewind", "recoverData", "clone"] as const).some((name) =>
-      this.running.has(name),
+      this.runningJobs.has(name),
     );
   }
 
   /** Fails the actions that were starting mysqld. */
-  mysqldDied(): void {
+  onMysqldExit(): void {
     for (const name of ["startMysqld", "rewind", "recoverData"] as const) {
-      const job = this.running.get(name);
+      const job = this.runningJobs.get(name);
       if (job !== undefined) this.fail(job, "mysqld died");
     }
   }
 
   kill(): void {
-    this.dead = true;
+    this.isKilled = true;
   }
 
-  private begin(job: Job): void {
-    this.running.set(getQueueName(job.verb.verb), job);
-    const { failsAfterMs, hangs } = this.host.chooseActionFault(job.verb.verb);
+  private begin(job: ActionJob): void {
+    this.runningJobs.set(getQueueName(job.action.name), job);
+    const { failsAfterMs, hangs } = this.host.chooseActionFault(job.action.name);
     job.hangs = hangs;
-    if (failsAfterMs !== undefined) this.host.after(failsAfterMs, () => this.fail(job, "injected failure"));
-    this.host.after(0, () => this.advance(job));
+    if (failsAfterMs !== undefined)
+      this.host.runAfter(failsAfterMs, () => this.fail(job, "injected failure"));
+    this.host.runAfter(0, () => this.advance(job));
   }
 
-  private advance(job: Job): void {
-    if (job.ended || this.dead) return;
+  private advance(job: ActionJob): void {
+    if (job.hasEnded || this.isKilled) return;
     const stall = this.host.stalledUntil() - this.host.now();
-    if (stall > 0) return this.host.after(stall, () => this.advance(job));
+    if (stall > 0) return this.host.runAfter(stall, () => this.advance(job));
     const { mysqld } = this.host;
-    if (job.incarnation !== undefined && (!mysqld.up || mysqld.incarnation !== job.incarnation))
+    if (job.incarnation !== undefined && (!mysqld.isUp || mysqld.incarnation !== job.incarnation))
       return this.fail(job, "mysqld died");
     if (job.incarnation !== undefined && mysqld.stoppedUntil > this.host.now())
-      return this.host.after(mysqld.stoppedUntil - this.host.now(), () => this.advance(job));
-    this.next(job);
+      return this.host.runAfter(mysqld.stoppedUntil - this.host.now(), () => this.advance(job));
+    this.runNextStep(job);
   }
 
-  private next(job: Job): void {
+  private runNextStep(job: ActionJob): void {
     try {
-      const { done, value } = job.program.next();
+      const { done, value } = job.steps.next();
       if (done === true) this.end(job, value);
       else this.waitFor(job, value);
     } catch (error) {
@@ -144,47 +145,48 @@ export class SimulatedMysqldPort {
     }
   }
 
-  private waitFor(job: Job, wait: DelayOrCondition): void {
+  private waitFor(job: ActionJob, wait: DelayOrCondition): void {
     if (typeof wait === "number") {
-      const hangsMs = job.hangs?.at === job.statements++ ? job.hangs.ms : 0;
-      return this.host.after(wait + hangsMs, () => this.advance(job));
+      const hangsMs = job.hangs?.statementIndex === job.statementCount++ ? job.hangs.durationMs : 0;
+      return this.host.runAfter(wait + hangsMs, () => this.advance(job));
     }
-    if (wait()) return this.next(job);
-    this.host.after(POLL_MS, () => this.poll(job, wait));
+    if (wait()) return this.runNextStep(job);
+    this.host.runAfter(POLL_MS, () => this.poll(job, wait));
   }
 
-  private poll(job: Job, wait: () => boolean): void {
-    if (job.ended || this.dead) return;
+  private poll(job: ActionJob, wait: () => boolean): void {
+    if (job.hasEnded || this.isKilled) return;
     if (wait()) return this.advance(job);
     const { mysqld } = this.host;
-    if (job.incarnation !== undefined && (!mysqld.up || mysqld.incarnation !== job.incarnation))
+    if (job.incarnation !== undefined && (!mysqld.isUp || mysqld.incarnation !== job.incarnation))
       return this.fail(job, "mysqld died");
-    this.host.after(POLL_MS, () => this.poll(job, wait));
+    this.host.runAfter(POLL_MS, () => this.poll(job, wait));
   }
 
-  private end(job: Job, events: readonly RaftEvent[]): void {
+  private end(job: ActionJob, events: readonly RaftEvent[]): void {
     this.finish(job);
     for (const event of events) this.host.post(event);
-    if (events.some(({ type }) => type === "mysqldReady") && !this.host.mysqld.up)
+    if (events.some(({ type }) => type === "mysqldReady") && !this.host.mysqld.isUp)
       this.host.post({ type: "mysqldExited" });
   }
 
-  private fail(job: Job, reason: string, more: false | { readonly dataLost: true } = false): void {
-    if (job.ended || this.dead) return;
+  private fail(job: ActionJob, reason: string, more: false | { readonly dataLost: true } = false): void {
+    if (job.hasEnded || this.isKilled) return;
     this.finish(job);
-    this.host.post({ type: "failed", term: job.term, verb: job.verb.verb, reason, ...more });
+    this.host.post({ type: "failed", term: job.term, actionName: job.action.name, reason, ...more });
   }
 
-  private finish(job: Job): void {
-    job.ended = true;
-    const at = this.queued.indexOf(job);
+  private finish(job: ActionJob): void {
+    job.hasEnded = true;
+    const at = this.queuedJobs.indexOf(job);
     if (at >= 0) {
-      this.queued.splice(at, 1);
+      this.queuedJobs.splice(at, 1);
       return;
     }
-    const name = getQueueName(job.verb.verb);
-    if (this.running.get(name) === job) this.running.delete(name);
-    const following = this.queued.findIndex(({ verb }) => getQueueName(verb.verb) === name);
-    if (following >= 0 && !this.running.has(name)) this.begin(this.queued.splice(following, 1)[0] as Job);
+    const name = getQueueName(job.action.name);
+    if (this.runningJobs.get(name) === job) this.runningJobs.delete(name);
+    const following = this.queuedJobs.findIndex(({ action }) => getQueueName(action.name) === name);
+    if (following >= 0 && !this.runningJobs.has(name))
+      this.begin(this.queuedJobs.splice(following, 1)[0] as ActionJob);
   }
 }

@@ -10,15 +10,15 @@ import type { SimulatedMysqld } from "./mysqld";
 export function* simulateRecoverDataAction(
   host: SimulatedActionHost,
   term: RaftTerm,
-  verb: Extract<MysqldAction, { verb: "recoverData" }>,
+  verb: Extract<MysqldAction, { name: "recoverData" }>,
 ): SimulatedActionSteps {
   const { mysqld, random, bugs } = host;
   yield random.between(5, 30);
   connectToLeader(host, verb.leader);
-  const logged = TransactionSet.of([...mysqld.volume.binlog, ...mysqld.volume.relay]).text();
+  const logged = TransactionSet.fromList([...mysqld.volume.binlog, ...mysqld.volume.relayLog]).text();
   if (findErrantGtids(logged, { ...verb, term }) !== "")
     return [{ type: "dataUnrecoverable", term, reason: "errant transactions" }];
-  if (!mysqld.up) {
+  if (!mysqld.isUp) {
     yield random.between(100, 600);
     mysqld.boot();
   }
@@ -31,10 +31,10 @@ export function* simulateRecoverDataAction(
   if (!verdict.isSound && !bugs.has("acceptsMissingRows"))
     return [{ type: "dataUnrecoverable", term, reason: verdict.reason }];
   if (verdict.isSound && !bugs.has("leavesGtidGaps")) {
-    const unrecorded = parseGtidSet(verdict.unrecorded);
+    const unrecorded = parseGtidSet(verdict.unrecordedGtids);
     for (const [index, tx] of history.entries())
       if (hasGtid(unrecorded, tx.gtid)) mysqld.volume.binlog.splice(index, 0, tx);
-    mysqld.volume.committed = mysqld.volume.binlog.length;
+    mysqld.volume.committedCount = mysqld.volume.binlog.length;
     mysqld.reloadFromVolume();
   }
   yield random.between(1, 20);
@@ -45,15 +45,15 @@ export function* simulateRecoverDataAction(
 }
 
 function connectToLeader(
-  { env, mysqld, getInstanceName }: SimulatedActionHost,
+  { replicationHost, mysqld, getInstanceName }: SimulatedActionHost,
   leader: string,
 ): SimulatedMysqld {
   const name = getInstanceName(leader);
-  const source = env.findMysqld(name);
+  const source = replicationHost.findMysqld(name);
   if (
-    source?.up !== true ||
-    !env.network.canReach(name, mysqld.name) ||
-    !env.network.canReach(mysqld.name, name)
+    source?.isUp !== true ||
+    !replicationHost.network.canReach(name, mysqld.name) ||
+    !replicationHost.network.canReach(mysqld.name, name)
   )
     throw new SimulatedActionError("the leader is unreachable");
   return source;

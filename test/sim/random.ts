@@ -25,7 +25,7 @@ export class SeededRandom {
     return Math.floor(this.next() * n);
   }
 
-  odds(probability: number): boolean {
+  chance(probability: number): boolean {
     return this.next() < probability;
   }
 

@@ -30,26 +30,26 @@ const RESEND_MS = 40;
 /** Connects and reconnects to the source until it is stopped. */
 export class SimulatedReceiverThread implements ReplicaReceiverThread {
   stopped = false;
-  wire: SimulatedDumpThread | undefined;
-  readonly identity: string;
+  dumpThread: SimulatedDumpThread | undefined;
+  readonly memberId: string;
   private connecting = true;
 
   constructor(
     readonly replica: SimulatedMysqld,
     public target: { readonly name: string; readonly term: number; readonly acknowledge: boolean },
-    readonly env: SimulatedReplicationHost,
+    readonly host: SimulatedReplicationHost,
   ) {
-    this.identity = env.getMemberId(replica.name);
+    this.memberId = host.getMemberId(replica.name);
     this.tryConnect();
   }
 
   get connected(): boolean {
-    return this.wire?.closed === false;
+    return this.dumpThread?.closed === false;
   }
 
   stop(): void {
     this.stopped = true;
-    this.wire?.close();
+    this.dumpThread?.close();
   }
 
   reconnect(): void {
@@ -59,38 +59,38 @@ export class SimulatedReceiverThread implements ReplicaReceiverThread {
   }
 
   private scheduleRetry(): void {
-    if (!this.stopped) this.env.clock.after(this.env.random.between(50, 300), () => this.tryConnect());
+    if (!this.stopped) this.host.clock.runAfter(this.host.random.between(50, 300), () => this.tryConnect());
   }
 
   private tryConnect(): void {
     if (this.stopped) return;
-    const { network, clock } = this.env;
+    const { network, clock } = this.host;
     const [here, there] = [this.replica.name, this.target.name];
-    const source = this.env.findMysqld(there);
+    const source = this.host.findMysqld(there);
     if (
       source === undefined ||
-      !source.up ||
-      source.locked.has(here) ||
+      !source.isUp ||
+      source.lockedAccounts.has(here) ||
       !network.canReach(here, there) ||
       !network.canReach(there, here)
     )
       return this.scheduleRetry();
     const { incarnation } = source;
-    clock.after(network.delay() * 2, () => {
+    clock.runAfter(network.drawDelayMs() * 2, () => {
       if (this.stopped) return;
-      if (!source.up || source.incarnation !== incarnation || source.locked.has(here))
+      if (!source.isUp || source.incarnation !== incarnation || source.lockedAccounts.has(here))
         return this.scheduleRetry();
       this.connecting = false;
-      this.wire = new SimulatedDumpThread(this, source, this.env);
-      source.wires.add(this.wire);
-      this.wire.pump();
+      this.dumpThread = new SimulatedDumpThread(this, source, this.host);
+      source.dumpThreads.add(this.dumpThread);
+      this.dumpThread.sendTransactions();
     });
   }
 }
 
 interface TransactionBatch {
-  readonly list: readonly SimulatedTransaction[];
-  readonly upTo: number;
+  readonly transactions: readonly SimulatedTransaction[];
+  readonly endPosition: number;
 }
 
 export class SimulatedDumpThread implements BinlogDumpThread {
@@ -98,8 +98,8 @@ export class SimulatedDumpThread implements BinlogDumpThread {
   private position = 0;
   private inTransit: TransactionBatch[] = [];
   private isDelivering = false;
-  private ackUpTo = 0;
-  private ackBusy = false;
+  private ackPosition = 0;
+  private isAckInTransit = false;
   private dropped = false;
   private readonly incarnation: number;
   private stalledSince: number | undefined;
@@ -107,7 +107,7 @@ export class SimulatedDumpThread implements BinlogDumpThread {
   constructor(
     private readonly receiver: SimulatedReceiverThread,
     private readonly source: SimulatedMysqld,
-    private readonly env: SimulatedReplicationHost,
+    private readonly host: SimulatedReplicationHost,
   ) {
     this.incarnation = source.incarnation;
   }
@@ -117,77 +117,77 @@ export class SimulatedDumpThread implements BinlogDumpThread {
   }
 
   /** Sends the transactions that the replica is missing, in binary log order. */
-  pump(): void {
+  sendTransactions(): void {
     const { binlog } = this.source.volume;
     if (this.closed || this.position === binlog.length) return;
     const held = this.receiver.replica.received;
-    const list = binlog.slice(this.position).filter(({ gtid }) => !held.has(gtid));
+    const transactions = binlog.slice(this.position).filter(({ gtid }) => !held.hasGtid(gtid));
     this.position = binlog.length;
-    if (list.length === 0) return; // Skipped transactions are never acknowledged.
-    this.inTransit.push({ list, upTo: this.position });
-    if (!this.isDelivering) this.deliverAfter(this.env.network.delay());
+    if (transactions.length === 0) return; // Skipped transactions are never acknowledged.
+    this.inTransit.push({ transactions, endPosition: this.position });
+    if (!this.isDelivering) this.deliverAfter(this.host.network.drawDelayMs());
   }
 
   private deliverAfter(ms: number): void {
     this.isDelivering = true;
-    this.env.clock.after(ms, () => this.deliver());
+    this.host.clock.runAfter(ms, () => this.deliver());
   }
 
   private deliver(): void {
     this.isDelivering = false;
     const { replica } = this.receiver;
-    if (this.receiver.stopped || this.receiver.wire !== this || !replica.up) return;
-    if (!this.linkUp(this.source.name, replica.name))
+    if (this.receiver.stopped || this.receiver.dumpThread !== this || !replica.isUp) return;
+    if (!this.isLinkUp(this.source.name, replica.name))
       return this.closed ? this.receiver.reconnect() : this.stall();
-    if (replica.stoppedUntil > this.env.clock.now)
-      return this.deliverAfter(replica.stoppedUntil - this.env.clock.now);
-    if (replica.full) return this.deliverAfter(100);
+    if (replica.stoppedUntil > this.host.clock.now)
+      return this.deliverAfter(replica.stoppedUntil - this.host.clock.now);
+    if (replica.isDiskFull) return this.deliverAfter(100);
     this.stalledSince = undefined;
     const batch = this.inTransit.shift();
     if (batch === undefined) return;
-    this.env.beforeReceive(replica.name, this.receiver.target.term);
-    for (const tx of batch.list) replica.receive(tx);
-    this.env.wakeApplier(replica.name);
-    if (this.receiver.target.acknowledge) this.acknowledge(batch.upTo);
-    if (this.inTransit.length > 0) this.deliverAfter(this.env.network.delay());
+    this.host.beforeReceive(replica.name, this.receiver.target.term);
+    for (const tx of batch.transactions) replica.receive(tx);
+    this.host.wakeApplier(replica.name);
+    if (this.receiver.target.acknowledge) this.acknowledge(batch.endPosition);
+    if (this.inTransit.length > 0) this.deliverAfter(this.host.network.drawDelayMs());
   }
 
   /** While the link is blocked, TCP retransmits for a while and then resets the connection. */
   private stall(): void {
-    const { now } = this.env.clock;
+    const { now } = this.host.clock;
     this.stalledSince ??= now;
     if (now - this.stalledSince < STALL_LIMIT_MS) return this.deliverAfter(RESEND_MS);
     this.reset();
   }
 
   private acknowledge(upTo: number): void {
-    this.ackUpTo = upTo;
-    if (!this.ackBusy) this.deliverAck(this.env.network.delay(), this.env.clock.now);
+    this.ackPosition = upTo;
+    if (!this.isAckInTransit) this.deliverAck(this.host.network.drawDelayMs(), this.host.clock.now);
   }
 
   /** An acknowledgement in transit may still arrive after the replica has closed the connection. */
   private deliverAck(ms: number, since: number): void {
-    this.ackBusy = true;
-    if (this.closed) this.source.lingering.add(this);
-    this.env.clock.after(ms, () => {
-      this.ackBusy = false;
-      this.source.lingering.delete(this);
-      const { source, env } = this;
+    this.isAckInTransit = true;
+    if (this.closed) this.source.staleDumpThreads.add(this);
+    this.host.clock.runAfter(ms, () => {
+      this.isAckInTransit = false;
+      this.source.staleDumpThreads.delete(this);
+      const { source, host } = this;
       const { replica } = this.receiver;
-      if (this.dropped || !source.up || source.incarnation !== this.incarnation) return;
-      const stopped = source.stoppedUntil > env.clock.now;
-      if (stopped || !this.linkUp(replica.name, source.name)) {
-        if (env.clock.now - since < STALL_LIMIT_MS) this.deliverAck(RESEND_MS, since);
+      if (this.dropped || !source.isUp || source.incarnation !== this.incarnation) return;
+      const stopped = source.stoppedUntil > host.clock.now;
+      if (stopped || !this.isLinkUp(replica.name, source.name)) {
+        if (host.clock.now - since < STALL_LIMIT_MS) this.deliverAck(RESEND_MS, since);
         else this.reset();
         return;
       }
-      env.beforeAck(source.name, this.receiver.identity, this.ackUpTo);
-      source.onAck(replica.name, this.ackUpTo);
+      host.beforeAck(source.name, this.receiver.memberId, this.ackPosition);
+      source.onAck(replica.name, this.ackPosition);
     });
   }
 
-  private linkUp(from: string, to: string): boolean {
-    return this.env.network.canReach(from, to);
+  private isLinkUp(from: string, to: string): boolean {
+    return this.host.network.canReach(from, to);
   }
 
   /** Drops the connection at both ends, with all data in transit. */
@@ -202,23 +202,23 @@ export class SimulatedDumpThread implements BinlogDumpThread {
     this.dropped = true;
     if (this.closed) return;
     this.close();
-    if (this.receiver.wire === this) this.receiver.reconnect();
+    if (this.receiver.dumpThread === this) this.receiver.reconnect();
   }
 
   /** Data in transit still arrives after the source's process has exited. */
-  sourceGone(): void {
+  onSourceExit(): void {
     this.closed = true;
     if (this.inTransit.length === 0) this.receiver.reconnect();
     else
-      this.env.clock.after(
-        this.env.network.delay() * 20,
-        () => this.receiver.wire === this && this.receiver.reconnect(),
+      this.host.clock.runAfter(
+        this.host.network.drawDelayMs() * 20,
+        () => this.receiver.dumpThread === this && this.receiver.reconnect(),
       );
   }
 
   close(): void {
     this.closed = true;
-    if (this.ackBusy) this.source.lingering.add(this);
-    this.source.wires.delete(this);
+    if (this.isAckInTransit) this.source.staleDumpThreads.add(this);
+    this.source.dumpThreads.delete(this);
   }
 }

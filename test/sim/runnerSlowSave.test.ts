@@ -22,7 +22,7 @@ function startRunner({ agent: { state, localNow } }) {
   const runner = createRaftRunner(state, {
     core: { step, getNextTimerDeadline },
     store: { save },
-    mysql: { beat: (until) => leases.push(until), start() {}, supersede() {} },
+    mysql: { renewLease: (until) => leases.push(until), start() {}, supersede() {} },
     peers: {
       send(to, message) {
         sent.push(message.type);
@@ -36,17 +36,17 @@ function startRunner({ agent: { state, localNow } }) {
         setTimeout(() => runner.post({ type: "message", message: reply }), 1);
       },
     },
-    publisher: { follow() {}, announce() {} },
+    publisher: { onMemberChange() {}, announce() {} },
     clock: {
       now,
-      chance: () => 0.5,
-      after(ms, fire) {
+      random: () => 0.5,
+      runAfter(ms, fire) {
         const timer = setTimeout(fire, Math.ceil(ms));
         return () => clearTimeout(timer);
       },
     },
     log: silentLog,
-    fatal: (error) => expect.unreachable(String(error)),
+    onFatalError: (error) => expect.unreachable(String(error)),
   });
   const isServing = () => isServingAsPrimary({ state: runner.snapshot(), now: now(), gateOpen: true });
   return { runner, sent, leases, save, now, finishWrites, isServing };
@@ -105,10 +105,13 @@ test.each([
 ])("a follower $name", async ({ newTerms, replies }) => {
   const { f1 } = simulateHealthyCluster();
   const { runner, sent, finishWrites } = startRunner(f1);
-  const { heard } = f1.agent.state.role;
-  const config = { ...heard.config, version: heard.config.version + 1 };
-  for (const round of [heard.round + 1, heard.round + 2])
-    runner.post({ type: "message", message: { ...heard, term: heard.term + newTerms, config, round } });
+  const { lastHeartbeat } = f1.agent.state.role;
+  const config = { ...lastHeartbeat.config, version: lastHeartbeat.config.version + 1 };
+  for (const round of [lastHeartbeat.round + 1, lastHeartbeat.round + 2])
+    runner.post({
+      type: "message",
+      message: { ...lastHeartbeat, term: lastHeartbeat.term + newTerms, config, round },
+    });
   await vi.advanceTimersByTimeAsync(300);
   expect(sent).toEqual(replies);
   finishWrites();

@@ -17,7 +17,7 @@ const MAX_REPLACEMENT_MS = 3_500;
 
 /** Returns a settled cluster with the default timing and fast appliers. */
 export function simulateDefaultCluster(options: Options) {
-  const cluster = simulateHealthyCluster({ retune: () => DEFAULT_TUNING, ...options });
+  const cluster = simulateHealthyCluster({ adjustTuning: () => DEFAULT_TUNING, ...options });
   for (const member of cluster.sim.members) member.applyMs = 1;
   cluster.sim.run(1_000); // The promises that were made while mysqld was starting expire.
   cluster.sim.runUntil("every voter promises the minimum", 10_000, () =>
@@ -26,34 +26,39 @@ export function simulateDefaultCluster(options: Options) {
   return cluster;
 }
 
-function requireWithin(sim: ClusterSimulation, limitMs: number, what: string, holds: () => boolean): void {
-  if (!sim.tryRunUntil(limitMs, holds))
+function requireWithin(
+  sim: ClusterSimulation,
+  limitMs: number,
+  what: string,
+  condition: () => boolean,
+): void {
+  if (!sim.tryRunUntil(limitMs, condition))
     throw new Error(`availability: not within ${limitMs} ms: ${what} (${sim.describe()})`);
 }
 
 function requireNoClone(sim: ClusterSimulation): void {
-  const clone = sim.events.find(({ event }) => event.what === "Cloned");
+  const clone = sim.events.find(({ event }) => event.type === "Cloned");
   if (clone !== undefined) throw new Error(`availability: ${clone.member} was cloned`);
 }
 
 function isolate(sim: ClusterSimulation, { name }: SimulatedMember): void {
-  for (const other of sim.names) sim.network.cutOff([name, other]);
+  for (const other of sim.memberNames) sim.network.cutOff([name, other]);
 }
 
 /** Lets the replicas lag, and waits until every replica has received everything. */
 function makeLag(sim: ClusterSimulation, laggards: readonly SimulatedMember[]): void {
   for (const member of laggards) member.startBacklog(BACKLOG_MS);
   sim.run(1_500);
-  sim.clients.paused = true;
+  sim.clients.isPaused = true;
   sim.run(200);
-  sim.clock.after(1, () => (sim.clients.paused = false));
+  sim.clock.runAfter(1, () => (sim.clients.isPaused = false));
 }
 
 export const oneLaggardAndCrashScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: laggard, f2: current } = simulateDefaultCluster(options);
   makeLag(sim, [laggard]);
   leader.killMysqld("scenario");
-  requireWithin(sim, 500, "the current replica opens", () => sim.openLeader() === current);
+  requireWithin(sim, 500, "the current replica opens", () => sim.writableLeader() === current);
   healAndSettleSimulation(sim);
 };
 
@@ -61,7 +66,7 @@ export const oneLaggardAndLostNodeScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: laggard, f2: current } = simulateDefaultCluster(options);
   makeLag(sim, [laggard]);
   isolate(sim, leader);
-  requireWithin(sim, 1_800, "the current replica opens", () => sim.openLeader() === current);
+  requireWithin(sim, 1_800, "the current replica opens", () => sim.writableLeader() === current);
   healAndSettleSimulation(sim);
 };
 
@@ -71,7 +76,7 @@ export const allLagAndCrashScenario: SimulationScenario = (options) => {
   for (const member of followers) member.startBacklog(BACKLOG_MS);
   sim.run(1_500);
   leader.killMysqld("scenario");
-  requireWithin(sim, 2_200, "the former primary opens again", () => sim.openLeader() === leader);
+  requireWithin(sim, 2_200, "the former primary opens again", () => sim.writableLeader() === leader);
   healAndSettleSimulation(sim);
   requireNoClone(sim);
 };
@@ -82,8 +87,8 @@ export const onlyLaggardHasLastCommitsScenario: SimulationScenario = (options) =
   laggard.startBacklog(5_000);
   sim.run(1_000);
   sim.network.cutOff([leader.name, current.name]);
-  const { ok } = sim.clients;
-  sim.runUntil("only the laggard acknowledges", 1_000, () => sim.clients.ok >= ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("only the laggard acknowledges", 1_000, () => sim.clients.okWrites >= okWrites + 3);
   isolate(sim, leader);
   const { term } = leader.durable;
   requireWithin(sim, 6_000, "a replica opens", hasLeaderOtherThan(sim, leader));
@@ -99,15 +104,16 @@ function rideOut(
   const { sim, leader } = simulateDefaultCluster(options);
   const { term } = leader.durable;
   const { incarnation } = leader.mysqld;
-  const { unknown } = sim.clients;
+  const { unknownOutcomes } = sim.clients;
   const ms = sim.random.between(700, 2_000);
   stall(sim, leader, ms);
   sim.run(ms);
-  const { ok } = sim.clients;
-  requireWithin(sim, 2_000, "writes resume", () => sim.clients.ok > ok);
+  const { okWrites } = sim.clients;
+  requireWithin(sim, 2_000, "writes resume", () => sim.clients.okWrites > okWrites);
   sim.run(3_000);
-  const isUnharmed = leader.mysqld.incarnation === incarnation && sim.clients.unknown === unknown;
-  if (sim.openLeader() !== leader || leader.durable.term !== term || !isUnharmed)
+  const isUnharmed =
+    leader.mysqld.incarnation === incarnation && sim.clients.unknownOutcomes === unknownOutcomes;
+  if (sim.writableLeader() !== leader || leader.durable.term !== term || !isUnharmed)
     throw new Error(`availability: a stall of ${ms.toFixed(0)} ms was not ridden out (${sim.describe()})`);
   healAndSettleSimulation(sim);
 }
@@ -122,8 +128,8 @@ export const shortFreezeOfAllScenario: SimulationScenario = (options) =>
   rideOut(options, (sim, _leader, ms) => sim.members.forEach((member) => member.freeze(ms)));
 
 function cutAll(sim: ClusterSimulation, ms: number): void {
-  sim.network.cutOff(sim.names);
-  sim.clock.after(ms, () => sim.network.heal());
+  sim.network.cutOff(sim.memberNames);
+  sim.clock.runAfter(ms, () => sim.network.heal());
 }
 
 export const shortCutScenario: SimulationScenario = (options) =>
@@ -131,7 +137,7 @@ export const shortCutScenario: SimulationScenario = (options) =>
 
 export const shortDistantFreezeScenario: SimulationScenario = (options) =>
   rideOut(options, (sim, leader, ms) => {
-    sim.network.distanceMs = 80;
+    sim.network.baseLatencyMs = 80;
     leader.freeze(ms);
   });
 
@@ -141,7 +147,12 @@ const replacedWithin =
   (options) => {
     const { sim, leader } = simulateDefaultCluster(options);
     inject(sim, leader);
-    requireWithin(sim, limitMs, "another member opens", () => sim.judge.newest.member !== leader.name);
+    requireWithin(
+      sim,
+      limitMs,
+      "another member opens",
+      () => sim.checker.newestWritableTerm.member !== leader.name,
+    );
     healAndSettleSimulation(sim);
     requireNoClone(sim);
   };
@@ -151,12 +162,12 @@ export const longFreezeScenario: SimulationScenario = (options) =>
 
 export const deafPrimaryScenario: SimulationScenario = (options) =>
   replacedWithin(MAX_REPLACEMENT_MS, (sim, { name }) =>
-    sim.names.forEach((other) => sim.network.block(other, name)),
+    sim.memberNames.forEach((other) => sim.network.block(other, name)),
   )(options);
 
 export const mutePrimaryScenario: SimulationScenario = (options) =>
   replacedWithin(MAX_REPLACEMENT_MS, (sim, { name }) =>
-    sim.names.forEach((other) => sim.network.block(name, other)),
+    sim.memberNames.forEach((other) => sim.network.block(name, other)),
   )(options);
 
 export const lostNodeScenario: SimulationScenario = (options) => replacedWithin(1_500, isolate)(options);
@@ -169,7 +180,7 @@ export const quickAgentRestartScenario: SimulationScenario = (options) => {
   const { sim, leader } = simulateDefaultCluster(options);
   const { term } = leader.durable;
   leader.killAgent(100);
-  requireWithin(sim, 1_500, "a primary opens", () => sim.judge.newest.term > term);
+  requireWithin(sim, 1_500, "a primary opens", () => sim.checker.newestWritableTerm.term > term);
   healAndSettleSimulation(sim);
 };
 
@@ -177,7 +188,7 @@ export const quickAgentRestartScenario: SimulationScenario = (options) => {
 export const lateWakeUpScenario: SimulationScenario = (options) => {
   const { sim, leader } = simulateDefaultCluster(options);
   isolate(sim, leader);
-  sim.runUntil("another member opens", 2_000, () => sim.judge.newest.member !== leader.name);
+  sim.runUntil("another member opens", 2_000, () => sim.checker.newestWritableTerm.member !== leader.name);
   sim.run(200);
   sim.network.heal();
   sim.run(1_000);
@@ -187,7 +198,7 @@ export const lateWakeUpScenario: SimulationScenario = (options) => {
 /** After a long cut, the links return one by one and the first elections are slow. */
 export const longCutScenario: SimulationScenario = (options) => {
   const { sim, leader, f1, f2 } = simulateDefaultCluster(options);
-  sim.network.cutOff(sim.names);
+  sim.network.cutOff(sim.memberNames);
   sim.clients.write(leader, () => undefined);
   sim.run(sim.random.between(3_500, 6_000));
   sim.network.heal();
@@ -195,7 +206,7 @@ export const longCutScenario: SimulationScenario = (options) => {
   sim.network.cutOff([leader.name, f2.name]);
   sim.run(sim.random.between(0, 1_500));
   sim.network.heal();
-  f1.hangingUntil = f2.hangingUntil = sim.clock.now + 1_500;
+  f1.actionsHangUntil = f2.actionsHangUntil = sim.clock.now + 1_500;
   requireWithin(sim, 10_000, "another member opens", hasLeaderOtherThan(sim, leader));
   healAndSettleSimulation(sim);
   requireNoClone(sim);
@@ -208,6 +219,6 @@ export const crashWithMissingVoterScenario: SimulationScenario = (options) => {
   sim.run(1_500);
   const { term } = leader.durable;
   leader.killMysqld("scenario");
-  requireWithin(sim, 7_000, "a primary opens", () => sim.judge.newest.term > term);
+  requireWithin(sim, 7_000, "a primary opens", () => sim.checker.newestWritableTerm.term > term);
   healAndSettleSimulation(sim);
 };

@@ -23,9 +23,9 @@ function partition(
 export const promoteTwoLearnersScenario: SimulationScenario = (options) => {
   const { sim, leader } = simulateHealthyCluster({ ...options, shape: { voters: 3, learners: 2 } });
   const slow = sim.members.filter(({ memberId }) => listVoters(sim).includes(memberId));
-  sim.carry = (message: RaftMessage, _from, to) =>
+  sim.chooseMessageDelay = (message: RaftMessage, _from, to) =>
     message.type === "heartbeat" && message.config.version > 1 && slow.includes(to) ? 300 : undefined;
-  for (const name of ["m-3", "m-4"]) sim.controller.add("voter", name);
+  for (const name of ["m-3", "m-4"]) sim.controller.addMember("voter", name);
   sim.tryRunUntil(4_000, () => leader.durable.config?.voters.length === 5);
   healAndSettleSimulation(sim);
 };
@@ -36,11 +36,11 @@ export const rejoiningVoterStallsScenario: SimulationScenario = (options) => {
     ...options,
     shape: { voters: 2, witness: true },
   });
-  const other = followers.find(({ dataless }) => !dataless);
+  const other = followers.find(({ isWitness }) => !isWitness);
   if (other === undefined) throw new Error("no other data voter");
   other.killPod(4_500);
   sim.runUntil("one instance and the witness remain", 8_000, () => listVoters(sim).length === 2);
-  sim.began = (member, verb) => {
+  sim.onActionStarted = (member, verb) => {
     if (verb !== "mark" || member !== leader || other.mysqld.stoppedUntil > 0) return;
     other.mysqld.stoppedUntil = sim.clock.now + 1_200;
     for (let n = 0; n < 3; n++) sim.clients.write(leader, () => undefined);
@@ -56,9 +56,9 @@ export const rejoiningVoterStallsScenario: SimulationScenario = (options) => {
 export const onlyRemovedVoterAcksScenario: SimulationScenario = (options) => {
   const { sim, followers, f1: leaving } = simulateHealthyCluster({ ...options, members: 4 });
   for (const one of followers) if (one !== leaving) one.mysqld.stoppedUntil = sim.clock.now + 1_500;
-  sim.carry = (message, _from, to) =>
+  sim.chooseMessageDelay = (message, _from, to) =>
     to === leaving && message.type === "heartbeat" && message.config.version > 1 ? 600 : undefined;
-  sim.controller.drop(leaving.name);
+  sim.controller.removeMember(leaving.name);
   sim.run(2_000);
   healAndSettleSimulation(sim);
 };
@@ -72,14 +72,14 @@ export const witnessHasNewerConfigScenario: SimulationScenario = (options) => {
     ...options,
     shape: { voters: 2, witness: true },
   });
-  const other = followers.find(({ dataless }) => !dataless);
-  const witness = followers.find(({ dataless }) => dataless);
+  const other = followers.find(({ isWitness }) => !isWitness);
+  const witness = followers.find(({ isWitness }) => isWitness);
   if (other === undefined || witness === undefined)
     throw new Error("the scenario requires two instances and a witness");
   partition(sim, other, leader, witness);
   sim.runUntil("one instance and the witness remain", 8_000, () => listVoters(sim).length === 2);
-  const { ok } = sim.clients;
-  sim.runUntil("the leader commits without a replica", 2_000, () => sim.clients.ok > ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("the leader commits without a replica", 2_000, () => sim.clients.okWrites > okWrites + 3);
   sim.network.heal();
   partition(sim, leader, other, witness);
   sim.run(9_000);
@@ -93,11 +93,11 @@ export const witnessHasNewerConfigScenario: SimulationScenario = (options) => {
 export const removeLongTimeoutVotersScenario: SimulationScenario = (options) => {
   const { sim, leader, followers } = simulateHealthyCluster({ ...options, members: 5 });
   const leaving = followers.slice(-2);
-  sim.wantedTuning = sim.tuningFor(4_000);
+  sim.desiredTuning = sim.tuningFor(4_000);
   for (const one of leaving) one.postIntent();
   sim.run(400);
-  sim.wantedTuning = sim.tuning;
-  for (const { name } of leaving) sim.controller.drop(name);
+  sim.desiredTuning = sim.tuning;
+  for (const { name } of leaving) sim.controller.removeMember(name);
   leader.postIntent();
   sim.runUntil("three voters remain", 8_000, () => listVoters(sim).length === 3);
   partition(sim, leader, ...followers);
@@ -113,13 +113,13 @@ export const lostMajorityReturnsScenario: SimulationScenario = (options) => {
   const { sim, leader, followers, f1: survivor } = simulateHealthyCluster(options);
   const lost = [leader, ...followers.filter((one) => one !== survivor)];
   for (const one of lost) one.killPod(6_000);
-  sim.losses++;
+  sim.dataLossCount++;
   const to = sim.random.uuid();
   sim.run(3_000);
   survivor.post({ type: "recover", clusterId: to });
   sim.runUntil("the survivor becomes writable", 3_000, () => survivor.mysqld.openForWrites);
-  const { ok } = sim.clients;
-  sim.runUntil("the survivor acknowledges commits", 2_000, () => sim.clients.ok > ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("the survivor acknowledges commits", 2_000, () => sim.clients.okWrites > okWrites + 3);
   for (const one of lost) partition(sim, survivor, one);
   sim.run(9_000);
   healAndSettleSimulation(sim);
@@ -129,7 +129,7 @@ export const lostMajorityReturnsScenario: SimulationScenario = (options) => {
 export const removeVoterWithDeadAgentScenario: SimulationScenario = (options) => {
   const { sim, f1: leaving } = simulateHealthyCluster({ ...options, members: 4 });
   leaving.killAgent(5_000);
-  sim.controller.drop(leaving.name);
+  sim.controller.removeMember(leaving.name);
   sim.run(4_500);
   healAndSettleSimulation(sim);
 };
@@ -138,8 +138,8 @@ export const removeVoterWithDeadAgentScenario: SimulationScenario = (options) =>
 export const reelectionWithStaleReceiverScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: leaving, f2: next } = simulateHealthyCluster({ ...options, members: 4 });
   leaving.killAgent(12_000);
-  leaving.deleteNever = true;
-  sim.controller.drop(leaving.name);
+  leaving.keepsPod = true;
+  sim.controller.removeMember(leaving.name);
   sim.runUntil(
     "the voter is removed",
     5_000,
@@ -150,8 +150,8 @@ export const reelectionWithStaleReceiverScenario: SimulationScenario = (options)
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   sim.run(600);
   next.post({ type: "transfer", to: leader.name, reason: "requested" });
-  sim.runUntil("the original leader is re-elected", 5_000, () => sim.openLeader() === leader);
+  sim.runUntil("the original leader is re-elected", 5_000, () => sim.writableLeader() === leader);
   sim.run(1_500);
-  leaving.deleteNever = false;
+  leaving.keepsPod = false;
   healAndSettleSimulation(sim);
 };

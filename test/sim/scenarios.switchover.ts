@@ -19,8 +19,8 @@ function deliverMessagesDirectly(
   sim: ClusterSimulation,
   passes: (message: RaftMessage, from: SimulatedMember, to: SimulatedMember) => boolean = () => true,
 ): void {
-  sim.carry = (message, from, to) => {
-    if (passes(message, from, to)) sim.clock.after(1, () => to.receive(message));
+  sim.chooseMessageDelay = (message, from, to) => {
+    if (passes(message, from, to)) sim.clock.runAfter(1, () => to.receive(message));
     return LOST;
   };
 }
@@ -31,8 +31,8 @@ function deliverMessagesDirectly(
 function makeTargetLag(sim: ClusterSimulation, leader: SimulatedMember, successor: SimulatedMember): void {
   deliverMessagesDirectly(sim);
   sim.network.block(leader.name, successor.name);
-  const { ok } = sim.clients;
-  sim.runUntil("the switchover target falls behind", 1_000, () => sim.clients.ok >= ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("the switchover target falls behind", 1_000, () => sim.clients.okWrites >= okWrites + 3);
 }
 
 /** A switchover takes one election, during which the repointed replica stays connected. */
@@ -71,13 +71,13 @@ export const laggingSwitchoverTargetScenario: SimulationScenario = (options) => 
 /** The target dies after the other replica has repointed to it, when every commit depends on it. */
 export const switchoverTargetCrashScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: successor, f2: other } = simulateHealthyCluster(options);
-  sim.began = (_member, verb) => {
+  sim.onActionStarted = (_member, verb) => {
     if (verb !== "quiesce") return;
     successor.killPod(9_000);
     sim.clients.write(leader, () => undefined);
   };
   requestSwitchover(leader, successor);
-  if (!sim.tryRunUntil(2_500, () => sim.openLeader() === other))
+  if (!sim.tryRunUntil(2_500, () => sim.writableLeader() === other))
     throw new Error(`transfer: writers are still blocked; ${sim.describe()}`);
   healAndSettleSimulation(sim);
 };
@@ -92,11 +92,11 @@ function acknowledgeInUnknownTerm(options: Parameters<SimulationScenario>[0]) {
   });
   sim.run(300);
   // The former leader's mysqld receives nothing from the next term, but its agent responds.
-  sim.began = (_member, verb) => verb === "drain" && sim.network.block(successor.name, leader.name);
+  sim.onActionStarted = (_member, verb) => verb === "drain" && sim.network.block(successor.name, leader.name);
   requestSwitchover(leader, successor);
   sim.runUntil("a new leader accepts writes", 2_000, hasLeaderOtherThan(sim, leader));
-  const { ok } = sim.clients;
-  sim.runUntil("the new leader acknowledges commits", 400, () => sim.clients.ok >= ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("the new leader acknowledges commits", 400, () => sim.clients.okWrites >= okWrites + 3);
   return { sim, leader, successor, other, earlier };
 }
 

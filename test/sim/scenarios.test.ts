@@ -10,17 +10,17 @@ import type { ClusterSimulation } from "./simulation";
 /** Blocks replication, so that the leader's binary log grows a tail of unacknowledged transactions. */
 function growTail(sim: ClusterSimulation, leader: SimulatedMember): void {
   for (const { name } of sim.members) if (name !== leader.name) sim.network.block(leader.name, name);
-  sim.runUntil("the leader has unacknowledged commits", 300, () => leader.mysqld.waiting >= 3);
+  sim.runUntil("the leader has unacknowledged commits", 300, () => leader.mysqld.waitingCommits >= 3);
 }
 
 const listEventReasons = (sim: ClusterSimulation, { name }: SimulatedMember): string[] =>
-  sim.events.filter(({ member }) => member === name).map(({ event }) => event.what);
+  sim.events.filter(({ member }) => member === name).map(({ event }) => event.type);
 
 describe("a former primary", () => {
   test("discards its unacknowledged transactions after a crash and gets a new server UUID", () => {
     const { sim, leader } = simulateHealthyCluster();
     growTail(sim, leader);
-    const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committed);
+    const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committedCount);
     const { uuid } = leader.mysqld.volume;
     leader.killMysqld("scenario");
     sim.run(150); // Data in transit is lost.
@@ -29,7 +29,8 @@ describe("a former primary", () => {
     expect(requireWritableLeader(sim)).not.toBe(leader);
     expect(listEventReasons(sim, leader)).toContain("Rewound");
     expect(leader.mysqld.volume.uuid).not.toBe(uuid);
-    for (const { mysqld } of sim.members) expect(tail.filter((tx) => mysqld.received.holds(tx))).toEqual([]);
+    for (const { mysqld } of sim.members)
+      expect(tail.filter((tx) => mysqld.received.hasTransaction(tx))).toEqual([]);
   });
 
   test("keeps mysqld stopped throughout a partition, then rewinds without a clone", () => {
@@ -39,7 +40,7 @@ describe("a former primary", () => {
     leader.killMysqld("scenario");
     sim.run(60_000);
     expect(requireWritableLeader(sim)).not.toBe(leader);
-    expect([leader.mysqld.up, leader.durable.uncut]).toEqual([false, false]);
+    expect([leader.mysqld.isUp, leader.durable.uncut]).toEqual([false, false]);
     sim.network.heal();
     settleSimulation(sim);
     expect(listEventReasons(sim, leader)).toContain("Rewound");
@@ -49,7 +50,7 @@ describe("a former primary", () => {
   test("starts without rewinding if a majority has no leader, and wins with its larger GTID set", () => {
     const { sim, leader, followers } = simulateHealthyCluster();
     growTail(sim, leader);
-    const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committed);
+    const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committedCount);
     leader.killPod(50);
     for (const [at, one] of followers.entries()) one.killPod(9_000 + at * 6_000);
     sim.network.heal();
@@ -58,7 +59,8 @@ describe("a former primary", () => {
     sim.runUntil("the former primary starts without rewinding", 4_000, () => leader.durable.uncut);
     settleSimulation(sim);
     expect(requireWritableLeader(sim)).toBe(leader);
-    for (const { mysqld } of sim.members) expect(tail.filter((tx) => !mysqld.received.holds(tx))).toEqual([]);
+    for (const { mysqld } of sim.members)
+      expect(tail.filter((tx) => !mysqld.received.hasTransaction(tx))).toEqual([]);
   });
 
   test("is cloned if it loses the election after crash recovery has committed its unacknowledged transactions", () => {
@@ -69,7 +71,7 @@ describe("a former primary", () => {
     sim.runUntil(
       "the former primary starts without rewinding",
       11_000,
-      () => leader.durable.uncut && leader.mysqld.up,
+      () => leader.durable.uncut && leader.mysqld.isUp,
     );
     leader.killPod(20_000);
     sim.network.heal();
@@ -88,7 +90,7 @@ describe("a former primary", () => {
     sim.runUntil("the former primary is fenced", 200, () => !leader.mysqld.openForWrites);
     settleSimulation(sim);
     expect(requireWritableLeader(sim).durable.term).toBeGreaterThan(term);
-    expect(sim.judge.wins.filter((win) => win.term === term)).toHaveLength(1);
+    expect(sim.checker.electionWins.filter((win) => win.term === term)).toHaveLength(1);
   });
 });
 
@@ -105,7 +107,9 @@ describe("elections", () => {
     leader.killPod(20_000);
     sim.runUntil("a new leader accepts writes", 6_000, hasLeaderOtherThan(sim, leader));
     expect(requireWritableLeader(sim)).toBe(f2);
-    expect(sim.judge.wins.some(({ member }) => member === f1.name && sim.openLeader() !== f1)).toBe(false);
+    expect(
+      sim.checker.electionWins.some(({ member }) => member === f1.name && sim.writableLeader() !== f1),
+    ).toBe(false);
   });
 
   test("a mysqld crash causes a failover without waiting for the election timeout", () => {
@@ -118,11 +122,11 @@ describe("elections", () => {
 
   test("SIGTERM causes a switchover that interrupts at most one commit per writer", () => {
     const { sim, leader } = simulateHealthyCluster();
-    const { unknown } = sim.clients;
+    const { unknownOutcomes } = sim.clients;
     leader.shutdown(500);
     sim.runUntil("a new leader accepts writes", 1_500, hasLeaderOtherThan(sim, leader));
     expect(listEventReasons(sim, requireWritableLeader(sim))).toContain("SwitchedOver");
-    expect(sim.clients.unknown - unknown).toBeLessThanOrEqual(3); // There are three writers.
+    expect(sim.clients.unknownOutcomes - unknownOutcomes).toBeLessThanOrEqual(3); // There are three writers.
     settleSimulation(sim);
   });
 
@@ -157,7 +161,7 @@ describe("elections", () => {
 
   test("restarting the entire cluster loses no acknowledged commit", () => {
     const { sim } = simulateHealthyCluster();
-    const acknowledged = sim.judge.acknowledged.length;
+    const acknowledged = sim.checker.acknowledgedCommits.length;
     for (const member of sim.members) member.killPod(300);
     settleSimulation(sim); // The invariant checker verifies every commit.
     expect(acknowledged).toBeGreaterThan(20);
@@ -168,9 +172,9 @@ describe("elections", () => {
     leader.killPod(15_000);
     f1.killPod(15_000);
     sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
-    const { ok } = sim.clients;
+    const { okWrites } = sim.clients;
     sim.run(1_000);
-    expect(sim.clients.ok).toBeGreaterThan(ok);
+    expect(sim.clients.okWrites).toBeGreaterThan(okWrites);
     settleSimulation(sim);
   });
 });
@@ -198,8 +202,8 @@ describe("power loss", () => {
       one.losePower(5);
     }
     sim.run(15_000);
-    expect(sim.openLeader()).toBeUndefined();
-    expect(sim.judge.wins).toHaveLength(1);
+    expect(sim.writableLeader()).toBeUndefined();
+    expect(sim.checker.electionWins).toHaveLength(1);
   });
 });
 
@@ -213,7 +217,7 @@ describe("a member whose data directory was emptied while its agent state remain
     f1.emptyData();
     sim.network.heal();
     sim.run(15_000);
-    expect(sim.openLeader()).toBeUndefined();
+    expect(sim.writableLeader()).toBeUndefined();
     settleSimulation(sim);
     expect(listEventReasons(sim, f1)).toContain("Cloned");
   });
@@ -231,21 +235,21 @@ describe("a member whose data directory was emptied while its agent state remain
 describe("promotion and clones", () => {
   test("a new leader that fails to apply its relay log transfers leadership to another member", () => {
     const { sim, leader, f1 } = simulateHealthyCluster();
-    f1.failing.add("drain");
+    f1.failingActions.add("drain");
     leader.post({ type: "transfer", to: f1.name, reason: "requested" });
     sim.runUntil("a new leader accepts writes", 6_000, () => {
-      const open = sim.openLeader();
+      const open = sim.writableLeader();
       return open !== undefined && open.durable.term > 1;
     });
     expect(requireWritableLeader(sim)).not.toBe(f1);
-    expect(sim.judge.wins.map(({ member }) => member)).toContain(f1.name);
+    expect(sim.checker.electionWins.map(({ member }) => member)).toContain(f1.name);
     settleSimulation(sim);
   });
 
   test("an interrupted clone is restarted", () => {
     const { sim, f1 } = simulateHealthyCluster();
     f1.post({ type: "rebuild" });
-    sim.runUntil("the clone has deleted the old data", 2_000, () => f1.mysqld.volume.broken);
+    sim.runUntil("the clone has deleted the old data", 2_000, () => f1.mysqld.volume.hasUnfinishedClone);
     f1.killPod(200);
     settleSimulation(sim);
     expect(listEventReasons(sim, f1)).toContain("Cloned");
@@ -272,9 +276,9 @@ describe("promotion and clones", () => {
     const second = requireWritableLeader(sim);
     second.killMysqld("scenario");
     sim.runUntil("a third term opens", 5_000, hasLeaderOtherThan(sim, second));
-    const { member, term } = sim.judge.newest;
+    const { member, term } = sim.checker.newestWritableTerm;
     sim.run(8_000);
-    expect(sim.slice).toMatchObject({ member, term });
+    expect(sim.endpointSlice).toMatchObject({ member, term });
   });
 
   test("a replica with errant transactions is quarantined and serves no reads until it is rebuilt", () => {
@@ -282,7 +286,7 @@ describe("promotion and clones", () => {
     f1.mysqld.writeErrantTransaction();
     for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Otherwise f1 would win with its larger GTID set.
     leader.post({ type: "transfer", to: f2.name, reason: "requested" });
-    sim.runUntil("the switchover target accepts writes", 3_000, () => sim.openLeader() === f2);
+    sim.runUntil("the switchover target accepts writes", 3_000, () => sim.writableLeader() === f2);
     sim.network.heal();
     sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     sim.run(3_000);
@@ -302,7 +306,7 @@ describe("promotion and clones", () => {
     sim.runUntil(
       "the switchover completes without the diverged replica",
       3_000,
-      () => sim.openLeader() === f2,
+      () => sim.writableLeader() === f2,
     );
     f1.post({ type: "rebuild" });
     settleSimulation(sim);
@@ -329,14 +333,14 @@ describe("promotion and clones", () => {
   test("a nudge row releases a commit whose acknowledgement was lost with its connection", () => {
     const { sim, leader, followers } = simulateHealthyCluster();
     for (const { name } of followers) sim.network.block(name, leader.name);
-    sim.runUntil("a commit waits", 200, () => leader.mysqld.waiting > 0);
-    sim.clients.paused = true;
+    sim.runUntil("a commit waits", 200, () => leader.mysqld.waitingCommits > 0);
+    sim.clients.isPaused = true;
     sim.run(20);
-    for (const { mysqld } of followers) mysqld.receiver?.wire?.dropConnection();
+    for (const { mysqld } of followers) mysqld.receiver?.dumpThread?.dropConnection();
     sim.network.heal();
-    sim.runUntil("no commit is waiting", 1_500, () => leader.mysqld.waiting === 0);
+    sim.runUntil("no commit is waiting", 1_500, () => leader.mysqld.waitingCommits === 0);
     expect(leader.mysqld.volume.binlog.some(({ kind }) => kind === "nudge")).toBe(true);
-    sim.clients.paused = false;
+    sim.clients.isPaused = false;
     settleSimulation(sim);
   });
 });
@@ -346,29 +350,29 @@ describe("a machine that is short of CPU", () => {
 
   /** Suspends the leader's agent for `times` minimum election timeouts, then lets it run for one more. */
   function stall(sim: ClusterSimulation, leader: SimulatedMember, times: number): void {
-    const { electionMinMs } = sim.wantedTuning;
+    const { electionMinMs } = sim.desiredTuning;
     leader.stalledUntil = sim.clock.now + times * electionMinMs;
     sim.run((times + 1) * electionMinMs);
   }
 
   test("late heartbeats extend the followers' timeouts, so that a longer stall causes no election", () => {
     const { sim, leader } = simulateHealthyCluster();
-    sim.wantedTuning = sim.tuningFor(2_000);
+    sim.desiredTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
     for (const times of [0.6, 0.6, 0.6, 1.5, 1.5, 3]) stall(sim, leader, times);
     expect(requireWritableLeader(sim)).toBe(leader);
-    expect(sim.judge.wins).toHaveLength(1);
+    expect(sim.checker.electionWins).toHaveLength(1);
   });
 
   test("the timeout is extended immediately while a pod is down and no election could succeed without the leader", () => {
     const { sim, leader, followers } = simulateHealthyCluster();
-    sim.wantedTuning = sim.tuningFor(2_000);
+    sim.desiredTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
     followers[0]?.killPod(10_000);
     sim.run(SETTLED_MS);
     stall(sim, leader, 3);
     expect(requireWritableLeader(sim)).toBe(leader);
-    expect(sim.judge.wins).toHaveLength(1);
+    expect(sim.checker.electionWins).toHaveLength(1);
     // Once the pod is back, a failover must be as fast as usual.
     sim.run(10_000);
     leader.killPod(60_000);
@@ -381,7 +385,7 @@ describe("a machine that is short of CPU", () => {
 
   test("a leader whose heartbeats were never late gets no extended timeout", () => {
     const { sim, leader, followers } = simulateHealthyCluster();
-    sim.wantedTuning = sim.tuningFor(2_000);
+    sim.desiredTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
     for (const { name } of followers) sim.network.cutOff([leader.name, name]);
     sim.runUntil("a new leader accepts writes", 2_700, hasLeaderOtherThan(sim, leader));

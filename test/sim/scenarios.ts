@@ -16,14 +16,14 @@ const LOST = Infinity;
 
 /** Stops the clients and waits for replication to catch up. */
 function pauseWrites(sim: ClusterSimulation): void {
-  sim.clients.paused = true;
+  sim.clients.isPaused = true;
   sim.run(400);
 }
 
 /** Clears all faults and waits until the cluster has settled. */
 export function healAndSettleSimulation(sim: ClusterSimulation): void {
-  sim.carry = sim.began = undefined;
-  sim.clients.paused = false;
+  sim.chooseMessageDelay = sim.onActionStarted = undefined;
+  sim.clients.isPaused = false;
   healSimulatedFaults(sim);
   settleSimulation(sim);
 }
@@ -38,14 +38,14 @@ const isGrant = (message: RaftMessage): boolean => message.type === "voteReply" 
 export const commitDuringVoteScenario: SimulationScenario = (options) => {
   const { sim, leader } = simulateHealthyCluster(options);
   pauseWrites(sim);
-  sim.network.delayMs = 0.4;
+  sim.network.maxDelayMs = 0.4;
   sim.clocksJumped = true; // A frozen machine cannot measure the pause, so no lease can prevent stale reads.
   leader.frozenUntil = leader.stalledUntil = leader.mysqld.stoppedUntil = sim.clock.now + 10_000;
-  sim.began = (member, verb) => {
+  sim.onActionStarted = (member, verb) => {
     if (verb !== "stopReceiver" || member === leader || member.agent?.state.role.role === "candidate") return;
     leader.stalledUntil = sim.clock.now + 5;
     leader.frozenUntil = leader.mysqld.stoppedUntil = 0;
-    sim.clock.after(0.01, () => sim.clients.write(leader, () => undefined));
+    sim.clock.runAfter(0.01, () => sim.clients.write(leader, () => undefined));
   };
   sim.run(4_000);
   healAndSettleSimulation(sim);
@@ -55,10 +55,10 @@ export const commitDuringVoteScenario: SimulationScenario = (options) => {
 export const failoverWithBacklogScenario: SimulationScenario = (options) => {
   const { sim, leader, followers } = simulateHealthyCluster(options);
   pauseWrites(sim);
-  for (const { mysqld } of followers) mysqld.applier = false;
-  const { ok } = sim.clients;
+  for (const { mysqld } of followers) mysqld.isApplierRunning = false;
+  const { okWrites } = sim.clients;
   for (let n = 0; n < 40; n++) sim.clients.write(leader, () => undefined);
-  sim.runUntil("all commits are acknowledged", 1_000, () => sim.clients.ok >= ok + 40);
+  sim.runUntil("all commits are acknowledged", 1_000, () => sim.clients.okWrites >= okWrites + 40);
   leader.killPod(2_000);
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   healAndSettleSimulation(sim);
@@ -72,15 +72,15 @@ export const repointWithBacklogScenario: SimulationScenario = (options) => {
   const { sim, leader, f1, f2 } = simulateHealthyCluster(options);
   pauseWrites(sim);
   sim.network.block(leader.name, f2.name);
-  f1.mysqld.applier = false;
-  const { ok } = sim.clients;
+  f1.mysqld.isApplierRunning = false;
+  const { okWrites } = sim.clients;
   for (let n = 0; n < 10; n++) sim.clients.write(leader, () => undefined);
-  sim.runUntil("one replica acknowledges the commits", 1_000, () => sim.clients.ok >= ok + 10);
-  sim.began = (member, verb) => {
+  sim.runUntil("one replica acknowledges the commits", 1_000, () => sim.clients.okWrites >= okWrites + 10);
+  sim.onActionStarted = (member, verb) => {
     if (member !== f1 || verb !== "follow") return;
-    sim.began = undefined;
+    sim.onActionStarted = undefined;
     sim.network.block(leader.name, f1.name);
-    sim.clock.after(20, () => leader.killPod(4_000));
+    sim.clock.runAfter(20, () => leader.killPod(4_000));
   };
   f1.killMysqld("scenario");
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
@@ -97,9 +97,9 @@ export const switchoverAwaitsLastCommitScenario: SimulationScenario = (options) 
   const { term } = leader.durable;
   pauseWrites(sim);
   sim.network.block(leader.name, target.name);
-  const { ok } = sim.clients;
+  const { okWrites } = sim.clients;
   sim.clients.write(leader, () => undefined);
-  sim.runUntil("the other replica acknowledges the commit", 200, () => sim.clients.ok > ok);
+  sim.runUntil("the other replica acknowledges the commit", 200, () => sim.clients.okWrites > okWrites);
   sim.network.heal();
   const health =
     leader.agent?.state.role.role === "leader" &&
@@ -107,7 +107,7 @@ export const switchoverAwaitsLastCommitScenario: SimulationScenario = (options) 
   if (health) Object.assign(health, { lagMs: 1_000 });
   leader.post({ type: "transfer", to: target.name, reason: "requested" });
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
-  const { member, term: won } = sim.judge.newest;
+  const { member, term: won } = sim.checker.newestWritableTerm;
   if (member !== target.name || won !== term + 1)
     throw new Error(
       `transfer: expected ${target.name} to win term ${term + 1}, but ${member} won term ${won}`,
@@ -122,7 +122,7 @@ export const switchoverAwaitsLastCommitScenario: SimulationScenario = (options) 
 export const reelectionAfterRewindScenario: SimulationScenario = (options) => {
   const { sim, leader, followers, f1: holder } = simulateHealthyCluster({ ...options, members: 5 });
   for (const { name } of followers) if (name !== holder.name) sim.network.block(leader.name, name);
-  sim.runUntil("unacknowledged commits reach only one replica", 400, () => leader.mysqld.waiting >= 2);
+  sim.runUntil("unacknowledged commits reach only one replica", 400, () => leader.mysqld.waitingCommits >= 2);
   sim.run(20);
   leader.killMysqld("scenario");
   holder.killPod(9_000);
@@ -131,7 +131,7 @@ export const reelectionAfterRewindScenario: SimulationScenario = (options) => {
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
   sim.runUntil("the ex-primary follows", 5_000, () => leader.mysqld.receiver?.connected === true);
   sim.run(600);
-  sim.openLeader()?.post({ type: "transfer", to: leader.name, reason: "requested" });
+  sim.writableLeader()?.post({ type: "transfer", to: leader.name, reason: "requested" });
   sim.run(600);
   healAndSettleSimulation(sim);
 };
@@ -147,7 +147,7 @@ export const lateVoteRequestAfterRestartScenario: SimulationScenario = (options)
   let voter: SimulatedMember | undefined;
   let late: RaftMessage | undefined;
   let granted = false;
-  sim.carry = (message, from, to) => {
+  sim.chooseMessageDelay = (message, from, to) => {
     if (message.type === "vote" && first === undefined) first = from;
     if (from === first) {
       // Drop all of the first candidate's messages, except one request that is delivered later.
@@ -156,7 +156,7 @@ export const lateVoteRequestAfterRestartScenario: SimulationScenario = (options)
     }
     if (from === voter && isGrant(message) && !granted) {
       granted = true;
-      sim.clock.after(0, () => from.killAgent(20));
+      sim.clock.runAfter(0, () => from.killAgent(20));
     }
     return to === voter && granted ? LOST : undefined;
   };
@@ -185,7 +185,7 @@ export const agentRestartDuringElectionScenario: SimulationScenario = (options) 
   sim.run(300);
   leader.frozenUntil = leader.stalledUntil = sim.clock.now + 10_000;
   let granted = false;
-  sim.carry = (message, from, to) => {
+  sim.chooseMessageDelay = (message, from, to) => {
     if (message.type === "vote" && to === voter) voter.mysqld.stoppedUntil = sim.clock.now + 30;
     granted ||= from === voter && isGrant(message);
     return to === unaware && message.type !== "preVote" ? LOST : undefined;
@@ -208,13 +208,13 @@ export const longerLogFromOldTermScenario: SimulationScenario = (options) => {
   for (let n = 0; n < 60; n++) sim.clients.write(leader, () => undefined);
   leader.killMysqld("scenario");
   sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
-  const second = sim.openLeader();
-  const { ok } = sim.clients;
-  sim.runUntil("the second leader acknowledges commits", 1_000, () => sim.clients.ok >= ok + 3);
+  const second = sim.writableLeader();
+  const { okWrites } = sim.clients;
+  sim.runUntil("the second leader acknowledges commits", 1_000, () => sim.clients.okWrites >= okWrites + 3);
   pauseWrites(sim);
   const third = followers.find((one) => one !== second);
   // Drop the third member's own vote requests, so that only its vote for the first leader is tested.
-  sim.carry = ({ type }, from) =>
+  sim.chooseMessageDelay = ({ type }, from) =>
     from === third && (type === "vote" || type === "preVote") ? LOST : undefined;
   second?.killPod(12_000);
   sim.network.heal();
@@ -229,13 +229,13 @@ export const longerLogFromOldTermScenario: SimulationScenario = (options) => {
 export const electionWithLiveLeaderScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: candidate, f2: voter } = simulateHealthyCluster(options);
   pauseWrites(sim);
-  sim.carry = (message, from, to) => {
+  sim.chooseMessageDelay = (message, from, to) => {
     if (from === voter && isGrant(message))
       for (const { name } of [candidate, voter]) sim.network.block(name, leader.name);
     return from === leader && to === candidate ? LOST : undefined;
   };
-  sim.tryRunUntil(3_000, () => sim.judge.newest.member === candidate.name);
-  sim.clients.paused = false;
+  sim.tryRunUntil(3_000, () => sim.checker.newestWritableTerm.member === candidate.name);
+  sim.clients.isPaused = false;
   sim.run(200);
   healAndSettleSimulation(sim);
 };
@@ -247,10 +247,10 @@ export const electionWithLiveLeaderScenario: SimulationScenario = (options) => {
 export const interruptedCloneScenario: SimulationScenario = (options) => {
   const { sim, leader, f1: holder, f2: behind } = simulateHealthyCluster(options);
   sim.network.block(leader.name, behind.name);
-  const { ok } = sim.clients;
-  sim.runUntil("one replica falls behind", 1_000, () => sim.clients.ok >= ok + 3);
+  const { okWrites } = sim.clients;
+  sim.runUntil("one replica falls behind", 1_000, () => sim.clients.okWrites >= okWrites + 3);
   holder.post({ type: "rebuild" });
-  sim.runUntil("the clone has deleted the old data", 2_000, () => holder.mysqld.volume.broken);
+  sim.runUntil("the clone has deleted the old data", 2_000, () => holder.mysqld.volume.hasUnfinishedClone);
   holder.killPod(100);
   leader.killPod(6_000);
   sim.run(100); // Data in transit is lost.
@@ -265,7 +265,7 @@ export const interruptedCloneScenario: SimulationScenario = (options) => {
  */
 export const leaderTimeoutRaisedFirstScenario: SimulationScenario = (options) => {
   const { sim, leader } = simulateHealthyCluster(options);
-  sim.wantedTuning = sim.tuningFor(4_000);
+  sim.desiredTuning = sim.tuningFor(4_000);
   leader.postIntent();
   sim.run(150);
   for (const { name } of sim.members)

@@ -31,10 +31,10 @@ export interface FaultScheduleResult {
   readonly faults: readonly SimulatedFault[];
   readonly acknowledged: number;
   /** The number of acknowledged commits that an asynchronous cluster lost. */
-  readonly lost: number;
+  readonly lostCommits: number;
   readonly terms: number;
   /** The simulated time from healing until the cluster settled. */
-  readonly restMs: number;
+  readonly settleMs: number;
   readonly checks: number;
   /** The numbers of configuration changes and quorum recoveries. */
   readonly changes: number;
@@ -57,27 +57,27 @@ const SHAPES: readonly (readonly [weight: number, SimulatedClusterShape])[] = [
 function drawShape(random: SeededRandom): SimulatedClusterShape {
   let left = random.next() * SHAPES.reduce((sum, [weight]) => sum + weight, 0);
   const [, shape] = SHAPES.find(([weight]) => (left -= weight) < 0) ?? [0, { voters: 3 }];
-  const learners = random.odds(0.2) ? 1 : 0;
-  return { ...shape, learners, spares: random.odds(0.4) ? 1 + random.int(2) : 0 };
+  const learners = random.chance(0.2) ? 1 : 0;
+  return { ...shape, learners, spares: random.chance(0.4) ? 1 + random.int(2) : 0 };
 }
 
 export function runFaultSchedule(seed: number, options: Options = {}): FaultScheduleResult {
   const random = new SeededRandom(seed ^ 0x5eed);
   const shape = options.shape ?? drawShape(random);
   const sim = new ClusterSimulation({ ...options, seed, shape });
-  const isNew = seed > LAST_RECORDED_SEED;
-  sim.isWatched = isNew;
+  const includesNewKinds = seed > LAST_RECORDED_SEED;
+  sim.checksLeasesEachStep = includesNewKinds;
   // In every fourth schedule, some pods still run the supervisor of an earlier release.
   for (const [index, member] of sim.members.entries())
     member.canSuspend = seed % 4 !== 0 || (seed >> (2 + index)) % 2 === 0;
   const faults = options.faults ?? [
-    ...generateSimulatedFaults(random, sim.names.length, { spanMs: SPAN_MS, isNew }),
-    ...(isNew ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), sim.names.length) : []),
+    ...generateSimulatedFaults(random, sim.memberNames.length, { spanMs: SPAN_MS, includesNewKinds }),
+    ...(includesNewKinds ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), sim.memberNames.length) : []),
   ];
-  let restMs = 0;
+  let settleMs = 0;
   let failure: string | undefined;
   try {
-    restMs = runFaults(sim, faults);
+    settleMs = runFaults(sim, faults);
   } catch (error) {
     failure =
       error instanceof Error
@@ -87,18 +87,18 @@ export function runFaultSchedule(seed: number, options: Options = {}): FaultSche
         : String(error);
     if (error instanceof TypeError || error instanceof RangeError) failure += `\n${error.stack}`;
   }
-  const { judge } = sim;
+  const { checker } = sim;
   return {
     seed,
     failure,
     faults,
-    acknowledged: judge.acknowledged.length,
-    lost: judge.lost,
-    terms: judge.wins.length,
-    restMs,
-    checks: judge.checks,
-    changes: judge.changes,
-    recoveries: judge.recoveries,
+    acknowledged: checker.acknowledgedCommits.length,
+    lostCommits: checker.lostCommits,
+    terms: checker.electionWins.length,
+    settleMs,
+    checks: checker.checkCount,
+    changes: checker.configChanges,
+    recoveries: checker.quorumRecoveries,
   };
 }
 
@@ -106,8 +106,8 @@ export function runFaultSchedule(seed: number, options: Options = {}): FaultSche
  * A quarter of the schedules get a second round, because a healed cluster must be as resilient as a new one.
  */
 function drawSecondRound(random: SeededRandom, members: number): SimulatedFault[] {
-  return random.odds(0.25)
-    ? generateSimulatedFaults(random, members, { spanMs: SPAN_MS, isNew: true }).map((fault) => ({
+  return random.chance(0.25)
+    ? generateSimulatedFaults(random, members, { spanMs: SPAN_MS, includesNewKinds: true }).map((fault) => ({
         ...fault,
         round: 1,
       }))
@@ -116,7 +116,11 @@ function drawSecondRound(random: SeededRandom, members: number): SimulatedFault[
 
 /** Runs all rounds, and returns the longest settling time in simulated milliseconds. */
 function runFaults(sim: ClusterSimulation, faults: readonly SimulatedFault[]): number {
-  sim.runUntil("the first primary accepts writes", FIRST_PRIMARY_MS, () => sim.openLeader() !== undefined);
+  sim.runUntil(
+    "the first primary accepts writes",
+    FIRST_PRIMARY_MS,
+    () => sim.writableLeader() !== undefined,
+  );
   const rounds = 1 + Math.max(0, ...faults.map(({ round = 0 }) => round));
   const settleTimes = Array.from({ length: rounds }, (_, now) =>
     runRound(
@@ -129,9 +133,9 @@ function runFaults(sim: ClusterSimulation, faults: readonly SimulatedFault[]): n
 
 /** Runs one round of faults and waits for the cluster to settle. */
 function runRound(sim: ClusterSimulation, faults: readonly SimulatedFault[]): number {
-  sim.clients.paused = false;
+  sim.clients.isPaused = false;
   const start = sim.clock.now;
-  for (const fault of faults) sim.clock.at(start + fault.at, () => injectSimulatedFault(sim, fault));
+  for (const fault of faults) sim.clock.runAt(start + fault.startMs, () => injectSimulatedFault(sim, fault));
   sim.runTo(start + SPAN_MS + 600);
   healSimulatedFaults(sim);
   return settleSimulation(sim);
@@ -143,31 +147,31 @@ function runRound(sim: ClusterSimulation, faults: readonly SimulatedFault[]): nu
  */
 export function settleSimulation(sim: ClusterSimulation): number {
   const from = sim.clock.now;
-  const { ok } = sim.clients;
-  const serves = (): boolean => sim.clients.ok > ok && sim.whyUnsettled() === undefined;
+  const { okWrites } = sim.clients;
+  const serves = (): boolean => sim.clients.okWrites > okWrites && sim.unsettledReason() === undefined;
   if (!sim.tryRunUntil(SETTLE_TIMEOUT_MS, serves))
     throw new Error(
-      `liveness: ${sim.whyUnsettled() ?? "no write is acknowledged"} ${SETTLE_TIMEOUT_MS} ms after healing`,
+      `liveness: ${sim.unsettledReason() ?? "no write is acknowledged"} ${SETTLE_TIMEOUT_MS} ms after healing`,
     );
   const restMs = sim.clock.now - from;
-  sim.clients.paused = true;
+  sim.clients.isPaused = true;
   const equal = (): boolean => {
-    const leader = sim.openLeader();
+    const leader = sim.writableLeader();
     return (
       leader !== undefined &&
       dataMembers(sim).every(
         ({ mysqld }) =>
-          mysqld.waiting === 0 &&
+          mysqld.waitingCommits === 0 &&
           mysqld.received.size === leader.mysqld.received.size &&
-          mysqld.volume.relay.length === 0,
+          mysqld.volume.relayLog.length === 0,
       )
     );
   };
   sim.tryRunUntil(6_000, equal);
-  const leader = sim.openLeader();
+  const leader = sim.writableLeader();
   if (leader === undefined)
     throw new Error(`liveness: the primary was lost after the cluster had settled (${sim.describe()})`);
-  sim.judge.checkSettledCluster(
+  sim.checker.checkSettledCluster(
     dataMembers(sim).map(({ name }) => name),
     leader.name,
   );
@@ -176,7 +180,7 @@ export function settleSimulation(sim: ClusterSimulation): number {
 
 /** Lists the desired members other than the witness. */
 const dataMembers = (sim: ClusterSimulation): SimulatedMember[] =>
-  sim.desiredMembers.filter(({ dataless }) => !dataless);
+  sim.desiredMembers.filter(({ isWitness }) => !isWitness);
 
 /** Removes the faults that are not needed to reproduce the failure, which is identified by its prefix. */
 export function shrinkFailingSchedule(

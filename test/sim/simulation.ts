@@ -37,7 +37,7 @@ export interface ClusterSimulationOptions {
   readonly core?: RaftCore;
   readonly bugs?: ReadonlySet<InjectedBugName>;
   /** Lets a mutant change the agents' timing. */
-  readonly retune?: (tuning: ElectionTuning) => ElectionTuning;
+  readonly adjustTuning?: (tuning: ElectionTuning) => ElectionTuning;
   /** Receives a line per event. The simulation is faster without it. */
   readonly log?: (line: string) => void;
   /** Requires commits to be stored in two zones. */
@@ -45,7 +45,7 @@ export interface ClusterSimulationOptions {
   /** Selects asynchronous replication. */
   readonly lossy?: { readonly waitMs: number };
   /** The average pause between a writer's attempts. */
-  readonly writeEveryMs?: number;
+  readonly writeIntervalMs?: number;
 }
 
 /** More steps than this indicate an infinite loop. */
@@ -60,42 +60,42 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   /** The timing that an agent uses until it receives an intent. */
   readonly tuning: ElectionTuning;
   /** The timing in the cluster's current spec. */
-  wantedTuning: ElectionTuning;
+  desiredTuning: ElectionTuning;
   readonly tuningFor: (electionTimeoutMs: number) => ElectionTuning;
   readonly controller: SimulatedController;
-  readonly names: readonly string[];
+  readonly memberNames: readonly string[];
   readonly members: readonly SimulatedMember[];
-  readonly judge: InvariantChecker;
+  readonly checker: InvariantChecker;
   readonly clients: SimulatedClients;
   readonly trace: ((line: string) => void) | undefined;
   /** The primary's EndpointSlice. `version` is its resourceVersion. */
-  slice = { member: "", term: 0, version: 0, clusterId: "" };
+  endpointSlice = { member: "", term: 0, version: 0, clusterId: "" };
   apiDownUntil = 0;
   /** The user-visible events. */
   readonly events: { readonly member: string; readonly at: number; readonly event: raft.RaftAnnouncement }[] =
     [];
   ticks = 0;
   /** Counts wiped volumes, power losses and quorum recoveries. */
-  losses = 0;
+  dataLossCount = 0;
   /** After a clock jump, leases (I7) are no longer checked. All other invariants must still hold. */
   clocksJumped = false;
   /** Leases are checked after every step, not only when a client writes. */
-  isWatched = true;
+  checksLeasesEachStep = true;
   /** The simulated administrator (faults.ts) has been started. */
-  hasOperator = false;
+  hasAdministrator = false;
   /**
    * Transactions without a durability guarantee: errant writes, and commits on a primary that lost semi-sync.
    */
-  readonly foreign: SimulatedTransaction[] = [];
+  readonly nonDurableTransactions: SimulatedTransaction[] = [];
   /**
    * Lets a scenario set a message's delay in milliseconds. Infinity drops it, and undefined defers to the
    * network.
    */
-  carry:
+  chooseMessageDelay:
     | ((message: RaftMessage, from: SimulatedMember, to: SimulatedMember) => number | undefined)
     | undefined;
   /** Lets a scenario observe the start of each mysqld action. */
-  began: ((member: SimulatedMember, verb: raft.MysqldActionName) => void) | undefined;
+  onActionStarted: ((member: SimulatedMember, verb: raft.MysqldActionName) => void) | undefined;
 
   constructor(options: ClusterSimulationOptions) {
     const { seed, members = 3, log } = options;
@@ -105,20 +105,20 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     this.core = options.core ?? raft;
     this.bugs = options.bugs ?? new Set();
     const heartbeatMs = Math.round(this.random.between(100, 150));
-    const { retune = (same: ElectionTuning): ElectionTuning => same } = options;
+    const { adjustTuning = (same: ElectionTuning): ElectionTuning => same } = options;
     this.tuningFor = (electionTimeoutMs) =>
-      retune(
+      adjustTuning(
         raft.computeElectionTuning({ heartbeatMs, electionTimeoutMs: Math.round(electionTimeoutMs) }, true),
       );
-    this.tuning = this.wantedTuning = this.tuningFor(this.random.between(800, 1200));
+    this.tuning = this.desiredTuning = this.tuningFor(this.random.between(800, 1200));
     this.controller = new SimulatedController(this, shape, this.random.uuid());
     this.controller.zones = options.zones;
     this.controller.lossy = options.lossy;
     const witness = shape.witness === true || (shape.spares ?? 0) > 0;
-    this.names = [...listDataMemberNames(shape), ...(witness ? [SIMULATED_WITNESS_NAME] : [])];
+    this.memberNames = [...listDataMemberNames(shape), ...(witness ? [SIMULATED_WITNESS_NAME] : [])];
     this.trace =
       log === undefined ? undefined : (line) => log(`${this.clock.now.toFixed(1).padStart(9)} ${line}`);
-    this.judge = new InvariantChecker({
+    this.checker = new InvariantChecker({
       now: () => this.clock.now,
       mysqld: (name) => this.member(name).mysqld,
       durable: (name) => this.member(name).durable,
@@ -126,27 +126,29 @@ export class ClusterSimulation implements SimulatedReplicationHost {
       clusterId: () => this.controller.clusterId,
       findMembersById: (ids) => this.members.filter(({ memberId }) => ids.includes(memberId)),
       clocksJumped: () => this.clocksJumped,
-      intact: () => this.losses === 0,
+      isDataIntact: () => this.dataLossCount === 0,
       getGuaranteedZones: (name) => this.getGuaranteedZones(this.member(name)),
       isReportedDiscarded: (tx) => this.events.some(({ event }) => eventReportsDiscarded(event, tx)),
       fenceMs: 100,
     });
-    this.members = this.names.map((name) => new SimulatedMember(name, this, name === SIMULATED_WITNESS_NAME));
-    for (const member of this.members) this.byName.set(member.name, member);
-    this.clients = new SimulatedClients(this, options.writeEveryMs ?? 70);
+    this.members = this.memberNames.map(
+      (name) => new SimulatedMember(name, this, name === SIMULATED_WITNESS_NAME),
+    );
+    for (const member of this.members) this.membersByName.set(member.name, member);
+    this.clients = new SimulatedClients(this, options.writeIntervalMs ?? 70);
     for (const member of this.members) {
-      if (this.controller.findDesiredMember(member.name) === undefined) member.parked = true;
-      this.clock.after(this.random.between(0, 200), () => member.startPod());
-      this.every(400, () => member.observe());
-      this.every(1_000, () => member.postIntent());
+      if (this.controller.findDesiredMember(member.name) === undefined) member.isPodAbsent = true;
+      this.clock.runAfter(this.random.between(0, 200), () => member.startPod());
+      this.runEvery(400, () => member.postObservation());
+      this.runEvery(1_000, () => member.postIntent());
     }
-    this.every(300, () => this.controller.reconcile());
+    this.runEvery(300, () => this.controller.reconcile());
   }
 
-  private readonly byName = new Map<string, SimulatedMember>();
+  private readonly membersByName = new Map<string, SimulatedMember>();
 
   member(name: string): SimulatedMember {
-    const found = this.byName.get(name);
+    const found = this.membersByName.get(name);
     if (found === undefined) throw new Error(`no member ${name}`);
     return found;
   }
@@ -167,20 +169,21 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     return this.members.some(({ agent }) => {
       const role = agent?.state.role;
       return (
-        role?.role === "leader" && (role.change !== undefined || role.acks !== agent?.state.durable.config?.k)
+        role?.role === "leader" &&
+        (role.change !== undefined || role.requiredAcks !== agent?.state.durable.config?.k)
       );
     });
   }
 
   /** Returns true if a writable leader has recently received a reply from every voter. */
   areAllVotersResponsive(): boolean {
-    const leader = this.openLeader();
+    const leader = this.writableLeader();
     const role = leader?.agent?.state.role;
     if (leader?.agent === undefined || role?.role !== "leader") return false;
     const { localNow } = leader.agent;
     const others = leader.durable.config?.voters.filter((id) => id !== leader.memberId) ?? [];
     return others.every(
-      (id) => localNow - (role.peers[id]?.answeredAt ?? -Infinity) < 2 * this.tuning.heartbeatMs,
+      (id) => localNow - (role.peers[id]?.lastReplyAt ?? -Infinity) < 2 * this.tuning.heartbeatMs,
     );
   }
 
@@ -194,12 +197,12 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     return durable.config?.voters.includes(memberId) ?? false;
   }
 
-  private every(ms: number, run: () => void): void {
+  private runEvery(ms: number, run: () => void): void {
     const again = (): void => {
       run();
-      this.clock.after(ms, again);
+      this.clock.runAfter(ms, again);
     };
-    this.clock.after(this.random.between(0, ms), again);
+    this.clock.runAfter(this.random.between(0, ms), again);
   }
 
   // ------------------------------------------------------------ running
@@ -213,18 +216,18 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   }
 
   /** Throws if the condition does not hold within `limitMs` of simulated time. */
-  runUntil(what: string, limitMs: number, holds: () => boolean): void {
-    if (!this.tryRunUntil(limitMs, holds))
+  runUntil(what: string, limitMs: number, condition: () => boolean): void {
+    if (!this.tryRunUntil(limitMs, condition))
       throw new Error(`condition not met within ${limitMs} simulated ms: ${what}`);
   }
 
-  tryRunUntil(limitMs: number, holds: () => boolean): boolean {
+  tryRunUntil(limitMs: number, condition: () => boolean): boolean {
     const limit = this.clock.now + limitMs;
     while (this.clock.now < limit) {
-      if (holds()) return true;
+      if (condition()) return true;
       this.runTo(Math.min(limit, this.clock.now + 25));
     }
-    return holds();
+    return condition();
   }
 
   private countTick(): void {
@@ -237,7 +240,7 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   // ------------------------------------------------------------ environment of mysqld
 
   findMysqld(name: string): SimulatedMysqld | undefined {
-    return this.byName.get(name)?.mysqld;
+    return this.membersByName.get(name)?.mysqld;
   }
 
   getMemberId(instance: string): string {
@@ -245,11 +248,11 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   }
 
   beforeAck(source: string, memberId: string, upTo: number): void {
-    this.judge.checkReplicaAcknowledgement(source, memberId, upTo);
+    this.checker.checkReplicaAcknowledgement(source, memberId, upTo);
   }
 
   beforeReceive(replica: string, term: number): void {
-    this.judge.checkRelayLogWrite(replica, term);
+    this.checker.checkRelayLogWrite(replica, term);
   }
 
   wakeApplier(replica: string): void {
@@ -261,10 +264,10 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   send(from: string, to: string, message: RaftMessage): void {
     const dot = to.indexOf(".");
     const name = dot < 0 ? to : to.slice(0, dot);
-    const target = this.byName.get(name);
-    this.judge.checkSentMessage(from, message, to);
+    const target = this.membersByName.get(name);
+    this.checker.checkSentMessage(from, message, to);
     if (target === undefined) return;
-    const override = this.carry?.(message, this.member(from), target);
+    const override = this.chooseMessageDelay?.(message, this.member(from), target);
     const delays =
       override === undefined
         ? this.network.drawDeliveryDelays(from, name)
@@ -272,13 +275,13 @@ export class ClusterSimulation implements SimulatedReplicationHost {
           ? [override]
           : [];
     for (const delay of delays)
-      this.clock.after(delay, () => this.network.canReach(from, name) && target.receive(message));
+      this.clock.runAfter(delay, () => this.network.canReach(from, name) && target.receive(message));
   }
 
   /** The kernel completes the handshake even if the agent is stalled. */
   handshake(from: string, to: string): { readonly isListening: boolean; readonly ms: number } | undefined {
     const { network } = this;
-    const target = this.byName.get(to);
+    const target = this.membersByName.get(to);
     const [there] = network.drawDeliveryDelays(from, to);
     const [back] = network.drawDeliveryDelays(to, from);
     if (target?.podUp !== true || there === undefined || back === undefined) return undefined;
@@ -286,19 +289,19 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   }
 
   /** Updates the slice with optimistic concurrency, unless it already has a higher term. */
-  publish(member: string, term: number, as = this.member(member).durable): void {
+  publishPrimary(member: string, term: number, as = this.member(member).durable): void {
     const { random, clock } = this;
-    clock.after(random.between(1, 40), () => {
-      if (clock.now < this.apiDownUntil) return this.publish(member, term, as);
-      const { version } = this.slice;
+    clock.runAfter(random.between(1, 40), () => {
+      if (clock.now < this.apiDownUntil) return this.publishPrimary(member, term, as);
+      const { version } = this.endpointSlice;
       const { clusterId, former } = as;
       // Only a cluster that was recovered from the slice's cluster may overwrite it.
-      const other = this.slice.clusterId !== "" && this.slice.clusterId !== clusterId;
-      if (other ? !former.includes(this.slice.clusterId) : this.slice.term > term) return;
-      clock.after(random.between(1, 60), () => {
-        if (clock.now < this.apiDownUntil || this.slice.version !== version)
-          return this.publish(member, term, as);
-        this.slice = { member, term, version: version + 1, clusterId };
+      const other = this.endpointSlice.clusterId !== "" && this.endpointSlice.clusterId !== clusterId;
+      if (other ? !former.includes(this.endpointSlice.clusterId) : this.endpointSlice.term > term) return;
+      clock.runAfter(random.between(1, 60), () => {
+        if (clock.now < this.apiDownUntil || this.endpointSlice.version !== version)
+          return this.publishPrimary(member, term, as);
+        this.endpointSlice = { member, term, version: version + 1, clusterId };
         this.trace?.(`api: the primary is ${member}, term ${term}`);
       });
     });
@@ -307,7 +310,7 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   // ------------------------------------------------------------ inspection
 
   /** Returns the leader that accepts writes, if there is exactly one. */
-  openLeader(): SimulatedMember | undefined {
+  writableLeader(): SimulatedMember | undefined {
     const open = this.members.filter(({ agent, mysqld, durable }) => {
       const role = agent?.state.role;
       const ours = durable.clusterId === this.controller.clusterId;
@@ -324,17 +327,18 @@ export class ClusterSimulation implements SimulatedReplicationHost {
 
   /** Checks I7 for every member that would accept a client, even if no client connects. */
   assertLeases(): void {
-    if (!this.isWatched) return;
+    if (!this.checksLeasesEachStep) return;
     for (const { name, mysqld } of this.members)
-      if (mysqld.openForWrites && mysqld.stoppedUntil <= this.clock.now) this.judge.checkServingPrimary(name);
+      if (mysqld.openForWrites && mysqld.stoppedUntil <= this.clock.now)
+        this.checker.checkServingPrimary(name);
   }
 
   /**
    * Returns undefined if all members replicate from a writable leader and no change is pending, or else the
    * reason.
    */
-  whyUnsettled(): string | undefined {
-    const leader = this.openLeader();
+  unsettledReason(): string | undefined {
+    const leader = this.writableLeader();
     if (leader === undefined) return `no writable primary (${this.describe()})`;
     const term = leader.durable.term;
     const mismatch = this.findConfigMismatch(leader);
@@ -343,7 +347,9 @@ export class ClusterSimulation implements SimulatedReplicationHost {
       const behind = this.findReplicationProblem(member, leader, term);
       if (behind !== undefined) return behind;
     }
-    return this.slice.member === leader.name ? undefined : `the EndpointSlice points to ${this.slice.member}`;
+    return this.endpointSlice.member === leader.name
+      ? undefined
+      : `the EndpointSlice points to ${this.endpointSlice.member}`;
   }
 
   private findReplicationProblem(
@@ -351,10 +357,14 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     leader: SimulatedMember,
     term: number,
   ): string | undefined {
-    if (member === leader || member.dataless) return undefined;
+    if (member === leader || member.isWitness) return undefined;
     const { mysqld, durable } = member;
     if (durable.quarantined !== "") return `${member.name} is quarantined: ${durable.quarantined}`;
-    if (this.foreign.some((tx) => mysqld.received.holds(tx) && !leader.mysqld.received.holds(tx)))
+    if (
+      this.nonDurableTransactions.some(
+        (tx) => mysqld.received.hasTransaction(tx) && !leader.mysqld.received.hasTransaction(tx),
+      )
+    )
       return `the errant transaction on ${member.name} has not been detected`;
     if (durable.term !== term)
       return `${member.name} is in term ${durable.term}, not ${term} (${this.describe()})`;
@@ -370,7 +380,8 @@ export class ClusterSimulation implements SimulatedReplicationHost {
 
   private shouldAcknowledge(leader: SimulatedMember, member: SimulatedMember): boolean {
     const role = leader.agent?.state.role;
-    const isSilent = role?.role === "leader" && role.silence?.members.includes(member.memberId) === true;
+    const isSilent =
+      role?.role === "leader" && role.ackRestriction?.members.includes(member.memberId) === true;
     return this.inConfiguration(leader, member) && !isSilent;
   }
 
@@ -384,8 +395,8 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     if (absent !== undefined) return `${absent.name} should be a voter but is not`;
     if (config === undefined || config.voters.length !== wanted.length)
       return `there are too many voters: ${config?.voters.join(", ")}`;
-    if (mysqld.k !== config.k || mysqld.semisync !== config.k > 0)
-      return `k is ${mysqld.k}, but the configuration requires ${config.k}`;
+    if (mysqld.requiredAcks !== config.k || mysqld.semisync !== config.k > 0)
+      return `k is ${mysqld.requiredAcks}, but the configuration requires ${config.k}`;
     const role = agent?.state.role;
     return role?.role === "leader" && role.change !== undefined
       ? "a membership change is in progress"
@@ -395,7 +406,7 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   describe(): string {
     const one = ({ name, agent, mysqld, durable }: SimulatedMember): string => {
       const role = agent === undefined ? "dead" : `${describeRaftPhase(agent.state)}/${agent.state.mysqld}`;
-      return `${name} ${role} t${durable.term} mysqld ${mysqld.up ? "up" : "down"} ${mysqld.waiting}w${mysqld.volume.relay.length}r`;
+      return `${name} ${role} t${durable.term} mysqld ${mysqld.isUp ? "up" : "down"} ${mysqld.waitingCommits}w${mysqld.volume.relayLog.length}r`;
     };
     return this.members.map(one).join("; ");
   }
@@ -452,7 +463,7 @@ function formatAction(action: RaftAction): string {
     const { term, vote, tail, uncut, abstain, cloning, quarantined } = action.durable;
     return `persist ${JSON.stringify({ term, vote, tail, uncut, abstain, cloning, quarantined }, abbreviate)}`;
   }
-  if (action.do === "verb") return `VERB ${JSON.stringify(action.verb, abbreviate)}`;
+  if (action.do === "mysqld") return `VERB ${JSON.stringify(action.mysqldAction, abbreviate)}`;
   if (action.do === "send") return `send ${action.to} ${JSON.stringify(action.message, abbreviate)}`;
   return JSON.stringify(action, abbreviate);
 }

@@ -20,7 +20,7 @@ export interface SimulationTotals {
   recoveries: number;
   faults: Partial<Record<SimulatedFaultKind, number>>;
   /** A histogram of settling times, in 25 ms buckets. */
-  rests: Record<number, number>;
+  settleHistogram: Record<number, number>;
   failures: SimulationFailure[];
 }
 
@@ -32,7 +32,7 @@ export const createSimulationTotals = (): SimulationTotals => ({
   changes: 0,
   recoveries: 0,
   faults: {},
-  rests: {},
+  settleHistogram: {},
   failures: [],
 });
 
@@ -41,8 +41,8 @@ export function addScheduleResult(tally: SimulationTotals, verdict: FaultSchedul
   for (const key of ["acknowledged", "terms", "checks", "changes", "recoveries"] as const)
     tally[key] += verdict[key];
   for (const { kind } of verdict.faults) tally.faults[kind] = (tally.faults[kind] ?? 0) + 1;
-  const bucket = Math.round(verdict.restMs / BUCKET_MS);
-  tally.rests[bucket] = (tally.rests[bucket] ?? 0) + 1;
+  const bucket = Math.round(verdict.settleMs / BUCKET_MS);
+  tally.settleHistogram[bucket] = (tally.settleHistogram[bucket] ?? 0) + 1;
   if (verdict.failure !== undefined) tally.failures.push({ seed: verdict.seed, failure: verdict.failure });
 }
 
@@ -51,8 +51,8 @@ export function mergeSimulationTotals(to: SimulationTotals, more: SimulationTota
     to[key] += more[key];
   for (const [kind, count] of Object.entries(more.faults) as [SimulatedFaultKind, number][])
     to.faults[kind] = (to.faults[kind] ?? 0) + count;
-  for (const [bucket, count] of Object.entries(more.rests))
-    to.rests[Number(bucket)] = (to.rests[Number(bucket)] ?? 0) + count;
+  for (const [bucket, count] of Object.entries(more.settleHistogram))
+    to.settleHistogram[Number(bucket)] = (to.settleHistogram[Number(bucket)] ?? 0) + count;
   to.failures.push(...more.failures);
 }
 
@@ -82,12 +82,12 @@ function groupSeedsByKind(failures: readonly SimulationFailure[]): Map<string, n
   return kinds;
 }
 
-function computeSettleQuantile({ rests, schedules }: SimulationTotals, quantile: number): number {
+function computeSettleQuantile({ settleHistogram, schedules }: SimulationTotals, quantile: number): number {
   let left = Math.ceil(schedules * quantile);
-  const buckets = Object.keys(rests)
+  const buckets = Object.keys(settleHistogram)
     .map(Number)
     .sort((a, b) => a - b);
-  return BUCKET_MS * (buckets.find((bucket) => (left -= rests[bucket] ?? 0) <= 0) ?? 0);
+  return BUCKET_MS * (buckets.find((bucket) => (left -= settleHistogram[bucket] ?? 0) <= 0) ?? 0);
 }
 
 const formatNumber = (count: number): string => count.toLocaleString("en-US");

@@ -21,5 +21,5 @@ export interface SimulationGroundTruth {
   /** Returns true if an event has reported the transaction as discarded. */
   isReportedDiscarded(tx: SimulatedTransaction): boolean;
   /** Returns true if no data has been lost to a wiped volume, a power loss or a quorum recovery. */
-  intact(): boolean;
+  isDataIntact(): boolean;
 }

@@ -19,12 +19,12 @@ export interface ParallelSimulationOptions extends SeedRange {
    * No batch starts after this time (epoch milliseconds), which may change during the run. Running batches
    * finish.
    */
-  readonly stop: { readonly at: number };
+  readonly deadline: { readonly at: number };
   /** The fraction of a core that each process may use, which may change during the run. Defaults to 1. */
-  readonly duty?: { readonly share: number };
+  readonly dutyCycle?: { readonly share: number };
   readonly reportFailure: (line: string) => void;
   /** Called with the progress. */
-  readonly progress?: (line: string) => void;
+  readonly onProgress?: (line: string) => void;
 }
 
 export interface SimulationRunResult {
@@ -36,10 +36,10 @@ export async function runSchedulesInParallel({
   from,
   count,
   workers,
-  stop,
-  duty,
-  reportFailure: say,
-  progress,
+  deadline,
+  dutyCycle,
+  reportFailure,
+  onProgress,
 }: ParallelSimulationOptions): Promise<SimulationRunResult> {
   const script = join(ROOT, "out", "sim", "worker.cjs");
   buildSync({ entryPoints: [join(__dirname, "worker.ts")], bundle: true, platform: "node", outfile: script });
@@ -48,20 +48,20 @@ export async function runSchedulesInParallel({
   const seconds = (): number => (Date.now() - started) / 1000;
   let next = from;
   const take = (): SeedRange | undefined => {
-    if (next >= from + count || tally.failures.length >= MAX_FAILURES || Date.now() >= stop.at)
+    if (next >= from + count || tally.failures.length >= MAX_FAILURES || Date.now() >= deadline.at)
       return undefined;
     const range = { from: next, count: Math.min(SEEDS_PER_BATCH, from + count - next) };
     next += range.count;
     return range;
   };
   const done = (part: SimulationTotals): void => {
-    for (const { seed, failure } of part.failures) say(`seed ${seed}: ${failure}`);
+    for (const { seed, failure } of part.failures) reportFailure(`seed ${seed}: ${failure}`);
     mergeSimulationTotals(tally, part);
   };
   const progressTimer = setInterval(() => {
     const { schedules, acknowledged, failures } = tally;
     const rate = (schedules / seconds()).toFixed(0);
-    progress?.(
+    onProgress?.(
       `${schedules} of ${count} schedules, ${rate} per second, ${acknowledged} commits, ${failures.length} failed`,
     );
   }, PROGRESS_MS);
@@ -69,7 +69,7 @@ export async function runSchedulesInParallel({
     fork(script, [], { execPath: POD_NODEJS_BINARY, execArgv: [] }),
   );
   const sendCpuShare = (): void =>
-    processes.forEach((child) => duty !== undefined && child.connected && child.send(duty.share));
+    processes.forEach((child) => dutyCycle !== undefined && child.connected && child.send(dutyCycle.share));
   const cpuShareTimer = setInterval(sendCpuShare, DUTY_MS);
   try {
     sendCpuShare();

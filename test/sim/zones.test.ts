@@ -43,15 +43,15 @@ function startTwoZoneCluster(rule: ZoneDurabilityPolicy["rule"], seed: number) {
   if (leader.name === "m-2") {
     leader.post({ type: "transfer", to: "m-0", reason: "requested" });
     sim.runUntil("a new leader accepts writes", 5_000, hasLeaderOtherThan(sim, leader));
-    sim.runUntil("the cluster has settled", 5_000, () => sim.whyUnsettled() === undefined);
+    sim.runUntil("the cluster has settled", 5_000, () => sim.unsettledReason() === undefined);
   }
   return { sim, here: [sim.member("m-0"), sim.member("m-1")], elsewhere: sim.member("m-2") };
 }
 
 const countCommitsDuring = (sim: ClusterSimulation, ms: number): number => {
-  const { ok } = sim.clients;
+  const { okWrites } = sim.clients;
   sim.run(ms);
-  return sim.clients.ok - ok;
+  return sim.clients.okWrites - okWrites;
 };
 
 const kill = (members: readonly SimulatedMember[], ms: number): void =>
@@ -62,19 +62,21 @@ describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) =>
     const { sim, here, elsewhere } = startTwoZoneCluster("required", seed);
     kill(here, 60_000);
     sim.run(50);
-    const lost = sim.judge.acknowledged.filter(({ tx }) => !elsewhere.mysqld.received.holds(tx));
+    const lost = sim.checker.acknowledgedCommits.filter(
+      ({ tx }) => !elsewhere.mysqld.received.hasTransaction(tx),
+    );
     expect(lost).toEqual([]);
-    expect(sim.judge.acknowledged.length).toBeGreaterThan(5);
+    expect(sim.checker.acknowledgedCommits.length).toBeGreaterThan(5);
   });
 
   test("required: writes block while the other zone is down, and resume without a failover", () => {
     const { sim, elsewhere } = startTwoZoneCluster("required", seed);
-    const { term } = sim.judge.newest;
+    const { term } = sim.checker.newestWritableTerm;
     elsewhere.killPod(30_000);
     sim.run(100);
     expect(countCommitsDuring(sim, 25_000)).toBe(0);
     settleSimulation(sim);
-    expect(sim.judge.newest.term).toBe(term);
+    expect(sim.checker.newestWritableTerm.term).toBe(term);
   });
 
   test("preferred: writes resume while the other zone is down, and reach both zones again when it returns", () => {
@@ -83,10 +85,10 @@ describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) =>
     sim.run(6_000);
     expect(countCommitsDuring(sim, 5_000)).toBeGreaterThan(5);
     settleSimulation(sim);
-    sim.clients.paused = false;
+    sim.clients.isPaused = false;
     sim.runUntil("commits reach both zones again", 5_000, () => {
-      const role = sim.openLeader()?.agent?.state.role;
-      return role?.role === "leader" && role.silence?.isSuspended === false;
+      const role = sim.writableLeader()?.agent?.state.role;
+      return role?.role === "leader" && role.ackRestriction?.isSuspended === false;
     });
   });
 });

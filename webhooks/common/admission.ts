@@ -29,7 +29,7 @@ export interface AdmissionHandlers {
   /** Whether updates are mutated too, to preserve metadata that only admission may write. */
   readonly guardsMetadata: boolean;
   /** Returns the metadata that admission writes into the object. */
-  readonly defaults: (
+  readonly buildDefaults: (
     object: PorpoiseResource<string, ClusterRef>,
     request: AdmissionRequestInfo,
   ) => MetadataDefaults;
@@ -75,7 +75,7 @@ export interface AdmissionDefinition<T extends PorpoiseResource<string, ClusterR
   /** Whether deleting an object requires cleanup outside Kubernetes. */
   readonly hasFinalizer: boolean;
   /** Whether the kind is a one-off action, which records the user who requested it. */
-  readonly isAct: boolean;
+  readonly isOneOff: boolean;
   /** The rules, in the order in which their messages are shown. */
   readonly rules: readonly AdmissionRule<T, F>[];
   readonly readFacts: (
@@ -83,19 +83,19 @@ export interface AdmissionDefinition<T extends PorpoiseResource<string, ClusterR
     reader: AdmissionReader,
   ) => Promise<F>;
   /** Reviews a deletion. By default, a deletion produces no messages. */
-  readonly deletion?: (object: T, reader: AdmissionReader) => Promise<readonly ValidationProblem[]>;
+  readonly reviewDeletion?: (object: T, reader: AdmissionReader) => Promise<readonly ValidationProblem[]>;
 }
 
 export function createAdmissionHandlers<T extends PorpoiseResource<string, ClusterRef>, F>(
   kind: AdmissionDefinition<T, F>,
 ): AdmissionHandlers {
   return {
-    guardsMetadata: kind.isAct,
-    defaults: (object, request) => buildMetadataDefaults(object, request, kind),
+    guardsMetadata: kind.isOneOff,
+    buildDefaults: (object, request) => buildMetadataDefaults(object, request, kind),
     review: async (next, stored, reader) => {
-      const isCopy = (object: PorpoiseResource): boolean => kind.isAct && hasReturnedWithoutStatus(object);
+      const isCopy = (object: PorpoiseResource): boolean => kind.isOneOff && hasReturnedWithoutStatus(object);
       if (isCopy(next)) return stored ? [] : [warnRecreatedRecord(next)];
-      if (kind.isAct && !stored && (await hasRunBefore(next, reader)))
+      if (kind.isOneOff && !stored && (await hasRunBefore(next, reader)))
         return [
           createAdvice(
             [],
@@ -112,7 +112,7 @@ export function createAdmissionHandlers<T extends PorpoiseResource<string, Clust
         ...kind.rules.flatMap((rule) => rule({ ...change, facts })),
       ];
     },
-    reviewDeletion: async (object, reader) => kind.deletion?.(object as T, reader) ?? [],
+    reviewDeletion: async (object, reader) => kind.reviewDeletion?.(object as T, reader) ?? [],
   };
 }
 
@@ -146,17 +146,17 @@ export function needsSpecValidation(next: PorpoiseResource, previous: PorpoiseRe
 function buildMetadataDefaults(
   { metadata, spec }: PorpoiseResource<string, ClusterRef>,
   { user, previous }: AdmissionRequestInfo,
-  { hasFinalizer, isAct }: { readonly hasFinalizer: boolean; readonly isAct: boolean },
+  { hasFinalizer, isOneOff }: { readonly hasFinalizer: boolean; readonly isOneOff: boolean },
 ): MetadataDefaults {
   const requester = previous === undefined ? user : previous.metadata.annotations?.[ANNOTATION.requestedBy];
   const submitted = Object.entries(metadata.annotations ?? {});
   const annotations = Object.fromEntries(submitted.filter(([key]) => key !== ANNOTATION.requestedBy));
-  const requestedBy = isAct && requester !== undefined && { [ANNOTATION.requestedBy]: requester };
+  const requestedBy = isOneOff && requester !== undefined && { [ANNOTATION.requestedBy]: requester };
   const found = metadata.finalizers ?? [];
   const isNew = previous === undefined && hasFinalizer && !found.includes(CLEANUP_FINALIZER);
   return {
     finalizers: isNew ? [...found, CLEANUP_FINALIZER] : found,
     labels: previous === undefined ? { ...metadata.labels, [LABEL.cluster]: spec.cluster } : metadata.labels,
-    annotations: isAct ? { ...annotations, ...requestedBy } : metadata.annotations,
+    annotations: isOneOff ? { ...annotations, ...requestedBy } : metadata.annotations,
   };
 }

@@ -11,7 +11,7 @@ import type { LookupResult, AdmissionReader } from "./reader";
 
 export interface BackupAdmissionFacts extends ReferencedClusterFacts {
   /** The scratch StorageClass, if it would leave a disk with all the data behind after each backup. */
-  readonly retains?: string;
+  readonly retainingClass?: string;
 }
 
 /** Reads the cluster of a backup or schedule, and the reclaim policy of its scratch volumes. */
@@ -27,22 +27,25 @@ export async function readBackupFacts(
 async function readScratchFacts(
   cluster: LookupResult<ReferencedCluster>,
   reader: AdmissionReader,
-): Promise<Pick<BackupAdmissionFacts, "retains">> {
+): Promise<Pick<BackupAdmissionFacts, "retainingClass">> {
   if (!cluster) return {};
-  const named = cluster.spec?.backup?.scratch?.storageClass;
-  const data = cluster.spec?.storage?.storageClass;
+  const requestedClass = cluster.spec?.backup?.scratch?.storageClass;
+  const dataClass = cluster.spec?.storage?.storageClass;
   const classes = (await reader.list<StorageClass>("StorageClass")) ?? [];
-  const preferences = { ...(named !== undefined && { named }), ...(data !== undefined && { data }) };
-  const { retains } = selectScratchStorageClass(preferences, classes);
-  return retains === undefined ? {} : { retains };
+  const preferences = {
+    ...(requestedClass !== undefined && { requestedClass }),
+    ...(dataClass !== undefined && { dataClass }),
+  };
+  const { retainingClass } = selectScratchStorageClass(preferences, classes);
+  return retainingClass === undefined ? {} : { retainingClass };
 }
 
 export function warnRetainedScratchVolumes({
-  facts: { retains },
+  facts: { retainingClass },
 }: {
   readonly facts: BackupAdmissionFacts;
 }): ValidationProblem[] {
-  if (retains === undefined) return [];
-  const what = `StorageClass ${retains} has reclaim policy Retain, so every backup leaves its scratch volume behind`;
-  return [createAdvice([], `${what}. Set the cluster's spec.backup.scratch.storageClass.`)];
+  if (retainingClass === undefined) return [];
+  const problem = `StorageClass ${retainingClass} has reclaim policy Retain, so every backup leaves its scratch volume behind`;
+  return [createAdvice([], `${problem}. Set the cluster's spec.backup.scratch.storageClass.`)];
 }

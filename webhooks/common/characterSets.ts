@@ -14,8 +14,8 @@ export function validateCharacterSet(
   at: FieldPath,
   { charset, collation }: { readonly charset?: string; readonly collation?: string },
 ): ValidationProblem[] {
-  const reject = (field: string, what: string, got: string, remedy: string) => [
-    rejectField([...at, field], what, { got, remedy }),
+  const reject = (field: string, problem: string, got: string, remedy: string) => [
+    rejectField([...at, field], problem, { got, remedy }),
   ];
   if (charset !== undefined && !isKnownCharset(charset))
     return reject("charset", "is not a MySQL character set", charset, suggestCharset(charset));
@@ -31,6 +31,6 @@ export function validateCharacterSet(
 /** Warns if a character set or collation uses the alias utf8. An explicit utf8mb3 is assumed to be deliberate. */
 export function warnThreeByteUtf8(path: FieldPath, name = ""): ValidationProblem[] {
   if (!/^utf8(_|$)/i.test(name)) return [];
-  const what = `${name} selects ${getCollationCharset(name)}, which cannot store four-byte characters such as emoji`;
-  return [createAdvice(path, `${what}. Use utf8mb4.`)];
+  const problem = `${name} selects ${getCollationCharset(name)}, which cannot store four-byte characters such as emoji`;
+  return [createAdvice(path, `${problem}. Use utf8mb4.`)];
 }

@@ -8,9 +8,9 @@ const MIB = 1024 ** 2;
 
 export interface CloneEstimateInput {
   /** Number of members that clone the data. */
-  readonly copies: number;
+  readonly cloneCount: number;
   /** The volume size, as a Kubernetes quantity. */
-  readonly size: number | string;
+  readonly volumeSize: number | string;
   readonly status?: MySQLClusterStatus;
   /** The clone donor, which is a replica if one is ready. */
   readonly donor: CloneDonorRole;
@@ -35,15 +35,15 @@ export function estimateDataBytes(
  * the primary's disk usage is unknown.
  */
 export function formatCloneEstimate({
-  copies,
-  size,
+  cloneCount,
+  volumeSize,
   status,
   donor,
   config,
 }: CloneEstimateInput): string | undefined {
-  const bytes = copies === 0 ? undefined : estimateDataBytes(size, status);
+  const bytes = cloneCount === 0 ? undefined : estimateDataBytes(volumeSize, status);
   if (bytes === undefined) return undefined;
-  const each = copies === 1 ? "" : " each";
+  const each = cloneCount === 1 ? "" : " each";
   const speed = getCloneBandwidthMibPerS(donor, config);
   const time =
     speed > 0

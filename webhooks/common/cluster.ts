@@ -122,12 +122,12 @@ export function warnMissingBackupStore(
   const stores = cluster.spec?.backup?.stores ?? [];
   const named = store.name === undefined ? stores[0] : stores.find(({ name }) => name === store.name);
   if (named !== undefined) return [];
-  const what = store.name === undefined ? "the default backup store" : `store ${store.name}`;
-  return [warnMissingObject(store.path, `${what} of cluster ${formatClusterRef(object)}`)];
+  const description = store.name === undefined ? "the default backup store" : `store ${store.name}`;
+  return [warnMissingObject(store.path, `${description} of cluster ${formatClusterRef(object)}`)];
 }
 
 export interface RelatedResources<T> {
-  readonly found: readonly T[];
+  readonly items: readonly T[];
   /** Whether all namespaces could be read. */
   readonly isComplete: boolean;
 }
@@ -141,9 +141,9 @@ export async function listSiblingResources<T extends ResourceWithClusterRef>(
   const kind = object.kind as AdmissionReadableKind;
   const home = { name: object.spec.cluster, namespace: getClusterNamespace(object) };
   const namespaces = [object.metadata.namespace, ...(cluster ? listAllowedNamespaces(cluster) : [])];
-  const { found, isComplete } = await listResourcesForCluster<T>(kind, home, { namespaces, reader });
-  const others = found.filter(({ metadata }) => !isSameObject(metadata, object.metadata));
-  return { found: others, isComplete: isComplete && Boolean(cluster) };
+  const { items, isComplete } = await listResourcesForCluster<T>(kind, home, { namespaces, reader });
+  const others = items.filter(({ metadata }) => !isSameObject(metadata, object.metadata));
+  return { items: others, isComplete: isComplete && Boolean(cluster) };
 }
 
 /** Lists the objects that refer to a cluster, in its own namespace and in `namespaces` ("*" for all). */
@@ -152,14 +152,14 @@ export async function listResourcesForCluster<T extends ResourceWithClusterRef>(
   cluster: ObjectName,
   { namespaces, reader }: { readonly namespaces: readonly string[]; readonly reader: AdmissionReader },
 ): Promise<RelatedResources<T>> {
-  const where = namespaces.includes(NAMESPACE_WILDCARD)
+  const searchedNamespaces = namespaces.includes(NAMESPACE_WILDCARD)
     ? [undefined]
     : [...new Set([cluster.namespace, ...namespaces])];
-  const lists = await Promise.all(where.map((namespace) => reader.list<T>(kind, namespace)));
-  const found = lists
+  const lists = await Promise.all(searchedNamespaces.map((namespace) => reader.list<T>(kind, namespace)));
+  const items = lists
     .flatMap((list) => list ?? [])
     .filter((one) => one.spec.cluster === cluster.name && getClusterNamespace(one) === cluster.namespace);
-  return { found, isComplete: !lists.includes(undefined) };
+  return { items, isComplete: !lists.includes(undefined) };
 }
 
 type ObjectName = Pick<PorpoiseResource["metadata"], "name" | "namespace">;

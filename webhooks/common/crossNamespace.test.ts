@@ -33,28 +33,32 @@ const buildDenial = (path: string, got: string, instead: string): string =>
 const scope = (got: string): string =>
   buildDenial("grants[0].scope", got, "Limit the scope to application databases");
 
-const PRIVILEGED_REQUESTS: { kind?: string; spec: object; says: string }[] = [
-  { spec: preset("*.*", "admin"), says: scope("*.*") },
-  { spec: preset("*.*", "readOnly"), says: scope("*.*") },
-  { spec: grant("*.*", "PROCESS", "CREATE USER"), says: scope("*.*") },
-  { spec: preset("%.*", "readOnly"), says: scope("%.*") },
-  { spec: preset("mysql.user", "readOnly"), says: scope("mysql.user") },
-  { spec: grant("s%.*", "CREATE VIEW"), says: scope("s%.*") },
+const PRIVILEGED_REQUESTS: { kind?: string; spec: object; expectedMessage: string }[] = [
+  { spec: preset("*.*", "admin"), expectedMessage: scope("*.*") },
+  { spec: preset("*.*", "readOnly"), expectedMessage: scope("*.*") },
+  { spec: grant("*.*", "PROCESS", "CREATE USER"), expectedMessage: scope("*.*") },
+  { spec: preset("%.*", "readOnly"), expectedMessage: scope("%.*") },
+  { spec: preset("mysql.user", "readOnly"), expectedMessage: scope("mysql.user") },
+  { spec: grant("s%.*", "CREATE VIEW"), expectedMessage: scope("s%.*") },
   {
     spec: { roles: ["dba"] },
-    says: buildDenial("roles[0]", "dba", "List the role's privileges in spec.grants"),
+    expectedMessage: buildDenial("roles[0]", "dba", "List the role's privileges in spec.grants"),
   },
-  { spec: { adopt: true }, says: buildDenial("adopt", "true", "Remove it") },
-  { kind: "MySQLDatabase", spec: { adopt: true }, says: buildDenial("adopt", "true", "Remove it") },
+  { spec: { adopt: true }, expectedMessage: buildDenial("adopt", "true", "Remove it") },
+  {
+    kind: "MySQLDatabase",
+    spec: { adopt: true },
+    expectedMessage: buildDenial("adopt", "true", "Remove it"),
+  },
 ];
 
-describe.each(PRIVILEGED_REQUESTS)("$says", ({ kind = "MySQLUser", spec, says }) => {
+describe.each(PRIVILEGED_REQUESTS)("$says", ({ kind = "MySQLUser", spec, expectedMessage }) => {
   const next = buildTenantResource(kind, spec);
   const review = (reader = admitted, object = next, previous?: PorpoiseResource) =>
     getAdmissionMessages(selectHandlers(kind), object, { reader, ...(previous && { previous }) });
 
   test("is rejected except in a trusted namespace or the cluster's own", async () => {
-    expect(await review()).toEqual([says]);
+    expect(await review()).toEqual([expectedMessage]);
     expect(await review(trusted)).toEqual([]);
     const home = buildSampleResource({
       kind,
@@ -74,14 +78,14 @@ describe.each(PRIVILEGED_REQUESTS)("$says", ({ kind = "MySQLUser", spec, says })
       status,
     });
     expect(await review(admitted, stored)).toEqual([]);
-    expect(await review(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([says]);
+    expect(await review(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([expectedMessage]);
   });
 
   test("is accepted only on creation while the cluster is unknown, leaving the decision to the controller", async () => {
     for (const reader of [unavailableReader, createFakeReader()]) {
       const problems = await getAdmissionMessages(selectHandlers(kind), next, { reader });
       expect(problems.filter((line) => !line.startsWith("advice: "))).toEqual([]);
-      expect(await review(reader, next, buildTenantResource(kind, {}))).toContain(says);
+      expect(await review(reader, next, buildTenantResource(kind, {}))).toContain(expectedMessage);
     }
   });
 });
@@ -123,14 +127,14 @@ test.each(["MySQLUser", "MySQLDatabase"])(
       metadata: { namespace: "platform" },
     });
     const there = createFakeReader(cluster({ allowedNamespaces: ["sales"] }), theirs);
-    const asked: string[] = [];
+    const requests: string[] = [];
     const reader = {
       get: async <T>(...[of, ...named]: Parameters<typeof there.get>) => (
-        asked.push(of),
+        requests.push(of),
         there.get<T>(of, ...named)
       ),
       list: async <T>(...[of, ...named]: Parameters<typeof there.list>) => (
-        asked.push(of),
+        requests.push(of),
         there.list<T>(of, ...named)
       ),
     };
@@ -138,6 +142,6 @@ test.each(["MySQLUser", "MySQLDatabase"])(
     expect(await getAdmissionMessages(selectHandlers(kind), next, { reader })).toEqual([
       "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
     ]);
-    expect(asked).toEqual(["MySQLCluster"]);
+    expect(requests).toEqual(["MySQLCluster"]);
   },
 );

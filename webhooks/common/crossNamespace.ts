@@ -20,7 +20,7 @@ export function createCrossNamespaceRule<
     if (previous === undefined && isStored && isApplied(next)) return [];
     return checkCrossNamespaceRequests(next, listRequests(next), {
       cluster: facts.cluster,
-      ...(previous && { had: listRequests(previous) }),
+      ...(previous && { previousRequests: listRequests(previous) }),
       isNew: previous === undefined,
     });
   };

@@ -8,20 +8,20 @@ import type { StoreLocationSpec } from "../../api/kinds/storeLocation";
 
 export interface NameFormat {
   readonly isValid: (name: string) => boolean;
-  readonly what: string;
+  readonly problem: string;
   readonly remedy: string;
 }
 
 export const validateName = (
   path: FieldPath,
   got: string | undefined,
-  { isValid, what, remedy }: NameFormat,
+  { isValid, problem, remedy }: NameFormat,
 ): ValidationProblem[] =>
-  got === undefined || isValid(got) ? [] : [rejectField(path, what, { got, remedy })];
+  got === undefined || isValid(got) ? [] : [rejectField(path, problem, { got, remedy })];
 
-const matching = (pattern: RegExp, what: string, remedy: string): NameFormat => ({
+const matching = (pattern: RegExp, problem: string, remedy: string): NameFormat => ({
   isValid: (name) => pattern.test(name),
-  what,
+  problem,
   remedy,
 });
 
@@ -47,14 +47,14 @@ const AZURE_CONTAINER = matching(
 );
 const NAMESPACE: NameFormat = {
   isValid: (name) => name === NAMESPACE_WILDCARD || /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name),
-  what: "is not a namespace name",
+  problem: "is not a namespace name",
   remedy: 'List each namespace by name, or use "*" for all.',
 };
 
 /** An IPv6 address has at least two colons, so a single one introduces a port. */
 export const HOST: NameFormat = {
   isValid: (host) => !/[\s/@,]/.test(host) && host.split(":").length !== 2,
-  what: "is not a host name or IP address",
+  problem: "is not a host name or IP address",
   remedy: "Remove any scheme, port and path.",
 };
 

@@ -10,7 +10,7 @@ interface OwnershipInput<T> {
   readonly previous?: T;
   /** Other resources that refer to the same cluster. */
   readonly siblings: readonly T[];
-  readonly claims: Claims<T>;
+  readonly listClaims: Claims<T>;
 }
 
 /**
@@ -22,16 +22,16 @@ export function validateSingleOwner<T extends PorpoiseResource<string, { readonl
   next,
   previous,
   siblings,
-  claims,
+  listClaims,
 }: OwnershipInput<T>): ValidationProblem[] {
-  const had = previous === undefined ? [] : claims(previous);
-  for (const claim of claims(next).filter((one) => !had.includes(one))) {
+  const previousClaims = previous === undefined ? [] : listClaims(previous);
+  for (const claim of listClaims(next).filter((one) => !previousClaims.includes(one))) {
     const owner = siblings.find(
-      (one) => claims(one).includes(claim) && (previous !== undefined || !isOlder(next, one)),
+      (one) => listClaims(one).includes(claim) && (previous !== undefined || !isOlder(next, one)),
     );
     if (owner === undefined) continue;
-    const what = `${claim} in cluster ${next.spec.cluster} is already managed by ${owner.kind} ${formatNamespacedName(owner)}`;
-    return [rejectField(["spec", "name"], what, { remedy: "Edit that resource instead." })];
+    const problem = `${claim} in cluster ${next.spec.cluster} is already managed by ${owner.kind} ${formatNamespacedName(owner)}`;
+    return [rejectField(["spec", "name"], problem, { remedy: "Edit that resource instead." })];
   }
   return [];
 }

@@ -20,44 +20,46 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLCLUSTER_KIND, MYSQLBACKUP_KIND, MYSQLBACKUPSTORE_KIND],
     verbs: ["get"],
-    why: "reads the cluster, backup or store that a resource refers to",
+    reason: "reads the cluster, backup or store that a resource refers to",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
     verbs: ["list"],
-    why: "detects an operation that is already running",
+    reason: "detects an operation that is already running",
   },
   {
     apiVersion: API_VERSION,
     kinds: ADMISSION_CACHED_KINDS,
     verbs: ["list", "watch"],
-    why: "detects two resources for the same account or database, and counts the backups that remain after a deletion",
+    reason:
+      "detects two resources for the same account or database, and counts the backups that remain after a deletion",
   },
   {
     apiVersion: "storage.k8s.io/v1",
     kinds: ["StorageClass"],
     verbs: ["get", "list"],
-    why: "checks whether a StorageClass supports volume expansion",
+    reason: "checks whether a StorageClass supports volume expansion",
   },
   {
     apiVersion: "v1",
     kinds: ["ConfigMap"],
     names: [REQUEST_HISTORY_NAME],
     verbs: ["get"],
-    why: "recognises an operation, backup or restore from Git that has already run",
+    reason: "recognises an operation, backup or restore from Git that has already run",
   },
   {
     apiVersion: "v1",
     kinds: ["Namespace"],
     verbs: ["get"],
-    why: "reads the mode and the exemptions of the production policy",
+    reason: "reads the mode and the exemptions of the production policy",
   },
   {
     apiVersion: REVIEW.apiVersion,
     kinds: [REVIEW.kind],
     verbs: ["create"],
-    why: "checks whether the author of a replica cluster or a clone may edit its source in another namespace. Nothing is stored",
+    reason:
+      "checks whether the author of a replica cluster or a clone may edit its source in another namespace. Nothing is stored",
   },
 ];
 
@@ -70,12 +72,12 @@ interface KindLocation {
 /** The part of lib/kube/client.ts that admission uses. */
 export interface AdmissionKubeClient {
   /** Returns undefined if the object does not exist. */
-  get(ref: KindLocation & { readonly name: string }, mostBytes: number): Promise<unknown>;
+  get(ref: KindLocation & { readonly name: string }, maxBytes: number): Promise<unknown>;
   list(
     query: KindLocation & {
       readonly labels?: Readonly<Record<string, string>>;
-      readonly most: number;
-      readonly mostBytes: number;
+      readonly maxItems: number;
+      readonly maxBytes: number;
     },
   ): Promise<readonly unknown[]>;
   create?(object: KindLocation & { readonly metadata: { readonly name: string } }): Promise<unknown>;
@@ -105,8 +107,8 @@ export function createApiServerSource(createClient: () => AdmissionKubeClient): 
       return getClient().list({
         ...locateKind(kind, namespace),
         ...labels,
-        most: MAX_LIST_ITEMS,
-        mostBytes: MAX_RESPONSE_BYTES.list,
+        maxItems: MAX_LIST_ITEMS,
+        maxBytes: MAX_RESPONSE_BYTES.list,
       });
     },
     version: async () => getClient().read?.("/version"),

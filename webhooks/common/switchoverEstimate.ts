@@ -6,7 +6,7 @@ export interface SwitchoverEstimate {
   /** A phrase such as "about 0.1 s". */
   readonly duration: string;
   /** A clause to append if the cluster's own measurement was used. */
-  readonly basis?: string;
+  readonly basisText?: string;
 }
 
 /** The cluster's last switchover reflects its network and disks, which the benchmark does not. */
@@ -16,7 +16,7 @@ export function estimateSwitchover(
 ): SwitchoverEstimate {
   const measuredMs = Number.parseFloat(status?.lastSwitchover?.outage ?? "");
   return Number.isFinite(measuredMs)
-    ? { duration: formatEstimate(measuredMs), basis: ", based on this cluster's last switchover" }
+    ? { duration: formatEstimate(measuredMs), basisText: ", based on this cluster's last switchover" }
     : { duration: formatEstimate(getUsualSwitchoverMs(spec)) };
 }
 

@@ -73,13 +73,13 @@ export function describeBackupDeletion(
       ...warnRetainedBase(backup),
       createPlanEntry([], `delete: ${metadata.name}; its data is kept${location}`),
     ];
-  const dependants = siblings.found.filter((one) => dependsOnBackup(one, backup));
+  const dependants = siblings.items.filter((one) => dependsOnBackup(one, backup));
   if (dependants.length > 0)
     return [
       createAdvice([], `${metadata.name} is the base of ${describeDifferentials(dependants)}.`),
       createPlanEntry([], `delete, once no differential backup needs it: ${metadata.name} and its data`),
     ];
-  const isLast = isCompleteBackup(backup) && siblings.isComplete && !siblings.found.some(isCompleteBackup);
+  const isLast = isCompleteBackup(backup) && siblings.isComplete && !siblings.items.some(isCompleteBackup);
   const last = `${metadata.name} is the last backup of ${formatClusterRef(backup)}. After this deletion, the cluster cannot be restored.`;
   return [
     ...(isLast ? [createAdvice([], last)] : []),
@@ -100,14 +100,14 @@ function warnRetainedBase({ status }: MySQLBackup): ValidationProblem[] {
 export const backupAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLBackup, BackupAdmissionFacts>({
     hasFinalizer: true,
-    isAct: true,
+    isOneOff: true,
     rules: BACKUP_ADMISSION_RULES,
     readFacts: readBackupFacts,
-    deletion: async (backup, reader) => {
+    reviewDeletion: async (backup, reader) => {
       const cluster = await readReferencedCluster(backup, reader);
       const isDisallowed = cluster ? !allowsNamespace(cluster, backup.metadata.namespace) : false;
       const siblings = isDisallowed
-        ? { found: [], isComplete: false }
+        ? { items: [], isComplete: false }
         : await listSiblingResources(backup, cluster, reader);
       return describeBackupDeletion(backup, siblings);
     },

@@ -96,12 +96,16 @@ test("returns only the access error to a disallowed namespace", async () => {
 });
 
 describe("deletion", () => {
-  const gone = backup({ deletionPolicy: "delete" }, "nightly", SUCCEEDED);
+  const deleted = backup({ deletionPolicy: "delete" }, "nightly", SUCCEEDED);
 
   test("warns when the last backup is deleted", async () => {
     const running = backup({}, "running", { phase: "Running" });
     expect(
-      await getDeletionMessages(backupAdmission, gone, createFakeReader(buildRetailCluster(), gone, running)),
+      await getDeletionMessages(
+        backupAdmission,
+        deleted,
+        createFakeReader(buildRetailCluster(), deleted, running),
+      ),
     ).toEqual([
       "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
@@ -111,7 +115,11 @@ describe("deletion", () => {
   test("shows only the plan when another backup remains", async () => {
     const other = backup({}, "weekly", SUCCEEDED);
     expect(
-      await getDeletionMessages(backupAdmission, gone, createFakeReader(buildRetailCluster(), gone, other)),
+      await getDeletionMessages(
+        backupAdmission,
+        deleted,
+        createFakeReader(buildRetailCluster(), deleted, other),
+      ),
     ).toEqual(["plan: delete: nightly and its data at s3://shop-mysql/nightly"]);
   });
 
@@ -122,8 +130,8 @@ describe("deletion", () => {
   });
 
   test("reports that a base waits for its differential backups", async () => {
-    const reader = createFakeReader(buildRetailCluster(), gone, trimForAdmissionCache(differential));
-    expect(await getDeletionMessages(backupAdmission, gone, reader)).toEqual([
+    const reader = createFakeReader(buildRetailCluster(), deleted, trimForAdmissionCache(differential));
+    expect(await getDeletionMessages(backupAdmission, deleted, reader)).toEqual([
       "advice: nightly is the base of differential backup monday.",
       "plan: delete, once no differential backup needs it: nightly and its data",
     ]);
@@ -143,7 +151,7 @@ describe("deletion", () => {
   });
 
   test("omits the last-backup warning when other backups cannot be read", async () => {
-    expect(await getDeletionMessages(backupAdmission, gone, unavailableReader)).toEqual([
+    expect(await getDeletionMessages(backupAdmission, deleted, unavailableReader)).toEqual([
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);
   });

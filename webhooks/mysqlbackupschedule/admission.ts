@@ -56,9 +56,9 @@ export function describeScheduleDeletion({ metadata }: MySQLBackupSchedule): Val
 export const backupScheduleAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLBackupSchedule, BackupAdmissionFacts>({
     hasFinalizer: false,
-    isAct: false,
+    isOneOff: false,
     rules: [...SCHEDULE_ADMISSION_RULES, reviewRetention],
     readFacts: readBackupFacts,
-    deletion: async (schedule) => describeScheduleDeletion(schedule),
+    reviewDeletion: async (schedule) => describeScheduleDeletion(schedule),
   }),
 );

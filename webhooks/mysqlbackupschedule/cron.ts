@@ -22,17 +22,17 @@ export function validateBackupScheduleTimes({
 }: AdmissionChange<MySQLBackupSchedule, unknown>): ValidationProblem[] {
   const fault = validateCronSchedule(next.spec);
   if (!fault) return warnSuspiciousSchedule(next.spec);
-  const { field, what } = fault;
+  const { field, message } = fault;
   const got = next.spec[field];
   // An invalid schedule that predates this rule takes no backups, but must remain editable.
   if (previous && got === previous.spec[field])
     return [
       createAdvice(
         ["spec", field],
-        `no backups are taken, because spec.${field} is invalid: ${what}. ${REMEDY[field]}`,
+        `no backups are taken, because spec.${field} is invalid: ${message}. ${REMEDY[field]}`,
       ),
     ];
-  return [rejectField(["spec", field], what, { got, remedy: REMEDY[field] })];
+  return [rejectField(["spec", field], message, { got, remedy: REMEDY[field] })];
 }
 
 function warnSuspiciousSchedule(spec: MySQLBackupSchedule["spec"]): ValidationProblem[] {

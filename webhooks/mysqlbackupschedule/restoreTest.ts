@@ -20,10 +20,10 @@ export function validateRestoreTest({
 }: AdmissionChange<MySQLBackupSchedule, ReferencedClusterFacts>): ValidationProblem[] {
   const schedule = getRestoreTestTimes(next)?.schedule;
   if (schedule === undefined) return [];
-  const had = previous && listPrivilegedRequests(previous);
+  const previousRequests = previous && listPrivilegedRequests(previous);
   const denied = checkCrossNamespaceRequests(next, listPrivilegedRequests(next), {
     cluster,
-    had,
+    previousRequests,
     isNew: !previous,
   });
   if (denied.length > 0) return denied;
@@ -33,13 +33,13 @@ export function validateRestoreTest({
 /** An assertion can read every database, so a test needs the same trust as a restore. */
 function listPrivilegedRequests(schedule: MySQLBackupSchedule): PrivilegedRequest[] {
   if (!getRestoreTestTimes(schedule)) return [];
-  const instead = "Create the schedule in the cluster's namespace";
-  return [{ action: "restore", path: FIELD, got: schedule.metadata.namespace, instead }];
+  const alternative = "Create the schedule in the cluster's namespace";
+  return [{ action: "restore", path: FIELD, value: schedule.metadata.namespace, alternative }];
 }
 
 function reviewTimes(schedule: string): ValidationProblem[] {
   const problem = validateCronSchedule({ schedule });
-  if (problem) return [rejectField(SCHEDULE, problem.what, { got: schedule, remedy: REMEDY })];
+  if (problem) return [rejectField(SCHEDULE, problem.message, { got: schedule, remedy: REMEDY })];
   const intervalMs = computeShortestRunIntervalMs({ schedule });
   if (intervalMs === undefined)
     return [rejectField(SCHEDULE, "never matches a date", { got: schedule, remedy: REMEDY })];

@@ -34,7 +34,7 @@ const validateNames = ({ spec }: MySQLBackupStore): ValidationProblem[] => [
 
 export const backupStoreAdmission: AdmissionHandlers = {
   guardsMetadata: false,
-  defaults: () => ({}),
+  buildDefaults: () => ({}),
   review: async (next, previous) =>
     needsSpecValidation(next, previous)
       ? [

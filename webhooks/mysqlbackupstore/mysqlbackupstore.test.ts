@@ -12,7 +12,7 @@ const store = (spec: object) =>
 test("accepts any store that passes the schema, and adds no metadata", async () => {
   const main = store({ s3: { bucket: "mysql" } });
   expect(await getAdmissionMessages(backupStoreAdmission, main)).toEqual([]);
-  expect(backupStoreAdmission.defaults(main as never, { user: "ada" })).toEqual({});
+  expect(backupStoreAdmission.buildDefaults(main as never, { user: "ada" })).toEqual({});
 });
 
 test("reports that deleting a store keeps its data", async () => {

@@ -18,7 +18,7 @@ const CIDR: NameFormat = {
     const version = isIP(address.replace(/\b0+(?=\d)/g, ""));
     return version !== 0 && Number(bits) <= (version === 4 ? 32 : 128);
   },
-  what: "is not a network in CIDR notation",
+  problem: "is not a network in CIDR notation",
   remedy: "Use a value such as 10.0.0.0/8, or 10.1.2.3/32 for one address.",
 };
 

@@ -21,14 +21,14 @@ const NAMESPACE_CONTROLLER = "system:serviceaccount:kube-system:namespace-contro
 
 export const clusterAdmission: AdmissionHandlers = {
   guardsMetadata: true,
-  defaults: ({ metadata }, { previous }) => (previous ? {} : buildClusterMetadataDefaults(metadata)),
+  buildDefaults: ({ metadata }, { previous }) => (previous ? {} : buildClusterMetadataDefaults(metadata)),
   annotate: (next, previous, user, reader) =>
     protectAnnotations(next as MySQLCluster, previous as MySQLCluster | undefined, user, reader),
   review: async (next, previous, reader, isDryRun = false) => {
     const [after, before] = [next as MySQLCluster, previous as MySQLCluster | undefined];
     const engine =
-      process.env[COMPONENT_IMAGES.engine.variable] ?? readPinnedMysqlRepository(before ?? after);
-    const mysqlImage = engine ?? COMPONENT_IMAGES.engine.standard;
+      process.env[COMPONENT_IMAGES.engine.envVariable] ?? readPinnedMysqlRepository(before ?? after);
+    const mysqlImage = engine ?? COMPONENT_IMAGES.engine.defaultImage;
     const known = { isDryRun, now: new Date(), mysqlImage };
     const [facts, policy] = await Promise.all([
       readClusterAdmissionFacts(after, before, reader),
@@ -45,7 +45,7 @@ export const clusterAdmission: AdmissionHandlers = {
     if (user === NAMESPACE_CONTROLLER) return [];
     const cluster = object as MySQLCluster;
     const namespaces = listAllowedNamespaces(cluster);
-    const { found } = await listResourcesForCluster("MySQLBackup", cluster.metadata, { namespaces, reader });
-    return reviewClusterDeletion(cluster, found.length);
+    const { items } = await listResourcesForCluster("MySQLBackup", cluster.metadata, { namespaces, reader });
+    return reviewClusterDeletion(cluster, items.length);
   },
 };

@@ -1,5 +1,5 @@
 /** Describes the approvals that end when namespaces are removed from a cluster's lists (docs/adr/0080). */
-import { formatQualifiedName, judgeApprovals } from "../../api/kinds/approvals";
+import { formatQualifiedName, evaluateApprovals } from "../../api/kinds/approvals";
 import { listRemovedNamespaces, listsNamespace, NAMESPACE_WILDCARD } from "../../api/kinds/listedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
@@ -43,7 +43,7 @@ export function describeEndingApprovals({
     )
     .flatMap((cluster) =>
       (["replicate", "clone"] as const)
-        .filter((action) => judgeApprovals(cluster, action, previous).is === "valid")
+        .filter((action) => evaluateApprovals(cluster, action, previous).kind === "valid")
         .map((action) => `${formatQualifiedName(cluster)} (${action})`),
     );
   const unnamed = ending.length - MAX_NAMED_APPROVALS;
@@ -54,7 +54,7 @@ export function describeEndingApprovals({
   ];
   if (items.length === 0) return [];
   return [
-    ...formatPlanList({ head: "approvals that end", items, glue: ", ", tail: "" }),
+    ...formatPlanList({ label: "approvals that end", items, separator: ", ", suffix: "" }),
     "irreversible: listing a namespace again restores no approval; change the passwords that it received",
   ].map((line) => createPlanEntry(["spec", "allowedNamespaces"], line));
 }

@@ -47,11 +47,11 @@ test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly stri
     { ...withArchive({ interval: "30m" }), config: { binlog_expire_logs_seconds: 3_600 } },
     ["advice: binary logs may be deleted before they are archived. Use an interval of 15m or less."],
   ],
-])("describes the effect on archiving of %s", (_, before, after, says) => {
+])("describes the effect on archiving of %s", (_, before, after, expected) => {
   const previous = before && buildShopCluster(before);
   expect(
     formatAdmissionWarnings(
       reviewArchiveChange({ next: buildShopCluster(after), ...(previous && { previous }), facts: {} }),
     ),
-  ).toEqual(says);
+  ).toEqual(expected);
 });

@@ -80,6 +80,6 @@ function warnLongInterval(next: MySQLCluster): ValidationProblem[] {
   const expireMs = 1_000 * Number(options["binlog_expire_logs_seconds"] ?? 0);
   if (!after || expireMs === 0 || 4 * after.intervalMs <= expireMs) return [];
   const maxInterval = formatDuration(expireMs / 4);
-  const what = `binary logs may be deleted before they are archived. Use an interval of ${maxInterval} or less.`;
-  return [createAdvice([...PATH, "interval"], what)];
+  const problem = `binary logs may be deleted before they are archived. Use an interval of ${maxInterval} or less.`;
+  return [createAdvice([...PATH, "interval"], problem)];
 }

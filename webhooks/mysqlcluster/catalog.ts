@@ -46,9 +46,9 @@ function validateSchedules(list: "windows" | "hours", windows: MaintenanceWindow
   return windows.flatMap((window, i) => {
     const fault = validateCronSchedule(window);
     if (!fault) return [];
-    const { field, what } = fault;
+    const { field, message } = fault;
     return [
-      rejectField([...MAINTENANCE, list, i, field], what, { got: window[field], remedy: REMEDY[field] }),
+      rejectField([...MAINTENANCE, list, i, field], message, { got: window[field], remedy: REMEDY[field] }),
     ];
   });
 }

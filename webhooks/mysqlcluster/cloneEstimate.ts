@@ -15,11 +15,11 @@ export function describeNewMemberClones(
   adds: readonly PlanStepOfKind<"add">[],
   { after, status }: ClusterSpecAndStatus,
 ): ValidationProblem[] {
-  const copies = adds.flatMap(({ members }) => members).filter(({ kind }) => kind !== "witness").length;
+  const cloneCount = adds.flatMap(({ members }) => members).filter(({ kind }) => kind !== "witness").length;
   const hasReplica = status?.members?.some(({ role, ready }) => role === "replica" && ready) ?? false;
   const text = formatCloneEstimate({
-    copies,
-    size: after.storage.size,
+    cloneCount,
+    volumeSize: after.storage.size,
     donor: hasReplica ? "replica" : "primary",
     config: after.config,
     ...(status && { status }),

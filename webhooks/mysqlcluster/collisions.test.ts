@@ -11,20 +11,20 @@ const named = (name: string, ...pools: string[]): MySQLCluster => {
 };
 
 const listErrors = (next: MySQLCluster, existing: MySQLCluster, previous?: MySQLCluster): string[] => {
-  const neighbours = listPossiblyCollidingClusters(next, previous).includes(existing.metadata.name)
+  const similarClusters = listPossiblyCollidingClusters(next, previous).includes(existing.metadata.name)
     ? [existing]
     : [];
-  return validateCluster(next, previous, { neighbours })
+  return validateCluster(next, previous, { similarClusters })
     .filter(({ severity }) => severity === "error")
     .map(formatValidationProblem);
 };
 
 test("rejects a cluster named like another cluster's Service", () => {
-  const says = (name: string) =>
+  const expectedMessage = (name: string) =>
     `metadata.name: Service ${name} belongs to cluster shop; got ${name}. Choose a different value.`;
   for (const name of ["shop-primary", "shop-replicas", "shop-instances"])
-    expect(listErrors(named(name), named("shop"))).toEqual([says(name)]);
-  expect(listErrors(named("shop-eu"), named("shop", "eu"))).toEqual([says("shop-eu")]);
+    expect(listErrors(named(name), named("shop"))).toEqual([expectedMessage(name)]);
+  expect(listErrors(named("shop-eu"), named("shop", "eu"))).toEqual([expectedMessage("shop-eu")]);
 });
 
 test("rejects a cluster whose Service is named like another cluster", () => {
@@ -34,10 +34,10 @@ test("rejects a cluster whose Service is named like another cluster", () => {
 });
 
 test("rejects a pool whose Service is named like another cluster", () => {
-  const says =
+  const expectedMessage =
     "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose a different value.";
-  expect(listErrors(named("shop", "eu"), named("shop-eu"))).toEqual([says]);
-  expect(listErrors(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([says]);
+  expect(listErrors(named("shop", "eu"), named("shop-eu"))).toEqual([expectedMessage]);
+  expect(listErrors(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([expectedMessage]);
 });
 
 test("rejects pools of two clusters with the same Service name", () => {

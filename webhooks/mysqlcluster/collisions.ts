@@ -22,13 +22,13 @@ export function validateServiceNameCollisions({
   facts,
 }: ClusterAdmissionChange): ValidationProblem[] {
   const fresh = listAddedServices(next, previous);
-  return (facts.neighbours ?? []).flatMap((other) => {
-    const theirs = listServiceNames(other);
-    const shared = fresh.find(({ name }) => theirs.includes(name));
+  return (facts.similarClusters ?? []).flatMap((other) => {
+    const otherNames = listServiceNames(other);
+    const shared = fresh.find(({ name }) => otherNames.includes(name));
     if (shared === undefined) return [];
-    const { path, got } = shared.askedAt ?? { path: ["metadata", "name"], got: next.metadata.name };
-    const what = `Service ${shared.name} belongs to cluster ${other.metadata.name}`;
-    return [rejectField(path, what, { got, remedy: "Choose a different value." })];
+    const { path, value } = shared.requestedBy ?? { path: ["metadata", "name"], value: next.metadata.name };
+    const problem = `Service ${shared.name} belongs to cluster ${other.metadata.name}`;
+    return [rejectField(path, problem, { got: value, remedy: "Choose a different value." })];
   });
 }
 

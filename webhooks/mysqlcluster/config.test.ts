@@ -246,10 +246,10 @@ test.each<[string, MySQLClusterSpec, string]>([
 
 test("every numeric option has a valid range, and every enum and set has values", () => {
   for (const name of MYSQL_OPTION_NAMES) {
-    const { type, range, words } = findMysqlOptionInfo(name)!;
-    if (type === "int") expect(BigInt(range!.least) <= BigInt(range!.most)).toBe(true);
-    if (type === "number") expect(Number(range!.least)).toBeLessThan(Number(range!.most));
-    if (type === "enum" || type === "set") expect(words!.length).toBeGreaterThan(0);
+    const { type, range, allowedValues } = findMysqlOptionInfo(name)!;
+    if (type === "int") expect(BigInt(range!.min) <= BigInt(range!.max)).toBe(true);
+    if (type === "number") expect(Number(range!.min)).toBeLessThan(Number(range!.max));
+    if (type === "enum" || type === "set") expect(allowedValues!.length).toBeGreaterThan(0);
   }
 });
 

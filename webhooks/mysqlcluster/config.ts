@@ -99,7 +99,7 @@ function warnEnforcedValues(config: Config): ValidationProblem[] {
       : [
           createAdvice(
             buildOptionPath(key),
-            `Porpoise overrides config.${key} with ${enforced.value}: ${enforced.why}.`,
+            `Porpoise overrides config.${key} with ${enforced.value}: ${enforced.reason}.`,
           ),
         ];
   });

@@ -208,17 +208,17 @@ test.each<[name: string, written: object, says: string[]]>([
       "advice: preStop: MySQL starts shutting down only after this hook, within the rest of the 90 s grace period.",
     ],
   ],
-])("%s", (_, written, says) => expect(validate(written)).toEqual(says));
+])("%s", (_, written, expected) => expect(validate(written)).toEqual(expected));
 
 test("rejects changing the user that owns the files on existing volumes", () => {
-  const of = (runAsUser: number) => ({ pod: { securityContext: { runAsUser } } });
-  expect(validate(of(1000))).toEqual([]);
-  expect(validate(of(1000), of(1000))).toEqual([]);
-  expect(validate(of(999), {})).toEqual([]);
-  const pool = { readReplicas: [{ name: "new", ...of(1000) }] };
+  const buildSpec = (runAsUser: number) => ({ pod: { securityContext: { runAsUser } } });
+  expect(validate(buildSpec(1000))).toEqual([]);
+  expect(validate(buildSpec(1000), buildSpec(1000))).toEqual([]);
+  expect(validate(buildSpec(999), {})).toEqual([]);
+  const pool = { readReplicas: [{ name: "new", ...buildSpec(1000) }] };
   expect(validate(pool, {})).toEqual([]);
   expect(validate({ ...pool, instances: 5 }, { readReplicas: [{ name: "new" }] })).toHaveLength(1);
-  expect(validate(of(1000), {})).toEqual([
+  expect(validate(buildSpec(1000), {})).toEqual([
     "spec.pod.securityContext.runAsUser: cannot be changed after creation, because this user owns the files on the volumes; got 999 -> 1000. Revert the change.",
   ]);
 });

@@ -31,19 +31,24 @@ export function validateContainersAndVolumes({ next }: ClusterAdmissionChange): 
 }
 
 /** Reports the first problem of each container, and any reserved ports. */
-function validatePodContainers({ own, at, isJob, reserved }: PodSettingsBlock): ValidationProblem[] {
-  const { initContainers = [], sidecars = [] } = own;
+function validatePodContainers({
+  settings,
+  fieldPath,
+  isJob,
+  reservedNames,
+}: PodSettingsBlock): ValidationProblem[] {
+  const { initContainers = [], sidecars = [] } = settings;
   const isTaken = (name: string): boolean => initContainers.some((other) => other.name === name);
   const validateList = (
     list: readonly UserContainer[],
     field: "initContainers" | "sidecars",
   ): ValidationProblem[] =>
     list.flatMap((container, i): ValidationProblem[] => {
-      const here = [...at, field, i];
+      const here = [...fieldPath, field, i];
       const keepsRunning = field === "sidecars" || container.restartPolicy === "Always";
       const found = [
         ...validateDnsLabel([...here, "name"], container.name),
-        ...rejectReservedName(container.name, reserved.containers, here),
+        ...rejectReservedName(container.name, reservedNames.containers, here),
         ...(field === "sidecars" && isTaken(container.name)
           ? [rejectDuplicateName([...here, "name"], container.name)]
           : []),
@@ -84,9 +89,9 @@ function requireImage({ image }: UserContainer, at: FieldPath): ValidationProble
  */
 function rejectReadinessProbe({ readinessProbe }: UserContainer, at: FieldPath): ValidationProblem[] {
   if (readinessProbe === undefined || readinessProbe === null) return [];
-  const what =
+  const problem =
     "is not allowed, because a failing probe would remove MySQL from its Services and block node drains";
-  return [rejectField([...at, "readinessProbe"], what, { remedy: "Use a livenessProbe." })];
+  return [rejectField([...at, "readinessProbe"], problem, { remedy: "Use a livenessProbe." })];
 }
 
 /** The fields in Kubernetes 1.35. Later versions may add more, so only near matches count as typos. */

@@ -15,8 +15,8 @@ export function reviewClusterDeletion(cluster: MySQLCluster, backups = 0): Valid
   const { metadata, spec } = cluster;
   const { deletion, instances } = applyClusterDefaults(spec);
   if (deletion.protect) {
-    const what = `${metadata.name} has deletion protection enabled`;
-    return [rejectField([], what, { remedy: "Set spec.deletion.protect: false first." })];
+    const problem = `${metadata.name} has deletion protection enabled`;
+    return [rejectField([], problem, { remedy: "Set spec.deletion.protect: false first." })];
   }
   const count = formatCount(instances, "instance");
   const verb = deletion.finalBackup ? "delete, after a final backup" : "delete";
@@ -35,8 +35,11 @@ export function reviewClusterDeletion(cluster: MySQLCluster, backups = 0): Valid
     ];
   if (deletion.volumes === "retain")
     return [createPlanEntry([], `${verb}: ${count}; volumes${kept && ` and ${kept}`} are kept`), ...lost];
-  const gone = instances === 1 ? "its volume" : "their volumes";
-  return [createPlanEntry([], `${verb}: ${count} and ${gone}${stays}`), ...planLostCommits(cluster, backups)];
+  const deletedVolumes = instances === 1 ? "its volume" : "their volumes";
+  return [
+    createPlanEntry([], `${verb}: ${count} and ${deletedVolumes}${stays}`),
+    ...planLostCommits(cluster, backups),
+  ];
 }
 
 /**

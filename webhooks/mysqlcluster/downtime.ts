@@ -6,8 +6,10 @@ import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem
 import { estimateSwitchover } from "../common/switchoverEstimate";
 
 function hasSwitchover(step: ChangePlanStep): boolean {
-  if (step.do === "remove") return step.switchover;
-  return "leaderUnknown" in step && (step.leaderUnknown || step.steps.some((one) => one.do === "switchover"));
+  if (step.action === "remove") return step.switchover;
+  return (
+    "leaderUnknown" in step && (step.leaderUnknown || step.steps.some((one) => one.action === "switchover"))
+  );
 }
 
 /** Without a measurement from this cluster, the estimate is the benchmark's median, not an upper bound. */
@@ -15,8 +17,8 @@ function describeSwitchover(
   topology: DefaultedMySQLClusterSpec["topology"],
   status: MySQLCluster["status"],
 ): string {
-  const { duration, basis } = estimateSwitchover({ topology }, status);
-  return `write downtime: ${duration} at the switchover${basis ?? ", longer under load or through a proxy"}`;
+  const { duration, basisText } = estimateSwitchover({ topology }, status);
+  return `write downtime: ${duration} at the switchover${basisText ?? ", longer under load or through a proxy"}`;
 }
 
 /** Returns one line for each cause of write downtime. */
@@ -27,10 +29,10 @@ export function describeWriteDowntime(
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
   const switchesOver = steps.some(hasSwitchover);
-  const restartsMysql = restart?.outdated.some(({ group }) => group === INSTANCES_GROUP) === true;
+  const restartsMysql = restart?.outdatedMembers.some(({ group }) => group === INSTANCES_GROUP) === true;
   const lines = [
     switchesOver ? describeSwitchover(topology, status) : "",
-    steps.some((step) => step.do === "set" && step.field === "readOnly" && step.after === true)
+    steps.some((step) => step.action === "set" && step.field === "readOnly" && step.after === true)
       ? "write downtime: until readOnly is false; reads continue"
       : "",
     restartsMysql && instances === 1 ? "write downtime: until the only instance has restarted" : "",

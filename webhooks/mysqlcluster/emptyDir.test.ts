@@ -116,9 +116,9 @@ test.each<[string, MySQLClusterSpec, string[]]>([
       "spec.storage.emptyDir.sizeLimit: is too small for both the redo log and the data; got 1Gi. Set 1.5Gi or more, or a smaller innodb_redo_log_capacity.",
     ],
   ],
-])("emptyDir validation %s", (_, spec, says) => {
+])("emptyDir validation %s", (_, spec, expected) => {
   expect(validateEmptyDir({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem)).toEqual(
-    says,
+    expected,
   );
 });
 
@@ -128,14 +128,16 @@ test.each([
   ["8.0.33", "8.0.36", false],
   ["8.0", "8.0", true],
 ])("checks an upgrade from %s to %s with emptyDir (accepted: %s)", (before, after, isAccepted) => {
-  const of = (version: string) => buildShopCluster(withEmptyDir({ version }));
-  const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(
-    formatValidationProblem,
-  );
-  const what =
+  const buildCluster = (version: string) => buildShopCluster(withEmptyDir({ version }));
+  const messages = validateEmptyDir({
+    next: buildCluster(after),
+    previous: buildCluster(before),
+    facts: {},
+  }).map(formatValidationProblem);
+  const problem =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
-  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Create a replica cluster (replicaOf) and promote it.`;
-  expect(said).toEqual(isAccepted ? [] : [refusal]);
+  const refusal = `spec.version: ${problem}; got ${before} -> ${after}. Create a replica cluster (replicaOf) and promote it.`;
+  expect(messages).toEqual(isAccepted ? [] : [refusal]);
 });
 
 test("warns on creation how many pod failures lose the data", () => {

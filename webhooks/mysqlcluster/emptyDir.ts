@@ -80,12 +80,12 @@ const DEFAULT_SIZE = applyClusterDefaults({}).storage.size;
 
 /** Stopping all pods would leave no member to clone from. */
 function rejectStopping({ spec }: MySQLCluster): ValidationProblem[] {
-  const what = "stopping a cluster that uses storage.emptyDir would lose all data";
+  const problem = "stopping a cluster that uses storage.emptyDir would lose all data";
   const remedy = "Remove it, or delete the cluster.";
   return [
-    ...(spec.stopped === true ? [rejectField(["spec", "stopped"], what, { got: true, remedy })] : []),
+    ...(spec.stopped === true ? [rejectField(["spec", "stopped"], problem, { got: true, remedy })] : []),
     ...((spec.maintenance?.hours ?? []).length > 0
-      ? [rejectField(["spec", "maintenance", "hours"], what, { remedy })]
+      ? [rejectField(["spec", "maintenance", "hours"], problem, { remedy })]
       : []),
   ];
 }
@@ -99,14 +99,19 @@ function validateSizeLimit(spec: DefaultedMySQLClusterSpec): ValidationProblem[]
   if (medium === "Memory")
     return sizeLimit === undefined ? [MISSING_SIZE_LIMIT] : validateMemoryFit(spec, sizeLimit);
   const ephemeral = spec.resources.limits?.["ephemeral-storage"];
-  const what = "Kubernetes would evict all instances at about the same time when they reach this limit";
+  const problem = "Kubernetes would evict all instances at about the same time when they reach this limit";
   const remedy = "Remove it, or set emptyDir.medium: Memory.";
   return [
-    ...(sizeLimit === undefined ? [] : [rejectField([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })]),
+    ...(sizeLimit === undefined
+      ? []
+      : [rejectField([...AT, "sizeLimit"], problem, { got: sizeLimit, remedy })]),
     ...(ephemeral === undefined
       ? []
       : [
-          rejectField(["spec", "resources", "limits", "ephemeral-storage"], what, { got: ephemeral, remedy }),
+          rejectField(["spec", "resources", "limits", "ephemeral-storage"], problem, {
+            got: ephemeral,
+            remedy,
+          }),
         ]),
   ];
 }
@@ -124,8 +129,11 @@ function validateMemoryFit(spec: DefaultedMySQLClusterSpec, sizeLimit: string): 
   const found = groups.flatMap((group): ValidationProblem[] => {
     const memory = getGroupMemoryBytes(spec, group);
     const options = computeEffectiveOptions(collectRequestedOptions(resolveGroupSpec(spec, group)), memory);
-    const bytesOf = (option: string) => parseQuantity(options[option] ?? "0");
-    const [pool, redo] = [bytesOf("innodb_buffer_pool_size"), bytesOf("innodb_redo_log_capacity")];
+    const getOptionBytes = (option: string) => parseQuantity(options[option] ?? "0");
+    const [pool, redo] = [
+      getOptionBytes("innodb_buffer_pool_size"),
+      getOptionBytes("innodb_redo_log_capacity"),
+    ];
     const limit = parseQuantity(sizeLimit);
     if (limit < redo + HEADROOM_BYTES) {
       const remedy = `Set ${formatQuantity(redo + HEADROOM_BYTES)} or more, or a smaller innodb_redo_log_capacity.`;
@@ -137,9 +145,9 @@ function validateMemoryFit(spec: DefaultedMySQLClusterSpec, sizeLimit: string): 
       ];
     }
     if (limit + pool + HEADROOM_BYTES <= memory) return [];
-    const what = `does not fit into ${formatQuantity(memory)} of memory together with the ${formatQuantity(pool)} buffer pool`;
+    const problem = `does not fit into ${formatQuantity(memory)} of memory together with the ${formatQuantity(pool)} buffer pool`;
     const remedy = "Increase the memory, or reduce innodb_buffer_pool_size.";
-    return [rejectField([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })];
+    return [rejectField([...AT, "sizeLimit"], problem, { got: sizeLimit, remedy })];
   });
   return found.slice(0, 1);
 }
@@ -150,10 +158,10 @@ function rejectIncompatibleVersion(next: MySQLCluster, previous: MySQLCluster): 
   const [was, is] = [before, after].map((version = "") => parseMysqlVersion(version));
   const isSame = was?.series === is?.series && (is?.series !== "8.0" || was?.patch === is?.patch);
   if (isSame) return [];
-  const what =
+  const problem =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
   const remedy = "Create a replica cluster (replicaOf) and promote it.";
-  return [rejectField(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
+  return [rejectField(["spec", "version"], problem, { got: `${before} -> ${after}`, remedy })];
 }
 
 /** Warns only on creation. */
@@ -172,7 +180,7 @@ export function describeClonesAfterRestart(
   steps: readonly ChangePlanStep[],
   { after, status }: ClusterSpecAndStatus,
 ): ValidationProblem[] {
-  const restart = steps.find((step): step is PlanStepOfKind<"restart"> => step.do === "restart");
+  const restart = steps.find((step): step is PlanStepOfKind<"restart"> => step.action === "restart");
   if (!usesEphemeralStorage(after) || restart === undefined) return [];
   const known = { metadata: { name: "", namespace: "" }, spec: after };
   if (countToleratedFailures(listDeclaredVoters(known).length) === 0) {
@@ -180,10 +188,10 @@ export function describeClonesAfterRestart(
       "the restart is postponed to protect the data in storage.emptyDir. Set instances: 3 until it completes.";
     return [createAdvice(AT, waits)];
   }
-  const copies = restart.steps.filter((one) => one.do === "restart").length;
-  const size = status?.members?.find(({ name }) => name === status.primary)?.disk?.total ?? 0;
-  const input = { copies, size, config: after.config, ...(status && { status }) };
-  const text = formatCloneEstimate({ ...input, donor: copies > 1 ? "replica" : "primary" });
+  const cloneCount = restart.steps.filter((one) => one.action === "restart").length;
+  const volumeSize = status?.members?.find(({ name }) => name === status.primary)?.disk?.total ?? 0;
+  const input = { cloneCount, volumeSize, config: after.config, ...(status && { status }) };
+  const text = formatCloneEstimate({ ...input, donor: cloneCount > 1 ? "replica" : "primary" });
   return text === undefined
     ? []
     : [createPlanEntry(AT, `clone: ${text}; each restarted instance starts empty`)];

@@ -12,8 +12,8 @@ export function warnEncryptionKeyLoss({
 }: ClusterAdmissionChange): ValidationProblem[] {
   if (spec.encryption === undefined || previous !== undefined) return [];
   const { file, secretName, key = "key" } = spec.encryption.keyring;
-  const place = file === undefined ? `Secret ${secretName}, entry ${key}` : `file ${file}`;
-  const lost = `if the encryption key (${place}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
+  const keyLocation = file === undefined ? `Secret ${secretName}, entry ${key}` : `file ${file}`;
+  const lost = `if the encryption key (${keyLocation}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
   return [createAdvice(PATH, lost)];
 }
 

@@ -17,20 +17,20 @@ const OBJECTS: Readonly<Record<string, unknown>> = {
 };
 
 /** Returns a reader of these objects. `asked` logs its requests. */
-function createRecordingReader(): { readonly reader: AdmissionReader; readonly asked: string[] } {
-  const asked: string[] = [];
+function createRecordingReader(): { readonly reader: AdmissionReader; readonly requests: string[] } {
+  const requests: string[] = [];
   const reader: AdmissionReader = {
     get: async <T>(kind: string, namespace: string | undefined, name: string) => {
       const key = `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
-      asked.push(key);
+      requests.push(key);
       return Promise.resolve((OBJECTS[key] ?? null) as T | null);
     },
     list: async <T>(kind: string) => {
-      asked.push(kind);
+      requests.push(kind);
       return Promise.resolve(CLASSES as readonly unknown[] as readonly T[]);
     },
   };
-  return { reader, asked };
+  return { reader, requests };
 }
 const unavailableReader: AdmissionReader = {
   get: async () => Promise.resolve(undefined),
@@ -60,59 +60,59 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   ["a missing cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
   ["an Issuer, which admission does not read", { tls: { issuer: { name: "corp" } } }, []],
 ])("checks a reference to %s", async (_, spec, names) => {
-  const { missing = [] } = await readClusterAdmissionFacts(
+  const { missingObjects = [] } = await readClusterAdmissionFacts(
     buildShopCluster(spec),
     undefined,
     createRecordingReader().reader,
   );
-  expect(missing.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
+  expect(missingObjects.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
 });
 
 test("reads the allowed namespaces of a cluster in another namespace", async () => {
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
-  const { targets } = await readClusterAdmissionFacts(
+  const { accessTargets } = await readClusterAdmissionFacts(
     buildShopCluster(spec),
     undefined,
     createRecordingReader().reader,
   );
-  expect(targets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
+  expect(accessTargets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
 });
 
 test("reads only the objects that a rule needs, each once", async () => {
-  const { reader, asked } = createRecordingReader();
+  const { reader, requests } = createRecordingReader();
   const clone = { cluster: "dc1" };
   const named = buildShopCluster({ replicaOf: clone, bootstrap: { clone } });
   await readClusterAdmissionFacts(named, named, reader);
   await readClusterAdmissionFacts(buildShopCluster({ version: "9.8" }), small, reader);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
   await readClusterAdmissionFacts(named, undefined, reader);
   const neighbours = ["primary", "replicas", "instances", "link"].map(
     (one) => `MySQLCluster retail/shop-${one}`,
   );
-  expect(asked).toEqual(["MySQLCluster retail/dc1", ...neighbours]);
+  expect(requests).toEqual(["MySQLCluster retail/dc1", ...neighbours]);
 });
 
 test("reads the clusters whose Service names could collide", async () => {
   const spec = { readReplicas: [{ name: "eu" }] };
   expect(
     (await readClusterAdmissionFacts(buildShopCluster(spec), undefined, createRecordingReader().reader))
-      .neighbours,
+      .similarClusters,
   ).toEqual([OTHER]);
-  const { reader, asked } = createRecordingReader();
-  expect((await readClusterAdmissionFacts(buildShopCluster(spec), small, reader)).neighbours).toEqual([
+  const { reader, requests } = createRecordingReader();
+  expect((await readClusterAdmissionFacts(buildShopCluster(spec), small, reader)).similarClusters).toEqual([
     OTHER,
   ]);
-  expect(asked).toEqual(["MySQLCluster retail/shop-eu"]);
+  expect(requests).toEqual(["MySQLCluster retail/shop-eu"]);
 });
 
 test("treats adding an empty map as a spec change", async () => {
   const named = { replicaOf: { cluster: "other" } };
-  const { missing = [] } = await readClusterAdmissionFacts(
+  const { missingObjects = [] } = await readClusterAdmissionFacts(
     buildShopCluster({ ...named, witness: {} }),
     buildShopCluster(named),
     createRecordingReader().reader,
   );
-  expect(missing.map(({ name }) => name)).toEqual(["other"]);
+  expect(missingObjects.map(({ name }) => name)).toEqual(["other"]);
 });
 
 test("omits facts that cannot be read", async () => {

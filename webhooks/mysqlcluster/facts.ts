@@ -34,7 +34,7 @@ export async function readClusterAdmissionFacts(
   const after = applyClusterDefaults(next.spec);
   const before = previous && applyClusterDefaults(previous.spec);
   if (before !== undefined && !hasSpecValueChanged(before, after)) return {};
-  const [storageClass, found, neighbours, backups, kubernetesMinor, losingAccess] = await Promise.all([
+  const [storageClass, found, similarClusters, backups, kubernetesMinor, losingAccess] = await Promise.all([
     mayExpandVolumes(before, after) ? readStorageClass(after.storage.storageClass, reader) : undefined,
     readReferencedObjects(next, reader),
     readSimilarlyNamedClusters(next, previous, reader),
@@ -42,7 +42,7 @@ export async function readClusterAdmissionFacts(
     dependsOnKubernetesVersion(before, after) ? readKubernetesMinor(reader) : undefined,
     readClustersLosingAccess(next, previous, reader),
   ]);
-  const missing = found.filter(({ object }) => object === null).map(({ reference }) => reference);
+  const missingObjects = found.filter(({ object }) => object === null).map(({ reference }) => reference);
   const targets = found.flatMap(({ reference: { kind, namespace, name }, object }) =>
     namespace !== undefined && object
       ? [[`${kind} ${namespace}/${name}`, object as AccessTarget] as const]
@@ -51,11 +51,11 @@ export async function readClusterAdmissionFacts(
   const approvals = readSignedApprovals(next, reader.approvalKey);
   return {
     ...(storageClass && { storageClass }),
-    ...(neighbours.length > 0 && { neighbours }),
-    ...(missing.length > 0 && { missing }),
+    ...(similarClusters.length > 0 && { similarClusters }),
+    ...(missingObjects.length > 0 && { missingObjects }),
     ...(backups.length > 0 && { backups }),
     ...(kubernetesMinor !== undefined && { kubernetesMinor }),
-    ...(targets.length > 0 && { targets: Object.fromEntries(targets) }),
+    ...(targets.length > 0 && { accessTargets: Object.fromEntries(targets) }),
     ...(approvals.length > 0 && { approvals }),
     ...losingAccess,
   };

@@ -17,7 +17,7 @@ interface HarmfulValueRule {
   readonly name: RegExp;
   /** `getOption` returns the value of another option, by its unprefixed name. */
   readonly isHarmful: (value: string, getOption: (name: string) => string, series: MysqlSeries) => boolean;
-  readonly what: string;
+  readonly problem: string;
   readonly remedy: string | ((value: string) => string);
 }
 
@@ -31,10 +31,12 @@ const USABLE_SUITE_LIST = new RegExp(
 
 /** Lists the built-in password authentication plugins that are enabled. */
 function listPasswordPlugins(
-  { formerLogins = {} }: MysqlSeries,
+  { legacyAuthPlugins = {} }: MysqlSeries,
   getOption: (name: string) => string,
 ): string[] {
-  const former = Object.entries(formerLogins).filter(([, { by }]) => by === undefined || isOn(getOption(by)));
+  const former = Object.entries(legacyAuthPlugins).filter(
+    ([, { enablingOption }]) => enablingOption === undefined || isOn(getOption(enablingOption)),
+  );
   return ["caching_sha2_password", "sha256_password", ...former.map(([name]) => name)];
 }
 
@@ -62,44 +64,45 @@ const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
     name: /^authentication_policy$/,
     isHarmful: (value, getOption, series) =>
       !isValidAuthenticationPolicy(value.replaceAll(" ", ""), listPasswordPlugins(series, getOption)),
-    what: "must name authentication plugins that this MySQL version provides",
+    problem: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
     name: /^default_authentication_plugin$/,
     isHarmful: (value, getOption, series) =>
       !listPasswordPlugins(series, getOption).includes(value.toLowerCase()),
-    what: "must name authentication plugins that this MySQL version provides",
+    problem: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
     name: /^default_storage_engine$/,
     isHarmful: (value) => !/^innodb$/i.test(value),
-    what: "must be InnoDB, because other storage engines are disabled",
+    problem: "must be InnoDB, because other storage engines are disabled",
     remedy: "Remove it.",
   },
   {
     name: /^(default_table_encryption|innodb_redo_log_encrypt|innodb_undo_log_encrypt)$/,
     isHarmful: isOn,
-    what: "requires a keyring",
+    problem: "requires a keyring",
     remedy: "Remove it, and create a cluster with spec.encryption.",
   },
   {
     name: /^caching_sha2_password_enforce_storage_format$/,
     isHarmful: isOn,
-    what: "would expire every password stored in another format, including those of Porpoise's agents",
+    problem: "would expire every password stored in another format, including those of Porpoise's agents",
     remedy: "Remove it, and use caching_sha2_password_storage_format for new passwords.",
   },
   {
     name: /^thread_handling$/,
     isHarmful: (value) => !/^(one-thread-per-connection|0)$/i.test(value),
-    what: "would allow only one connection at a time",
+    problem: "would allow only one connection at a time",
     remedy: "Remove it.",
   },
   {
     name: /^tls_version$/,
     isHarmful: (value) => !/^TLSv1\.[23](,TLSv1\.[23])*$/i.test(value),
-    what: "must name TLSv1.2, TLSv1.3 or both, because mysqld supports no other versions and replication requires TLS",
+    problem:
+      "must name TLSv1.2, TLSv1.3 or both, because mysqld supports no other versions and replication requires TLS",
     remedy: "Set TLSv1.2,TLSv1.3.",
   },
   {
@@ -107,19 +110,19 @@ const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
     // With an empty list, a client that offers TLS 1.3 is rejected instead of falling back to TLS 1.2.
     isHarmful: (value, getOption) =>
       value === "" ? !/^TLSv1\.2$/i.test(getOption("tls_version")) : !USABLE_SUITE_LIST.test(value),
-    what: "must list cipher suites that replicas and clients support",
+    problem: "must list cipher suites that replicas and clients support",
     remedy: "Set TLS_AES_256_GCM_SHA384 or TLS_AES_128_GCM_SHA256.",
   },
   {
     name: /^character_set_(server|filesystem)$/,
     isHarmful: (value) => !isKnownCharset(value),
-    what: "is not a MySQL character set",
+    problem: "is not a MySQL character set",
     remedy: suggestCharset,
   },
   {
     name: /^collation_server$/,
     isHarmful: (value) => !isKnownCollation(value),
-    what: "is not a MySQL collation",
+    problem: "is not a MySQL collation",
     remedy: suggestCollation,
   },
   {
@@ -128,38 +131,38 @@ const HARMFUL_VALUE_RULES: readonly HarmfulValueRule[] = [
       const characterSet = getOption("character_set_server");
       return characterSet !== "" && !belongsToCharset(value, characterSet);
     },
-    what: "does not match character_set_server",
+    problem: "does not match character_set_server",
     remedy: "Remove one of the two.",
   },
   {
     name: /^protocol_compression_algorithms$/,
     isHarmful: (value) => !listsAlgorithm(value, "uncompressed"),
-    what: "would reject uncompressed connections, including those of the agents and replicas",
+    problem: "would reject uncompressed connections, including those of the agents and replicas",
     remedy: "Add uncompressed.",
   },
   {
     // Both options are reported, because either may come from an option file whose line must be ignored.
     name: /^(protocol_compression_algorithms|(replica|slave)_compressed_protocol)$/,
     isHarmful: (_value, getOption) => blocksCompressedReplication(getOption),
-    what: "would stop replication, because compressed replication requires zlib",
+    problem: "would stop replication, because compressed replication requires zlib",
     remedy: "Add zlib to protocol_compression_algorithms, or turn off replica_compressed_protocol.",
   },
   {
     name: /^keyring_migration_/,
     isHarmful: (value) => !/^(0|off|false)$/i.test(value),
-    what: "would make mysqld migrate its keys and exit",
+    problem: "would make mysqld migrate its keys and exit",
     remedy: "Remove it.",
   },
   {
     name: /^ndbcluster$/,
     isHarmful: (value) => !/^(off|0|false)$/i.test(value),
-    what: "would make mysqld wait for NDB Cluster data nodes that do not exist",
+    problem: "would make mysqld wait for NDB Cluster data nodes that do not exist",
     remedy: "Remove it.",
   },
   {
     name: /^default_time_zone$/,
     isHarmful: (value) => !isTimeZone(value),
-    what: "is not a time zone that MySQL recognises",
+    problem: "is not a time zone that MySQL recognises",
     remedy: "Use a name such as Europe/Berlin, or an offset such as +02:00.",
   },
 ];
@@ -177,14 +180,14 @@ export function rejectHarmfulOptionValue(
   { config, version }: VersionedConfig,
 ): ValidationProblem[] {
   const [name, text] = [toBareOptionName(key), formatValue(config[key])];
-  const getOption = (wanted: string): string =>
-    formatValue(Object.entries(config).find(([one]) => toBareOptionName(one) === wanted)?.[1] ?? "");
+  const getOption = (optionName: string): string =>
+    formatValue(Object.entries(config).find(([one]) => toBareOptionName(one) === optionName)?.[1] ?? "");
   const harm = HARMFUL_VALUE_RULES.find(
     (one) => one.name.test(name) && one.isHarmful(text, getOption, getSeriesFeatures(version)),
   );
   if (harm === undefined) return [];
   const remedy = typeof harm.remedy === "string" ? harm.remedy : harm.remedy(text);
-  return [rejectField(path, harm.what, { got: text, remedy })];
+  return [rejectField(path, harm.problem, { got: text, remedy })];
 }
 
 const formatValue = (value: unknown): string =>

@@ -31,7 +31,7 @@ function validateKeyFile(
   { annotations = {}, volumeMounts = [] }: KeyProvider = {},
 ): ValidationProblem[] {
   if (file === undefined) return [];
-  const reject = (what: string, remedy: string) => [rejectField(at, what, { got: file, remedy })];
+  const reject = (problem: string, remedy: string) => [rejectField(at, problem, { got: file, remedy })];
   if (RESERVED_IN_KEY_READING_PODS.folders.some((folder) => isInside(file, folder)))
     return reject("is in a reserved directory", "Use a volume from spec.keyProvider.");
   const mount = volumeMounts.find(({ mountPath }) => isInside(file, mountPath));
@@ -49,7 +49,7 @@ function validateKeyFile(
 /** Kubernetes rejects a pod with duplicate container names, volume names or mount paths. */
 function rejectCollisions(spec: MySQLClusterSpec): ValidationProblem[] {
   const { sidecars = [], volumes = [], volumeMounts = [] } = spec.keyProvider ?? {};
-  const pods = listPodSettingsBlocks(spec).filter(({ at }) => at[1] !== PROVIDER[1]);
+  const pods = listPodSettingsBlocks(spec).filter(({ fieldPath }) => fieldPath[1] !== PROVIDER[1]);
   const reject = (path: FieldPath, got: string, others: readonly string[]): ValidationProblem[] =>
     others.includes(got)
       ? [
@@ -60,10 +60,10 @@ function rejectCollisions(spec: MySQLClusterSpec): ValidationProblem[] {
         ]
       : [];
   const containers = pods
-    .flatMap(({ own }) => [...(own.initContainers ?? []), ...(own.sidecars ?? [])])
+    .flatMap(({ settings }) => [...(settings.initContainers ?? []), ...(settings.sidecars ?? [])])
     .map(({ name }) => name);
-  const names = pods.flatMap(({ own }) => own.volumes ?? []).map(({ name }) => name);
-  const paths = pods.flatMap(({ own }) => own.volumeMounts ?? []).map(({ mountPath }) => mountPath);
+  const names = pods.flatMap(({ settings }) => settings.volumes ?? []).map(({ name }) => name);
+  const paths = pods.flatMap(({ settings }) => settings.volumeMounts ?? []).map(({ mountPath }) => mountPath);
   return [
     ...sidecars.flatMap(({ name }, i) => reject(["sidecars", i, "name"], name, containers)),
     ...volumes.flatMap(({ name }, i) => reject(["volumes", i, "name"], name, names)),

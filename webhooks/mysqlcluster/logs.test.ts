@@ -14,10 +14,10 @@ test.each([
     { logs: { audit: true }, config: { "log-output": "TABLE" } },
     "log-output: is already controlled by spec.logs; got TABLE. Remove one of the two.",
   ],
-])("rejects an option that spec.logs also sets: %j", (spec, says) =>
+])("rejects an option that spec.logs also sets: %j", (spec, expected) =>
   expect(
     validateLogOptionConflicts({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem),
-  ).toEqual([`spec.config.${says}`]),
+  ).toEqual([`spec.config.${expected}`]),
 );
 
 test("accepts log options that spec.logs does not set", () => {

@@ -53,10 +53,10 @@ function describeWindows({ spec }: MySQLCluster, now: Date): ValidationProblem[]
 
 function describeHours({ next, previous }: ClusterAdmissionChange, now: Date): ValidationProblem[] {
   const { metadata, spec } = next;
-  const state = previous?.metadata.annotations?.[ANNOTATION.hours];
+  const hoursState = previous?.metadata.annotations?.[ANNOTATION.hours];
   const outage = predictOutage(
     spec.maintenance?.hours ?? [],
-    { state, isStopped: spec.stopped === true },
+    { hoursState, isStopped: spec.stopped === true },
     now,
   );
   if (outage === undefined) return [];
@@ -70,13 +70,13 @@ function describeHours({ next, previous }: ClusterAdmissionChange, now: Date): V
 /** Follows capabilities/scaling/scheduledStop/decide.ts, whose last decision is `state`. */
 function predictOutage(
   hours: MaintenanceWindows,
-  { state, isStopped }: { readonly state: string | undefined; readonly isStopped: boolean },
+  { hoursState, isStopped }: { readonly hoursState: string | undefined; readonly isStopped: boolean },
   now: Date,
 ): string | undefined {
   const period = findOpenWindow(hours, now) ?? findNextWindow(hours, now);
-  if (isStopped && (period === undefined || state !== "resting"))
+  if (isStopped && (period === undefined || hoursState !== "resting"))
     return "stays stopped until you set spec.stopped: false";
-  const stopsNow = !isStopped && state === "running" && hours.length > 0 && !isAnyWindowOpen(hours, now);
+  const stopsNow = !isStopped && hoursState === "running" && hours.length > 0 && !isAnyWindowOpen(hours, now);
   const stop = stopsNow ? now : period && findEndOfRunning(hours, period.until);
   if (stop === undefined) return undefined;
   const firstStart = isStopped && period ? `starts ${formatWhen(period.from, now)}, ` : "";

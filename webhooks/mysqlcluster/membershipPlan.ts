@@ -24,8 +24,8 @@ export function describeMembershipChanges(
   steps: readonly ChangePlanStep[],
   { before, after, status }: MembershipPlanInput,
 ): ValidationProblem[] {
-  const adds = steps.filter((step): step is AddStep => step.do === "add");
-  const removes = steps.filter((step): step is RemoveStep => step.do === "remove");
+  const adds = steps.filter((step): step is AddStep => step.action === "add");
+  const removes = steps.filter((step): step is RemoveStep => step.action === "remove");
   // A new cluster has no number of voters that could change.
   const votes = { before: countVoters(before ?? after), after: countVoters(after) };
   const voterChange = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
@@ -38,14 +38,14 @@ export function describeMembershipChanges(
       describeMembers(step.members, "add", `${describeRole(step.members)}${formatVoterChange(step)}`),
     ),
     ...describeNewMemberClones(adds, { after, status }),
-    ...steps.flatMap((step) => describeServiceChange(step, "serve", "created")),
+    ...steps.flatMap((step) => describeServiceChange(step, "createService", "created")),
     ...removes.flatMap((step) => describeRemoval(step, formatVoterChange(step))),
-    ...steps.flatMap((step) => describeServiceChange(step, "unserve", "removed")),
+    ...steps.flatMap((step) => describeServiceChange(step, "deleteService", "removed")),
   ];
 }
 
-const describeMembers = (members: Group, head: string, tail: string): ValidationProblem[] =>
-  formatPlanList({ head, items: members.map(({ name }) => name), glue: ", ", tail }).map((line) =>
+const describeMembers = (members: Group, label: string, suffix: string): ValidationProblem[] =>
+  formatPlanList({ label, items: members.map(({ name }) => name), separator: ", ", suffix }).map((line) =>
     createPlanEntry(getGroupPath(members), line),
   );
 
@@ -56,7 +56,7 @@ function describeRemoval(
   const isSingle = members.length === 1;
   const own = isSingle ? "its volume" : "their volumes";
   const lostWith = ` with ${isSingle ? "its" : "their"} data`;
-  const fate =
+  const outcome =
     volumes === "none"
       ? lostWith
       : volumes === "retain"
@@ -64,10 +64,10 @@ function describeRemoval(
         : ` and ${own}`;
   const claims = members.map(({ name }) => resourceNames.dataVolume(name));
   const path: FieldPath = ["spec", "storage", "scaleIn"];
-  const tail = isSingle ? " is deleted with all its data" : " are deleted with all their data";
-  const lost = formatPlanList({ head: "irreversible", items: claims, glue: ", ", tail });
+  const suffix = isSingle ? " is deleted with all its data" : " are deleted with all their data";
+  const lost = formatPlanList({ label: "irreversible", items: claims, separator: ", ", suffix });
   return [
-    ...describeMembers(members, "remove", `${fate}${voterChange}`),
+    ...describeMembers(members, "remove", `${outcome}${voterChange}`),
     ...(switchover
       ? [
           createPlanEntry(
@@ -82,11 +82,11 @@ function describeRemoval(
 
 function describeServiceChange(
   step: ChangePlanStep,
-  kind: "serve" | "unserve",
-  fate: string,
+  kind: "createService" | "deleteService",
+  outcome: string,
 ): ValidationProblem[] {
-  return step.do === kind
-    ? [createPlanEntry(["spec", "services"], `service: ${step.service} is ${fate}`)]
+  return step.action === kind
+    ? [createPlanEntry(["spec", "services"], `service: ${step.service} is ${outcome}`)]
     : [];
 }
 

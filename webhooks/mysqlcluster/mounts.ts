@@ -17,29 +17,39 @@ import {
 } from "./podSettings";
 
 export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
-  const { at, own, whole, group, reserved: ours } = pod;
-  const volumes: readonly UserVolume[] = own.volumes ?? [];
-  const known = new Set([...(whole.volumes ?? []).map(({ name }) => name), ...pod.extra]);
+  const { fieldPath, settings, effectiveSettings, group, reservedNames } = pod;
+  const volumes: readonly UserVolume[] = settings.volumes ?? [];
+  const volumeNames = new Set([
+    ...(effectiveSettings.volumes ?? []).map(({ name }) => name),
+    ...pod.extraVolumes,
+  ]);
   // Inherited mounts are validated where they are declared, unless this pod replaces the volumes that they
   // need.
-  const lists = own.volumes ? whole : own;
+  const lists = settings.volumes ? effectiveSettings : settings;
   return [
     ...volumes.flatMap(({ name }, i) =>
-      ours.volumes.includes(name)
-        ? [rejectReservedValue([...at, "volumes", i, "name"], name)]
-        : validateDnsLabel([...at, "volumes", i, "name"], name),
+      reservedNames.volumes.includes(name)
+        ? [rejectReservedValue([...fieldPath, "volumes", i, "name"], name)]
+        : validateDnsLabel([...fieldPath, "volumes", i, "name"], name),
     ),
-    ...rejectHostPaths(volumes, [...at, "volumes"]),
-    ...rejectReservedMountPaths(own.volumeMounts ?? [], [...at, "volumeMounts"], ours.folders),
-    ...validateMountedVolumes(lists.volumeMounts ?? [], [...at, "volumeMounts"], { known, ours }),
+    ...rejectHostPaths(volumes, [...fieldPath, "volumes"]),
+    ...rejectReservedMountPaths(
+      settings.volumeMounts ?? [],
+      [...fieldPath, "volumeMounts"],
+      reservedNames.folders,
+    ),
+    ...validateMountedVolumes(lists.volumeMounts ?? [], [...fieldPath, "volumeMounts"], {
+      volumeNames,
+      reservedNames,
+    }),
     ...(["initContainers", "sidecars"] as const).flatMap((field) => {
       const containers: readonly UserContainer[] = lists[field] ?? [];
       return containers.flatMap(({ volumeMounts }, i) => {
-        const here = [...at, field, i, "volumeMounts"];
+        const here = [...fieldPath, field, i, "volumeMounts"];
         return validateMountedVolumes(volumeMounts ?? [], here, {
-          known,
-          ours,
-          mayRead: group !== undefined,
+          volumeNames,
+          reservedNames,
+          mayReadData: group !== undefined,
         });
       });
     }),
@@ -84,28 +94,28 @@ function normalizeDirectory(path: string): string {
 }
 
 interface MountContext {
-  readonly known: ReadonlySet<string>;
-  readonly ours: ReservedPodNames;
+  readonly volumeNames: ReadonlySet<string>;
+  readonly reservedNames: ReservedPodNames;
   /** Whether the data volume may be mounted read-only, for example to read MySQL's logs. */
-  readonly mayRead?: boolean;
+  readonly mayReadData?: boolean;
 }
 
 /** Otherwise Kubernetes would reject the StatefulSet, long after the change was accepted. */
 function validateMountedVolumes(
   mounts: readonly UserVolumeMount[],
   at: FieldPath,
-  { known, ours, mayRead = false }: MountContext,
+  { volumeNames, reservedNames, mayReadData = false }: MountContext,
 ): ValidationProblem[] {
   return mounts.flatMap(({ name = "", readOnly }, i) => {
     const path = [...at, i, "name"];
-    if (known.has(name)) return [];
-    if (mayRead && name === "data") {
+    if (volumeNames.has(name)) return [];
+    if (mayReadData && name === "data") {
       const remedy = "Set readOnly: true.";
       return readOnly === true
         ? []
         : [rejectField(path, "only MySQL may write to the data volume", { got: name, remedy })];
     }
-    if (ours.volumes.includes(name)) {
+    if (reservedNames.volumes.includes(name)) {
       return [rejectField(path, "is reserved", { got: name, remedy: "Add a volume of your own." })];
     }
     return [rejectField(path, "no volume has this name", { got: name, remedy: "Add it to volumes." })];
@@ -128,13 +138,13 @@ function rejectHostPaths(volumes: readonly UserVolume[], at: FieldPath): Validat
 
 /** Most volumes attach to one node only, so other pods that share the PVC would never start. */
 export function warnSharedVolumeClaims({ next }: ClusterAdmissionChange): ValidationProblem[] {
-  return listPodSettingsBlocks(next.spec).flatMap(({ at, own, isJob }) =>
-    ((own.volumes ?? []) as readonly UserVolume[]).flatMap(({ name, persistentVolumeClaim: claim }, i) =>
+  return listPodSettingsBlocks(next.spec).flatMap(({ fieldPath, settings, isJob }) =>
+    ((settings.volumes ?? []) as readonly UserVolume[]).flatMap(({ name, persistentVolumeClaim: claim }, i) =>
       isJob || !claim
         ? []
         : [
             createAdvice(
-              [...at, "volumes", i],
+              [...fieldPath, "volumes", i],
               `volume ${name}: all pods share PVC ${claim.claimName ?? ""}. Unless it is ReadWriteMany, pods on other nodes cannot start. Use an ephemeral volume to give each pod its own.`,
             ),
           ],

@@ -17,8 +17,10 @@ export function describeOnlineChanges(
   steps: readonly ChangePlanStep[],
   specs: SpecChange,
 ): ValidationProblem[] {
-  const options = steps.flatMap((step) => (step.do === "online" ? describeOptionChange(step, specs) : []));
-  const fields = steps.flatMap((step) => (step.do === "set" ? [describeFieldChange(step, specs)] : []));
+  const options = steps.flatMap((step) =>
+    step.action === "online" ? describeOptionChange(step, specs) : [],
+  );
+  const fields = steps.flatMap((step) => (step.action === "set" ? [describeFieldChange(step, specs)] : []));
   const many = createPlanEntry(
     ["spec", "config"],
     `online: ${options.length} options are applied without a restart`,
@@ -34,11 +36,11 @@ function describeChangesAtNextStart(
   steps: readonly ChangePlanStep[],
   specs: SpecChange,
 ): ValidationProblem[] {
-  const later = steps.flatMap((step) => (step.do === "atStart" ? step.steps : []));
+  const later = steps.flatMap((step) => (step.action === "atStart" ? step.steps : []));
   const fields = [...new Set(later.flatMap((step) => listFieldsCausingStep(step, specs)))];
   if (fields.length === 0) return [];
   const items = fields.length > MAX_LISTED_SETTINGS ? [`${fields.length} options and other fields`] : fields;
-  return formatPlanList({ head: "at the next start", items, glue: ", ", tail: "" }).map((line) =>
+  return formatPlanList({ label: "at the next start", items, separator: ", ", suffix: "" }).map((line) =>
     createPlanEntry(["spec"], line),
   );
 }

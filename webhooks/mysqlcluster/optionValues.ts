@@ -40,7 +40,7 @@ export function validateOptionValue(
   const [violation] = violations;
   if (violation) {
     const remedy = seconds === undefined ? violation.remedy : `Set ${seconds}.`;
-    return [rejectField(path, violation.what, { got: violation.got, remedy })];
+    return [rejectField(path, violation.problem, { got: violation.got, remedy })];
   }
   if (seconds === undefined) return [];
   const taken = parseMysqlSize(String(value)) ?? 0;
@@ -65,27 +65,30 @@ function parseIntendedSeconds(key: string, value: OptionValueInput["value"]): nu
  */
 function checkFlushMethod(text: string): Violation | undefined {
   const isUnsafe = /^(littlesync|nosync|2|3)$/i.test(text);
-  return isUnsafe ? { what: "can lose commits in a power failure", remedy: "Set O_DIRECT." } : undefined;
+  return isUnsafe ? { problem: "can lose commits in a power failure", remedy: "Set O_DIRECT." } : undefined;
 }
 
 interface Violation {
-  readonly what: string;
+  readonly problem: string;
   readonly remedy: string;
 }
 
-function checkValue({ type, range, words = [] }: MysqlOptionInfo, text: string): Violation | undefined {
+function checkValue(
+  { type, range, allowedValues = [] }: MysqlOptionInfo,
+  text: string,
+): Violation | undefined {
   if (type === "bool") return checkBoolean(text);
   if (type === "int" && range) return checkInteger(range, text);
   if (type === "number" && range) return checkDecimal(range, text);
-  if (type === "enum") return checkEnum(words, text);
-  if (type === "set") return checkSet(words, text);
+  if (type === "enum") return checkEnum(allowedValues, text);
+  if (type === "set") return checkSet(allowedValues, text);
   return undefined;
 }
 
 /** These are the only values that get_bool_argument in my_getopt.cc accepts. */
 function checkBoolean(text: string): Violation | undefined {
   if (/^(on|off|true|false|1|0)$/i.test(text)) return undefined;
-  return { what: "must be ON or OFF", remedy: "Set true or false." };
+  return { problem: "must be ON or OFF", remedy: "Set true or false." };
 }
 
 type Range = NonNullable<MysqlOptionInfo["range"]>;
@@ -94,58 +97,60 @@ type Range = NonNullable<MysqlOptionInfo["range"]>;
 const UNBOUNDED = 2n ** 62n;
 const SIZE_SUFFIXES = "KMGTPE";
 
-function checkInteger({ least, most }: Range, text: string): Violation | undefined {
-  const [low, high] = [BigInt(least), BigInt(most)];
-  const what = high >= UNBOUNDED ? `must be ${least} or more` : `must be ${least} to ${most}`;
+function checkInteger({ min, max }: Range, text: string): Violation | undefined {
+  const [low, high] = [BigInt(min), BigInt(max)];
+  const problem = high >= UNBOUNDED ? `must be ${min} or more` : `must be ${min} to ${max}`;
   const match = /^(-?\d+)([KMGTPE])?$/i.exec(text);
-  if (match === null) return { what, remedy: "Set a whole number." };
+  if (match === null) return { problem, remedy: "Set a whole number." };
   const power = SIZE_SUFFIXES.indexOf((match[2] ?? "").toUpperCase() || "none") + 1;
   const value = BigInt(match[1] ?? 0) * 1024n ** BigInt(power);
-  if (value < low) return { what, remedy: `Set ${least} or more.` };
-  return value > high ? { what, remedy: `Set ${most} or less.` } : undefined;
+  if (value < low) return { problem, remedy: `Set ${min} or more.` };
+  return value > high ? { problem, remedy: `Set ${max} or less.` } : undefined;
 }
 
 /** The server reports bounds without their fraction, so 99 may mean 99.999. */
-function checkDecimal({ least, most }: Range, text: string): Violation | undefined {
-  const endless = Number(most) >= Number(UNBOUNDED);
-  const what = endless ? `must be ${least} or more` : `must be ${least} to ${most}`;
+function checkDecimal({ min, max }: Range, text: string): Violation | undefined {
+  const endless = Number(max) >= Number(UNBOUNDED);
+  const problem = endless ? `must be ${min} or more` : `must be ${min} to ${max}`;
   const value = Number(text);
-  if (text === "" || Number.isNaN(value)) return { what, remedy: "Set a number." };
-  if (value < Number(least)) return { what, remedy: `Set ${least} or more.` };
-  return value >= Number(most) + 1 ? { what, remedy: `Set ${most} or less.` } : undefined;
+  if (text === "" || Number.isNaN(value)) return { problem, remedy: "Set a number." };
+  if (value < Number(min)) return { problem, remedy: `Set ${min} or more.` };
+  return value >= Number(max) + 1 ? { problem, remedy: `Set ${max} or less.` } : undefined;
 }
 
 /** mysqld also accepts the index of an enum value. */
-function checkEnum(words: readonly string[], text: string): Violation | undefined {
-  const isNumber = /^\d+$/.test(text) && Number(text) < words.length;
-  if (isNumber || words.some((word) => word.toLowerCase() === text.toLowerCase())) return undefined;
+function checkEnum(allowedValues: readonly string[], text: string): Violation | undefined {
+  const isNumber = /^\d+$/.test(text) && Number(text) < allowedValues.length;
+  if (isNumber || allowedValues.some((word) => word.toLowerCase() === text.toLowerCase())) return undefined;
   return {
-    what: `must be ${formatAllowedValues(words, " or ")}`,
-    remedy: suggestClosest(words, text) ?? "Choose one of them.",
+    problem: `must be ${formatAllowedValues(allowedValues, " or ")}`,
+    remedy: suggestClosest(allowedValues, text) ?? "Choose one of them.",
   };
 }
 
-function checkSet(words: readonly string[], text: string): Violation | undefined {
+function checkSet(allowedValues: readonly string[], text: string): Violation | undefined {
   if (text === "" || /^\d+$/.test(text)) return undefined;
   const unknownValue = text
     .split(",")
-    .find((part) => !words.some((word) => word.toLowerCase() === part.toLowerCase()));
+    .find((part) => !allowedValues.some((word) => word.toLowerCase() === part.toLowerCase()));
   if (unknownValue === undefined) return undefined;
   return {
-    what: `accepts only ${formatAllowedValues(words, ", ")}`,
-    remedy: suggestClosest(words, unknownValue) ?? `Remove ${unknownValue}.`,
+    problem: `accepts only ${formatAllowedValues(allowedValues, ", ")}`,
+    remedy: suggestClosest(allowedValues, unknownValue) ?? `Remove ${unknownValue}.`,
   };
 }
 
 /** Longer lists are abbreviated. The remedy still suggests the closest value. */
 const MAX_LISTED_VALUES = 12;
 
-function formatAllowedValues(words: readonly string[], separator: string): string {
-  const shown = words.slice(0, MAX_LISTED_VALUES).join(separator);
-  return words.length > MAX_LISTED_VALUES ? `${shown} and ${words.length - MAX_LISTED_VALUES} more` : shown;
+function formatAllowedValues(allowedValues: readonly string[], separator: string): string {
+  const shown = allowedValues.slice(0, MAX_LISTED_VALUES).join(separator);
+  return allowedValues.length > MAX_LISTED_VALUES
+    ? `${shown} and ${allowedValues.length - MAX_LISTED_VALUES} more`
+    : shown;
 }
 
-function suggestClosest(words: readonly string[], text: string): string | undefined {
-  const word = findClosestSpelling(text.toUpperCase(), words);
+function suggestClosest(allowedValues: readonly string[], text: string): string | undefined {
+  const word = findClosestSpelling(text.toUpperCase(), allowedValues);
   return word === undefined ? undefined : `Use ${word}.`;
 }

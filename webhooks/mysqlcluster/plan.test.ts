@@ -388,10 +388,11 @@ describe("change plan", () => {
     const name = "a-cluster-with-a-name-of-32-chars";
     const pools = ["one", "two", "three"].map((pool) => ({ name: `reports-${pool}`, instances: 5 }));
     const spec = { instances: 9, readReplicas: pools };
-    const of = (more: MySQLClusterSpec) => buildShopCluster({ ...spec, ...more }, { metadata: { name } });
-    const previous = { ...of({}), status: { primary: `${name}-3` } };
+    const buildCluster = (more: MySQLClusterSpec) =>
+      buildShopCluster({ ...spec, ...more }, { metadata: { name } });
+    const previous = { ...buildCluster({}), status: { primary: `${name}-3` } };
     const lines = formatAdmissionWarnings(
-      describeClusterChange({ next: of({ image: "x" }), previous, facts: {} }),
+      describeClusterChange({ next: buildCluster({ image: "x" }), previous, facts: {} }),
     );
     expect(lines.every((line) => line.length <= 120 && !line.includes("…"))).toBe(true);
     const listedMembers = lines.join("\n").match(/a-cluster-with-a-name-of-32-chars-[\w-]*\d/g);

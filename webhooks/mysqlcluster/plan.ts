@@ -53,11 +53,11 @@ export function describeClusterChange({
   if (previous === undefined) return facts.isDryRun === true ? describeCreation(name, after, engine) : [];
   const specs = { before: applyClusterDefaults(previous.spec), after };
   const status = previous.status ?? next.status;
-  const { found, wanted: requested } = buildUpdatePlanInput(name, specs, engine, facts.kubernetesMinor);
-  const wanted = hasWaiver(next, "shrink") ? allowVolumeShrink(requested) : requested;
+  const { observed, desired: requested } = buildUpdatePlanInput(name, specs, engine, facts.kubernetesMinor);
+  const desired = hasWaiver(next, "shrink") ? allowVolumeShrink(requested) : requested;
   const steps = computeChangePlan({
-    found: withActualVolumes(found, status),
-    wanted,
+    observed: withActualVolumes(observed, status),
+    desired,
     primary: status?.primary,
   });
   const version = String(after.version);
@@ -70,11 +70,11 @@ export function describeClusterChange({
     ...describeExtraVolumeChanges(specs),
     ...steps.flatMap((step) => warnPostponed(step, "stopped", name)),
     ...describeMembershipChanges(steps, { ...specs, status }),
-    ...steps.flatMap((step) => (step.do === "resize" ? describeInPlaceResize(step, specs) : [])),
-    ...steps.flatMap((step) => (step.do === "restart" ? describeRestarts(step, specs) : [])),
+    ...steps.flatMap((step) => (step.action === "resize" ? describeInPlaceResize(step, specs) : [])),
+    ...steps.flatMap((step) => (step.action === "restart" ? describeRestarts(step, specs) : [])),
     ...describeClonesAfterRestart(steps, { after, ...(status && { status }) }),
     ...describeRestartTiming(steps, after, facts.now),
-    ...steps.flatMap((step) => (step.do === "renew" ? [describeAgentUpdate(step)] : [])),
+    ...steps.flatMap((step) => (step.action === "renew" ? [describeAgentUpdate(step)] : [])),
     ...describeVolumeReplacements(steps, { after, ...(status && { status }) }),
     ...describeIrreversibleUpgrade(
       resolvePreviousVersion(previous, version),
@@ -90,14 +90,14 @@ export function describeClusterChange({
 function describeCreation(name: string, after: Spec, engine: (spec: Spec) => string): ValidationProblem[] {
   const steps = computeChangePlan(buildCreationPlanInput(name, after, engine));
   return [
-    ...steps.flatMap((step) => (step.do === "wait" ? warnPostponed(step, step.field, name) : [])),
+    ...steps.flatMap((step) => (step.action === "wait" ? warnPostponed(step, step.field, name) : [])),
     ...describeMembershipChanges(steps, { after }),
   ];
 }
 
 /** Describes pausing, resuming, stopping and starting the cluster. */
 function describeLifecycleStep(step: ChangePlanStep, cluster: string): ValidationProblem[] {
-  switch (step.do) {
+  switch (step.action) {
     case "wait":
       return warnPostponed(step, "paused", cluster);
     case "pause":
@@ -123,8 +123,8 @@ function describeLifecycleStep(step: ChangePlanStep, cluster: string): Validatio
       ];
     case "stop": {
       const waves = step.waves.map((wave) => wave.join(", "));
-      const tail = "; volumes are kept; MySQL is unavailable";
-      return formatPlanList({ head: "stop", items: waves, glue: ", then ", tail }).map((line) =>
+      const suffix = "; volumes are kept; MySQL is unavailable";
+      return formatPlanList({ label: "stop", items: waves, separator: ", then ", suffix }).map((line) =>
         createPlanEntry(["spec", "stopped"], line),
       );
     }
@@ -139,7 +139,7 @@ function warnPostponed(
   field: PlanStepOfKind<"wait">["field"],
   cluster: string,
 ): ValidationProblem[] {
-  if (step.do !== "wait" || step.field !== field) return [];
+  if (step.action !== "wait" || step.field !== field) return [];
   return [
     createAdvice(
       ["spec", field],
@@ -153,15 +153,15 @@ const MAX_REASONS_LENGTH = 50;
 
 /** Lists the restarts in order. With the onDelete strategy, the user performs them. */
 function describeRestarts(step: PlanStepOfKind<"restart">, specs: SpecChange): ValidationProblem[] {
-  const { steps, byHand, leaderUnknown } = step;
+  const { steps, isOnDelete, leaderUnknown } = step;
   const reasons = listFieldsCausingStep(step, specs);
-  const items = steps.map((step) => (step.do === "switchover" ? "switchover" : step.name));
+  const items = steps.map((step) => (step.action === "switchover" ? "switchover" : step.name));
   if (leaderUnknown) items.push("with the primary moved to last, after a switchover");
   return formatPlanList({
-    head: byHand ? "manual restart" : "restart",
+    label: isOnDelete ? "manual restart" : "restart",
     items,
-    glue: ", ",
-    tail: reasons.length === 0 ? "" : ` (${summarizeReasons(reasons)})`,
+    separator: ", ",
+    suffix: reasons.length === 0 ? "" : ` (${summarizeReasons(reasons)})`,
   }).map((line) => createPlanEntry(["spec"], line));
 }
 
@@ -178,7 +178,7 @@ function describeIrreversibleUpgrade(
 
 /** Names no members, because the specs do not show which agents are outdated. */
 function describeAgentUpdate({ steps, leaderUnknown }: PlanStepOfKind<"renew">): ValidationProblem {
-  const switchesOver = leaderUnknown || steps.some((step) => step.do === "switchover");
+  const switchesOver = leaderUnknown || steps.some((step) => step.action === "switchover");
   const tail = switchesOver ? "; one switchover" : "";
   return createPlanEntry(
     ["spec", "update", "agent"],

@@ -5,25 +5,25 @@ const MAX_PLAN_LINE_LENGTH = 114;
 
 export interface PlanListParts {
   /** The label, for example "restart". */
-  readonly head: string;
+  readonly label: string;
   readonly items: readonly string[];
-  readonly glue: string;
+  readonly separator: string;
   /** Text that follows the last item. */
-  readonly tail: string;
+  readonly suffix: string;
 }
 
 /** Formats "restart: a, b, c (reason)". A long list continues on lines that start with "then:". */
-export function formatPlanList({ head, items, glue, tail }: PlanListParts): string[] {
+export function formatPlanList({ label, items, separator, suffix }: PlanListParts): string[] {
   const lines: string[] = [];
-  let line = `${head}: `;
+  let line = `${label}: `;
   items.forEach((item, at) => {
     const isLast = at === items.length - 1;
-    const text = `${item}${isLast ? tail : ""}`;
+    const text = `${item}${isLast ? suffix : ""}`;
     const isFirst = line.endsWith(": ");
-    if (!isFirst && line.length + glue.length + text.length + (isLast ? 0 : 1) > MAX_PLAN_LINE_LENGTH) {
+    if (!isFirst && line.length + separator.length + text.length + (isLast ? 0 : 1) > MAX_PLAN_LINE_LENGTH) {
       lines.push(`${line},`);
       line = `then: ${text}`;
-    } else line += isFirst ? text : `${glue}${text}`;
+    } else line += isFirst ? text : `${separator}${text}`;
   });
   return [...lines, line];
 }

@@ -54,16 +54,18 @@ export function validatePodSettings(change: ClusterAdmissionChange): ValidationP
   ];
 }
 
-function validateMetadataAndEnv({ own, at, isJob }: PodSettingsBlock): ValidationProblem[] {
+function validateMetadataAndEnv({ settings, fieldPath, isJob }: PodSettingsBlock): ValidationProblem[] {
   return [
     // In a Job's pod, the operator's metadata always overrides the user's.
-    ...(isJob ? [] : rejectReservedMetadata(own, at)),
-    ...(own.env ?? []).flatMap(({ name }, i) =>
+    ...(isJob ? [] : rejectReservedMetadata(settings, fieldPath)),
+    ...(settings.env ?? []).flatMap(({ name }, i) =>
       RESERVED_ENV.test(name) || POD_ENV_NAMES.has(name)
-        ? [rejectReservedKey([...at, "env", i, "name"], name)]
+        ? [rejectReservedKey([...fieldPath, "env", i, "name"], name)]
         : [],
     ),
-    ...(own.envFrom ?? []).flatMap((source, i) => validateEnvSource(source, [...at, "envFrom", i])),
+    ...(settings.envFrom ?? []).flatMap((source, i) =>
+      validateEnvSource(source, [...fieldPath, "envFrom", i]),
+    ),
   ];
 }
 
@@ -79,20 +81,22 @@ const isNamed = (value: unknown): boolean =>
 
 /** A failed postStart hook kills the container, and a preStop hook uses up MySQL's grace period. */
 function warnLifecycleHooks({ next }: ClusterAdmissionChange): ValidationProblem[] {
-  return listPodSettingsBlocks(next.spec).flatMap(({ own: { lifecycle }, at, whole, isJob }) => {
-    if (isJob || !lifecycle) return [];
-    const seconds = whole.terminationGracePeriodSeconds ?? 0;
-    const before = `MySQL starts shutting down only after this hook, within the rest of the ${seconds} s grace period.`;
-    return [
-      ...(lifecycle.postStart
-        ? [
-            createAdvice(
-              [...at, "lifecycle"],
-              "postStart: if this hook fails, Kubernetes kills and restarts the MySQL container.",
-            ),
-          ]
-        : []),
-      ...(lifecycle.preStop ? [createAdvice([...at, "lifecycle"], `preStop: ${before}`)] : []),
-    ];
-  });
+  return listPodSettingsBlocks(next.spec).flatMap(
+    ({ settings: { lifecycle }, fieldPath, effectiveSettings, isJob }) => {
+      if (isJob || !lifecycle) return [];
+      const seconds = effectiveSettings.terminationGracePeriodSeconds ?? 0;
+      const before = `MySQL starts shutting down only after this hook, within the rest of the ${seconds} s grace period.`;
+      return [
+        ...(lifecycle.postStart
+          ? [
+              createAdvice(
+                [...fieldPath, "lifecycle"],
+                "postStart: if this hook fails, Kubernetes kills and restarts the MySQL container.",
+              ),
+            ]
+          : []),
+        ...(lifecycle.preStop ? [createAdvice([...fieldPath, "lifecycle"], `preStop: ${before}`)] : []),
+      ];
+    },
+  );
 }

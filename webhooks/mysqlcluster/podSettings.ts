@@ -1,5 +1,5 @@
 /** Lists every block of pod settings in a spec, with its effective values. */
-import { INSTANCES_GROUP, WITNESS_GROUP, type MemberGroupName } from "../../api/kinds/members";
+import { INSTANCES_GROUP, WITNESS_GROUP, type PodTemplateGroup } from "../../api/kinds/members";
 import { applyClusterDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { FieldPath } from "../../api/kinds/problem";
 import {
@@ -33,17 +33,17 @@ export type UserPodSettings = NonNullable<MySQLClusterSpec["pod"]>;
 
 export interface PodSettingsBlock {
   /** The member group. Absent for a Job and for the key provider. */
-  readonly group?: MemberGroupName;
-  readonly at: FieldPath;
+  readonly group?: PodTemplateGroup;
+  readonly fieldPath: FieldPath;
   /** The settings in this block. */
-  readonly own: UserPodSettings;
+  readonly settings: UserPodSettings;
   /** The effective settings, including those inherited from `spec.pod`. */
-  readonly whole: UserPodSettings;
+  readonly effectiveSettings: UserPodSettings;
   /** The block configures a Job, which runs to completion and serves no clients. */
   readonly isJob: boolean;
-  readonly reserved: ReservedPodNames;
+  readonly reservedNames: ReservedPodNames;
   /** Names of the volumes from `spec.storage.extra`. */
-  readonly extra: readonly string[];
+  readonly extraVolumes: readonly string[];
 }
 
 export function listPodSettingsBlocks(spec: MySQLClusterSpec): readonly PodSettingsBlock[] {
@@ -58,41 +58,42 @@ export function listPodSettingsBlocks(spec: MySQLClusterSpec): readonly PodSetti
   } = applyClusterDefaults(spec);
   const all = (storage.extra ?? []).map(({ name }) => name);
   const member = (
-    group: MemberGroupName,
-    own: UserPodSettings | undefined,
-    at: FieldPath,
+    group: PodTemplateGroup,
+    settings: UserPodSettings | undefined,
+    fieldPath: FieldPath,
   ): PodSettingsBlock[] =>
-    own === undefined
+    settings === undefined
       ? []
       : [
           {
             group,
-            at,
-            own,
-            whole: { ...pod, ...own },
+            fieldPath,
+            settings,
+            effectiveSettings: { ...pod, ...settings },
             isJob: false,
-            reserved: RESERVED_IN_MEMBER_PODS,
-            extra: group === WITNESS_GROUP ? [] : all,
+            reservedNames: RESERVED_IN_MEMBER_PODS,
+            extraVolumes: group === WITNESS_GROUP ? [] : all,
           },
         ];
   const standalone = (
-    own: UserPodSettings | undefined,
-    block: Pick<PodSettingsBlock, "at" | "isJob" | "reserved">,
-  ): PodSettingsBlock[] => (own === undefined ? [] : [{ ...block, own, whole: own, extra: [] }]);
+    settings: UserPodSettings | undefined,
+    block: Pick<PodSettingsBlock, "fieldPath" | "isJob" | "reservedNames">,
+  ): PodSettingsBlock[] =>
+    settings === undefined ? [] : [{ ...block, settings, effectiveSettings: settings, extraVolumes: [] }];
   return [
     ...member(INSTANCES_GROUP, pod, ["spec", "pod"]),
     ...member(WITNESS_GROUP, witness?.pod, ["spec", "witness", "pod"]),
     ...readReplicas.flatMap((pool, i) => member(pool.name, pool.pod, ["spec", "readReplicas", i, "pod"])),
     ...overrides.flatMap((one, i) => member(INSTANCES_GROUP, one.pod, ["spec", "overrides", i, "pod"])),
     ...standalone(backup?.job?.pod, {
-      at: ["spec", "backup", "job", "pod"],
+      fieldPath: ["spec", "backup", "job", "pod"],
       isJob: true,
-      reserved: RESERVED_IN_JOB_PODS,
+      reservedNames: RESERVED_IN_JOB_PODS,
     }),
     ...standalone(keyProvider, {
-      at: ["spec", "keyProvider"],
+      fieldPath: ["spec", "keyProvider"],
       isJob: false,
-      reserved: RESERVED_IN_KEY_READING_PODS,
+      reservedNames: RESERVED_IN_KEY_READING_PODS,
     }),
   ];
 }

@@ -23,29 +23,29 @@ export function validateScaleInQuorum({ next, previous }: ClusterAdmissionChange
   // Instances that were added during an outage have not become voters, so that change can be reverted.
   const joined = status.quorum.alive === 0 ? before.slice(0, status.quorum.voters) : before;
   if (joined.every((member) => remaining.includes(member))) return [];
-  const field = { path: findChangedPath(previous, next), got: `${before.length} -> ${after.length}` };
+  const field = { path: findChangedPath(previous, next), changeText: `${before.length} -> ${after.length}` };
   const unreachable = listUnreachableVoters(before, status);
   return [
     ...requireSpareVoter(status.quorum, unreachable, field),
-    ...requireRemainingQuorum(remaining, unreachable, { ...field, size: after.length }),
+    ...requireRemainingQuorum(remaining, unreachable, { ...field, voterCount: after.length }),
   ].slice(0, 1);
 }
 
 interface ChangedField {
   readonly path: FieldPath;
-  readonly got: string;
+  readonly changeText: string;
 }
 
 function requireSpareVoter(
   { alive = 0, needed = 0, voters = 0 }: NonNullable<MySQLClusterStatus["quorum"]>,
   unreachable: readonly DeclaredMember[],
-  { path, got }: ChangedField,
+  { path, changeText }: ChangedField,
 ): ValidationProblem[] {
   if (alive >= voters || alive > needed) return [];
   const remedy = unreachable.length > 0 ? suggestRepair(unreachable) : "Wait until all voters are reachable.";
   return [
     rejectField(path, `${alive} of ${voters} voters are reachable, and the quorum needs all of them`, {
-      got,
+      got: changeText,
       remedy,
     }),
   ];
@@ -54,12 +54,13 @@ function requireSpareVoter(
 function requireRemainingQuorum(
   remaining: readonly DeclaredMember[],
   unreachable: readonly DeclaredMember[],
-  { path, got, size }: ChangedField & { readonly size: number },
+  { path, changeText, voterCount }: ChangedField & { readonly voterCount: number },
 ): ValidationProblem[] {
   const unhealthy = remaining.filter((member) => unreachable.includes(member));
-  if (unhealthy.length === 0 || remaining.length - unhealthy.length >= computeElectionQuorum(size)) return [];
-  const what = `the remaining voters would have no quorum, because ${joinNames(unhealthy)} ${unhealthy.length === 1 ? "is" : "are"} unreachable`;
-  return [rejectField(path, what, { got, remedy: suggestRepair(unhealthy) })];
+  if (unhealthy.length === 0 || remaining.length - unhealthy.length >= computeElectionQuorum(voterCount))
+    return [];
+  const problem = `the remaining voters would have no quorum, because ${joinNames(unhealthy)} ${unhealthy.length === 1 ? "is" : "are"} unreachable`;
+  return [rejectField(path, problem, { got: changeText, remedy: suggestRepair(unhealthy) })];
 }
 
 function listUnreachableVoters(

@@ -40,11 +40,11 @@ export function listReferencedObjects({ spec }: Pick<MySQLCluster, "spec">): rea
 /** A missing object is not an error, because objects may be created in any order. */
 export function warnMissingReferences({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
   return listReferencedObjects(next)
-    .filter((one) => facts.missing?.some((other) => isSameObjectReference(one, other)))
+    .filter((one) => facts.missingObjects?.some((other) => isSameObjectReference(one, other)))
     .map(({ kind, path, name, namespace }) => {
       const shown = namespace === undefined ? name : `${namespace}/${name}`;
-      const what = kind === "MySQLCluster" ? "cluster" : kind;
-      return warnMissingObject(path, `${what} ${shown}`);
+      const kindName = kind === "MySQLCluster" ? "cluster" : kind;
+      return warnMissingObject(path, `${kindName} ${shown}`);
     });
 }
 
@@ -90,7 +90,7 @@ export function validateSourceClusterAccess({
   const approvals = [...(facts.approvals ?? []), ...(previous?.status?.access?.approvals ?? [])];
   const requester = { metadata: next.metadata, status: { access: { approvals } } };
   return listAddedClusterSources(next, previous).flatMap(({ action, cluster, path }) => {
-    const target = facts.targets?.[`MySQLCluster ${cluster}`];
+    const target = facts.accessTargets?.[`MySQLCluster ${cluster}`];
     const denial = target && findAccessDenial(requester, action, target);
     if (!denial) return [];
     // The annotation is not needed here, because the author of a new reference approves it.
@@ -107,7 +107,7 @@ export function validateSourceClusterAccess({
 /** A MySQLBackupStore shares its credentials only with the namespaces that it allows. */
 export function validateBackupStoreAccess({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
   return listStoreReferences(next.spec).flatMap(({ path, name, namespace }) => {
-    const store = facts.targets?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
+    const store = facts.accessTargets?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
     const denial = store && findAccessDenial(next, "useStore", store);
     return denial ? [rejectField(path, `${STORE} ${denial.cause}`, { remedy: denial.remedy })] : [];
   });

@@ -138,9 +138,9 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     },
     ["spec.replicaOf.exclude: cannot be changed after the initial data copy. Revert the change."],
   ],
-])("%s", (_, spec, previous, says) => {
+])("%s", (_, spec, previous, expected) => {
   const change = { next: buildShopCluster(spec), facts: {}, ...(previous && { previous }) };
   expect(
     [...validateReplicationSource(change), ...validateCloneSource(change)].map(formatValidationProblem),
-  ).toEqual(says);
+  ).toEqual(expected);
 });

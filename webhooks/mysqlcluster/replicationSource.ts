@@ -30,10 +30,10 @@ const IP_ADDRESS = /^[\d.]+$|:/;
 const rejectIfSet = (
   at: FieldPath,
   fields: Readonly<Record<string, unknown>>,
-  why: string,
+  reason: string,
 ): ValidationProblem[] =>
   Object.entries(fields).flatMap(([name, value]) =>
-    value === undefined ? [] : [rejectField([...at, name], why, { remedy: "Remove it." })],
+    value === undefined ? [] : [rejectField([...at, name], reason, { remedy: "Remove it." })],
   );
 
 const rejectSecondDataSource = (at: FieldPath): ValidationProblem =>
@@ -163,7 +163,7 @@ export function validateCloneSource({ next, previous }: ClusterAdmissionChange):
   const { clone } = next.spec.bootstrap ?? {};
   if (clone === undefined || previous !== undefined) return [];
   const { endpoints, secretName, tls, databases, users, exclude, checkOnly, method = "auto" } = clone;
-  const [fits, of] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
+  const [requiredMethod, sourceKind] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
   return [
     ...(endpoints
       ? [...validateExternalTls(CLONE, clone), ...validateExclusions(CLONE, clone)]
@@ -172,13 +172,17 @@ export function validateCloneSource({ next, previous }: ClusterAdmissionChange):
           { secretName, tls, databases, users, exclude, checkOnly },
           "applies only together with endpoints",
         )),
-    ...(method === "auto" || method === fits
+    ...(method === "auto" || method === requiredMethod
       ? []
       : [
-          rejectField([...CLONE, "method"], `${of} can be copied only with method ${fits}`, {
-            got: method,
-            remedy: "Remove it.",
-          }),
+          rejectField(
+            [...CLONE, "method"],
+            `${sourceKind} can be copied only with method ${requiredMethod}`,
+            {
+              got: method,
+              remedy: "Remove it.",
+            },
+          ),
         ]),
     ...(next.spec.storage?.dataSource ? [rejectSecondDataSource(CLONE)] : []),
   ];
@@ -243,11 +247,13 @@ export function describeInitialCopy({
           `${metadata.name} checks ${formatExternalSourceName(source)} and copies no data`,
         ),
       ];
-    const what = `${metadata.name} copies the databases of ${formatExternalSourceName(source)}${follows}`;
-    return [createPlanEntry([...at, "endpoints"], `${what}; writes on the source are briefly blocked once`)];
+    const description = `${metadata.name} copies the databases of ${formatExternalSourceName(source)}${follows}`;
+    return [
+      createPlanEntry([...at, "endpoints"], `${description}; writes on the source are briefly blocked once`),
+    ];
   }
   if (!bootstrapsFromCluster(spec)) return [];
   const name = replicatesFromRemoteCluster(spec) ? formatRemoteSourceName(spec) : source.cluster;
-  const what = spec.replicaOf?.store === undefined ? "a copy" : "the newest backup";
-  return [createPlanEntry(at, `${metadata.name} is initialised from ${what} of ${name}${follows}`)];
+  const description = spec.replicaOf?.store === undefined ? "a copy" : "the newest backup";
+  return [createPlanEntry(at, `${metadata.name} is initialised from ${description} of ${name}${follows}`)];
 }

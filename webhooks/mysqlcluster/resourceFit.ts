@@ -37,13 +37,13 @@ const REDO = "innodb_redo_log_capacity";
 const REDO_BYTES_PER_THREAD = 150 * 1024;
 
 /** The capacity of the instances, a pool or an override. They all share the same options. */
-interface Capacity {
+interface MemberCapacity {
   readonly memory: string;
-  readonly volume: string;
+  readonly volumeSize: string;
   readonly redoBytes: number;
   readonly pageBytes: number;
   /** Whether the performance schema is enabled, and therefore uses memory. */
-  readonly isObserved: boolean;
+  readonly hasPerformanceSchema: boolean;
 }
 
 export function validateOptionsFitResources({ next }: ClusterAdmissionChange): ValidationProblem[] {
@@ -55,49 +55,51 @@ export function validateOptionsFitResources({ next }: ClusterAdmissionChange): V
     });
     return found
       .slice(0, 1)
-      .map(({ what, remedy }) => rejectField(buildOptionPath(key), what, { got: String(value), remedy }));
+      .map(({ problem, remedy }) =>
+        rejectField(buildOptionPath(key), problem, { got: String(value), remedy }),
+      );
   });
 }
 
 const buildOptionPath = (key: string): FieldPath => ["spec", "config", key];
 
 interface Violation {
-  readonly what: string;
+  readonly problem: string;
   readonly remedy: string;
 }
 
-function checkOptionFits(option: string, value: number, capacity: Capacity): Violation[] {
-  const { memory, volume, redoBytes, pageBytes, isObserved } = capacity;
+function checkOptionFits(option: string, value: number, capacity: MemberCapacity): Violation[] {
+  const { memory, volumeSize, redoBytes, pageBytes, hasPerformanceSchema } = capacity;
   const bytesPerUnit =
-    isObserved || !option.startsWith("performance_schema_") ? BYTES_PER_UNIT[option] : undefined;
+    hasPerformanceSchema || !option.startsWith("performance_schema_") ? BYTES_PER_UNIT[option] : undefined;
   const memoryBytes = parseQuantity(memory);
   if (bytesPerUnit !== undefined && bytesPerUnit * value > memoryBytes) {
     const maxValue = (memoryBytes * 0.75) / bytesPerUnit;
     const remedy = `Set ${bytesPerUnit === 1 ? formatMysqlSize(maxValue) : Math.floor(maxValue)} or less.`;
-    return [{ what: `needs more than the container's memory of ${memory}`, remedy }];
+    return [{ problem: `needs more than the container's memory of ${memory}`, remedy }];
   }
   // With the default page size, MySQL's own minimum is sufficient.
   if (option === POOL && pageBytes > DEFAULT_PAGE_BYTES && value < MIN_POOL_PAGES * pageBytes) {
     const remedy = `Set ${MIN_POOL_PAGES * pageBytes} or more.`;
-    return [{ what: `is too small for a page size of ${pageBytes} bytes`, remedy }];
+    return [{ problem: `is too small for a page size of ${pageBytes} bytes`, remedy }];
   }
   // The whole redo log is allocated at startup.
-  if (option === REDO && value >= parseQuantity(volume)) {
-    const remedy = `Set ${formatMysqlSize(parseQuantity(volume) / 4)} or less.`;
-    return [{ what: `leaves no space for data on the ${volume} volume`, remedy }];
+  if (option === REDO && value >= parseQuantity(volumeSize)) {
+    const remedy = `Set ${formatMysqlSize(parseQuantity(volumeSize) / 4)} or less.`;
+    return [{ problem: `leaves no space for data on the ${volumeSize} volume`, remedy }];
   }
   const needed = REDO_BYTES_PER_THREAD * Math.max(1, pageBytes / DEFAULT_PAGE_BYTES) * (value + 10);
   if (option === THREADS && needed > redoBytes)
     return [
       {
-        what: `needs an ${REDO} of ${formatMysqlSize(needed + 2 ** 20)}`,
+        problem: `needs an ${REDO} of ${formatMysqlSize(needed + 2 ** 20)}`,
         remedy: "Increase the redo log capacity, or set this option to 0.",
       },
     ];
   return [];
 }
 
-function listCapacities({ spec, ...rest }: ClusterAdmissionChange["next"]): Capacity[] {
+function listCapacities({ spec, ...rest }: ClusterAdmissionChange["next"]): MemberCapacity[] {
   const defaulted = applyClusterDefaults(spec);
   const groups = [INSTANCES_GROUP, ...(defaulted.readReplicas ?? []).map(({ name }) => name)];
   const overridden = (defaulted.overrides ?? []).flatMap(({ ordinals }) => ordinals.slice(0, 1));
@@ -105,15 +107,15 @@ function listCapacities({ spec, ...rest }: ClusterAdmissionChange["next"]): Capa
     ...groups.map((group) => resolveGroupSpec(defaulted, group)),
     ...overridden.map((ordinal) => resolveGroupSpec(defaulted, INSTANCES_GROUP, ordinal)),
   ];
-  const capacities = specs.map((own): Capacity => {
+  const capacities = specs.map((own): MemberCapacity => {
     const memory = getMysqlMemory({ ...rest, spec: own });
     const options = computeEffectiveOptions(collectRequestedOptions(spec), parseQuantity(memory));
     return {
       memory,
-      volume: String(own.storage.size),
+      volumeSize: String(own.storage.size),
       redoBytes: parseMysqlSize(options[REDO] ?? "") ?? Infinity,
       pageBytes: parseMysqlSize(options["innodb_page_size"] ?? "") ?? DEFAULT_PAGE_BYTES,
-      isObserved: !/^(off|0|false)$/i.test(options["performance_schema"] ?? ""),
+      hasPerformanceSchema: !/^(off|0|false)$/i.test(options["performance_schema"] ?? ""),
     };
   });
   return capacities.sort((a, b) => parseQuantity(a.memory) - parseQuantity(b.memory));

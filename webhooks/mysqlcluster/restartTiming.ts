@@ -16,8 +16,11 @@ export function describeRestartTiming(
   now: Date | undefined,
 ): ValidationProblem[] {
   const restart = findPlanStep(steps, "restart");
-  const policy = restart?.byHand === false ? describeUpdatePolicy(restart, spec) : [];
-  const parallel = describeParallelRestarts(restart?.byHand === false ? restart.outdated : [], spec);
+  const policy = restart?.isOnDelete === false ? describeUpdatePolicy(restart, spec) : [];
+  const parallel = describeParallelRestarts(
+    restart?.isOnDelete === false ? restart.outdatedMembers : [],
+    spec,
+  );
   return [
     ...parallel.map((line) => createPlanEntry(["spec", "readReplicas"], line)),
     ...(now ? describeWindowWait(steps, spec, now) : []),
@@ -40,7 +43,7 @@ export function describeParallelRestarts(
   });
 }
 
-const changesReadOnly = (step: ChangePlanStep): boolean => step.do === "set" && step.field === "readOnly";
+const changesReadOnly = (step: ChangePlanStep): boolean => step.action === "set" && step.field === "readOnly";
 
 function describeManualReadOnlyChange(
   steps: readonly ChangePlanStep[],
@@ -63,25 +66,25 @@ function describeWindowWait(
   const opens = findNextWindow(windows, now)?.from;
   const when = opens === undefined ? "a window that never opens" : formatPlanTime(opens);
   const lines = steps.flatMap((step) => {
-    const isRestart = step.do === "restart" && !step.byHand;
+    const isRestart = step.action === "restart" && !step.isOnDelete;
     if (restarts !== "window")
       return isRestart
         ? [`restarts begin now, because only maintenance.restarts: window makes them wait for ${when}`]
         : [];
     if (isRestart) return [`restarts wait for ${when}`];
     if (changesReadOnly(step)) return [`the change of readOnly waits for ${when}`];
-    if (step.do === "exchange") return [`volume replacements wait for ${when}`];
-    if (step.do === "remove" && step.switchover)
+    if (step.action === "replaceVolume") return [`volume replacements wait for ${when}`];
+    if (step.action === "remove" && step.switchover)
       return ["does not apply to the switchover that removes the primary"];
-    return step.do === "renew" ? ["does not apply to update.agent: now"] : [];
+    return step.action === "renew" ? ["does not apply to update.agent: now"] : [];
   });
   return [...new Set(lines)].map((line) => createPlanEntry(["spec", "maintenance"], `window: ${line}`));
 }
 
 function describeUpdatePolicy(restart: PlanStepOfKind<"restart">, { update }: Spec): ValidationProblem[] {
   const { canary, settle, primary } = update;
-  const hasCanary = canary > 0 && canary < restart.outdated.length;
-  const switchesOver = restart.leaderUnknown || restart.steps.some((step) => step.do === "switchover");
+  const hasCanary = canary > 0 && canary < restart.outdatedMembers.length;
+  const switchesOver = restart.leaderUnknown || restart.steps.some((step) => step.action === "switchover");
   const lines = [
     hasCanary && [
       "canary",

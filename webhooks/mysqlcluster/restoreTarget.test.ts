@@ -50,13 +50,13 @@ const CASES: readonly (readonly [name: string, restore: Restore, says: readonly 
   ],
 ];
 
-test.each(CASES)("%s", (_, restore, says) => {
+test.each(CASES)("%s", (_, restore, expected) => {
   const next = buildShopCluster({ bootstrap: { restore: { backup: "nightly", ...restore } } });
-  const said = validateRestoreTarget({ next, facts: { now: NOW, backups: [NIGHTLY] } }).map(
+  const messages = validateRestoreTarget({ next, facts: { now: NOW, backups: [NIGHTLY] } }).map(
     formatValidationProblem,
   );
-  expect(said).toHaveLength(says.length);
-  says.forEach((text, at) => expect(said[at]).toContain(`spec.bootstrap.restore.${text}`));
+  expect(messages).toHaveLength(expected.length);
+  expected.forEach((text, at) => expect(messages[at]).toContain(`spec.bootstrap.restore.${text}`));
   // When the controller revalidates, it must not reject what admission accepted.
   expect(validateRestoreTarget({ next, previous: next, facts: {} })).toEqual([]);
 });
@@ -68,12 +68,12 @@ test("the plan names the backup, its date and any newer backup", () => {
     metadata: { name: "nightly-12", namespace: "retail" },
     status: { ...NIGHTLY.status, endTime: "2026-11-21T02:30:00Z" },
   };
-  const said = (backups: readonly BackupResourceView[]) =>
+  const messages = (backups: readonly BackupResourceView[]) =>
     describeBootstrapRestore({ next, facts: { backups } }).map(formatValidationProblem);
   const begins =
     "plan: shop is restored from backup nightly from 2026-11-20T02:30:00Z, unless it has retained volumes";
-  expect(said([NIGHTLY])).toEqual([begins]);
-  expect(said([NIGHTLY, newer])).toEqual([
+  expect(messages([NIGHTLY])).toEqual([begins]);
+  expect(messages([NIGHTLY, newer])).toEqual([
     `${begins}; a newer backup exists: nightly-12 from 2026-11-21T02:30:00Z`,
   ]);
   expect(describeBootstrapRestore({ next, previous: next, facts: {} })).toEqual([]);
@@ -81,20 +81,20 @@ test("the plan names the backup, its date and any newer backup", () => {
 
 test("allows changing bootstrap.restore only after initialisation, with a warning", () => {
   const metadata = { annotations: { "porpoise.dev/initialised": "true" } };
-  const made = (backup?: string) =>
+  const buildRestored = (backup?: string) =>
     buildShopCluster(backup === undefined ? {} : { bootstrap: { restore: { backup } } }, { metadata });
-  const said = (previous: MySQLCluster, next: MySQLCluster) =>
+  const messages = (previous: MySQLCluster, next: MySQLCluster) =>
     validateBootstrapRestoreChange({ next, previous, facts: {} }).map(formatValidationProblem);
-  expect(said(made("nightly"), made())).toEqual([
+  expect(messages(buildRestored("nightly"), buildRestored())).toEqual([
     "advice: shop keeps its current data. If it is recreated without its volumes, it will start empty.",
   ]);
-  for (const previous of [made(), made("nightly")])
-    expect(said(previous, made("newer"))).toEqual([
+  for (const previous of [buildRestored(), buildRestored("nightly")])
+    expect(messages(previous, buildRestored("newer"))).toEqual([
       "advice: shop keeps its current data. spec.bootstrap.restore applies only if the cluster is recreated.",
     ]);
-  expect(said(made("nightly"), made("nightly"))).toEqual([]);
+  expect(messages(buildRestored("nightly"), buildRestored("nightly"))).toEqual([]);
   const begun = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
-  expect(said(begun, buildShopCluster())).toEqual([
+  expect(messages(begun, buildShopCluster())).toEqual([
     "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   ]);
 });

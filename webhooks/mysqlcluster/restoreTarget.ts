@@ -46,8 +46,8 @@ function validateTargetTime(
   { backups = [], now }: ClusterAdmissionFacts,
 ): ValidationProblem[] {
   const named = backups.find(({ metadata }) => metadata.name === spec.bootstrap?.restore?.backup);
-  const rejectTime = (what: string, remedy: string) => [
-    rejectField([...AT, "to", "time"], what, { got: time, remedy }),
+  const rejectTime = (problem: string, remedy: string) => [
+    rejectField([...AT, "to", "time"], problem, { got: time, remedy }),
   ];
   if (!isValidTimestamp(time)) return rejectTime("is not a valid date", "Check the day and month.");
   const early = suggestTimeAfterBackup(time, named?.status?.endTime);
@@ -59,8 +59,8 @@ function validateTargetTime(
 function validateGtids(path: FieldPath, text: string, maxCount = Infinity): ValidationProblem[] {
   const count = tryCountGtids(text);
   if (count !== undefined && count > 0 && count <= maxCount) return [];
-  const what = maxCount === 1 ? "must be a single GTID" : "must be a GTID set";
-  return [rejectField(path, what, { got: text, remedy: "Use a value such as uuid:23." })];
+  const problem = maxCount === 1 ? "must be a single GTID" : "must be a GTID set";
+  return [rejectField(path, problem, { got: text, remedy: "Use a value such as uuid:23." })];
 }
 
 function tryCountGtids(text: string): number | undefined {
@@ -80,10 +80,13 @@ export function describeBootstrapRestore({
   const restore = next.spec.bootstrap?.restore;
   if (restore === undefined || previous !== undefined) return [];
   const { name } = next.metadata;
-  const { what, newer } = describeRestoreSource({ name, restore, backups });
-  const passedOver = newer === undefined ? "" : `; a newer backup exists: ${newer}`;
+  const { summary: problem, newerBackup } = describeRestoreSource({ name, restore, backups });
+  const newerBackupNote = newerBackup === undefined ? "" : `; a newer backup exists: ${newerBackup}`;
   return [
-    createPlanEntry(AT, `${name} is restored from ${what}, unless it has retained volumes${passedOver}`),
+    createPlanEntry(
+      AT,
+      `${name} is restored from ${problem}, unless it has retained volumes${newerBackupNote}`,
+    ),
   ];
 }
 

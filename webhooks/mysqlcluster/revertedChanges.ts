@@ -16,14 +16,14 @@ export function dropErrorsForRevertedFields(
   problems: readonly ValidationProblem[],
   {
     previous,
-    always,
-  }: { readonly previous?: MySQLCluster; readonly always: () => readonly ValidationProblem[] },
+    validateAsNew,
+  }: { readonly previous?: MySQLCluster; readonly validateAsNew: () => readonly ValidationProblem[] },
 ): ValidationProblem[] {
   const refused = previous && getSpecRejection(previous)?.split("\n");
   if (refused === undefined) return [...problems];
   const isRefused = ({ path }: ValidationProblem) =>
     refused.some((line) => line.startsWith(`${formatFieldPath(path)}: `));
-  const standing = new Set(always().map(({ path }) => formatFieldPath(path)));
+  const standing = new Set(validateAsNew().map(({ path }) => formatFieldPath(path)));
   return problems.filter(
     (problem) =>
       problem.severity !== "error" || !isRefused(problem) || standing.has(formatFieldPath(problem.path)),

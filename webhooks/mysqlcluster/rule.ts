@@ -9,16 +9,16 @@ export interface ClusterAdmissionFacts {
   /** The StorageClass of the volumes, if they may grow. */
   readonly storageClass?: { readonly name: string; readonly expandable: boolean };
   /** Referenced objects that are known not to exist. */
-  readonly missing?: readonly {
+  readonly missingObjects?: readonly {
     readonly kind: string;
     readonly name: string;
     /** Absent for the cluster's own namespace. */
     readonly namespace?: string;
   }[];
   /** Clusters in the same namespace whose Services could collide with a new Service. */
-  readonly neighbours?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
+  readonly similarClusters?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
   /** The clusters and stores that this one names with a namespace, by "kind namespace/name". */
-  readonly targets?: Readonly<Record<string, AccessTarget>>;
+  readonly accessTargets?: Readonly<Record<string, AccessTarget>>;
   /** What the author of this request has approved. */
   readonly approvals?: readonly AccessApproval[];
   /** If namespaces are removed from this cluster's lists: the clusters in them, and possibly others. */

@@ -79,26 +79,26 @@ test.each<Table[number]>([
       "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: is reserved; got porpoise.dev/cluster. Choose a different value.",
     ],
   ],
-])("Services: %s", (_, spec, says) => expect(runRule(validateServices)(spec)).toEqual(says));
+])("Services: %s", (_, spec, expected) => expect(runRule(validateServices)(spec)).toEqual(expected));
 
 test("rejects changing the primary IP family of a Service", () => {
-  const of = (...ipFamilies: ("IPv4" | "IPv6")[]) => ({
+  const buildSpec = (...ipFamilies: ("IPv4" | "IPv6")[]) => ({
     services: { primary: { ipFamilyPolicy: "PreferDualStack" as const, ipFamilies } },
   });
-  expect(runRule(validateServices)(of("IPv6", "IPv4"), { previous: of("IPv4") })).toEqual([
+  expect(runRule(validateServices)(buildSpec("IPv6", "IPv4"), { previous: buildSpec("IPv4") })).toEqual([
     "spec.services.primary.ipFamilies: the primary IP family (IPv4) cannot be changed; got IPv6, IPv4. List IPv4 first.",
   ]);
-  expect(runRule(validateServices)(of("IPv4", "IPv6"), { previous: of("IPv4") })).toEqual([]);
+  expect(runRule(validateServices)(buildSpec("IPv4", "IPv6"), { previous: buildSpec("IPv4") })).toEqual([]);
 });
 
 test("rejects changing the class of an existing load balancer", () => {
-  const of = (loadBalancerClass: string, type: "LoadBalancer" | "ClusterIP" = "LoadBalancer") => ({
+  const buildSpec = (loadBalancerClass: string, type: "LoadBalancer" | "ClusterIP" = "LoadBalancer") => ({
     services: { primary: { type, loadBalancerClass } },
   });
-  expect(runRule(validateServices)(of("b"), { previous: of("a") })).toEqual([
+  expect(runRule(validateServices)(buildSpec("b"), { previous: buildSpec("a") })).toEqual([
     "spec.services.primary.loadBalancerClass: cannot be changed while the load balancer exists; got a -> b. Set type: ClusterIP first, then switch back with the new class.",
   ]);
-  expect(runRule(validateServices)(of("b"), { previous: { services: { primary: {} } } })).toEqual([]);
+  expect(runRule(validateServices)(buildSpec("b"), { previous: { services: { primary: {} } } })).toEqual([]);
 });
 
 test("requires renewBefore to be shorter than the certificate's duration", () => {
@@ -110,8 +110,8 @@ test("requires renewBefore to be shorter than the certificate's duration", () =>
 
 test("warns if an external certificate omits the host in the application Secret", () => {
   const spec = (...sans: string[]) => ({ tls: { secretName: "corp", sans } });
-  const said = runRule(warnMissingCertificateHost)(spec("db.example.com"));
-  expect(said).toEqual([
+  const messages = runRule(warnMissingCertificateHost)(spec("db.example.com"));
+  expect(messages).toEqual([
     expect.stringMatching(/^advice: tls\.sans does not include shop\.\w+\.svc, the host in Secret shop-app/),
   ]);
   expect(
@@ -169,7 +169,7 @@ describe("referenced objects", () => {
   });
 
   test("warns about missing objects, but not about unreadable ones", () => {
-    const facts = { missing: names };
+    const facts = { missingObjects: names };
     expect(runRule(warnMissingReferences)(everything)).toEqual([]);
     expect(runRule(warnMissingReferences)(everything, { facts })).toEqual([
       "advice: StorageClass fast does not exist. Porpoise will wait until it is created.",
@@ -200,14 +200,14 @@ describe("referenced objects", () => {
         "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shared.",
       ],
     ],
-  ])("checks access to a MySQLBackupStore in another namespace that %s", (_, allowed, says) => {
+  ])("checks access to a MySQLBackupStore in another namespace that %s", (_, allowed, expected) => {
     const spec = { backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] } };
     const store = {
       metadata: { name: "shared", namespace: "platform" },
       spec: { allowedNamespaces: allowed },
     };
-    const facts = allowed && { targets: { "MySQLBackupStore platform/shared": store } };
-    expect(runRule(validateBackupStoreAccess)(spec, { ...(facts && { facts }) })).toEqual(says);
+    const facts = allowed && { accessTargets: { "MySQLBackupStore platform/shared": store } };
+    expect(runRule(validateBackupStoreAccess)(spec, { ...(facts && { facts }) })).toEqual(expected);
   });
 
   test("rejects a cluster that replicates from itself", () => {
@@ -218,7 +218,9 @@ describe("referenced objects", () => {
   });
 
   const source = (spec: object): ClusterAdmissionFacts => ({
-    targets: { "MySQLCluster platform/main": { metadata: { name: "main", namespace: "platform" }, spec } },
+    accessTargets: {
+      "MySQLCluster platform/main": { metadata: { name: "main", namespace: "platform" }, spec },
+    },
   });
   const approvals = [{ action: "replicate", cluster: "platform/main" }] as const;
 
@@ -240,12 +242,12 @@ describe("referenced objects", () => {
         "spec.replicaOf.namespace: platform/main does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/main.",
       ],
     ],
-  ])("checks access to a source cluster in another namespace: %s", (_, facts, says) =>
+  ])("checks access to a source cluster in another namespace: %s", (_, facts, expected) =>
     expect(
       runRule(validateSourceClusterAccess)(
         { replicaOf: { cluster: "main", namespace: "platform" } },
         { facts },
       ),
-    ).toEqual(says),
+    ).toEqual(expected),
   );
 });

@@ -1,6 +1,6 @@
 /** Validates the operating system user that MySQL runs as, which owns the files on the volume. */
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
-import { INSTANCES_GROUP, WITNESS_GROUP, type MemberGroupName } from "../../api/kinds/members";
+import { INSTANCES_GROUP, WITNESS_GROUP, type PodTemplateGroup } from "../../api/kinds/members";
 import { applyClusterDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { resolveGroupSpec, findReadPool } from "../../api/plan/groups";
 import type { ClusterAdmissionChange } from "./rule";
@@ -11,20 +11,20 @@ const MYSQL_UID = 999;
 
 export function validateRunAsUser({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const before = previous && applyClusterDefaults(previous.spec);
-  return listPodSettingsBlocks(next.spec).flatMap(({ group, own, whole, at }) => {
-    const path = [...at, "securityContext", "runAsUser"];
+  return listPodSettingsBlocks(next.spec).flatMap(({ group, settings, effectiveSettings, fieldPath }) => {
+    const path = [...fieldPath, "securityContext", "runAsUser"];
     const groupExisted = before !== undefined && group !== undefined && hasGroup(before, group);
     const was = groupExisted ? getRunAsUser(resolveGroupSpec(before, group).pod) : undefined;
     return [
-      ...rejectRoot(own, path),
-      ...rejectContainerUser(own, at),
-      ...rejectUserChange(getRunAsUser(whole), was, path),
+      ...rejectRoot(settings, path),
+      ...rejectContainerUser(settings, fieldPath),
+      ...rejectUserChange(getRunAsUser(effectiveSettings), was, path),
     ];
   });
 }
 
 /** A group that is not in the spec has no volumes yet. */
-const hasGroup = (spec: DefaultedMySQLClusterSpec, group: MemberGroupName): boolean =>
+const hasGroup = (spec: DefaultedMySQLClusterSpec, group: PodTemplateGroup): boolean =>
   group === INSTANCES_GROUP ||
   (group === WITNESS_GROUP ? spec.witness : findReadPool(spec, group)) !== undefined;
 
@@ -59,6 +59,8 @@ const rejectContainerUser = (
 
 function rejectUserChange(now: unknown, was: unknown, path: FieldPath): ValidationProblem[] {
   if (was === undefined || now === was) return [];
-  const what = "cannot be changed after creation, because this user owns the files on the volumes";
-  return [rejectField(path, what, { got: `${String(was)} -> ${String(now)}`, remedy: "Revert the change." })];
+  const problem = "cannot be changed after creation, because this user owns the files on the volumes";
+  return [
+    rejectField(path, problem, { got: `${String(was)} -> ${String(now)}`, remedy: "Revert the change." }),
+  ];
 }

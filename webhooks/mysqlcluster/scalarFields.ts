@@ -8,23 +8,23 @@ import { parseQuantityNanos } from "../../api/kinds/quantity";
 import type { ClusterAdmissionChange } from "./rule";
 
 interface ScalarFormat {
-  readonly must: string;
+  readonly problem: string;
   readonly example: string;
-  fits(value: string | number): boolean;
+  isValid(value: string | number): boolean;
 }
 
 const CORES: ScalarFormat = {
-  must: "must be a number of cores",
+  problem: "must be a number of cores",
   example: "4 or 500m",
-  fits: (value) => parseQuantityNanos(value) !== undefined,
+  isValid: (value) => parseQuantityNanos(value) !== undefined,
 };
-const VERSION: ScalarFormat = { must: "must be a version", example: "9.7", fits: () => true };
+const VERSION: ScalarFormat = { problem: "must be a version", example: "9.7", isValid: () => true };
 /** MySQL's own limit is 68 years. */
 const MAX_DELAY_MS = 9_999 * 86_400_000;
 const DELAY: ScalarFormat = {
-  must: "must be a whole number of s, m, h or d",
+  problem: "must be a whole number of s, m, h or d",
   example: "1h",
-  fits: (value) => !/ms/.test(String(value)) && parseDurationOrInfinity(value) <= MAX_DELAY_MS,
+  isValid: (value) => !/ms/.test(String(value)) && parseDurationOrInfinity(value) <= MAX_DELAY_MS,
 };
 
 export function validateUntypedScalarFields({ next: { spec } }: ClusterAdmissionChange): ValidationProblem[] {
@@ -58,11 +58,11 @@ const validateCpu = (
 function validateFormat(
   path: FieldPath,
   value: unknown,
-  { must, example, fits }: ScalarFormat,
+  { problem, example, isValid }: ScalarFormat,
 ): ValidationProblem[] {
   if (value === undefined || value === null) return [];
-  if ((typeof value === "string" || typeof value === "number") && fits(value)) return [];
-  return [rejectField(path, must, { got: value, remedy: `Use a value such as ${example}.` })];
+  if ((typeof value === "string" || typeof value === "number") && isValid(value)) return [];
+  return [rejectField(path, problem, { got: value, remedy: `Use a value such as ${example}.` })];
 }
 
 function parseDurationOrInfinity(value: string | number): number {

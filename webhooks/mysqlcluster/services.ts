@@ -10,9 +10,9 @@ const X_PORT = 33060;
 /** The proxy's additional ports: reads, read/write splitting, PROXY protocol and X Protocol. */
 const PROXY_PORTS: readonly number[] = [3307, 3308, 3309, X_PORT];
 
-type Fields = ConfigurableServiceFields & { readonly enabled?: boolean };
+type ServiceFields = ConfigurableServiceFields & { readonly enabled?: boolean };
 
-interface NamedService extends Fields {
+interface NamedService extends ServiceFields {
   readonly name: string;
   readonly path: FieldPath;
 }
@@ -37,7 +37,7 @@ export function listConfiguredServices({
   readReplicas = [],
   proxy,
 }: MySQLClusterSpec): NamedService[] {
-  const one = (path: FieldPath, name: string, given: Fields | undefined): NamedService[] =>
+  const one = (path: FieldPath, name: string, given: ServiceFields | undefined): NamedService[] =>
     given === undefined ? [] : [{ ...given, name, path }];
   return [
     ...one(["spec", "services", "primary"], "services.primary", services?.primary),

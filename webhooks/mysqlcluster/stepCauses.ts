@@ -18,14 +18,17 @@ export function listFieldsCausingStep(
   step: ChangePlanStep,
   { before, after }: SpecChange,
 ): readonly string[] {
-  if (step.do === "online") return [`config.${step.option}`];
-  if (step.do === "set") return [step.field];
-  if (step.do === "resize") {
-    const all = step.members.map((member) => ({ ...member, need: { template: true, options: [] } }));
+  if (step.action === "online") return [`config.${step.option}`];
+  if (step.action === "set") return [step.field];
+  if (step.action === "resize") {
+    const all = step.members.map((member) => ({
+      ...member,
+      restartReason: { hasTemplateChanged: true, changedOptions: [] },
+    }));
     return [...new Set(all.flatMap((member) => listRestartCauses(member, before, after)))];
   }
-  if (step.do !== "restart") return [];
-  return [...new Set(step.outdated.flatMap((member) => listRestartCauses(member, before, after)))];
+  if (step.action !== "restart") return [];
+  return [...new Set(step.outdatedMembers.flatMap((member) => listRestartCauses(member, before, after)))];
 }
 
 /** Returns the field that added or removed the replication port, which an external certificate requires. */
@@ -34,14 +37,14 @@ const findCertificateField = (...specs: readonly Spec[]): string =>
 
 /** Returns the fields that cause the member's restart, by their paths in the spec. */
 function listRestartCauses(
-  { name, group, need }: OutdatedMember,
+  { name, group, restartReason }: OutdatedMember,
   before: Spec,
   after: Spec,
 ): readonly string[] {
-  const options = need.options.map((option) =>
+  const options = restartReason.changedOptions.map((option) =>
     option === "admin_port" ? findCertificateField(before, after) : `config.${option}`,
   );
-  if (!need.template) return options;
+  if (!restartReason.hasTemplateChanged) return options;
   const pool = listReadPoolChanges(before, after).find((one) => one.pool === group);
   const poolFields = new Set(pool?.changes.map(({ field }) => field));
   const witness = group === WITNESS_GROUP ? listChangedFields(before.witness ?? {}, after.witness ?? {}) : [];

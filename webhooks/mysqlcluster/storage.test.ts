@@ -11,7 +11,7 @@ interface Row {
   readonly next: MySQLCluster;
   readonly previous?: MySQLCluster;
   readonly facts?: ClusterAdmissionFacts;
-  readonly says: string[];
+  readonly expectedMessages: string[];
 }
 const allow = (spec: MySQLClusterSpec, waiver: string) =>
   buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
@@ -39,7 +39,7 @@ const rows: Row[] = [
     name: "rejects shrinking volumes",
     previous: size("200Gi"),
     next: size("100Gi"),
-    says: [
+    expectedMessages: [
       "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
@@ -47,13 +47,13 @@ const rows: Row[] = [
     name: "accepts shrinking with the override annotation",
     previous: size("200Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects shrinking a single instance even with the override",
     previous: buildShopCluster({ instances: 1, storage: { size: "200Gi" } }),
     next: allow({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
-    says: [
+    expectedMessages: [
       "spec.storage.size: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got 200Gi -> 100Gi. Set spec.instances: 3 first, or create a new cluster.",
     ],
   },
@@ -61,12 +61,14 @@ const rows: Row[] = [
     name: "rejects a size that is too small for the data even with the override",
     previous: withFreeSpaceOnPrimary(withVolumeSizes(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
-    says: ["spec.storage.size: is too small for 90Gi of data; got 200Gi -> 100Gi. Set 120Gi or more."],
+    expectedMessages: [
+      "spec.storage.size: is too small for 90Gi of data; got 200Gi -> 100Gi. Set 120Gi or more.",
+    ],
   },
   {
     name: "rejects an instance with a smaller volume than the others",
     next: buildShopCluster({ overrides: [{ ordinals: [2], storage: { size: "5Gi" } }] }),
-    says: [
+    expectedMessages: [
       "spec.overrides[0].storage.size: must not be below spec.storage.size, because every instance holds all the data; got 5Gi. Set 10Gi or more.",
     ],
   },
@@ -74,7 +76,7 @@ const rows: Row[] = [
     name: "rejects removing a size override if the volume would shrink",
     previous: buildShopCluster({ overrides: [{ ordinals: [2], storage: { size: "20Gi" } }] }),
     next: buildShopCluster({}),
-    says: [
+    expectedMessages: [
       "spec.overrides: volumes cannot shrink; got shop-2 20Gi -> 10Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
@@ -82,14 +84,14 @@ const rows: Row[] = [
     name: "accepts a different StorageClass for one instance",
     previous: buildShopCluster({}),
     next: buildShopCluster({ overrides: [{ ordinals: [2], storage: { storageClass: "fast" } }] }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects expansion on a class that does not support it",
     previous: size("200Gi", "fast"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
-    says: [
+    expectedMessages: [
       "spec.storage.size: StorageClass fast does not allow volume expansion; got 300Gi. Switch to a StorageClass that does.",
     ],
   },
@@ -97,26 +99,26 @@ const rows: Row[] = [
     name: "accepts expansion if the class is unknown",
     previous: size("200Gi"),
     next: size("300Gi"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "accepts reverting an expansion that did not happen",
     previous: withVolumeSizes(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
     facts: fixedClass,
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "accepts reverting a partial expansion",
     previous: withVolumeSizes(size("300Gi"), "300Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a size below the actual volumes",
     previous: withVolumeSizes(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("150Gi"),
-    says: [
+    expectedMessages: [
       "spec.storage.size: volumes cannot shrink (their actual size is 200Gi); got 300Gi -> 150Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
@@ -125,37 +127,41 @@ const rows: Row[] = [
     previous: withVolumeSizes(size("200Gi", "fast"), "300Gi", "300Gi", "300Gi"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects an autoGrow limit below the size",
     next: buildShopCluster({ storage: { size: "20Gi", autoGrow: { max: "10Gi" } } }),
-    says: ["spec.storage.autoGrow.max: is below the volume size of 20Gi; got 10Gi. Set 20Gi or more."],
+    expectedMessages: [
+      "spec.storage.autoGrow.max: is below the volume size of 20Gi; got 10Gi. Set 20Gi or more.",
+    ],
   },
   {
     name: "warns about autoGrow on a non-expandable class",
     next: buildShopCluster({ storage: { autoGrow: { max: "20Gi" } } }),
     facts: fixedClass,
-    says: ["advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect."],
+    expectedMessages: [
+      "advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect.",
+    ],
   },
   {
     name: "accepts the same size in another notation",
     previous: size("1Gi"),
     next: size("1024Mi"),
     facts: fixedClass,
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "accepts changing the StorageClass",
     previous: size("10Gi", "fast"),
     next: size("10Gi", "slow"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "warns when the StorageClass is removed",
     previous: size("10Gi", "fast"),
     next: size("10Gi"),
-    says: [expect.stringContaining("Existing volumes keep their StorageClass.")],
+    expectedMessages: [expect.stringContaining("Existing volumes keep their StorageClass.")],
   },
   {
     name: "accepts naming the class that the only instance already uses",
@@ -168,13 +174,13 @@ const rows: Row[] = [
       },
     },
     next: buildShopCluster({ instances: 1, storage: { storageClass: "fast" } }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects changing the StorageClass of a single instance",
     previous: buildShopCluster({ instances: 1, storage: { storageClass: "slow" } }),
     next: buildShopCluster({ instances: 1, storage: { storageClass: "fast" } }),
-    says: [
+    expectedMessages: [
       "spec.storage.storageClass: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got slow -> fast. Set spec.instances: 3 first, or create a new cluster.",
     ],
   },
@@ -183,12 +189,12 @@ const rows: Row[] = [
     previous: size("10Gi", "slow"),
     next: size("20Gi", "fast"),
     facts: fixedClass,
-    says: [],
+    expectedMessages: [],
   },
 ];
 
-test.each(rows)("$name", ({ next, previous, facts, says }) => {
-  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(says);
+test.each(rows)("$name", ({ next, previous, facts, expectedMessages }) => {
+  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(expectedMessages);
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([

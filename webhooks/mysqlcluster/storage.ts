@@ -6,7 +6,7 @@ import {
   INSTANCES_GROUP,
   listDeclaredVoters,
   type DeclaredMember,
-  type MemberGroupName,
+  type PodTemplateGroup,
 } from "../../api/kinds/members";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
@@ -26,22 +26,29 @@ export const validateStorageSize = (change: ClusterAdmissionChange): ValidationP
  */
 function validateGroupSize(
   change: ClusterAdmissionChange,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
   path: FieldPath,
 ): ValidationProblem[] {
   const { next, previous } = change;
   if (previous === undefined) return [];
-  const sizeOf = ({ spec }: typeof next) => resolveGroupSpec(applyClusterDefaults(spec), group).storage.size;
-  const [before, after] = [sizeOf(previous), sizeOf(next)];
+  const getSize = ({ spec }: typeof next) => resolveGroupSpec(applyClusterDefaults(spec), group).storage.size;
+  const [before, after] = [getSize(previous), getSize(next)];
   const [was, is] = [parseQuantity(before), parseQuantity(after)];
   const known = listGroupVolumeSizes(previous, group);
   // Claims that are not bound yet are recreated with the new size.
   if (known.length === 0 && previous.status?.volumes !== undefined) return [];
-  const least = known.length === 0 ? was : Math.min(...known);
-  if (is > was) return is > least && group === INSTANCES_GROUP ? requireExpandableClass(change, path) : [];
-  const got = `${before} -> ${after}`;
-  if (is === was || is >= least) return [];
-  return validateVolumeShrink(change, { path, got, group, bytes: is, ...(least !== was && { least }) });
+  const minActualBytes = known.length === 0 ? was : Math.min(...known);
+  if (is > was)
+    return is > minActualBytes && group === INSTANCES_GROUP ? requireExpandableClass(change, path) : [];
+  const changeText = `${before} -> ${after}`;
+  if (is === was || is >= minActualBytes) return [];
+  return validateVolumeShrink(change, {
+    path,
+    changeText,
+    group,
+    requestedBytes: is,
+    ...(minActualBytes !== was && { minActualBytes }),
+  });
 }
 
 function requireExpandableClass(
@@ -88,7 +95,7 @@ export function validateVolumeAutoGrow({ next, facts }: ClusterAdmissionChange):
 export function validateDeletedVolumes({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   const deleted = previous === undefined ? [] : listDeletedVoterVolumes(previous);
   if (previous === undefined || deleted.length === 0) return [];
-  const of = (path: FieldPath, got: unknown): ValidationProblem =>
+  const rejectChange = (path: FieldPath, got: unknown): ValidationProblem =>
     rejectField(
       path,
       `PVCs that were deleted while in use would be lost with their pods: ${deleted.join(", ")}`,
@@ -100,8 +107,8 @@ export function validateDeletedVolumes({ next, previous }: ClusterAdmissionChang
   const [before, after] = [listDeclaredVoters(previous).length, listDeclaredVoters(next).length];
   const isStop = next.spec.stopped === true && previous.spec.stopped !== true;
   return [
-    ...(isStop ? [of(["spec", "stopped"], true)] : []),
-    ...(after < before ? [of(["spec", "instances"], `${before} -> ${after}`)] : []),
+    ...(isStop ? [rejectChange(["spec", "stopped"], true)] : []),
+    ...(after < before ? [rejectChange(["spec", "instances"], `${before} -> ${after}`)] : []),
   ];
 }
 

@@ -7,7 +7,10 @@ import { getOperationMessages } from "../../test/samples/webhookOperations";
 import { reviewClusterChange } from "./validate";
 
 function review(before: MySQLClusterSpec, after: MySQLClusterSpec, status: MySQLCluster["status"] = {}) {
-  const facts = { now: new Date("2026-11-21T12:00:00Z"), missing: [{ kind: "StorageClass", name: "typo" }] };
+  const facts = {
+    now: new Date("2026-11-21T12:00:00Z"),
+    missingObjects: [{ kind: "StorageClass", name: "typo" }],
+  };
   return reviewClusterChange(buildShopCluster(after), { ...buildShopCluster(before), status }, facts);
 }
 const print = (...change: Parameters<typeof review>) =>

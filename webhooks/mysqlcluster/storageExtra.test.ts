@@ -49,10 +49,12 @@ describe("rejects an extra volume with", () => {
       { storageClass: "fast" },
       "spec.storage.extra[0].storageClass: cannot be changed; got default -> fast. Revert the change, or add a volume with a different name.",
     ],
-  ])("%s", (_, changed, says) => {
+  ])("%s", (_, changed, expected) => {
     const own = { volumes: [{ name: "own" }], volumeMounts: [{ name: "own", mountPath: "/own" }] };
     const previous = { storage: { extra: [LOGS] } };
-    expect(validate({ pod: own, storage: { extra: [{ ...LOGS, ...changed }] } }, previous)).toEqual([says]);
+    expect(validate({ pod: own, storage: { extra: [{ ...LOGS, ...changed }] } }, previous)).toEqual([
+      expected,
+    ]);
   });
 });
 

@@ -66,8 +66,12 @@ function rejectDuplicates(
   extra: readonly ExtraVolume[],
 ): ValidationProblem[] {
   const pods = listPodSettingsBlocks(spec).filter(({ isJob }) => !isJob);
-  const names = new Set(pods.flatMap(({ whole }) => (whole.volumes ?? []).map(({ name }) => name)));
-  const mounts = pods.flatMap(({ whole }) => (whole.volumeMounts ?? []).map(({ mountPath }) => mountPath));
+  const names = new Set(
+    pods.flatMap(({ effectiveSettings }) => (effectiveSettings.volumes ?? []).map(({ name }) => name)),
+  );
+  const mounts = pods.flatMap(({ effectiveSettings }) =>
+    (effectiveSettings.volumeMounts ?? []).map(({ mountPath }) => mountPath),
+  );
   const remedy = "Choose a different value.";
   return extra.flatMap(({ name, mountPath }, i) => {
     const others = [...mounts, ...extra.slice(0, i).map((one) => one.mountPath)];

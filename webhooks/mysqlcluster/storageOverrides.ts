@@ -55,10 +55,10 @@ function validateInstanceChange(change: ClusterAdmissionChange, ordinal: number)
   const name = resourceNames.instance(next.metadata.name, ordinal);
   if (hasNoVolume(change, name)) return [];
   const has = listDataVolumeStatuses(previous?.status).find(({ instance }) => instance === name)?.has;
-  const bytes = parseQuantity(is.size);
-  const got = `${name} ${was.size} -> ${is.size}`;
-  if (bytes < parseQuantity(was.size) && bytes < parseQuantity(has ?? was.size))
-    return validateVolumeShrink(change, { path, got, group: INSTANCES_GROUP, bytes });
+  const requestedBytes = parseQuantity(is.size);
+  const changeText = `${name} ${was.size} -> ${is.size}`;
+  if (requestedBytes < parseQuantity(was.size) && requestedBytes < parseQuantity(has ?? was.size))
+    return validateVolumeShrink(change, { path, changeText, group: INSTANCES_GROUP, requestedBytes });
   if (was.storageClass === is.storageClass) return [];
   const moves = `${name} ${was.storageClass ?? "default"} -> ${is.storageClass ?? "default"}`;
   if (is.storageClass === undefined) return [warnStorageClassRemoved(path)];

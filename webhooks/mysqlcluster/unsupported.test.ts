@@ -412,5 +412,5 @@ describe("unsupported field check", () => {
         'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
       ],
     ],
-  ])("%s", (_, spec, says) => expect(validate(spec)).toEqual(says));
+  ])("%s", (_, spec, expected) => expect(validate(spec)).toEqual(expected));
 });

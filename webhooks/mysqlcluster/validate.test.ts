@@ -17,7 +17,7 @@ interface Row {
   readonly next: MySQLCluster;
   readonly previous?: MySQLCluster;
   readonly facts?: ClusterAdmissionFacts;
-  readonly says: string[];
+  readonly expectedMessages: string[];
 }
 const allow = (spec: MySQLClusterSpec, waiver: string) =>
   buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
@@ -48,11 +48,11 @@ function withDeletedVolumes(...names: string[]): MySQLCluster {
 }
 
 const rows: Row[] = [
-  { name: "accepts an empty spec", next: buildShopCluster(), says: [] },
+  { name: "accepts an empty spec", next: buildShopCluster(), expectedMessages: [] },
   {
     name: "warns that Group Replication needs primary keys",
     next: buildShopCluster({ topology: "group" }),
-    says: [
+    expectedMessages: [
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
     ],
   },
@@ -64,7 +64,7 @@ const rows: Row[] = [
       version: "8.0",
       bootstrap: { restore: { backup: "nightly" } },
     }),
-    says: [
+    expectedMessages: [
       'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "advice: with 2 instances, writes stop if either fails. Use 3 instances.",
@@ -74,7 +74,7 @@ const rows: Row[] = [
   {
     name: "rejects writers: all in single-primary mode",
     next: buildShopCluster({ topology: "group", group: { writers: "all" } }),
-    says: [
+    expectedMessages: [
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
     ],
@@ -86,7 +86,7 @@ const rows: Row[] = [
       group: { multiPrimary: true },
       config: { auto_increment_offset: 2 },
     }),
-    says: [
+    expectedMessages: [
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
       "advice: in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.",
@@ -95,7 +95,7 @@ const rows: Row[] = [
   {
     name: "accepts Group Replication in a replica cluster",
     next: buildShopCluster({ topology: "group", replicaOf: { cluster: "west" } }),
-    says: [
+    expectedMessages: [
       "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
       "plan: shop is initialised from a copy of west and then replicates from it",
     ],
@@ -103,94 +103,106 @@ const rows: Row[] = [
   {
     name: "warns about data loss with asynchronous replication",
     next: buildShopCluster({ topology: "async" }),
-    says: ["advice: with topology async, a failover can lose the most recent commits."],
+    expectedMessages: ["advice: with topology async, a failover can lose the most recent commits."],
   },
   {
     name: "warns about two instances",
     next: buildShopCluster({ instances: 2 }),
-    says: ["advice: 2 instances without a witness cannot fail over automatically. Add witness: {}."],
+    expectedMessages: [
+      "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
+    ],
   },
   {
     name: "warns about four instances",
     next: buildShopCluster({ instances: 4 }),
-    says: ["advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness."],
+    expectedMessages: ["advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness."],
   },
   {
     name: "warns about six instances",
     next: buildShopCluster({ instances: 6 }),
-    says: ["advice: 6 voters tolerate only 2 failures, the same as 5. Use 5, 7, or a witness."],
+    expectedMessages: ["advice: 6 voters tolerate only 2 failures, the same as 5. Use 5, 7, or a witness."],
   },
   {
     name: "rejects an unknown series",
     next: buildShopCluster({ version: "9.8" }),
-    says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
+    expectedMessages: [
+      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+    ],
   },
   {
     name: "accepts the patch release that Porpoise ships",
     next: buildShopCluster({ version: "9.7.4" }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a patch release that is not shipped",
     next: buildShopCluster({ version: "9.7.99" }),
-    says: ["spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4."],
+    expectedMessages: [
+      "spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4.",
+    ],
   },
   {
     name: "accepts any patch release with a custom image",
     next: buildShopCluster({ version: "9.7.99", image: CUSTOM_IMAGE }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects an unknown series even with a custom image",
     next: buildShopCluster({ version: "9.8", image: CUSTOM_IMAGE }),
-    says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
+    expectedMessages: [
+      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+    ],
   },
   {
     name: "accepts a running patch release that an earlier Porpoise shipped",
     previous: running({ version: "9.7.3" }, "9.7.3-1"),
     next: running({ version: "9.7.3", instances: 5 }, "9.7.3-1"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a running patch release if its custom image is removed",
     previous: running({ image: CUSTOM_IMAGE }, "9.7.3"),
     next: running({ version: "9.7.3" }, "9.7.3"),
-    says: ["spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4."],
+    expectedMessages: [
+      "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
+    ],
   },
   {
     name: "rejects a malformed version",
     next: buildShopCluster({ version: "latest" }),
-    says: ["spec.version: is not a supported MySQL version; got latest. Supported versions: 8.0, 8.4, 9.7."],
+    expectedMessages: [
+      "spec.version: is not a supported MySQL version; got latest. Supported versions: 8.0, 8.4, 9.7.",
+    ],
   },
   {
     name: "rejects a series downgrade",
     previous: buildShopCluster(),
     next: buildShopCluster({ version: "8.4" }),
-    says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
+    expectedMessages: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a series downgrade even with the override",
     previous: buildShopCluster(),
     next: allow({ version: "8.4" }, "downgrade"),
-    says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
+    expectedMessages: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a patch downgrade",
     previous: buildShopCluster({ version: "9.7.4", image: CUSTOM_IMAGE }),
     next: buildShopCluster({ version: "9.7.3", image: CUSTOM_IMAGE }),
-    says: ["spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
+    expectedMessages: ["spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
   },
   {
     name: "accepts a patch downgrade with the override",
     previous: buildShopCluster({ version: "9.7.4", image: CUSTOM_IMAGE }),
     next: allow({ version: "9.7.3", image: CUSTOM_IMAGE }, "x, downgrade"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects pinning an unshipped patch release older than the running one",
     previous: running({}, "9.7.4-2"),
     next: buildShopCluster({ version: "9.7.3" }),
-    says: [
+    expectedMessages: [
       "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
       "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
     ],
@@ -199,12 +211,12 @@ const rows: Row[] = [
     name: "accepts pinning the running patch release",
     previous: running({}, "9.7.4-2"),
     next: running({ version: "9.7.4" }, "9.7.4-2"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a limit below the request",
     next: buildShopCluster({ resources: { limits: { memory: "512Mi", cpu: "250m" } } }),
-    says: [
+    expectedMessages: [
       "spec.resources.limits.cpu: is below the request of 500m; got 250m. Set 500m or more, or lower the request.",
       "spec.resources.limits.memory: is below the request of 1Gi; got 512Mi. Set 1Gi or more, or lower the request.",
     ],
@@ -212,7 +224,7 @@ const rows: Row[] = [
   {
     name: "accepts two instances and a witness without advice",
     next: buildShopCluster({ instances: 2, witness: {} }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "validates a pool's limits, variables and storage",
@@ -227,7 +239,7 @@ const rows: Row[] = [
         },
       ],
     }),
-    says: [
+    expectedMessages: [
       "spec.readReplicas[0].resources.limits.memory: is below the request of 1Gi; got 512Mi. Set 1Gi or more, or lower the request.",
       "spec.readReplicas[0].pod.env[0].name: is reserved; got NODE_OPTIONS. Choose a different value.",
     ],
@@ -236,7 +248,7 @@ const rows: Row[] = [
     name: "rejects scaling in while the quorum needs every reachable voter",
     previous: withUnreachableMembers({ instances: 5 }, "shop-0", "shop-1"),
     next: buildShopCluster({ instances: 3 }),
-    says: [
+    expectedMessages: [
       "spec.instances: 3 of 5 voters are reachable, and the quorum needs all of them; got 5 -> 3. Repair shop-0, shop-1 first.",
     ],
   },
@@ -244,13 +256,13 @@ const rows: Row[] = [
     name: "accepts reverting a scale-out that was applied during an outage",
     previous: { ...withUnreachableMembers({ instances: 1 }, "shop-0"), spec: { instances: 2, witness: {} } },
     next: buildShopCluster({ instances: 1 }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a stop that would lose deleted volumes",
     previous: withDeletedVolumes("shop-0", "shop-2"),
     next: buildShopCluster({ stopped: true }),
-    says: [
+    expectedMessages: [
       "spec.stopped: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-2-0; got true. Wait until StorageHealthy is True.",
     ],
   },
@@ -258,7 +270,7 @@ const rows: Row[] = [
     name: "rejects scaling in while a volume is deleted",
     previous: withDeletedVolumes("shop-0"),
     next: buildShopCluster({ instances: 1 }),
-    says: [
+    expectedMessages: [
       "spec.instances: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got 3 -> 1. Wait until StorageHealthy is True.",
     ],
   },
@@ -266,25 +278,25 @@ const rows: Row[] = [
     name: "accepts scaling out while a volume is deleted",
     previous: withDeletedVolumes("shop-0"),
     next: buildShopCluster({ instances: 5 }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "accepts a scale-in that risks the quorum with the override",
     previous: withUnreachableMembers({ instances: 5 }, "shop-0", "shop-1"),
     next: allow({ instances: 3 }, "quorum-loss"),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "accepts scaling in if the remaining voters have a quorum despite a failure",
     previous: withUnreachableMembers({ instances: 5 }, "shop-0"),
     next: buildShopCluster({ instances: 3 }),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects scaling in to a single unreachable instance",
     previous: withUnreachableMembers({ instances: 5 }, "shop-0"),
     next: buildShopCluster({ instances: 1 }),
-    says: [
+    expectedMessages: [
       "spec.instances: the remaining voters would have no quorum, because shop-0 is unreachable; got 5 -> 1. Repair shop-0 first.",
     ],
   },
@@ -292,7 +304,7 @@ const rows: Row[] = [
     name: "rejects removing a witness that the quorum needs",
     previous: withUnreachableMembers({ instances: 2, witness: {} }, "shop-1"),
     next: buildShopCluster({ instances: 2 }),
-    says: [
+    expectedMessages: [
       "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
       "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
     ],
@@ -301,12 +313,12 @@ const rows: Row[] = [
     name: "accepts removing read replicas while a voter is down",
     previous: withUnreachableMembers({ readReplicas: [{ name: "reports" }] }, "shop-0"),
     next: buildShopCluster(),
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a reserved label",
     next: buildShopCluster({ pod: { labels: { "porpoise.dev/role": "primary", team: "shop" } } }),
-    says: [
+    expectedMessages: [
       "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
     ],
   },
@@ -322,7 +334,7 @@ const rows: Row[] = [
         ],
       },
     }),
-    says: [
+    expectedMessages: [
       "spec.pod.env[1].name: is reserved; got NODE_OPTIONS. Choose a different value.",
       "spec.pod.env[2].name: is reserved; got PORPOISE_TERM. Choose a different value.",
     ],
@@ -330,15 +342,15 @@ const rows: Row[] = [
   {
     name: "reports several errors together",
     next: buildShopCluster({ version: "9.8", config: { log_bin: false } }),
-    says: [
+    expectedMessages: [
       "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
       "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     ],
   },
 ];
 
-test.each(rows)("$name", ({ next, previous, facts, says }) => {
-  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(says);
+test.each(rows)("$name", ({ next, previous, facts, expectedMessages }) => {
+  expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(expectedMessages);
 });
 
 describe("every reported path exists in the CRD", () => {
@@ -367,8 +379,10 @@ describe("an existing invalid cluster", () => {
   });
   test("is validated when an empty witness block is added or removed", () => {
     const before = withUnreachableMembers({ instances: 2, witness: {} }, "shop-1");
-    const says = reviewClusterChange(buildShopCluster({ instances: 2 }), before).map(formatValidationProblem);
-    expect(says).toContain(
+    const expectedMessages = reviewClusterChange(buildShopCluster({ instances: 2 }), before).map(
+      formatValidationProblem,
+    );
+    expect(expectedMessages).toContain(
       "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
     );
     expect(

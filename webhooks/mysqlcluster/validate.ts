@@ -149,8 +149,8 @@ export function reviewClusterChange(
     previous === undefined ||
     hasSpecValueChanged(applyClusterDefaults(previous.spec), applyClusterDefaults(next.spec));
   const found = specChanged ? validateCluster(next, previous, facts) : [];
-  const always = () => validateCluster(next, undefined, facts);
-  const problems = dropErrorsForRevertedFields(found, { always, ...(previous && { previous }) });
+  const validateAsNew = () => validateCluster(next, undefined, facts);
+  const problems = dropErrorsForRevertedFields(found, { validateAsNew, ...(previous && { previous }) });
   const change = { next, previous, facts };
   if (specChanged) problems.push(...WEBHOOK_ONLY_RULES.flatMap((rule) => rule(change)));
   if (problems.some(({ severity }) => severity === "error")) return problems;

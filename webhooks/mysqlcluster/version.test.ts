@@ -32,13 +32,13 @@ test.each<[string, string | undefined, string, readonly string[]]>([
     "8.0.46",
     ["spec.version: is not a supported MySQL version; got 8.0.46. Supported versions: 8.0."],
   ],
-])("%s: %s to %s", (_, before, version, says) => {
+])("%s: %s to %s", (_, before, version, expected) => {
   const previous = before === undefined ? {} : { previous: buildShopCluster({ version: before }) };
   expect(
     validateMysqlVersion({ next: buildShopCluster({ version }), ...previous, facts: {} }).map(
       formatValidationProblem,
     ),
-  ).toEqual(says);
+  ).toEqual(expected);
 });
 
 test.each([

@@ -110,12 +110,12 @@ export function resolvePreviousVersion(
 
 /** `downgradeAllowed` permits a downgrade only within a series. */
 export function isForbiddenDowngrade(before: string, version: string, downgradeAllowed: boolean): boolean {
-  const [old, wanted] = [parseMysqlVersion(before), parseMysqlVersion(version)];
-  if (old === undefined || wanted === undefined) return false;
-  const order = compareSeries(wanted.series, old.series);
+  const [old, desired] = [parseMysqlVersion(before), parseMysqlVersion(version)];
+  if (old === undefined || desired === undefined) return false;
+  const order = compareSeries(desired.series, old.series);
   if (order !== 0) return order < 0;
-  if (old.patch === undefined || wanted.patch === undefined) return false;
-  return wanted.patch < old.patch && !downgradeAllowed;
+  if (old.patch === undefined || desired.patch === undefined) return false;
+  return desired.patch < old.patch && !downgradeAllowed;
 }
 
 const article = (version: string): string => (/^(8|11|18)/.test(version) ? "an" : "a");

@@ -10,7 +10,7 @@ import type { ClusterSpecAndStatus } from "./cloneEstimate";
 
 /** Returns one line for each set of volumes with the same size. */
 export function describeVolumeExpansions(steps: readonly ChangePlanStep[]): ValidationProblem[] {
-  const lines = steps.flatMap((step) => (step.do === "grow" ? [describeExpansion(step)] : []));
+  const lines = steps.flatMap((step) => (step.action === "grow" ? [describeExpansion(step)] : []));
   if (lines.length === 0) return [];
   return [
     ...lines,
@@ -32,12 +32,17 @@ export function describeVolumeReplacements(
   { after, status }: ClusterSpecAndStatus,
 ): ValidationProblem[] {
   return steps.flatMap((step) => {
-    if (step.do !== "exchange") return [];
+    if (step.action !== "replaceVolume") return [];
     const path = ["spec", "storage", step.storageClass === undefined ? "size" : "storageClass"];
-    const copies = step.steps.filter((one) => one.do === "exchange").length;
-    const line = `rebuild: ${formatCount(copies, "instance")}, one at a time, on ${describeNewVolumes(step)}`;
-    const known = { copies, size: after.storage.size, config: after.config, ...(status && { status }) };
-    const text = formatCloneEstimate({ ...known, donor: copies > 1 ? "replica" : "primary" });
+    const cloneCount = step.steps.filter((one) => one.action === "replaceVolume").length;
+    const line = `rebuild: ${formatCount(cloneCount, "instance")}, one at a time, on ${describeNewVolumes(step)}`;
+    const known = {
+      cloneCount,
+      volumeSize: after.storage.size,
+      config: after.config,
+      ...(status && { status }),
+    };
+    const text = formatCloneEstimate({ ...known, donor: cloneCount > 1 ? "replica" : "primary" });
     return [
       createPlanEntry(path, line),
       ...(text === undefined ? [] : [createPlanEntry(path, `clone: ${text}`)]),

@@ -48,9 +48,9 @@ function validateEncrypted({
 }: AdmissionChange<MySQLDatabase, DatabaseAdmissionFacts>): ValidationProblem[] {
   const { cluster } = facts;
   if (spec.encrypted !== true || !cluster || cluster.spec?.encryption !== undefined) return [];
-  const what = `cluster ${cluster.metadata.name} has no spec.encryption`;
+  const problem = `cluster ${cluster.metadata.name} has no spec.encryption`;
   return [
-    rejectField(["spec", "encrypted"], what, {
+    rejectField(["spec", "encrypted"], problem, {
       got: true,
       remedy: "Remove it, or use an encrypted cluster.",
     }),
@@ -72,8 +72,13 @@ function validateDatabaseOwner({
   previous,
   facts,
 }: AdmissionChange<MySQLDatabase, DatabaseAdmissionFacts>): ValidationProblem[] {
-  const claims = (one: MySQLDatabase): string[] => [getDatabaseName(one)];
-  return validateSingleOwner({ next, ...(previous && { previous }), siblings: facts.siblings ?? [], claims });
+  const listClaims = (one: MySQLDatabase): string[] => [getDatabaseName(one)];
+  return validateSingleOwner({
+    next,
+    ...(previous && { previous }),
+    siblings: facts.siblings ?? [],
+    listClaims,
+  });
 }
 
 function isReady({ status }: MySQLDatabase): boolean {
@@ -111,7 +116,7 @@ function describeDrop(database: MySQLDatabase): ValidationProblem[] {
 export const databaseAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLDatabase, DatabaseAdmissionFacts>({
     hasFinalizer: true,
-    isAct: false,
+    isOneOff: false,
     rules: [
       ...DATABASE_ADMISSION_RULES,
       (change) => findNewProblems(({ spec }) => validateCharacterSet(["spec"], spec), change),
@@ -119,8 +124,8 @@ export const databaseAdmission = createAdmissionHandlers(
     ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);
-      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).found };
+      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).items };
     },
-    deletion: async (database) => describeDatabaseDeletion(database),
+    reviewDeletion: async (database) => describeDatabaseDeletion(database),
   }),
 );

@@ -15,12 +15,18 @@ const database = (spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, name = "orders"
 const AVOID = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
 
 test.each([
-  { name: "mysql", says: `spec.name: the name is reserved; got mysql. ${AVOID}` },
-  { name: "SYS", says: `spec.name: the name is reserved; got SYS. ${AVOID}` },
-  { name: "information_schema", says: `spec.name: the name is reserved; got information_schema. ${AVOID}` },
-  { name: "porpoise_state", says: `spec.name: the name is reserved; got porpoise_state. ${AVOID}` },
-])("$says", async ({ name, says }) => {
-  expect(await getAdmissionMessages(databaseAdmission, database({ name }))).toEqual([says]);
+  { name: "mysql", expectedMessage: `spec.name: the name is reserved; got mysql. ${AVOID}` },
+  { name: "SYS", expectedMessage: `spec.name: the name is reserved; got SYS. ${AVOID}` },
+  {
+    name: "information_schema",
+    expectedMessage: `spec.name: the name is reserved; got information_schema. ${AVOID}`,
+  },
+  {
+    name: "porpoise_state",
+    expectedMessage: `spec.name: the name is reserved; got porpoise_state. ${AVOID}`,
+  },
+])("$says", async ({ name, expectedMessage }) => {
+  expect(await getAdmissionMessages(databaseAdmission, database({ name }))).toEqual([expectedMessage]);
 });
 
 test("accepts a name that only starts with a reserved name", async () => {
@@ -53,12 +59,14 @@ test("reports whether a deletion drops the database", async () => {
 
 test("reports that ensure: absent drops the database", async () => {
   const next = database({ ensure: "absent" });
-  const says = "plan: delete: database orders with all its tables";
-  expect(await getAdmissionMessages(databaseAdmission, next, { previous: database() })).toEqual([says]);
+  const expectedMessage = "plan: delete: database orders with all its tables";
+  expect(await getAdmissionMessages(databaseAdmission, next, { previous: database() })).toEqual([
+    expectedMessage,
+  ]);
   expect(await getAdmissionMessages(databaseAdmission, next, { previous: next })).toEqual([]);
   const failed = { ...database({ deletionPolicy: "delete" }), status: { phase: "Failed" } };
   expect(await getDeletionMessages(databaseAdmission, failed)).toEqual([
-    `${says}, if this resource created it`,
+    `${expectedMessage}, if this resource created it`,
   ]);
 });
 

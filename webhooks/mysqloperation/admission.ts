@@ -7,21 +7,21 @@ import { mergePolicyProblems, reviewOperationPolicy } from "../policy/review";
 import { isNewOperation, readOperationAdmissionFacts, type OperationAdmissionFacts } from "./facts";
 import { reviewOperation } from "./validate";
 
-type Facts = OperationAdmissionFacts & { readonly policy?: readonly ValidationProblem[] };
+type Facts = OperationAdmissionFacts & { readonly policyProblems?: readonly ValidationProblem[] };
 
 const unrestricted: AdmissionDefinition<MySQLOperation, Facts> = {
   hasFinalizer: false,
-  isAct: true,
+  isOneOff: true,
   rules: [
     ({ next, previous, facts }) =>
-      mergePolicyProblems(facts.policy ?? [], reviewOperation(next, previous, facts)),
+      mergePolicyProblems(facts.policyProblems ?? [], reviewOperation(next, previous, facts)),
   ],
   readFacts: async (change, reader) => {
-    const [facts, policy] = await Promise.all([
+    const [facts, policyProblems] = await Promise.all([
       readOperationAdmissionFacts(change, reader),
       change.previous ? [] : reviewOperationPolicy(change.next, reader),
     ]);
-    return { ...facts, policy };
+    return { ...facts, policyProblems };
   },
 };
 const restricted = restrictToAllowedNamespaces(unrestricted);

@@ -16,19 +16,19 @@ import { RULES_BY_OPERATION_TYPE } from "./rulesByType";
 export function validateOperationPreconditions(change: OperationAdmissionChange): ValidationProblem[] {
   const { next, facts } = change;
   if (!isNewOperation(change) || !facts.cluster) return [];
-  const validate = RULES_BY_OPERATION_TYPE[next.spec.type]?.ofCluster ?? rejectIfClusterStopped;
+  const validate = RULES_BY_OPERATION_TYPE[next.spec.type]?.validateCluster ?? rejectIfClusterStopped;
   return [...validate(facts.cluster, next)];
 }
 
 /** Rejects `force` on the types that would ignore it. */
 export function validateForceFlag(change: OperationAdmissionChange): ValidationProblem[] {
   const { force = false, type } = change.next.spec;
-  if (!isNewOperation(change) || !force || RULES_BY_OPERATION_TYPE[type]?.takesForce) return [];
-  const supportedTypes = Object.entries(RULES_BY_OPERATION_TYPE).flatMap(([name, { takesForce }]) =>
-    takesForce ? [name] : [],
+  if (!isNewOperation(change) || !force || RULES_BY_OPERATION_TYPE[type]?.supportsForce) return [];
+  const supportedTypes = Object.entries(RULES_BY_OPERATION_TYPE).flatMap(([name, { supportsForce }]) =>
+    supportsForce ? [name] : [],
   );
-  const what = `applies only to types ${joinWithAnd(supportedTypes)}`;
-  return [rejectField(["spec", "force"], what, { got: type, remedy: "Remove it." })];
+  const problem = `applies only to types ${joinWithAnd(supportedTypes)}`;
+  return [rejectField(["spec", "force"], problem, { got: type, remedy: "Remove it." })];
 }
 
 /** Returns text such as "restart, rebuild and fence". */
@@ -37,7 +37,7 @@ const joinWithAnd = (names: readonly string[]): string => names.join(", ").repla
 /** Validates the type-specific block of the spec. */
 export function validateOperationParameters(change: OperationAdmissionChange): ValidationProblem[] {
   return isNewOperation(change)
-    ? [...(RULES_BY_OPERATION_TYPE[change.next.spec.type]?.ofBlock?.(change) ?? [])]
+    ? [...(RULES_BY_OPERATION_TYPE[change.next.spec.type]?.validateParameters?.(change) ?? [])]
     : [];
 }
 
@@ -55,9 +55,9 @@ export function requireMaintenanceWindow(change: OperationAdmissionChange): Vali
   const { cluster } = facts;
   if (!isNewOperation(change) || next.spec.at !== "window" || !cluster) return [];
   if ((cluster.spec.maintenance?.windows ?? []).length > 0) return [];
-  const what = `${cluster.metadata.name} has no maintenance windows`;
+  const problem = `${cluster.metadata.name} has no maintenance windows`;
   return [
-    rejectField(["spec", "at"], what, { got: "window", remedy: "Add spec.maintenance.windows to it." }),
+    rejectField(["spec", "at"], problem, { got: "window", remedy: "Add spec.maintenance.windows to it." }),
   ];
 }
 
@@ -82,8 +82,8 @@ export function warnGitOpsRerun(change: OperationAdmissionChange): ValidationPro
   const tool = isNewOperation(change) ? findGitOpsTool(change.next) : undefined;
   if (tool === undefined || runsOnlyOnce(change.next)) return [];
   const { ttl } = applyOperationDefaults(change.next.spec);
-  const what = `${tool} will recreate this operation when it is deleted ${ttl} after finishing, so it will run again.`;
-  return [createAdvice(["metadata"], `${what} Remove it from Git and use kubectl create.`)];
+  const problem = `${tool} will recreate this operation when it is deleted ${ttl} after finishing, so it will run again.`;
+  return [createAdvice(["metadata"], `${problem} Remove it from Git and use kubectl create.`)];
 }
 
 /** An operation on a paused cluster is accepted, but does not start. */

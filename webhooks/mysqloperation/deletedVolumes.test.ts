@@ -31,7 +31,7 @@ interface Row {
   readonly name: string;
   readonly spec: Omit<MySQLOperationSpec, "cluster">;
   readonly members: readonly Member[];
-  readonly says: readonly string[];
+  readonly expectedMessages: readonly string[];
 }
 
 const rows: readonly Row[] = [
@@ -39,7 +39,7 @@ const rows: readonly Row[] = [
     name: "rejects a stop that would lose deleted volumes",
     spec: { type: "stop" },
     members: TWO,
-    says: [
+    expectedMessages: [
       `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-1-0; got stop. ${REMEDY}`,
     ],
   },
@@ -47,7 +47,7 @@ const rows: readonly Row[] = [
     name: "rejects a restart that would lose the only volume",
     spec: { type: "restart" },
     members: ONLY,
-    says: [
+    expectedMessages: [
       `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got restart. ${REMEDY}`,
     ],
   },
@@ -55,17 +55,19 @@ const rows: readonly Row[] = [
     name: "accepts a restart of three instances, which replaces deleted volumes",
     spec: { type: "restart" },
     members: TWO,
-    says: [],
+    expectedMessages: [],
   },
   {
     name: "rejects a rebuild of the only instance whose volume is not deleted",
     spec: { type: "rebuild", rebuild: { instances: ["shop-2"] } },
     members: TWO,
-    says: [`spec.rebuild.instances: has the only volume that is not deleted; got shop-2. ${REMEDY}`],
+    expectedMessages: [
+      `spec.rebuild.instances: has the only volume that is not deleted; got shop-2. ${REMEDY}`,
+    ],
   },
 ];
 
-test.each(rows)("$name", async ({ spec, members, says }) => {
+test.each(rows)("$name", async ({ spec, members, expectedMessages }) => {
   const primary = members.find(({ role }) => role === "primary")?.name;
   const reader = createFakeReader(
     buildRetailCluster({ instances: members.length }, { primary, members: [...members] }),
@@ -76,5 +78,5 @@ test.each(rows)("$name", async ({ spec, members, says }) => {
     spec: { cluster: "shop", ...spec },
   });
   const answer = await getAdmissionMessages(operationAdmission, next, { reader });
-  expect(answer.filter((line) => line.startsWith("spec."))).toEqual(says);
+  expect(answer.filter((line) => line.startsWith("spec."))).toEqual(expectedMessages);
 });

@@ -11,7 +11,7 @@ import type { LookupResult, AdmissionReader } from "../common/reader";
 export interface OperationAdmissionFacts {
   readonly cluster?: LookupResult<MySQLCluster>;
   /** Names of the unfinished operations on the same cluster, oldest first. */
-  readonly open?: readonly string[];
+  readonly unfinishedOperations?: readonly string[];
 }
 
 export type OperationAdmissionChange = AdmissionChange<MySQLOperation, OperationAdmissionFacts>;
@@ -38,7 +38,7 @@ export async function readOperationAdmissionFacts(
       (a, b) =>
         Date.parse(a.metadata.creationTimestamp ?? "") - Date.parse(b.metadata.creationTimestamp ?? ""),
     );
-  return { cluster, open: open.map(({ metadata }) => metadata.name) };
+  return { cluster, unfinishedOperations: open.map(({ metadata }) => metadata.name) };
 }
 
 export type ClusterStatusMember = NonNullable<MySQLClusterStatus["members"]>[number];
@@ -48,22 +48,26 @@ export interface ClusterWithMembers {
   readonly cluster: MySQLCluster;
   readonly status: MySQLClusterStatus;
   readonly members: readonly ClusterStatusMember[];
-  readonly wanted: readonly DeclaredMember[];
+  readonly desiredMembers: readonly DeclaredMember[];
 }
 
 /** Returns undefined if the status lists no members. Rules then reject nothing. */
 export function getClusterWithMembers({ cluster }: OperationAdmissionFacts): ClusterWithMembers | undefined {
   const members = cluster?.status?.members ?? [];
   if (!cluster?.status || members.length === 0) return undefined;
-  return { cluster, status: cluster.status, members, wanted: listDeclaredMembers(cluster) };
+  return { cluster, status: cluster.status, members, desiredMembers: listDeclaredMembers(cluster) };
 }
 
 /** Most rules apply only on creation. An update can change only cancel and ttl, which is always allowed. */
 export const isNewOperation = ({ previous }: OperationAdmissionChange): boolean => previous === undefined;
 
 /** Returns the ready voting replicas. */
-export function listSwitchoverTargets({ wanted, members, status }: ClusterWithMembers): readonly string[] {
-  const voters = wanted.filter(({ kind }) => kind === "voter").map(({ name }) => name);
+export function listSwitchoverTargets({
+  desiredMembers,
+  members,
+  status,
+}: ClusterWithMembers): readonly string[] {
+  const voters = desiredMembers.filter(({ kind }) => kind === "voter").map(({ name }) => name);
   return members
     .filter(
       ({ name, role, ready }) =>
@@ -84,9 +88,11 @@ export function rejectUnknownInstances(
 ): readonly ValidationProblem[] {
   const known = getClusterWithMembers(facts);
   if (!known) return [];
-  const all = known.wanted.map(({ name }) => name);
+  const all = known.desiredMembers.map(({ name }) => name);
   const unknownNames = names.filter((name) => !all.includes(name));
-  const what = `not an instance of ${known.cluster.metadata.name}`;
+  const problem = `not an instance of ${known.cluster.metadata.name}`;
   const remedy = `Choose ${joinWithOr(all)}.`;
-  return unknownNames.map((got) => rejectField(["spec", next.spec.type, "instances"], what, { got, remedy }));
+  return unknownNames.map((got) =>
+    rejectField(["spec", next.spec.type, "instances"], problem, { got, remedy }),
+  );
 }

@@ -9,7 +9,7 @@ import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } 
 
 export const failoverRules: OperationTypeRules = {
   /** A working primary can be switched over instead. A hung primary does not count as a primary. */
-  ofCluster: (cluster, operation) =>
+  validateCluster: (cluster, operation) =>
     hasMajority(cluster.status) && cluster.status?.primary !== undefined
       ? [
           rejectOperationType(
@@ -19,8 +19,8 @@ export const failoverRules: OperationTypeRules = {
           ),
         ]
       : rejectIfClusterStopped(cluster, operation),
-  ofBlock: validateTarget,
-  plan: ({ spec: { failover: request } }, { status, cluster }) => {
+  validateParameters: validateTarget,
+  describePlan: ({ spec: { failover: request } }, { status, cluster }) => {
     const to = request?.to ?? "";
     const { name } = cluster.metadata;
     const loss =
@@ -48,7 +48,7 @@ function validateTarget({ next, facts }: OperationAdmissionChange): readonly Val
   const known = getClusterWithMembers(facts);
   const { to } = next.spec.failover ?? {};
   if (!known || to === undefined) return [];
-  const voters = known.wanted.filter(({ kind }) => kind === "voter").map(({ name }) => name);
+  const voters = known.desiredMembers.filter(({ kind }) => kind === "voter").map(({ name }) => name);
   const remedy = `Choose ${joinWithOr(voters)}.`;
   return voters.includes(to)
     ? []

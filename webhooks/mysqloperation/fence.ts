@@ -12,12 +12,12 @@ import type { OperationTypeRules } from "./typeRules";
 const FENCE = ["spec", "fence", "instances"] as const;
 
 export const fenceRules: OperationTypeRules = {
-  takesForce: true,
-  ofBlock: (change) => [
+  supportsForce: true,
+  validateParameters: (change) => [
     ...rejectUnknownInstances(change, change.next.spec.fence?.instances),
     ...validateFenceTargets(change),
   ],
-  plan: ({ spec }) => [
+  describePlan: ({ spec }) => [
     ...(spec.fence?.instances ?? []).map(
       (name) => `fence: mysqld on ${name} stops; its pod and volume are kept`,
     ),
@@ -34,33 +34,35 @@ function validateFenceTargets({ next, facts }: OperationAdmissionChange): readon
 }
 
 function rejectPrimaryOrWitness(
-  { wanted, status }: ClusterWithMembers,
+  { desiredMembers, status }: ClusterWithMembers,
   name: string,
 ): readonly ValidationProblem[] {
-  const refused = (what: string, remedy: string): ValidationProblem[] => [
-    rejectField(FENCE, what, { got: name, remedy }),
+  const refused = (problem: string, remedy: string): ValidationProblem[] => [
+    rejectField(FENCE, problem, { got: name, remedy }),
   ];
   if (status.primary === name) return refused("is the primary", "Switch over first.");
-  const isWitness = wanted.some((one) => one.name === name && one.kind === "witness");
+  const isWitness = desiredMembers.some((one) => one.name === name && one.kind === "witness");
   return isWitness ? refused("is a witness, which runs no mysqld", "Delete its pod to restart it.") : [];
 }
 
 /** Checks the instances together, because fencing them one at a time has the same result. */
 function rejectQuorumLoss(
-  { wanted, members, status }: ClusterWithMembers,
+  { desiredMembers, members, status }: ClusterWithMembers,
   names: readonly string[],
 ): readonly ValidationProblem[] {
   const { alive = 0, needed = 0, voters = 0 } = status.quorum ?? {};
-  const voting = names.filter((name) => wanted.some((one) => one.name === name && one.kind === "voter"));
+  const voting = names.filter((name) =>
+    desiredMembers.some((one) => one.name === name && one.kind === "voter"),
+  );
   const counted = voting.filter((name) => members.some((one) => one.name === name && one.role !== "unknown"));
   if (counted.length === 0 || alive - counted.length >= needed) return [];
-  const what = `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`;
+  const problem = `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`;
   const remedy = "Fence fewer instances, or set force: true if writes may stop.";
-  return [rejectField(FENCE, what, { got: counted.join(", "), remedy })];
+  return [rejectField(FENCE, problem, { got: counted.join(", "), remedy })];
 }
 
 export const unfenceRules: OperationTypeRules = {
-  ofBlock: ({ next, facts: { cluster } }) => {
+  validateParameters: ({ next, facts: { cluster } }) => {
     if (!cluster) return [];
     const fenced = readFencedInstances(cluster);
     const names = Object.keys(fenced);
@@ -70,6 +72,6 @@ export const unfenceRules: OperationTypeRules = {
       .filter((name) => fenced[name] === undefined)
       .map((got) => rejectField(["spec", "unfence", "instances"], "is not fenced", { got, remedy }));
   },
-  plan: ({ spec }) =>
+  describePlan: ({ spec }) =>
     (spec.unfence?.instances ?? []).map((name) => `unfence: mysqld on ${name} starts and catches up`),
 };

@@ -16,8 +16,8 @@ export function rejectEphemeralDataLoss(
   remedy: string,
 ): readonly ValidationProblem[] {
   if (!usesEphemeralStorage(spec)) return [];
-  const what = `${metadata.name} uses storage.emptyDir, so this operation would lose its data`;
-  return [rejectOperationType(operation, what, remedy)];
+  const problem = `${metadata.name} uses storage.emptyDir, so this operation would lose its data`;
+  return [rejectOperationType(operation, problem, remedy)];
 }
 
 /** `lost` lists the deleted volumes of the pods that the operation would terminate. */
@@ -26,6 +26,6 @@ export function rejectDeletedVolumeLoss(
   lost: readonly string[],
 ): readonly ValidationProblem[] {
   if (lost.length === 0) return [];
-  const what = `PVCs that were deleted while in use would be lost with their pods: ${lost.join(", ")}`;
-  return [rejectOperationType(operation, what, "Wait until StorageHealthy is True.")];
+  const problem = `PVCs that were deleted while in use would be lost with their pods: ${lost.join(", ")}`;
+  return [rejectOperationType(operation, problem, "Wait until StorageHealthy is True.")];
 }

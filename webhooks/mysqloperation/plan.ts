@@ -19,8 +19,8 @@ export function describeOperationPlan({
       : [];
   }
   const known = getClusterWithMembers(facts);
-  const lines = (known && RULES_BY_OPERATION_TYPE[type]?.plan?.(next, known)) ?? [];
-  const [first] = facts.open ?? [];
+  const lines = (known && RULES_BY_OPERATION_TYPE[type]?.describePlan?.(next, known)) ?? [];
+  const [first] = facts.unfinishedOperations ?? [];
   const queueLines =
     first === undefined ? [] : [`queue: this operation waits for MySQLOperation ${first} to finish`];
   return [...queueLines, ...lines, ...describeWindow(next, facts)].map((line) => createPlanEntry(path, line));

@@ -12,7 +12,7 @@ import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } 
 const DOWNTIME_SECONDS = 1;
 
 export const promotionRules: OperationTypeRules = {
-  ofCluster(cluster, operation) {
+  validateCluster(cluster, operation) {
     const { metadata, spec, status } = cluster;
     const { mode } = operation.spec.promote ?? {};
     // The other cluster may be lost just as the two clusters swap roles.
@@ -44,7 +44,7 @@ export const promotionRules: OperationTypeRules = {
         ]
       : rejectIfClusterStopped(cluster, operation);
   },
-  ofBlock({ next }) {
+  validateParameters({ next }) {
     const { mode, acceptDataLoss } = next.spec.promote ?? {};
     const remedy = "Remove it.";
     return acceptDataLoss === true && mode !== "forced"
@@ -56,7 +56,7 @@ export const promotionRules: OperationTypeRules = {
         ]
       : [];
   },
-  plan({ spec }, { status, cluster }) {
+  describePlan({ spec }, { status, cluster }) {
     const { source = "the other cluster", lag, message } = status.replicaOf ?? {};
     if (replicatesFromExternalServer(cluster.spec)) return [describeCutover(spec, source)];
     if (spec.promote?.checkOnly === true)

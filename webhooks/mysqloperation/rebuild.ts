@@ -17,13 +17,13 @@ import type { OperationTypeRules } from "./typeRules";
 const REBUILD = ["spec", "rebuild", "instances"] as const;
 
 export const rebuildRules: OperationTypeRules = {
-  takesForce: true,
-  ofBlock: (change) => [
+  supportsForce: true,
+  validateParameters: (change) => [
     ...rejectUnknownInstances(change, change.next.spec.rebuild?.instances),
     ...validateRebuildTargets(change),
     ...rejectBackupWithoutVolume(change),
   ],
-  plan: ({ spec }, known) => describeRebuild(spec.rebuild, known),
+  describePlan: ({ spec }, known) => describeRebuild(spec.rebuild, known),
 };
 
 /** A backup is restored onto the volume before the pod exists, which needs a persistent volume. */
@@ -33,8 +33,8 @@ function rejectBackupWithoutVolume({
 }: OperationAdmissionChange): readonly ValidationProblem[] {
   const from = next.spec.rebuild?.from;
   if (from !== "backup" || !cluster || !usesEphemeralStorage(cluster.spec)) return [];
-  const what = `${cluster.metadata.name} uses storage.emptyDir, but restoring a backup requires persistent volumes`;
-  return [rejectField(["spec", "rebuild", "from"], what, { got: from, remedy: "Remove it." })];
+  const problem = `${cluster.metadata.name} uses storage.emptyDir, but restoring a backup requires persistent volumes`;
+  return [rejectField(["spec", "rebuild", "from"], problem, { got: from, remedy: "Remove it." })];
 }
 
 /** A rebuild may discard an instance's data only if another copy exists. */
@@ -43,7 +43,7 @@ function validateRebuildTargets({ next, facts }: OperationAdmissionChange): read
   const known = getClusterWithMembers(facts);
   if (!request || !known) return [];
   // An automatic replacement also applies to a witness, which has no data to lose.
-  const all = known.wanted
+  const all = known.desiredMembers
     .filter(({ name, kind }) => kind !== "witness" || name !== getReplacedInstanceName(next))
     .map(({ name }) => name);
   return request.instances
@@ -56,10 +56,10 @@ function validateRebuildTarget(
   name: string,
   acceptLoss: boolean,
 ): ValidationProblem[] {
-  const { wanted, members, status } = known;
-  const refused = (what: string, remedy: string): ValidationProblem =>
-    rejectField(REBUILD, what, { got: name, remedy });
-  const kind = wanted.find((one) => one.name === name)?.kind;
+  const { desiredMembers, members, status } = known;
+  const refused = (problem: string, remedy: string): ValidationProblem =>
+    rejectField(REBUILD, problem, { got: name, remedy });
+  const kind = desiredMembers.find((one) => one.name === name)?.kind;
   if (kind === "witness") return [refused("is a witness, which holds no data", "Remove it.")];
   if (readFencedInstances(known.cluster)[name]) return [refused("is fenced", "Unfence it first.")];
   if (status.primary === name) return [refused("is the primary", "Switch over first.")];
@@ -77,7 +77,7 @@ function validateRebuildTarget(
 }
 
 function requireSpareVoter(
-  { status, members, wanted }: ClusterWithMembers,
+  { status, members, desiredMembers }: ClusterWithMembers,
   name: string,
   isLearner: boolean,
 ): ValidationProblem[] {
@@ -87,7 +87,8 @@ function requireSpareVoter(
   if (alive - counts >= needed) return [];
   const unreachable = members
     .filter(
-      (one) => one.role === "unknown" && wanted.some((w) => w.name === one.name && w.kind !== "learner"),
+      (one) =>
+        one.role === "unknown" && desiredMembers.some((w) => w.name === one.name && w.kind !== "learner"),
     )
     .map((one) => one.name);
   const remedy =
@@ -102,9 +103,9 @@ function requireSpareVoter(
 
 function rejectErrantTransactionLoss(errant: string, name: string, acceptLoss: boolean): ValidationProblem[] {
   if (errant === "" || acceptLoss) return [];
-  const what = `${name} has errant transactions that a rebuild would discard (${errant})`;
+  const problem = `${name} has errant transactions that a rebuild would discard (${errant})`;
   return [
-    rejectField(["spec", "rebuild", "acceptLoss"], what, {
+    rejectField(["spec", "rebuild", "acceptLoss"], problem, {
       got: false,
       remedy: "Save them first, or set acceptLoss: true.",
     }),
@@ -123,10 +124,16 @@ function describeRebuild(
   );
   const { storage, config } = applyClusterDefaults(cluster.spec);
   const donor = names.every(hasDonor) ? "replica" : "primary";
-  const copy = formatCloneEstimate({ copies: names.length, size: storage.size, status, donor, config });
-  const turns = names.length > 1 ? ", one at a time" : "";
-  const gone = usesEphemeralStorage(cluster.spec) ? [] : describeErasedVolumes(names);
-  return [...each, ...(copy === undefined ? [] : [`clone: ${copy}${turns}`]), ...gone];
+  const copy = formatCloneEstimate({
+    cloneCount: names.length,
+    volumeSize: storage.size,
+    status,
+    donor,
+    config,
+  });
+  const orderNote = names.length > 1 ? ", one at a time" : "";
+  const erasedVolumes = usesEphemeralStorage(cluster.spec) ? [] : describeErasedVolumes(names);
+  return [...each, ...(copy === undefined ? [] : [`clone: ${copy}${orderNote}`]), ...erasedVolumes];
 }
 
 /** The controller selects the backup and checks binary log coverage when the operation starts. */

@@ -25,8 +25,8 @@ import type { OperationTypeRules } from "./typeRules";
 const CONFIG: FieldPath = ["spec", "reconfigure", "config"];
 
 export const reconfigureRules: OperationTypeRules = {
-  ofBlock: (change) => [...validateOptions(change), ...warnManagedOptions(change)],
-  plan: (operation, { cluster }) =>
+  validateParameters: (change) => [...validateOptions(change), ...warnManagedOptions(change)],
+  describePlan: (operation, { cluster }) =>
     reviewAsClusterChange(operation, cluster)
       .filter(({ severity }) => severity === "plan")
       .map(({ message }) => message),
@@ -73,9 +73,9 @@ function rejectLongPreviousValues(
   const long = Object.keys(getOptionChanges(operation, cluster)).filter(
     (key) => serializeOptionValue(config[key]).length > MAX_PREVIOUS_VALUE_LENGTH,
   );
-  const what = "its current value is too long to be saved for rollback";
+  const description = "its current value is too long to be saved for rollback";
   const remedy = `Edit spec.config of ${cluster.metadata.name} directly.`;
-  return long.map((key) => rejectField([...CONFIG, key], what, { remedy }));
+  return long.map((key) => rejectField([...CONFIG, key], description, { remedy }));
 }
 
 function warnManagedOptions({

@@ -11,8 +11,8 @@ import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes"
 import { rejectIfClusterStopped, type OperationTypeRules } from "./typeRules";
 
 export const restartOperationRules: OperationTypeRules = {
-  takesForce: true,
-  ofCluster: (cluster, operation) =>
+  supportsForce: true,
+  validateCluster: (cluster, operation) =>
     cluster.spec.stopped === true
       ? rejectIfClusterStopped(cluster, operation)
       : [
@@ -21,8 +21,8 @@ export const restartOperationRules: OperationTypeRules = {
             : rejectEphemeralDataLoss(operation, cluster, "Set spec.instances: 3 first.")),
           ...rejectDeletedVolumeLoss(operation, listIrreplaceableVolumes(cluster, operation)),
         ],
-  ofBlock: (change) => rejectUnknownInstances(change, change.next.spec.restart?.instances),
-  plan: ({ spec }, known) => describeRestart(spec.restart?.instances, known),
+  validateParameters: (change) => rejectUnknownInstances(change, change.next.spec.restart?.instances),
+  describePlan: ({ spec }, known) => describeRestart(spec.restart?.instances, known),
 };
 
 const toleratesFailure = (cluster: MySQLCluster): boolean =>
@@ -37,20 +37,22 @@ function listIrreplaceableVolumes(cluster: MySQLCluster, { spec }: MySQLOperatio
 
 function describeRestart(
   instances: readonly string[] | undefined,
-  { cluster, wanted, status }: ClusterWithMembers,
+  { cluster, desiredMembers, status }: ClusterWithMembers,
 ): readonly string[] {
-  const targets = wanted.filter(({ name }) => instances === undefined || instances.includes(name));
+  const targets = desiredMembers.filter(({ name }) => instances === undefined || instances.includes(name));
   const steps = planRollingRestart(targets, {
-    all: wanted,
+    members: desiredMembers,
     ...(status.primary && { primary: status.primary }),
   });
-  const shown = steps.map((step) => (step.do === "switchover" ? "switchover" : step.member.name)).join(", ");
-  const { duration, basis = "" } = estimateSwitchover(cluster.spec, status);
-  const gap = steps.some((step) => step.do === "switchover")
-    ? [`write downtime: ${duration} at the switchover${basis}`]
+  const shown = steps
+    .map((step) => (step.action === "switchover" ? "switchover" : step.member.name))
+    .join(", ");
+  const { duration, basisText = "" } = estimateSwitchover(cluster.spec, status);
+  const gap = steps.some((step) => step.action === "switchover")
+    ? [`write downtime: ${duration} at the switchover${basisText}`]
     : [];
   const alone =
-    wanted.filter(({ kind }) => kind === "voter").length === 1 &&
+    desiredMembers.filter(({ kind }) => kind === "voter").length === 1 &&
     targets.some(({ kind }) => kind === "voter");
   return [
     `restart: ${shown}`,

@@ -3,7 +3,7 @@ import type { OperationAdmissionChange } from "./facts";
 import type { OperationTypeRules } from "./typeRules";
 
 export const rotateOperationRules: OperationTypeRules = {
-  ofBlock: (change) => [...validateKeyringRotation(change), ...validateDiscardMode(change)],
+  validateParameters: (change) => [...validateKeyringRotation(change), ...validateDiscardMode(change)],
 };
 
 /** Only an encrypted cluster has master keys. */
@@ -12,9 +12,9 @@ function validateKeyringRotation({
   facts: { cluster },
 }: OperationAdmissionChange): readonly ValidationProblem[] {
   if (next.spec.rotate?.what !== "keyring" || !cluster || cluster.spec.encryption !== undefined) return [];
-  const what = `${cluster.metadata.name} has no spec.encryption`;
+  const problem = `${cluster.metadata.name} has no spec.encryption`;
   return [
-    rejectField(["spec", "rotate", "what"], what, {
+    rejectField(["spec", "rotate", "what"], problem, {
       got: "keyring",
       remedy: "Only an encrypted cluster has a keyring to rotate.",
     }),
@@ -23,10 +23,10 @@ function validateKeyringRotation({
 
 /** Only passwords can be discarded manually. Previous certificates and keys expire on their own. */
 function validateDiscardMode({ next }: OperationAdmissionChange): readonly ValidationProblem[] {
-  const { what, discard } = next.spec.rotate ?? {};
-  if (discard !== "manual" || what === "passwords") return [];
+  const { what: problem, discard } = next.spec.rotate ?? {};
+  if (discard !== "manual" || problem === "passwords") return [];
   const path = ["spec", "rotate", "discard"];
   return [
-    rejectField(path, `applies only to passwords, not to ${what}`, { got: discard, remedy: "Remove it." }),
+    rejectField(path, `applies only to passwords, not to ${problem}`, { got: discard, remedy: "Remove it." }),
   ];
 }

@@ -6,7 +6,7 @@ import { rejectIfClusterStopped, rejectOperationType, type OperationTypeRules } 
 const SINGLE_GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(:[a-z_]\w{0,31})?:[1-9]\d{0,14}$/i;
 
 export const skipTransactionRules: OperationTypeRules = {
-  ofCluster: (cluster, operation) =>
+  validateCluster: (cluster, operation) =>
     replicatesFromExternalServer(cluster.spec)
       ? rejectIfClusterStopped(cluster, operation)
       : [
@@ -16,7 +16,7 @@ export const skipTransactionRules: OperationTypeRules = {
             "Use a rebuild operation to repair an instance.",
           ),
         ],
-  ofBlock({ next }) {
+  validateParameters({ next }) {
     if (!next.spec.skip) return [];
     const { gtid, replaceWith = [] } = next.spec.skip;
     return [
@@ -33,7 +33,7 @@ export const skipTransactionRules: OperationTypeRules = {
       ),
     ];
   },
-  plan: ({ spec: { skip } }) => [
+  describePlan: ({ spec: { skip } }) => [
     `${skip?.replaceWith ? "replace" : "skip"} all of transaction ${skip?.gtid}; the data may then differ from the source`,
   ],
 };

@@ -5,11 +5,11 @@ import type { ClusterWithMembers } from "./facts";
 import { rejectEphemeralDataLoss, rejectDeletedVolumeLoss } from "./lostVolumes";
 import { rejectOperationType, type OperationTypeRules } from "./typeRules";
 
-const formatInstanceCount = ({ wanted }: ClusterWithMembers): string =>
-  formatCount(wanted.length, "instance");
+const formatInstanceCount = ({ desiredMembers }: ClusterWithMembers): string =>
+  formatCount(desiredMembers.length, "instance");
 
 export const stopOperationRules: OperationTypeRules = {
-  ofCluster: (cluster, operation) =>
+  validateCluster: (cluster, operation) =>
     cluster.spec.stopped === true
       ? [
           rejectOperationType(
@@ -22,17 +22,17 @@ export const stopOperationRules: OperationTypeRules = {
           ...rejectEphemeralDataLoss(operation, cluster, "Delete the cluster instead."),
           ...rejectDeletedVolumeLoss(operation, listDeletedVoterVolumes(cluster)),
         ],
-  plan: (_, known) => [
+  describePlan: (_, known) => [
     `stop: ${formatInstanceCount(known)}; MySQL is unavailable until the cluster is started`,
   ],
 };
 
 export const startOperationRules: OperationTypeRules = {
-  ofCluster: ({ metadata, spec }, operation) =>
+  validateCluster: ({ metadata, spec }, operation) =>
     spec.stopped === true
       ? []
       : [rejectOperationType(operation, `${metadata.name} is not stopped`, "Use restart to restart it.")],
-  plan: (_, known) => [
+  describePlan: (_, known) => [
     `start: ${formatInstanceCount(known)}; the most up-to-date instance becomes the primary`,
   ],
 };

@@ -9,12 +9,12 @@ import {
 import { rejectOperationType, type OperationTypeRules } from "./typeRules";
 
 export const switchoverRules: OperationTypeRules = {
-  ofBlock: validateTarget,
-  plan({ spec }, { cluster, status }) {
+  validateParameters: validateTarget,
+  describePlan({ spec }, { cluster, status }) {
     const from = status.primary ?? "the primary";
     const to = spec.switchover?.to ?? "the most up-to-date replica";
-    const { duration, basis = "" } = estimateSwitchover(cluster.spec, status);
-    return [`switchover: ${from} -> ${to}, write downtime ${duration}${basis}`];
+    const { duration, basisText = "" } = estimateSwitchover(cluster.spec, status);
+    return [`switchover: ${from} -> ${to}, write downtime ${duration}${basisText}`];
   },
 };
 
@@ -32,6 +32,6 @@ function validateTarget({ next, facts }: OperationAdmissionChange): readonly Val
       ? []
       : [rejectOperationType(next, `${name} has no healthy voting replica to switch over to`, remedy)];
   if (candidates.includes(to)) return [];
-  const what = to === known.status.primary ? "is already the primary" : "is not a healthy voting replica";
-  return [rejectField(["spec", "switchover", "to"], what, { got: to, remedy })];
+  const problem = to === known.status.primary ? "is already the primary" : "is not a healthy voting replica";
+  return [rejectField(["spec", "switchover", "to"], problem, { got: to, remedy })];
 }

@@ -6,21 +6,21 @@ import type { ClusterWithMembers, OperationAdmissionChange } from "./facts";
 
 export interface OperationTypeRules {
   /** The type supports `spec.force`. */
-  readonly takesForce?: true;
+  readonly supportsForce?: true;
   /** Validates the cluster's state. By default, the cluster must not be stopped. */
-  ofCluster?(cluster: MySQLCluster, operation: MySQLOperation): readonly ValidationProblem[];
+  validateCluster?(cluster: MySQLCluster, operation: MySQLOperation): readonly ValidationProblem[];
   /** Validates the type-specific block of the spec. */
-  ofBlock?(change: OperationAdmissionChange): readonly ValidationProblem[];
+  validateParameters?(change: OperationAdmissionChange): readonly ValidationProblem[];
   /** Returns the lines of the plan. */
-  plan?(operation: MySQLOperation, known: ClusterWithMembers): readonly string[];
+  describePlan?(operation: MySQLOperation, known: ClusterWithMembers): readonly string[];
 }
 
 /** Builds the error for an operation that cannot run on this cluster at all. */
 export const rejectOperationType = (
   { spec }: MySQLOperation,
-  what: string,
+  problem: string,
   remedy: string,
-): ValidationProblem => rejectField(["spec", "type"], what, { got: spec.type, remedy });
+): ValidationProblem => rejectField(["spec", "type"], problem, { got: spec.type, remedy });
 
 export const rejectIfClusterStopped = (
   { metadata, spec }: MySQLCluster,

@@ -47,12 +47,12 @@ test("reports every option that the new series has removed, and rejects skipping
     spec: { version, config: { innodb_log_file_size: "1G", temptable_use_mmap: "OFF" } },
     status: { version: `${version}.2`, primary: "shop-1", members: HEALTHY_MEMBERS },
   });
-  const said = await getOperationMessages(to({ version: "9.7" }), old("8.4"));
+  const messages = await getOperationMessages(to({ version: "9.7" }), old("8.4"));
   const refused = (option: string) =>
     expect.stringContaining(
       `the resulting spec of shop would be invalid: spec.config.${option}: unknown to MySQL 9.7.4. `,
     );
-  expect(said).toEqual([refused("innodb_log_file_size"), refused("temptable_use_mmap")]);
+  expect(messages).toEqual([refused("innodb_log_file_size"), refused("temptable_use_mmap")]);
   expect((await getOperationMessages(to({ version: "9.7" }), old("8.0")))[0]).toMatch(
     /an upgrade cannot skip 8\.4; got 8\.0/,
   );

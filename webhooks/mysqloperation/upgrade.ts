@@ -15,12 +15,12 @@ import type { OperationTypeRules } from "./typeRules";
 const BLOCK = ["spec", "upgrade"] as const;
 
 export const upgradeOperationRules: OperationTypeRules = {
-  ofBlock: (change) => [
+  validateParameters: (change) => [
     ...requireNewImage(change),
     ...validateTargetVersion(change),
     ...warnManagedVersion(change),
   ],
-  plan(operation, { cluster }) {
+  describePlan(operation, { cluster }) {
     const lines = reviewAsClusterChange(operation, cluster).filter(({ severity }) => severity === "plan");
     const isCheckOnly = operation.spec.upgrade?.checkOnly === true;
     if (isCheckOnly && lines.length === 0) return ["check only: nothing changes now"];
@@ -51,8 +51,10 @@ function requireNewImage({
 }: OperationAdmissionChange): readonly ValidationProblem[] {
   const { version, image } = next.spec.upgrade ?? {};
   if (cluster?.spec.image === undefined || image !== undefined) return [];
-  const what = `is required, because ${cluster.metadata.name} uses the custom image ${cluster.spec.image}`;
-  return [rejectField([...BLOCK, "image"], what, { remedy: `Set it to an image of MySQL ${version}.` })];
+  const description = `is required, because ${cluster.metadata.name} uses the custom image ${cluster.spec.image}`;
+  return [
+    rejectField([...BLOCK, "image"], description, { remedy: `Set it to an image of MySQL ${version}.` }),
+  ];
 }
 
 function validateTargetVersion({

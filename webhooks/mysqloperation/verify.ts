@@ -3,7 +3,7 @@ import { listDeclaredMembers } from "../../api/kinds/members";
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 
 export const verifyOperationRules: OperationTypeRules = {
-  ofCluster(cluster, operation) {
+  validateCluster(cluster, operation) {
     const withData = listDeclaredMembers(cluster).filter(({ kind }) => kind !== "witness");
     return withData.length < 2 && !replicatesFromExternalServer(cluster.spec)
       ? [
@@ -15,7 +15,7 @@ export const verifyOperationRules: OperationTypeRules = {
         ]
       : rejectIfClusterStopped(cluster, operation);
   },
-  plan: ({ spec }, { cluster }) => [
+  describePlan: ({ spec }, { cluster }) => [
     `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${replicatesFromExternalServer(cluster.spec) ? "on this cluster and on the migration source" : "on every instance"}, reading at most half of the time to limit the load`,
     "frequently updated rows are locked for about a second while they are compared",
   ],

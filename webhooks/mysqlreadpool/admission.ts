@@ -47,10 +47,10 @@ function describeScaling({
 
 export const readPoolAdmission = createAdmissionHandlers<MySQLReadPool, ReferencedClusterFacts>({
   hasFinalizer: false,
-  isAct: false,
+  isOneOff: false,
   rules: [warnMissingCluster, warnMissingPool, describeScaling],
   readFacts: async ({ next }, reader) => ({ cluster: await readReferencedCluster(next, reader) }),
-  deletion: async ({ metadata, spec }) => [
+  reviewDeletion: async ({ metadata, spec }) => [
     createPlanEntry([], `delete: ${metadata.name}; pool ${spec.pool} of ${spec.cluster} keeps its instances`),
   ],
 });

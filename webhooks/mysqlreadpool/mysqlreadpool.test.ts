@@ -12,7 +12,7 @@ const pool = (name: string, instances: number): MySQLReadPool => ({
   spec: { cluster: "shop", pool: name, instances },
 });
 const metadata = { name: "shop", namespace: "retail" };
-const readerOf = (cluster: object | null): AdmissionReader => ({
+const createReader = (cluster: object | null): AdmissionReader => ({
   get: async <T>() => cluster as T | null,
   list: async () => [],
 });
@@ -35,6 +35,6 @@ test.each([
   ],
 ])("%s", async (_, next, cluster, expected) => {
   expect(
-    (await readPoolAdmission.review(next, undefined, readerOf(cluster))).map(formatValidationProblem),
+    (await readPoolAdmission.review(next, undefined, createReader(cluster))).map(formatValidationProblem),
   ).toEqual(expected);
 });

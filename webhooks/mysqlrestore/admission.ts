@@ -84,7 +84,7 @@ function warnMissingSource({ next, facts }: RestoreChange): ValidationProblem[] 
 export const restoreAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLRestore, RestoreAdmissionFacts>({
     hasFinalizer: true,
-    isAct: true,
+    isOneOff: true,
     rules: [review],
     readFacts: async ({ next }, reader) => {
       const { backup: name } = next.spec;
@@ -94,6 +94,6 @@ export const restoreAdmission = createAdmissionHandlers(
       ]);
       return { cluster, backup } as RestoreAdmissionFacts;
     },
-    deletion: (restore) => Promise.resolve(describeRestoreDeletion(restore)),
+    reviewDeletion: (restore) => Promise.resolve(describeRestoreDeletion(restore)),
   }),
 );

@@ -86,25 +86,26 @@ describe("to.time", () => {
   test.each([
     {
       time: "2026-11-21T20:00:31Z",
-      says: "spec.to.time: is outside the recovery window; got 2026-11-21T20:00:31Z. Choose 2026-11-21T20:00:30Z or earlier.",
+      expected:
+        "spec.to.time: is outside the recovery window; got 2026-11-21T20:00:31Z. Choose 2026-11-21T20:00:30Z or earlier.",
     },
     {
       time: "2026-02-30T00:00Z",
-      says: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. Check the day and month.",
+      expected: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. Check the day and month.",
     },
-  ])("$says", async ({ time, says }) => {
-    expect(await review(time)).toEqual([says]);
+  ])("$says", async ({ time, expected }) => {
+    expect(await review(time)).toEqual([expected]);
   });
 
   test("allows for a status that is minutes old while archiving is active", async () => {
     const { backup } = archived.status as { readonly backup: object };
     const alive = { ...archived, status: { ...archived.status, backup: { ...backup, archiveLag: "12s" } } };
-    const asked = (time: string) =>
+    const reviewTime = (time: string) =>
       getAdmissionMessages(restoreAdmission, restore({ to: { time } }), {
         reader: createFakeReader(alive, nightly()),
       });
-    expect(await asked("2026-11-21T20:05:00Z")).toEqual([plannedUntil("2026-11-21T20:05:00Z")]);
-    expect(await asked("2026-11-21T20:07:00Z")).toEqual([
+    expect(await reviewTime("2026-11-21T20:05:00Z")).toEqual([plannedUntil("2026-11-21T20:05:00Z")]);
+    expect(await reviewTime("2026-11-21T20:07:00Z")).toEqual([
       "spec.to.time: is outside the recovery window; got 2026-11-21T20:07:00Z. Choose 2026-11-21T20:00:30Z or earlier.",
     ]);
   });

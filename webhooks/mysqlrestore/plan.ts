@@ -42,12 +42,16 @@ function describeFullRestore(next: MySQLRestore, { backup }: RestoreAdmissionFac
         `restore: the data of ${name} is replaced with a copy of its source cluster; reads pause for a few seconds`,
       ),
     ];
-  const { what } = describeRestoreSource({ name, restore: next.spec, backups: backup ? [backup] : [] });
+  const { summary: description } = describeRestoreSource({
+    name,
+    restore: next.spec,
+    backups: backup ? [backup] : [],
+  });
   const aside = "the current data is set aside until you accept or revert";
   return [
     createPlanEntry(
       ["spec"],
-      `restore: the data of ${name} is replaced with ${what}; ${aside}; clients are interrupted for a few seconds`,
+      `restore: the data of ${name} is replaced with ${description}; ${aside}; clients are interrupted for a few seconds`,
     ),
   ];
 }
@@ -58,8 +62,8 @@ export function warnBackupOfOtherCluster({
   facts: { backup },
 }: AdmissionChange<MySQLRestore, RestoreAdmissionFacts>): ValidationProblem[] {
   if (!backup || backup.spec.cluster === next.spec.cluster) return [];
-  const what = `${backup.metadata.name} is a backup of cluster ${backup.spec.cluster}, not of ${formatClusterRef(next)}.`;
-  return [createAdvice(["spec", "backup"], what)];
+  const description = `${backup.metadata.name} is a backup of cluster ${backup.spec.cluster}, not of ${formatClusterRef(next)}.`;
+  return [createAdvice(["spec", "backup"], description)];
 }
 
 /** Describes the effect of accepting or reverting the restore. */
@@ -79,11 +83,11 @@ export function describeRestoreConclusion({
   const target = names?.join(", ") ?? formatClusterRef(next);
   const since = `everything written to ${target} since the restore is lost`;
   const where = names === undefined ? `, on ${instance}` : ` of ${target}`;
-  const what =
+  const description =
     conclude === "accept"
       ? `delete: the data from before the restore${where}`
       : `revert: the data from before the restore is reinstated; ${since}`;
-  return [createPlanEntry(["spec", "conclude"], what)];
+  return [createPlanEntry(["spec", "conclude"], description)];
 }
 
 /** Deleting an unconcluded restore orphans the previous data, so the plan says where it remains. */

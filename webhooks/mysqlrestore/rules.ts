@@ -17,8 +17,8 @@ export function requireRestoreConfirmation({ next, facts }: RestoreChange): Vali
   if (!facts.cluster || confirm === cluster || into !== undefined) return [];
   const state = facts.cluster.spec?.stopped === true ? "stopped" : "running";
   const data = listRestoredNames(next.spec)?.join(", ") ?? "the data";
-  const what = `confirmation is required to replace ${data} of ${state} cluster ${cluster}`;
-  return [rejectField(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
+  const problem = `confirmation is required to replace ${data} of ${state} cluster ${cluster}`;
+  return [rejectField(["spec", "confirm"], problem, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
 }
 
 /** The target must lie between the end of the backup and the end of the archive. */
@@ -32,10 +32,11 @@ export function validateRecoveryTime({ next, facts }: RestoreChange): Validation
     return [
       rejectField(["spec", "to", "time"], "is not a valid date", { got, remedy: "Check the day and month." }),
     ];
-  const { from, to, atMost } = getRecoverableRange(facts);
+  const { from, to, latestPossible } = getRecoverableRange(facts);
   const early = suggestTimeAfterBackup(got, from);
   if (early !== undefined) return rejectTime(early);
-  if (Date.parse(atMost) < Date.parse(got)) return rejectTime(`Choose ${omitZeroSeconds(to)} or earlier.`);
+  if (Date.parse(latestPossible) < Date.parse(got))
+    return rejectTime(`Choose ${omitZeroSeconds(to)} or earlier.`);
   return [];
 }
 
@@ -49,15 +50,15 @@ interface RecoverableRange {
   readonly from: string;
   readonly to: string;
   /** The latest time that `to` may have reached by now, if archiving is active. */
-  readonly atMost: string;
+  readonly latestPossible: string;
 }
 
 /** The range starts at the end of the named backup, or else of the oldest. Unknown times are empty. */
 function getRecoverableRange({ backup, cluster }: RestoreAdmissionFacts): RecoverableRange {
   const { restorableFrom = "", restorableTo: to = "", archiveLag = "" } = cluster?.status?.backup ?? {};
   const isArchiving = to !== "" && /^\d+s$/.test(archiveLag);
-  const atMost = isArchiving ? new Date(Date.parse(to) + MAX_STATUS_AGE_MS).toISOString() : to;
-  return { from: backup?.status?.endTime ?? restorableFrom, to, atMost };
+  const latestPossible = isArchiving ? new Date(Date.parse(to) + MAX_STATUS_AGE_MS).toISOString() : to;
+  return { from: backup?.status?.endTime ?? restorableFrom, to, latestPossible };
 }
 
 /** A restore cannot be accepted or reverted until the restored data can be inspected. */
@@ -81,8 +82,8 @@ export function requireVolumesForFullRestore({ next, facts }: RestoreChange): Va
   const { cluster } = next.spec;
   if (listRestoredNames(next.spec) !== undefined || !usesEphemeralStorage(facts.cluster?.spec ?? {}))
     return [];
-  const what = `${cluster} uses storage.emptyDir, but a full restore requires persistent volumes`;
-  return [rejectField(["spec", "databases"], what, { remedy: "List the databases to restore." })];
+  const problem = `${cluster} uses storage.emptyDir, but a full restore requires persistent volumes`;
+  return [rejectField(["spec", "databases"], problem, { remedy: "List the databases to restore." })];
 }
 
 /** A replica cluster's data must match its source, so it can be restored only from that source. */
@@ -93,9 +94,9 @@ export function validateReplicaClusterRestore({
 }: RestoreChange): ValidationProblem[] {
   const { followed, conclude, cluster: name } = next.spec;
   if (followed === true && conclude === "revert") {
-    const what =
+    const problem =
       "the restore cannot be reverted, because the previous data cannot replicate from the source cluster";
-    return [rejectField(["spec", "conclude"], what, { got: conclude, remedy: "Use accept." })];
+    return [rejectField(["spec", "conclude"], problem, { got: conclude, remedy: "Use accept." })];
   }
   if (!cluster || previous !== undefined) return [];
   const { state, source } = cluster.status?.replicaOf ?? {};

@@ -29,7 +29,7 @@ export function validateAccountOwnership({
   facts,
 }: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
   const { siblings = [] } = facts;
-  return validateSingleOwner({ next, ...(previous && { previous }), siblings, claims: listUserAccounts });
+  return validateSingleOwner({ next, ...(previous && { previous }), siblings, listClaims: listUserAccounts });
 }
 
 export function warnHostsBehindProxy({

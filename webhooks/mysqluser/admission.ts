@@ -47,7 +47,7 @@ export function validateUser(
 export const userAdmission = createAdmissionHandlers(
   restrictToAllowedNamespaces<MySQLUser, UserAdmissionFacts>({
     hasFinalizer: true,
-    isAct: false,
+    isOneOff: false,
     rules: [
       ...USER_ADMISSION_RULES,
       (change) => findNewProblems(warnUnintendedAccess, change),
@@ -55,8 +55,8 @@ export const userAdmission = createAdmissionHandlers(
     ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);
-      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).found };
+      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).items };
     },
-    deletion: async (user) => describeUserDeletion(user),
+    reviewDeletion: async (user) => describeUserDeletion(user),
   }),
 );

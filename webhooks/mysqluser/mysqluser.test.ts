@@ -18,34 +18,36 @@ const grant = (scope: string, ...privileges: string[]): Spec => ({ grants: [{ sc
 interface Case {
   readonly name?: string;
   readonly spec: Spec;
-  readonly says: string;
+  readonly expectedMessage: string;
 }
 
 const DENIED: Case[] = [
   {
     spec: { name: "root" },
-    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    expectedMessage: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "mysql.session" },
-    says: "spec.name: the name is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
+    expectedMessage: "spec.name: the name is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "Porpoise_agent" },
-    says: "spec.name: the name is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
+    expectedMessage:
+      "spec.name: the name is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
   },
   {
     name: "root",
     spec: {},
-    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    expectedMessage: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { roles: ["reader", "root"] },
-    says: "spec.roles[1]: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    expectedMessage: "spec.roles[1]: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: grant("shop.*", "SUPER"),
-    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
+    expectedMessage:
+      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
     spec: {
@@ -54,33 +56,39 @@ const DENIED: Case[] = [
         { scope: "*.*", privileges: ["clone_admin"] },
       ],
     },
-    says: "spec.grants[1].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got clone_admin. Use preset: admin.",
+    expectedMessage:
+      "spec.grants[1].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got clone_admin. Use preset: admin.",
   },
   {
     spec: grant("*.*", "ALL"),
-    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ALL on *.*. Use preset: admin.",
+    expectedMessage:
+      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ALL on *.*. Use preset: admin.",
   },
   {
     spec: grant("*.*", "all  privileges"),
-    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got all privileges on *.*. Use preset: admin.",
+    expectedMessage:
+      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got all privileges on *.*. Use preset: admin.",
   },
   {
     spec: grant("mysql.*", "UPDATE"),
-    says: "spec.grants[0].scope: is reserved; got mysql.*. Set preset: readOnly, or choose a different scope.",
+    expectedMessage:
+      "spec.grants[0].scope: is reserved; got mysql.*. Set preset: readOnly, or choose a different scope.",
   },
   {
     spec: grant("m%.*", "SELECT", "INSERT"),
-    says: "spec.grants[0].scope: is reserved; got m%.*. Set preset: readOnly, or choose a different scope.",
+    expectedMessage:
+      "spec.grants[0].scope: is reserved; got m%.*. Set preset: readOnly, or choose a different scope.",
   },
   {
     spec: { grants: [{ scope: "mysql.user", preset: "readWrite" }] },
-    says: "spec.grants[0].scope: is reserved; got mysql.user. Set preset: readOnly, or choose a different scope.",
+    expectedMessage:
+      "spec.grants[0].scope: is reserved; got mysql.user. Set preset: readOnly, or choose a different scope.",
   },
 ];
 
 describe("MySQLUser validation", () => {
-  test.each(DENIED)("$says", async ({ spec, name = "shop-api", says }) => {
-    expect(await getAdmissionMessages(userAdmission, user(spec, { name }))).toEqual([says]);
+  test.each(DENIED)("$says", async ({ spec, name = "shop-api", expectedMessage }) => {
+    expect(await getAdmissionMessages(userAdmission, user(spec, { name }))).toEqual([expectedMessage]);
   });
 
   test.each([
@@ -97,8 +105,10 @@ describe("MySQLUser validation", () => {
     "INNODB_REDO_LOG_ENABLE",
     "FILE",
   ])("rejects the privilege %s", async (privilege) => {
-    const says = `spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${privilege}. Use preset: admin.`;
-    expect(await getAdmissionMessages(userAdmission, user(grant("*.*", privilege)))).toEqual([says]);
+    const expectedMessage = `spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${privilege}. Use preset: admin.`;
+    expect(await getAdmissionMessages(userAdmission, user(grant("*.*", privilege)))).toEqual([
+      expectedMessage,
+    ]);
   });
 
   /** A regular expression would take minutes on this input, and block all other admission requests. */
@@ -114,19 +124,19 @@ describe("MySQLUser validation", () => {
   });
 });
 
-test.each<{ what: string; spec: Spec }>([
-  { what: "all privileges on a database", spec: grant("shop.*", "ALL") },
+test.each<{ title: string; spec: Spec }>([
+  { title: "all privileges on a database", spec: grant("shop.*", "ALL") },
   {
-    what: "the privileges for change data capture",
+    title: "the privileges for change data capture",
     spec: grant("*.*", "REPLICATION SLAVE", "REPLICATION CLIENT"),
   },
-  { what: "reading the grant tables", spec: grant("mysql.*", "SELECT") },
-  { what: "a database whose name starts with mysql", spec: grant("mysql2.*", "ALL") },
-  { what: "a table named mysql", spec: grant("shop.mysql", "INSERT") },
-  { what: "an underscore, which is not a wildcard", spec: grant("mysq_.*", "INSERT") },
-  { what: "an escaped underscore", spec: grant("mysq\\_.*", "INSERT") },
-  { what: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
-  { what: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
+  { title: "reading the grant tables", spec: grant("mysql.*", "SELECT") },
+  { title: "a database whose name starts with mysql", spec: grant("mysql2.*", "ALL") },
+  { title: "a table named mysql", spec: grant("shop.mysql", "INSERT") },
+  { title: "an underscore, which is not a wildcard", spec: grant("mysq_.*", "INSERT") },
+  { title: "an escaped underscore", spec: grant("mysq\\_.*", "INSERT") },
+  { title: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
+  { title: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
 ])("accepts $what", async ({ spec }) => {
   expect(await getAdmissionMessages(userAdmission, user(spec))).toEqual([]);
 });
@@ -206,51 +216,56 @@ describe("account ownership", () => {
 
 test("does not read the password Secret", async () => {
   const next = user({ password: { secretName: "api-password" } });
-  const asked: string[] = [];
+  const requests: string[] = [];
   const here = createFakeReader(buildRetailCluster());
-  const get: typeof here.get = async (kind, ...named) => (asked.push(kind), here.get(kind, ...named));
+  const get: typeof here.get = async (kind, ...named) => (requests.push(kind), here.get(kind, ...named));
   expect(await getAdmissionMessages(userAdmission, next, { reader: { ...here, get } })).toEqual([]);
-  expect(asked).toEqual(["MySQLCluster"]);
+  expect(requests).toEqual(["MySQLCluster"]);
 });
 
-test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
+test.each<{ title: string; before: Spec; after: Spec; expectedMessages: string[] }>([
   {
-    what: "removing a database grant",
+    title: "removing a database grant",
     before: { grants: [{ scope: "shop_eu.*", preset: "readOnly" }] },
     after: { grants: [] },
-    says: ["plan: revoke: SELECT, SHOW VIEW on shop_eu.*"],
+    expectedMessages: ["plan: revoke: SELECT, SHOW VIEW on shop_eu.*"],
   },
   {
-    what: "narrowing a grant to one table",
+    title: "narrowing a grant to one table",
     before: { grants: [{ scope: "shop.*", preset: "readOnly" }] },
     after: { grants: [{ scope: "shop.orders", preset: "readOnly" }] },
-    says: ["plan: revoke: SELECT, SHOW VIEW on shop.*"],
+    expectedMessages: ["plan: revoke: SELECT, SHOW VIEW on shop.*"],
   },
   {
-    what: "widening a grant",
+    title: "widening a grant",
     before: grant("shop.orders", "SELECT"),
     after: grant("sh%.*", "SELECT", "INSERT"),
-    says: [],
+    expectedMessages: [],
   },
   {
-    what: "removing a host, a role and a global privilege",
+    title: "removing a host, a role and a global privilege",
     before: { ...grant("*.*", "PROCESS", "BACKUP_ADMIN"), hosts: ["%", "10.1.%"], roles: ["reader"] },
     after: grant("*.*", "PROCESS"),
-    says: [
+    expectedMessages: [
       "plan: delete: account shop-api@10.1.% in MySQL",
       "plan: revoke: BACKUP_ADMIN on *.*",
       "plan: revoke: role reader",
     ],
   },
   {
-    what: "setting ensure: absent",
+    title: "setting ensure: absent",
     before: grant("shop.*", "SELECT"),
     after: { ensure: "absent" },
-    says: ["plan: delete: account shop-api@% in MySQL"],
+    expectedMessages: ["plan: delete: account shop-api@% in MySQL"],
   },
-])("the plan lists the access that is lost by $what", async ({ before, after, says }) => {
-  expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(says);
-});
+])(
+  "the plan lists the access that is lost by $what",
+  async ({ before, after, expectedMessages: expectedMessage }) => {
+    expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(
+      expectedMessage,
+    );
+  },
+);
 
 test("deleting a failed MySQLUser drops only the accounts that it created", async () => {
   const refused = { ...user({ name: "app" }), status: { phase: "Failed", hosts: [] } };

@@ -17,7 +17,7 @@ export function describeUserChange({
   const lost = listRevokedPrivileges(previous.spec.grants ?? [], next.spec.grants ?? []);
   return [
     ...(hosts.length > 0 ? [`delete: account ${hosts.join(", ")} in MySQL`] : []),
-    ...lost.map(({ place, names }) => `revoke: ${names.join(", ")} on ${place}`),
+    ...lost.map(({ grantScope, names }) => `revoke: ${names.join(", ")} on ${grantScope}`),
     ...(roles.length > 0 ? [`revoke: role ${roles.join(", ")}`] : []),
   ].map((text) => createPlanEntry([], text));
 }

@@ -37,7 +37,7 @@ export async function runArchiver(config: ArchiverConfig, dependencies: Archiver
   const archiver = new Archiver(config, dependencies);
   const { signal } = dependencies;
   for (let failures = 0; !signal.aborted;) {
-    const rounds = await archiver.attempt();
+    const rounds = await archiver.archiveUntilError();
     failures = rounds > 0 ? 0 : failures + 1;
     await sleep(computeBackoffMs(RETRY_BACKOFF, failures), undefined, { signal }).catch(() => undefined);
   }
@@ -45,15 +45,15 @@ export async function runArchiver(config: ArchiverConfig, dependencies: Archiver
 
 class Archiver {
   private readonly maintenance: ArchiveMaintenance;
-  private readonly continuity: ArchiveContinuityCheck;
+  private readonly continuityCheck: ArchiveContinuityCheck;
   private readonly gapFiller: ArchiveGapFiller;
 
   constructor(
     private readonly config: ArchiverConfig,
-    private readonly around: ArchiverDependencies,
+    private readonly dependencies: ArchiverDependencies,
   ) {
     this.maintenance = new ArchiveMaintenance(config, SYSTEM_CLOCK);
-    this.continuity = new ArchiveContinuityCheck(config);
+    this.continuityCheck = new ArchiveContinuityCheck(config);
     this.gapFiller = new ArchiveGapFiller(config);
   }
 
@@ -61,54 +61,57 @@ class Archiver {
    * Archives until the key changes or an error occurs, and reports that error.
    * @returns the number of successful rounds
    */
-  async attempt(): Promise<number> {
-    const { config, around: dependencies, maintenance } = this;
+  async archiveUntilError(): Promise<number> {
+    const { config, dependencies, maintenance } = this;
     let rounds = 0;
     let [session, spool, segments]: [ArchiveSession?, TransactionSpool?, BinlogSegmentStore?] = [];
-    let checked: CommittedGtidPoller | undefined;
+    let poller: CommittedGtidPoller | undefined;
     try {
       const key = await readBackupKey(config.key);
       const store = await openBackupStore(config.store);
       segments = new BinlogSegmentStore(store, config.clusterId, key);
       // Check that a primary exists before listing a store that may hold thousands of objects.
       await readPrimaryGtidSnapshot(config);
-      const common = { pieces: segments, key, signal: dependencies.signal };
+      const common = { segments, key, signal: dependencies.signal };
       const access = { store, segments, key };
       let startPoint: ArchiveStartPoint;
       do {
         await maintenance.load(access);
         // Query the primary after reading the store, because another archiver may have been writing until
         // now.
-        checked?.close();
-        checked = await CommittedGtidPoller.open(config);
-        startPoint = await this.continuity.findStartPoint(maintenance.progress.last, maintenance.bases);
+        poller?.close();
+        poller = await CommittedGtidPoller.open(config);
+        startPoint = await this.continuityCheck.findStartPoint(
+          maintenance.progress.lastSegment,
+          maintenance.baseBackups,
+        );
       } while (await this.gapFiller.fill(common, maintenance.progress, startPoint));
       spool = await TransactionSpool.open(config.scratch);
       session = await ArchiveSession.begin(
-        { ...common, where: config, spool },
+        { ...common, endpoint: config, spool },
         maintenance.progress,
         startPoint,
       );
       // A connection that has lasted since the check proves that the session reads the server that was checked.
-      checked.assertSameServer(session.serverUuid);
-      await checked.refresh();
-      checked.close();
+      poller.assertSameServer(session.serverUuid);
+      await poller.refresh();
+      poller.close();
       for (let isLast = false; !isLast; rounds += 1) {
         // New backups use a replaced key at once, and can replay only segments that have the same key.
         isLast = dependencies.signal.aborted || (await hasBackupKeyChanged(config.key, key));
         // The first round immediately stores the backlog from before this attempt.
         await session.runRound(rounds === 0 ? 0 : config.intervalMs);
-        await maintenance.update(access, session.standing);
+        await maintenance.update(access, session.progress);
         await maintenance.prune(access, await this.reportState());
-        session.standing = maintenance.progress;
+        session.progress = maintenance.progress;
       }
     } catch (error) {
       await this.reportState(getErrorMessage(error));
     } finally {
-      checked?.close();
+      poller?.close();
       session?.close();
       // If the store is failing, that error has already been reported.
-      await segments?.marks.flush().catch(() => undefined);
+      await segments?.checkpoints.flush().catch(() => undefined);
       await spool?.close();
     }
     return rounds;
@@ -116,7 +119,9 @@ class Archiver {
 
   /** Never rejects: archiving continues even if its state cannot be reported. */
   private async reportState(problem?: string): Promise<ArchiveHolds | undefined> {
-    const holds = await this.around.reportState(this.maintenance.buildState(problem)).catch(() => undefined);
+    const holds = await this.dependencies
+      .reportState(this.maintenance.buildState(problem))
+      .catch(() => undefined);
     return holds ?? undefined;
   }
 }

@@ -24,18 +24,20 @@ export interface StoredBaseBackup extends BaseBackup {
 interface CachedManifest {
   readonly manifest: BackupManifest;
   /** The size and time of the object that was read. */
-  readonly version: string | undefined;
+  readonly objectVersion: string | undefined;
   /** The manifest has been deleted or damaged since it was read. */
   readonly isLost?: true;
 }
 
 /** Reads a manifest again only if the listing shows that it has changed, or omits it. */
 export class BaseBackupCache {
-  private known = new Map<string, CachedManifest>();
+  private manifestsByPath = new Map<string, CachedManifest>();
 
   /** Returns the backups, oldest first. */
   async read(store: BackupObjectStore, folder: string): Promise<readonly StoredBaseBackup[]> {
-    const objectsByPath = new Map<string, StoredObject[]>([...this.known.keys()].map((path) => [path, []]));
+    const objectsByPath = new Map<string, StoredObject[]>(
+      [...this.manifestsByPath.keys()].map((path) => [path, []]),
+    );
     for (const kind of BASE_BACKUP_FOLDERS)
       for (const object of await listStoreObjects(store, joinObjectKey(folder, kind))) {
         const path = getParentFolder(object.key);
@@ -46,7 +48,7 @@ export class BaseBackupCache {
       const cached = await this.readManifest(store, path, objectsByPath.get(path) ?? []);
       if (cached) found.set(path, cached);
     }
-    this.known = found;
+    this.manifestsByPath = found;
     const hasOwnObjects = (path: string, { manifest, isLost }: CachedManifest): boolean =>
       !isLost && describeMissingBackupParts(path, manifest, objectsByPath.get(path) ?? []).length === 0;
     const hasFullBackup = (path: string, { base }: BackupManifest): boolean => {
@@ -70,14 +72,14 @@ export class BaseBackupCache {
     objects: readonly StoredObject[],
   ): Promise<CachedManifest | undefined> {
     const listed = objects.find(({ key }) => key === joinObjectKey(path, BACKUP_MANIFEST_FILE));
-    const version = listed && `${listed.bytes} ${listed.storedAt.getTime()}`;
-    const known = this.known.get(path);
-    if (version !== undefined && known?.version === version) return known;
+    const objectVersion = listed && `${listed.bytes} ${listed.storedAt.getTime()}`;
+    const known = this.manifestsByPath.get(path);
+    if (objectVersion !== undefined && known?.objectVersion === objectVersion) return known;
     const manifest = await readBackupManifest(store, path).catch((error: unknown) => {
       if (error instanceof InvalidManifestError) return undefined;
       throw error;
     });
-    if (manifest) return { manifest, version };
-    return known && objects.length > 0 ? { ...known, version, isLost: true } : undefined;
+    if (manifest) return { manifest, objectVersion };
+    return known && objects.length > 0 ? { ...known, objectVersion, isLost: true } : undefined;
   }
 }

@@ -10,11 +10,11 @@ import {
 } from "../binlog/source";
 
 export class CommittedGtidPoller {
-  known: GtidSet = EMPTY_GTID_SET;
+  committedGtids: GtidSet = EMPTY_GTID_SET;
 
   private constructor(
     private readonly session: BinlogSourceConnection,
-    private readonly uuid: string,
+    private readonly serverUuid: string,
     private readonly mayBeReadOnly: boolean,
   ) {}
 
@@ -33,7 +33,7 @@ export class CommittedGtidPoller {
 
   /** @throws Error if the polled server is not the one whose binary log is being read */
   assertSameServer(uuid: string): void {
-    if (uuid !== this.uuid) throw new Error("another server has become the primary");
+    if (uuid !== this.serverUuid) throw new Error("another server has become the primary");
   }
 
   /**
@@ -47,7 +47,7 @@ export class CommittedGtidPoller {
     const { closed } = await this.session.queryRow("SELECT @@GLOBAL.super_read_only closed");
     if (Number(closed) !== 0 && !this.mayBeReadOnly)
       throw new Error("the source server is read-only, so it is not the primary");
-    this.known = parseGtidSet(String(gtids));
+    this.committedGtids = parseGtidSet(String(gtids));
   }
 
   close(): void {

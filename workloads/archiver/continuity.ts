@@ -27,11 +27,11 @@ const DEPOSED_WAIT_MS = 60_000;
 
 export interface ArchiveContinuityFacts {
   /** The number of archived transactions that the primary has not executed. */
-  readonly missing: number;
+  readonly missingTransactions: number;
   /** Whether the primary has purged transactions that are not archived. */
   readonly hasGap: boolean;
   /** The search for the last archived transaction. Absent when there is none to search for. */
-  readonly search?: CommitSearchResult["result"];
+  readonly searchResult?: CommitSearchResult["result"];
   /** For how long the decision has been to wait. */
   readonly waitedMs: number;
 }
@@ -42,20 +42,20 @@ export type ArchiveContinuityDecision =
   | { readonly action: "fork"; readonly cause: TimelineForkCause };
 
 export function decideArchiveContinuity({
-  missing,
+  missingTransactions,
   hasGap,
-  search,
+  searchResult,
   waitedMs,
 }: ArchiveContinuityFacts): ArchiveContinuityDecision {
-  if (search === "different" || (missing > 0 && waitedMs > DEPOSED_WAIT_MS))
+  if (searchResult === "different" || (missingTransactions > 0 && waitedMs > DEPOSED_WAIT_MS))
     return { action: "fork", cause: "diverged" };
-  if (missing > 0)
+  if (missingTransactions > 0)
     return {
       action: "wait",
-      message: `the primary is missing ${formatCount(missing, "archived transaction")}. If this lasts for a minute, the archive starts a new timeline`,
+      message: `the primary is missing ${formatCount(missingTransactions, "archived transaction")}. If this lasts for a minute, the archive starts a new timeline`,
     };
   // No restore crosses a gap, whether or not the history forked within it.
-  if (search !== "unavailable" || hasGap) return { action: "continue" };
+  if (searchResult !== "unavailable" || hasGap) return { action: "continue" };
   if (waitedMs > ARCHIVE_MEMBER_WAIT_MS) return { action: "fork", cause: "unverified" };
   return {
     action: "wait",
@@ -64,18 +64,18 @@ export function decideArchiveContinuity({
 }
 
 const expectStamp = ({ gtid, committedAt }: CommitStamp): ExpectedCommit => ({
-  among: parseGtidSet(gtid),
+  candidateGtids: parseGtidSet(gtid),
   committedAt,
 });
 
 /** Uses only fields that every release has written, unless the segment holds no transaction. */
 function getExpectedLastCommit({ gtids, lastCommit, previous }: ArchiveSegment): ExpectedCommit | undefined {
-  if (gtids !== "") return { among: parseGtidSet(gtids), committedAt: lastCommit };
+  if (gtids !== "") return { candidateGtids: parseGtidSet(gtids), committedAt: lastCommit };
   return previous && expectStamp(previous);
 }
 
 export class ArchiveContinuityCheck {
-  private waitingSince: number | undefined;
+  private waitingSinceMs: number | undefined;
 
   constructor(private readonly config: ArchiveMembersConfig) {}
 
@@ -88,28 +88,36 @@ export class ArchiveContinuityCheck {
     if (last === undefined) return this.findInitialStartPoint(bases, primary);
     const startPoint = computeArchiveStartPoint(getGtidsAfterSegment(last), [], primary);
     const expected = getExpectedLastCommit(last);
-    const missing = countGtids(startPoint.undone);
-    const hasGap = startPoint.lost.size > 0;
-    const search = expected && missing === 0 ? await this.search(expected) : undefined;
+    const missingTransactions = countGtids(startPoint.rolledBackGtids);
+    const hasGap = startPoint.lostGtids.size > 0;
+    const search = expected && missingTransactions === 0 ? await this.findCommit(expected) : undefined;
     const now = performance.now();
-    this.waitingSince ??= now;
-    const waitedMs = now - this.waitingSince;
-    const decision = decideArchiveContinuity({ missing, hasGap, search: search?.result, waitedMs });
+    this.waitingSinceMs ??= now;
+    const waitedMs = now - this.waitingSinceMs;
+    const decision = decideArchiveContinuity({
+      missingTransactions,
+      hasGap,
+      searchResult: search?.result,
+      waitedMs,
+    });
     if (decision.action === "wait") throw new Error(decision.message);
-    this.waitingSince = undefined;
+    this.waitingSinceMs = undefined;
     if (decision.action === "continue")
       return {
         ...startPoint,
-        ...(search?.result === "found" && { previous: search.stamp }),
+        ...(search?.result === "found" && { previousCommit: search.stamp }),
         isUnverified: search?.result === "unavailable",
       };
     // The point of the fork is unknown, so the new timeline inherits nothing.
     return {
-      before: EMPTY_GTID_SET,
-      lost: primary.gtids,
-      undone: getGtidsAfterSegment(last),
-      previous: await readLastCommitStamp(this.config, primary.gtids),
-      fork: { cause: decision.cause, timeline: { id: getTimelineId(last) + 1, startedAt: primary.at } },
+      archivedGtids: EMPTY_GTID_SET,
+      lostGtids: primary.gtids,
+      rolledBackGtids: getGtidsAfterSegment(last),
+      previousCommit: await readLastCommitStamp(this.config, primary.gtids),
+      fork: {
+        cause: decision.cause,
+        timeline: { id: getTimelineId(last) + 1, startedAt: primary.serverTime },
+      },
     };
   }
 
@@ -118,28 +126,31 @@ export class ArchiveContinuityCheck {
     bases: readonly BaseBackup[],
     primary: ServerGtidSnapshot,
   ): Promise<ArchiveStartPoint> {
-    const held = bases.map(({ gtids }) => parseGtidSet(gtids));
-    const startPoint = computeArchiveStartPoint(undefined, held, primary);
-    const base = bases[held.findIndex((gtids) => gtids === startPoint.before)];
-    const search = base?.lastTransaction && (await this.search(expectStamp(base.lastTransaction)));
-    if (search?.result === "found") return { ...startPoint, previous: search.stamp };
+    const baseGtids = bases.map(({ gtids }) => parseGtidSet(gtids));
+    const startPoint = computeArchiveStartPoint(undefined, baseGtids, primary);
+    const base = bases[baseGtids.findIndex((gtids) => gtids === startPoint.archivedGtids)];
+    const search = base?.lastTransaction && (await this.findCommit(expectStamp(base.lastTransaction)));
+    if (search?.result === "found") return { ...startPoint, previousCommit: search.stamp };
     if (search?.result !== "different")
-      return { ...startPoint, previous: await readLastCommitStamp(this.config, startPoint.before) };
+      return {
+        ...startPoint,
+        previousCommit: await readLastCommitStamp(this.config, startPoint.archivedGtids),
+      };
     const others = bases.filter((one) => one !== base);
     return this.findInitialStartPoint(others, primary);
   }
 
   /** A primary that was cloned recently has no older binary logs, but another member may. */
-  private async search(expected: ExpectedCommit): Promise<CommitSearchResult> {
+  private async findCommit(expected: ExpectedCommit): Promise<CommitSearchResult> {
     const onPrimary = await findCommitInBinlog(this.config, expected);
     if (onPrimary.result !== "unavailable") return onPrimary;
     const members = await resolveMemberEndpoints(this.config);
-    const answers = await Promise.all(
+    const results = await Promise.all(
       members.map((one) => findCommitInBinlog(one, expected).catch(() => onPrimary)),
     );
     return (
-      answers.find(({ result }) => result === "different") ??
-      answers.find(({ result }) => result === "found") ??
+      results.find(({ result }) => result === "different") ??
+      results.find(({ result }) => result === "found") ??
       onPrimary
     );
   }

@@ -31,7 +31,7 @@ export class ForeignBackupDetector {
    * Results by backup path. A check may read a whole segment, so each backup is checked once, and only when
    * it is relied on.
    */
-  private readonly isForeign = new Map<string, boolean>();
+  private readonly isForeignByPath = new Map<string, boolean>();
 
   /** Checks the backups that the window and pruning rely on. */
   async check(
@@ -40,25 +40,26 @@ export class ForeignBackupDetector {
     since: Date,
     openArchive: () => Promise<ArchiveHistory>,
   ): Promise<void> {
-    const { last } = progress;
-    if (last === undefined) return;
+    const { lastSegment } = progress;
+    if (lastSegment === undefined) return;
     let timelines: ArchiveTimelines | undefined;
     for (;;) {
-      const candidates = this.exclude(bases, progress);
+      const candidates = this.excludeForeign(bases, progress);
       const outline = buildArchiveOutline(progress);
       const reliedOn = [
         ...computeRecoveryWindow(candidates, outline, since).needs,
         ...computeRecoveryWindow(candidates, { ...outline, holes: [] }, since).needs,
-        ...selectLastDurableBases(candidates, new Date(progress.reached?.at ?? last.lastCommit)).map(
-          ({ path }) => path,
-        ),
+        ...selectLastDurableBases(
+          candidates,
+          new Date(progress.lastCheckpoint?.at ?? lastSegment.lastCommit),
+        ).map(({ path }) => path),
       ];
       const base = candidates.find(
         ({ path, lastTransaction }) =>
           reliedOn.includes(path) &&
-          !this.isForeign.has(path) &&
+          !this.isForeignByPath.has(path) &&
           lastTransaction !== undefined &&
-          hasGtid(getGtidsAfterSegment(last), lastTransaction.gtid),
+          hasGtid(getGtidsAfterSegment(lastSegment), lastTransaction.gtid),
       );
       if (base?.lastTransaction === undefined) return;
       let isContained: boolean | undefined;
@@ -70,17 +71,17 @@ export class ForeignBackupDetector {
         // An old segment that is damaged or uses a previous key must not stop new segments from being archived.
         if (isStoreUnavailable(error)) throw error;
       }
-      this.isForeign.set(base.path, isContained === false);
+      this.isForeignByPath.set(base.path, isContained === false);
     }
   }
 
   /** The backups that are not known to be foreign. */
-  exclude<B extends BaseBackup>(bases: readonly B[], { last }: ArchiveProgress): readonly B[] {
-    const startedAt = last?.timeline?.startedAt;
+  excludeForeign<B extends BaseBackup>(bases: readonly B[], { lastSegment }: ArchiveProgress): readonly B[] {
+    const startedAt = lastSegment?.timeline?.startedAt;
     return bases.filter(
       (base) =>
-        this.isForeign.get(base.path) !== true &&
-        !(backupStartedAfter(base, startedAt) && isBackupRolledBack(last, base)),
+        this.isForeignByPath.get(base.path) !== true &&
+        !(backupStartedAfter(base, startedAt) && isBackupRolledBack(lastSegment, base)),
     );
   }
 }

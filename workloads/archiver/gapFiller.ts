@@ -34,86 +34,86 @@ export async function resolveMemberEndpoints({
 }
 
 export class ArchiveGapFiller {
-  private since: number | undefined;
+  private waitingSinceMs: number | undefined;
 
-  constructor(private readonly members: ArchiveMembersConfig) {}
+  constructor(private readonly config: ArchiveMembersConfig) {}
 
   /**
    * @returns true if segments were stored, in which case the caller must read the archive's progress again
    * @throws Error while waiting for a member that has the missing transactions
    */
   async fill(
-    options: Omit<ArchiveSessionOptions, "where" | "spool">,
+    options: Omit<ArchiveSessionOptions, "endpoint" | "spool">,
     progress: ArchiveProgress,
     startPoint: ArchiveStartPoint,
   ): Promise<boolean> {
-    const { lost, undone } = startPoint;
+    const { lostGtids, rolledBackGtids } = startPoint;
     const now = performance.now();
-    const isGap = lost.size > 0 && undone.size === 0 && this.members.members !== undefined;
-    this.since = isGap ? (this.since ?? now) : undefined;
-    if (this.since === undefined || now - this.since > ARCHIVE_MEMBER_WAIT_MS) return false;
-    const holder = await this.find(lost);
-    if (!holder || (startPoint.isUnverified === true && containsGtidSet(holder.has, lost)))
+    const isGap = lostGtids.size > 0 && rolledBackGtids.size === 0 && this.config.members !== undefined;
+    this.waitingSinceMs = isGap ? (this.waitingSinceMs ?? now) : undefined;
+    if (this.waitingSinceMs === undefined || now - this.waitingSinceMs > ARCHIVE_MEMBER_WAIT_MS) return false;
+    const source = await this.findSource(lostGtids);
+    if (!source || (startPoint.isUnverified === true && containsGtidSet(source.availableGtids, lostGtids)))
       throw new Error(
-        `the primary's binary logs are missing ${formatCount(countGtids(lost), "unarchived transaction")}. Waiting up to ${ARCHIVE_MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
+        `the primary's binary logs are missing ${formatCount(countGtids(lostGtids), "unarchived transaction")}. Waiting up to ${ARCHIVE_MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
       );
-    await archiveFromMember(holder, {
+    await archiveFromMember(source, {
       options,
-      standing: progress,
-      beginning: startPoint,
-      scratch: this.members.scratch,
+      progress,
+      startPoint,
+      scratchFolder: this.config.scratch,
     });
     return true;
   }
 
   /** Finds the member that has the most of the missing transactions. */
-  private async find(lost: GtidSet): Promise<GapSource | undefined> {
-    const endpoints = await resolveMemberEndpoints(this.members);
+  private async findSource(lost: GtidSet): Promise<GapSource | undefined> {
+    const endpoints = await resolveMemberEndpoints(this.config);
     // Failures are expected: a witness has no mysqld, and a member may be down.
-    const results = await Promise.allSettled(endpoints.map((where) => inspectMember(where, lost)));
+    const results = await Promise.allSettled(endpoints.map((endpoint) => inspectMember(endpoint, lost)));
     const [best] = results
       .flatMap((one) => (one.status === "fulfilled" ? [one.value] : []))
-      .sort((a, b) => countGtids(b.has) - countGtids(a.has));
-    return best && best.has.size > 0 ? best : undefined;
+      .sort((a, b) => countGtids(b.availableGtids) - countGtids(a.availableGtids));
+    return best && best.availableGtids.size > 0 ? best : undefined;
   }
 }
 
 interface GapSource {
-  readonly where: BinlogSourceEndpoint;
-  readonly server: ServerGtidSnapshot;
+  readonly endpoint: BinlogSourceEndpoint;
+  readonly snapshot: ServerGtidSnapshot;
   /** The part of the gap that is in this member's binary logs. */
-  readonly has: GtidSet;
+  readonly availableGtids: GtidSet;
 }
 
-async function inspectMember(where: BinlogSourceEndpoint, lost: GtidSet): Promise<GapSource> {
-  const server = await readServerGtidSnapshot(where);
-  const held = subtractGtidSet(server.gtids, server.purged);
-  return { where, server, has: subtractGtidSet(lost, subtractGtidSet(lost, held)) };
+async function inspectMember(endpoint: BinlogSourceEndpoint, lost: GtidSet): Promise<GapSource> {
+  const snapshot = await readServerGtidSnapshot(endpoint);
+  const logged = subtractGtidSet(snapshot.gtids, snapshot.purged);
+  return { endpoint, snapshot, availableGtids: subtractGtidSet(lost, subtractGtidSet(lost, logged)) };
 }
 
 interface FillRequest {
-  readonly options: Omit<ArchiveSessionOptions, "where" | "spool">;
-  readonly standing: ArchiveProgress;
-  readonly beginning: ArchiveStartPoint;
-  readonly scratch: string;
+  readonly options: Omit<ArchiveSessionOptions, "endpoint" | "spool">;
+  readonly progress: ArchiveProgress;
+  readonly startPoint: ArchiveStartPoint;
+  readonly scratchFolder: string;
 }
 
 async function archiveFromMember(
-  { where, server, has }: GapSource,
-  { options, standing: progress, beginning: { before, lost, previous }, scratch }: FillRequest,
+  { endpoint, snapshot, availableGtids }: GapSource,
+  { options, progress, startPoint: { archivedGtids, lostGtids, previousCommit }, scratchFolder }: FillRequest,
 ): Promise<void> {
   const rest = {
-    before,
-    previous,
-    lost: subtractGtidSet(lost, has),
-    passed: subtractGtidSet(server.gtids, has),
+    archivedGtids,
+    previousCommit,
+    lostGtids: subtractGtidSet(lostGtids, availableGtids),
+    excludedGtids: subtractGtidSet(snapshot.gtids, availableGtids),
   };
-  const spool = await TransactionSpool.open(scratch);
+  const spool = await TransactionSpool.open(scratchFolder);
   let session: ArchiveSession | undefined;
   try {
-    session = await ArchiveSession.begin({ ...options, where, spool }, progress, rest);
+    session = await ArchiveSession.begin({ ...options, endpoint, spool }, progress, rest);
     // The primary has executed these transactions too, so they are committed whatever else this member has.
-    await session.archiveTransactions({ ...server, gtids: has });
+    await session.archiveTransactions({ ...snapshot, gtids: availableGtids });
   } finally {
     session?.close();
     await spool.close();

@@ -18,7 +18,7 @@ const B = "bbbbbbbb-0000-0000-0000-000000000002";
 describe("archive start point", () => {
   const cases: readonly {
     readonly name: string;
-    readonly known?: string;
+    readonly archived?: string;
     readonly bases?: readonly string[];
     readonly executed: string;
     readonly purged?: string;
@@ -40,7 +40,7 @@ describe("archive start point", () => {
     },
     {
       name: "resumes after the last archived transaction when the primary has changed",
-      known: `${A}:1-5`,
+      archived: `${A}:1-5`,
       bases: [`${A}:1-3`],
       executed: `${A}:1-6,${B}:1-2`,
       purged: `${A}:1-4`,
@@ -48,26 +48,30 @@ describe("archive start point", () => {
     },
     {
       name: "records purged transactions as a gap",
-      known: `${A}:1-5`,
+      archived: `${A}:1-5`,
       executed: `${A}:1-9,${B}:1-2`,
       purged: `${A}:1-7`,
       expected: { before: `${A}:1-5`, lost: `${A}:6-7` },
     },
     {
       name: "reports archived transactions that the primary lacks",
-      known: `${A}:1-5`,
+      archived: `${A}:1-5`,
       executed: `${A}:1-3,${B}:1-2`,
       purged: `${A}:1`,
       expected: { before: `${A}:1-5`, undone: `${A}:4-5` },
     },
   ];
-  test.each(cases)("$name", ({ known, bases = [], executed, purged = "", expected }) => {
-    const { before, lost, undone } = computeArchiveStartPoint(
-      known === undefined ? undefined : parseGtidSet(known),
+  test.each(cases)("$name", ({ archived, bases = [], executed, purged = "", expected }) => {
+    const { archivedGtids, lostGtids, rolledBackGtids } = computeArchiveStartPoint(
+      archived === undefined ? undefined : parseGtidSet(archived),
       bases.map(parseGtidSet),
       { gtids: parseGtidSet(executed), purged: parseGtidSet(purged) },
     );
-    const got = { before: formatGtidSet(before), lost: formatGtidSet(lost), undone: formatGtidSet(undone) };
+    const got = {
+      before: formatGtidSet(archivedGtids),
+      lost: formatGtidSet(lostGtids),
+      undone: formatGtidSet(rolledBackGtids),
+    };
     expect(got).toEqual({ lost: "", undone: "", ...expected });
   });
 });
@@ -76,65 +80,74 @@ describe("recovery window of a generated history", () => {
   const seeds = Array.from({ length: 500 }, (_, at) => at + 1);
   const generateCase = (seed: number) => {
     const next = createSeededRandom(seed);
-    const made = generateArchiveHistory(next);
-    const { pieces, reached, count } = made;
-    const standing: ArchiveProgress = { first: pieces[0], last: pieces.at(-1), reached, bytes: 0 };
-    const since = new Date(Date.parse(getSampleCommitTime(Math.floor(next() * count))));
-    const all = Array.from({ length: count }, (_, at) => at + 1);
+    const history = generateArchiveHistory(next);
+    const { segments, lastCheckpoint, transactionCount } = history;
+    const progress: ArchiveProgress = {
+      firstSegment: segments[0],
+      lastSegment: segments.at(-1),
+      lastCheckpoint,
+      bytes: 0,
+    };
+    const since = new Date(Date.parse(getSampleCommitTime(Math.floor(next() * transactionCount))));
+    const all = Array.from({ length: transactionCount }, (_, at) => at + 1);
     return {
-      ...made,
-      standing,
+      ...history,
+      standing: progress,
       since,
       all,
-      window: computeRecoveryWindow(made.bases, buildArchiveOutline(standing), since),
+      window: computeRecoveryWindow(history.bases, buildArchiveOutline(progress), since),
     };
   };
 
   test("every point in the window is restorable, and no later point is", () => {
     for (const seed of seeds) {
-      const { bases, pieces, all, window } = generateCase(seed);
-      const can = all.filter((each) => isTransactionRestorable(each, bases, pieces)).map(getSampleCommitTime);
+      const { bases, segments, all, window } = generateCase(seed);
+      const restorable = all
+        .filter((each) => isTransactionRestorable(each, bases, segments))
+        .map(getSampleCommitTime);
       const { from = "", to = "" } = window;
       const named = all.map(getSampleCommitTime).filter((each) => each >= from && each <= to);
-      expect(can, `seed ${seed}`).toEqual(expect.arrayContaining(named));
+      expect(restorable, `seed ${seed}`).toEqual(expect.arrayContaining(named));
       expect(
-        can.filter((each) => each > to),
+        restorable.filter((each) => each > to),
         `seed ${seed}`,
       ).toEqual([]);
     }
   });
 
   test("pruning keeps every point in the retention period restorable", async () => {
-    let gone = 0;
+    let prunedCount = 0;
     for (const seed of seeds) {
-      const { bases, pieces, all, since, standing, window } = generateCase(seed);
+      const { bases, segments, all, since, standing: progress, window } = generateCase(seed);
       const kept = bases.filter(({ path }) => window.needs.includes(path));
       const oldest = kept.find(({ path }) => path === window.needs[0]);
-      const read = (number: number) => Promise.resolve(pieces[number - 1]);
-      const from = oldest ? await findFirstNeededSegment(read, standing, oldest) : 0;
-      const left = pieces.filter(({ number }) => number >= from);
-      gone += pieces.length - left.length;
+      const read = (number: number) => Promise.resolve(segments[number - 1]);
+      const from = oldest ? await findFirstNeededSegment(read, progress, oldest) : 0;
+      const left = segments.filter(({ number }) => number >= from);
+      prunedCount += segments.length - left.length;
       const recent = all.filter((each) => getSampleCommitTime(each) >= since.toISOString());
-      const can = (...by: [typeof bases, typeof pieces]) =>
+      const restorable = (...by: [typeof bases, typeof segments]) =>
         recent.filter((each) => isTransactionRestorable(each, ...by));
-      expect(can(kept, left), `seed ${seed}`).toEqual(can(bases, pieces));
+      expect(restorable(kept, left), `seed ${seed}`).toEqual(restorable(bases, segments));
     }
-    expect(gone).toBeGreaterThan(seeds.length);
+    expect(prunedCount).toBeGreaterThan(seeds.length);
   });
 
   test("reports a gap until a backup contains the lost transactions", () => {
-    const { bases, window, standing } = generateCase(
-      seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0,
-    );
+    const {
+      bases,
+      window,
+      standing: progress,
+    } = generateCase(seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0);
     const { gap } = window;
     const later = {
       path: "later",
-      gtids: standing.reached?.gtids ?? "",
-      endedAt: standing.reached?.at ?? "",
+      gtids: progress.lastCheckpoint?.gtids ?? "",
+      endedAt: progress.lastCheckpoint?.at ?? "",
     };
-    expect(gap).toEqual(standing.last?.gaps?.at(-1));
+    expect(gap).toEqual(progress.lastSegment?.gaps?.at(-1));
     expect(
-      computeRecoveryWindow([...bases, later], buildArchiveOutline(standing), new Date()).gap,
+      computeRecoveryWindow([...bases, later], buildArchiveOutline(progress), new Date()).gap,
     ).toBeUndefined();
   });
 });
@@ -146,19 +159,19 @@ describe("archive pruning", () => {
   const json = (number: number): string => `000000000${number}.json`;
 
   test("selects only the objects of segments before the first needed one, including unlisted manifests", () => {
-    const there = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
-    expect(selectObjectsToPrune(there, 3)).toEqual({
+    const listed = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
+    expect(selectObjectsToPrune(listed, 3)).toEqual({
       manifests: [json(1), json(2)],
       data: [data(1), data(2)],
     });
-    expect(selectObjectsToPrune(there, 0)).toEqual({ manifests: [], data: [] });
-    expect(selectObjectsToPrune(there, 1)).toEqual({ manifests: [], data: [] });
+    expect(selectObjectsToPrune(listed, 0)).toEqual({ manifests: [], data: [] });
+    expect(selectObjectsToPrune(listed, 1)).toEqual({ manifests: [], data: [] });
     expect(selectObjectsToPrune([], 3)).toEqual({ manifests: [], data: [] });
   });
 
   test("finds segments that have more than one data object", () => {
-    const there = objects(json(1), data(1), data(1, "bb"), json(2), data(2), data(3), data(3, "bb"));
-    expect([...findDuplicateSegmentData(there)]).toEqual([
+    const listed = objects(json(1), data(1), data(1, "bb"), json(2), data(2), data(3), data(3, "bb"));
+    expect([...findDuplicateSegmentData(listed)]).toEqual([
       [1, [data(1), data(1, "bb")]],
       [3, [data(3), data(3, "bb")]],
     ]);

@@ -39,12 +39,12 @@ describe.each(DAMAGES)("a segment with %s", (_, damage) => {
     archive.restart();
     const state = await archive.maintain();
     expect(state).toMatchObject({ hole, from: day(6.5), to: day(6.75), needs: [base, later] });
-    expect([state.gap, archive.firstStored]).toEqual([undefined, 1]);
+    expect([state.gap, archive.firstStoredSegment]).toEqual([undefined, 1]);
     expect([await archive.planRestore(day(2)), await archive.planRestore(day(6.75))]).toEqual([base, later]);
 
     archive.archiveUntil(13);
     expect(await archive.maintain()).not.toHaveProperty("hole");
-    expect(archive.firstStored).toBe(7);
+    expect(archive.firstStoredSegment).toBe(7);
   });
 
   test("at the start is a gap even for a new process, and releases no backup", async () => {
@@ -108,7 +108,7 @@ test.each([1, 3, 5])("a listing that omits the manifest of segment %i changes no
   archive.archiveUntil(5);
   const { bytes: _, ...complete } = await archive.maintain();
   const keys = [...archive.store.objects.keys()];
-  archive.store.unlisted.add(getManifestKey(number));
+  archive.store.unlistedKeys.add(getManifestKey(number));
   archive.restart();
   const state = await archive.maintain();
   expect(state).toEqual({ ...complete, bytes: state.bytes });
@@ -143,7 +143,7 @@ describe.each<[string, (path: string) => Promise<void>]>([
     expect(await archive.maintain()).toMatchObject({ from: day(6.5), needs: bases });
     archive.restart();
     await archive.maintain();
-    expect(archive.firstStored).toBe(1);
+    expect(archive.firstStoredSegment).toBe(1);
   });
 
   test("does not replace an older backup", async () => {
@@ -151,7 +151,7 @@ describe.each<[string, (path: string) => Promise<void>]>([
     await damage(archive.backUp(2));
     archive.archiveUntil(12);
     const { from, needs } = await archive.maintain();
-    expect([from, needs?.[0], archive.firstStored]).toEqual([day(0.5), base, 1]);
+    expect([from, needs?.[0], archive.firstStoredSegment]).toEqual([day(0.5), base, 1]);
     expect(await archive.planRestore(day(8))).toBe(base);
   });
 });

@@ -19,7 +19,7 @@ const MAX_CONCURRENT_READS = 16;
 /** What a manifest says about its data. Both fields are absent if the manifest is missing or invalid. */
 interface ExpectedData extends Partial<Pick<ArchiveSegment, "data" | "bytes">> {
   /** The size and time of the manifest that was read. */
-  readonly version: string;
+  readonly manifestVersion: string;
 }
 
 export interface HoleCheckResult {
@@ -30,34 +30,38 @@ export interface HoleCheckResult {
 }
 
 export class ArchiveHoleFinder {
-  private expected = new Map<number, ExpectedData>();
+  private expectedBySegment = new Map<number, ExpectedData>();
   /** The lowest number that this process has seen and has not pruned. */
-  private start = Infinity;
+  private lowestSegment = Infinity;
 
   constructor(private readonly maxReads = MAX_READS_PER_CHECK) {}
 
   /** Records that the segments before this one are deleted on purpose. */
   recordPruning(firstKept: number): void {
-    this.start = firstKept;
+    this.lowestSegment = firstKept;
   }
 
   async check(segments: BinlogSegmentStore, listing: ArchiveListing): Promise<HoleCheckResult> {
     const isComplete = await this.readManifests(segments, listing);
     const data = groupSegmentData(listing.objects);
-    const intact = listing.numbers.filter((number) => this.hasData(number, data.get(number) ?? []));
-    const last = listing.numbers.at(-1) ?? 0;
-    this.start = [...data.keys(), ...listing.numbers].reduce((a, b) => Math.min(a, b), this.start);
+    const intact = listing.segmentNumbers.filter((number) => this.hasData(number, data.get(number) ?? []));
+    const lastSegment = listing.segmentNumbers.at(-1) ?? 0;
+    this.lowestSegment = [...data.keys(), ...listing.segmentNumbers].reduce(
+      (a, b) => Math.min(a, b),
+      this.lowestSegment,
+    );
     const holes: ArchiveGap[] = [];
-    let firstMissing = this.start;
-    for (const number of [...intact, last + 1]) {
-      if (firstMissing < number) holes.push(await describeHole(segments, { firstMissing, number, last }));
-      firstMissing = number + 1;
+    let firstMissing = this.lowestSegment;
+    for (const nextSegment of [...intact, lastSegment + 1]) {
+      if (firstMissing < nextSegment)
+        holes.push(await describeHole(segments, { firstMissing, nextSegment, lastSegment }));
+      firstMissing = nextSegment + 1;
     }
     return { holes, isComplete };
   }
 
   private hasData(number: number, stored: readonly StoredObject[]): boolean {
-    const expected = this.expected.get(number);
+    const expected = this.expectedBySegment.get(number);
     if (expected === undefined) return stored.length > 0;
     return stored.some(({ key, bytes }) => key === expected.data && bytes === expected.bytes);
   }
@@ -65,26 +69,26 @@ export class ArchiveHoleFinder {
   /** Reads the manifests that are new or have changed, newest first. @returns whether none is left */
   private async readManifests(
     segments: BinlogSegmentStore,
-    { objects, numbers }: ArchiveListing,
+    { objects, segmentNumbers }: ArchiveListing,
   ): Promise<boolean> {
     const versions = new Map(
       objects.map(({ key, bytes, storedAt }) => [key, `${bytes} ${storedAt.getTime()}`]),
     );
     const getVersion = (number: number): string => versions.get(formatManifestName(number)) ?? "";
-    const present = new Set(numbers);
-    this.expected = new Map(
-      [...this.expected].filter(
-        ([number, { version }]) => present.has(number) && version === getVersion(number),
+    const present = new Set(segmentNumbers);
+    this.expectedBySegment = new Map(
+      [...this.expectedBySegment].filter(
+        ([number, { manifestVersion }]) => present.has(number) && manifestVersion === getVersion(number),
       ),
     );
-    const unread = numbers.filter((number) => !this.expected.has(number));
+    const unread = segmentNumbers.filter((number) => !this.expectedBySegment.has(number));
     const batch = unread.slice(-this.maxReads);
     while (batch.length > 0)
       await Promise.all(
         batch.splice(-MAX_CONCURRENT_READS).map(async (number) => {
           const segment = await segments.read(number).catch(ignoreInvalidSegment);
-          this.expected.set(number, {
-            version: getVersion(number),
+          this.expectedBySegment.set(number, {
+            manifestVersion: getVersion(number),
             data: segment?.data,
             bytes: segment?.bytes,
           });
@@ -97,21 +101,27 @@ export class ArchiveHoleFinder {
 interface MissingRange {
   readonly firstMissing: number;
   /** The first segment after the range, which does not exist yet if the range includes `last`. */
-  readonly number: number;
-  readonly last: number;
+  readonly nextSegment: number;
+  readonly lastSegment: number;
 }
 
 async function describeHole(
   segments: BinlogSegmentStore,
-  { firstMissing, number, last }: MissingRange,
+  { firstMissing, nextSegment, lastSegment }: MissingRange,
 ): Promise<ArchiveGap> {
   const previous = await segments.read(firstMissing - 1).catch(ignoreInvalidSegment);
-  const next = await segments.read(Math.min(number, last));
+  const next = await segments.read(Math.min(nextSegment, lastSegment));
   if (next === undefined)
-    throw new Error(`binary log segment ${number} was deleted while it was being checked`);
+    throw new Error(`binary log segment ${nextSegment} was deleted while it was being checked`);
   const [gtids, until] =
-    number > last
+    nextSegment > lastSegment
       ? [getGtidsAfterSegment(next), next.lastCommit]
       : [getGtidsBeforeSegment(next), next.firstCommit];
-  return { gtids: formatGtidSet(gtids), after: previous?.lastCommit, until, number, firstMissing };
+  return {
+    gtids: formatGtidSet(gtids),
+    after: previous?.lastCommit,
+    until,
+    number: nextSegment,
+    firstMissing,
+  };
 }

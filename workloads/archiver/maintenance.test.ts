@@ -22,7 +22,7 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
   test("keeps the segments after the newest backup that precedes the keep period", async () => {
     const state = await archive.maintain();
     expect(state).toMatchObject({ from: day(10.5), to: day(20.75), needs: [bases[1]], timelineStarts: [] });
-    expect([archive.firstStored, state.hole, state.overdue]).toEqual([11, undefined, undefined]);
+    expect([archive.firstStoredSegment, state.hole, state.overdue]).toEqual([11, undefined, undefined]);
     expect(await archive.planRestore(day(10.5))).toBe(bases[1]);
     expect((await archive.check()).pruneRequest).toBeUndefined();
   });
@@ -33,9 +33,9 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
     const holds = { request, at: day(20.75), paths: [] };
     await archive.maintenance.prune(archive.access, undefined);
     await archive.maintenance.prune(archive.access, { ...holds, request: "earlier" });
-    expect(archive.firstStored).toBe(1);
+    expect(archive.firstStoredSegment).toBe(1);
     await archive.maintenance.prune(archive.access, holds);
-    expect(archive.firstStored).toBe(11);
+    expect(archive.firstStoredSegment).toBe(11);
   });
 
   test.each([
@@ -44,15 +44,15 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
     ["a backup that it cannot find", "shop/base/005", 1],
   ])("respects a hold on %s until it is released", async (_, path, first) => {
     await archive.maintain([path]);
-    expect(archive.firstStored).toBe(first);
+    expect(archive.firstStoredSegment).toBe(first);
     await archive.maintain();
-    expect(archive.firstStored).toBe(11);
+    expect(archive.firstStoredSegment).toBe(11);
   });
 
   test("prunes no more when its own clock is a month ahead", async () => {
     archive.clockSkewDays = 30;
     expect((await archive.maintain()).needs).toEqual([bases[1]]);
-    expect(archive.firstStored).toBe(11);
+    expect(archive.firstStoredSegment).toBe(11);
   });
 
   test.each([0, 30])(
@@ -61,7 +61,7 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
       archive.clockSkewDays = days;
       archive.writeCheckpoint(50);
       await archive.maintain();
-      expect(archive.firstStored).toBe(11);
+      expect(archive.firstStoredSegment).toBe(11);
     },
   );
 
@@ -69,19 +69,19 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
     const lastTransaction = { gtid: "aaaaaaaa-0000-4000-8000-000000000001:19", committedAt: day(19) };
     archive.backUp(19, { begunAt: day(12), endedAt: day(12), lastTransaction });
     await archive.maintain();
-    expect(archive.firstStored).toBe(11);
+    expect(archive.firstStoredSegment).toBe(11);
   });
 
   test("keeps the segments that a later backup of a lagging replica needs", async () => {
     archive.backUp(15, { gtids: "aaaaaaaa-0000-4000-8000-000000000001:1-8" });
     await archive.maintain();
-    expect(archive.firstStored).toBe(9);
+    expect(archive.firstStoredSegment).toBe(9);
   });
 
   test("prunes up to the backup across a hole that covers most of the search", async () => {
     await archive.store.delete([3, 4, 5, 6, 7, 8, 9, 10].map(getManifestKey));
     expect(await archive.maintain()).not.toHaveProperty("hole");
-    expect(archive.firstStored).toBe(11);
+    expect(archive.firstStoredSegment).toBe(11);
   });
 
   test("deletes the leftovers of killed archivers", async () => {
@@ -90,7 +90,7 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
     await archive.store.delete([1, 2, 3, 4, 5, 6, 7, 8, 9, 10].map(getManifestKey));
     expect(await archive.check()).not.toHaveProperty("hole");
     await archive.maintain();
-    expect([archive.firstStored, archive.store.objects.has(duplicate)]).toEqual([11, false]);
+    expect([archive.firstStoredSegment, archive.store.objects.has(duplicate)]).toEqual([11, false]);
     expect(archive.store.objects.has(getDataKey(15))).toBe(true);
   });
 });
@@ -111,11 +111,11 @@ describe.each([
     archive.archiveUntil(22);
     const state = await archive.maintain();
     expect(state).toMatchObject({ from: day(2.5), overdue: { since: day(2.5), path: physical } });
-    expect([archive.firstStored, state.needs?.[0]]).toEqual([3, physical]);
+    expect([archive.firstStoredSegment, state.needs?.[0]]).toEqual([3, physical]);
 
     archive.backUp(22);
     expect(await archive.maintain()).not.toHaveProperty("overdue");
-    expect(archive.firstStored).toBe(13);
+    expect(archive.firstStoredSegment).toBe(13);
   });
 
   test("requires a newer physical backup although one of them covers the window", async () => {
@@ -128,7 +128,7 @@ describe.each([
     archive.archiveUntil(22);
     await archive.store.delete([`${physical}/data.0000.tar.zst`]);
     await archive.maintain();
-    expect(archive.firstStored).toBe(1);
+    expect(archive.firstStoredSegment).toBe(1);
   });
 });
 
@@ -136,14 +136,14 @@ test("prunes by snapshots if the cluster has no physical backup", async () => {
   for (const one of [2, 10]) archive.backUp(one, { snapshot: "daily" });
   archive.archiveUntil(20);
   await archive.maintain();
-  expect(archive.firstStored).toBe(11);
+  expect(archive.firstStoredSegment).toBe(11);
 });
 
 test("prunes nothing until a backup is older than the keep period", async () => {
   archive.backUp(15);
   archive.archiveUntil(20);
   expect((await archive.maintain()).pruneRequest).toBeUndefined();
-  expect(archive.firstStored).toBe(1);
+  expect(archive.firstStoredSegment).toBe(1);
 });
 
 test("reports the start of every timeline, even after its segments are pruned", async () => {
@@ -155,5 +155,5 @@ test("reports the start of every timeline, even after its segments are pruned", 
   archive.archiveUntil(21);
   archive.restart();
   expect((await archive.maintain()).timelineStarts).toEqual([day(3), day(5)]);
-  expect(archive.firstStored).toBe(11);
+  expect(archive.firstStoredSegment).toBe(11);
 });

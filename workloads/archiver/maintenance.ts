@@ -41,15 +41,15 @@ export interface ArchiveStoreAccess {
 export class ArchiveMaintenance {
   progress: ArchiveProgress = { bytes: 0 };
   /** Undefined until the store has been read. */
-  private stored: readonly StoredBaseBackup[] | undefined;
+  private storedBackups: readonly StoredBaseBackup[] | undefined;
   private basesReadAtMs = -Infinity;
   private checkedAtMs = -Infinity;
   /** `since` is fixed, so that pruning stays behind the window that was reported with the request. */
-  private request: { readonly id: string; readonly since: Date } | undefined;
+  private pruneRequest: { readonly id: string; readonly retentionStart: Date } | undefined;
   private overdue: ArchiveState["overdue"];
-  private readonly backups = new BaseBackupCache();
-  private readonly foreign = new ForeignBackupDetector();
-  private readonly holes = new ArchiveHoleFinder();
+  private readonly backupCache = new BaseBackupCache();
+  private readonly foreignDetector = new ForeignBackupDetector();
+  private readonly holeFinder = new ArchiveHoleFinder();
 
   constructor(
     private readonly config: Pick<ArchiverConfig, "clusterId" | "keepMs">,
@@ -57,8 +57,8 @@ export class ArchiveMaintenance {
   ) {}
 
   /** The backups that can be restored, oldest first. */
-  get bases(): readonly BaseBackup[] {
-    return this.stored?.filter(({ isIntact }) => isIntact) ?? [];
+  get baseBackups(): readonly BaseBackup[] {
+    return this.storedBackups?.filter(({ isIntact }) => isIntact) ?? [];
   }
 
   /** Reads the store before a session begins. */
@@ -77,12 +77,12 @@ export class ArchiveMaintenance {
     const check =
       nowMs - this.checkedAtMs >= CHECK_INTERVAL_MS ? await this.checkSegments(access) : undefined;
     if (check || nowMs - this.basesReadAtMs > BACKUP_POLL_INTERVAL_MS) await this.readBases(access);
-    const since = this.getRetentionStart();
-    await this.detectForeignBackups(access, since);
+    const retentionStart = this.getRetentionStart();
+    await this.detectForeignBackups(access, retentionStart);
     if (!check?.isComplete) return;
-    const { from, overdue } = await this.planPruning(access, since, []);
-    const hasWork = selectObjectsToPrune(check.objects, from).manifests.length > 0;
-    this.request = hasWork ? (this.request ?? { id: randomUUID(), since }) : undefined;
+    const { firstKeptSegment, overdue } = await this.planPruning(access, retentionStart, []);
+    const hasWork = selectObjectsToPrune(check.objects, firstKeptSegment).manifests.length > 0;
+    this.pruneRequest = hasWork ? (this.pruneRequest ?? { id: randomUUID(), retentionStart }) : undefined;
     if (!hasWork) this.overdue = overdue;
     this.checkedAtMs = nowMs;
     await removeLeftovers(access.segments, check.objects);
@@ -90,54 +90,70 @@ export class ArchiveMaintenance {
 
   /** Prunes if `holds` answers the current request. @throws Error like `update` */
   async prune(access: ArchiveStoreAccess, holds: ArchiveHolds | undefined): Promise<void> {
-    const { request } = this;
-    if (request === undefined || holds?.request !== request.id) return;
-    this.request = undefined;
+    const { pruneRequest } = this;
+    if (pruneRequest === undefined || holds?.request !== pruneRequest.id) return;
+    this.pruneRequest = undefined;
     // The archiver may share a node, and therefore a wrong clock, with the primary.
-    const since = new Date(Math.min(request.since.getTime(), Date.parse(holds.at) - this.config.keepMs));
+    const since = new Date(
+      Math.min(pruneRequest.retentionStart.getTime(), Date.parse(holds.at) - this.config.keepMs),
+    );
     await this.readBases(access);
     await this.detectForeignBackups(access, since);
-    const { from, overdue } = await this.planPruning(access, since, holds.paths);
+    const { firstKeptSegment, overdue } = await this.planPruning(access, since, holds.paths);
     this.overdue = overdue;
-    if (from === 0) return;
-    this.holes.recordPruning(from);
-    await pruneArchive(access.segments, from);
+    if (firstKeptSegment === 0) return;
+    this.holeFinder.recordPruning(firstKeptSegment);
+    await pruneArchive(access.segments, firstKeptSegment);
     await this.checkSegments(access);
   }
 
   /** @param problem why archiving has stopped */
   buildState(problem?: string): ArchiveState {
-    const { progress, stored, request, overdue } = this;
-    const { bytes, last } = progress;
+    const { progress, storedBackups, pruneRequest, overdue } = this;
+    const { bytes, lastSegment } = progress;
     return {
       // An empty window would tell the controller that there is no gap and that every backup may be deleted.
-      ...(stored &&
-        reportRecoveryWindow(this.foreign.exclude(stored, progress), progress, this.getRetentionStart())),
+      ...(storedBackups &&
+        reportRecoveryWindow(
+          this.foreignDetector.excludeForeign(storedBackups, progress),
+          progress,
+          this.getRetentionStart(),
+        )),
       at: this.clock.now().toISOString(),
       bytes,
-      ...(last && { lastCommit: last.lastCommit, gtids: formatGtidSet(getGtidsAfterSegment(last)) }),
+      ...(lastSegment && {
+        lastCommit: lastSegment.lastCommit,
+        gtids: formatGtidSet(getGtidsAfterSegment(lastSegment)),
+      }),
       ...(overdue && { overdue }),
-      ...(problem ? { problem } : request && { pruneRequest: request.id }),
+      ...(problem ? { problem } : pruneRequest && { pruneRequest: pruneRequest.id }),
     };
   }
 
   /** Uses the earlier of this pod's time and the primary's, so that one wrong clock shortens nothing. */
   private getRetentionStart(): Date {
-    const { reached, last } = this.progress;
-    const primaryMs = Date.parse(reached?.at ?? last?.lastCommit ?? "") || 0;
+    const { lastCheckpoint, lastSegment } = this.progress;
+    const primaryMs = Date.parse(lastCheckpoint?.at ?? lastSegment?.lastCommit ?? "") || 0;
     return new Date(Math.min(this.clock.now().getTime(), primaryMs) - this.config.keepMs);
   }
 
-  private planPruning({ segments }: ArchiveStoreAccess, since: Date, heldPaths: readonly string[]) {
-    const { progress, stored = [] } = this;
-    const usable = this.foreign.exclude(this.bases, progress);
-    return planPruning(segments, { progress, stored, usable, since, keepMs: this.config.keepMs, heldPaths });
+  private planPruning({ segments }: ArchiveStoreAccess, retentionStart: Date, heldPaths: readonly string[]) {
+    const { progress, storedBackups = [] } = this;
+    const usableBackups = this.foreignDetector.excludeForeign(this.baseBackups, progress);
+    return planPruning(segments, {
+      progress,
+      storedBackups,
+      usableBackups,
+      retentionStart,
+      keepMs: this.config.keepMs,
+      heldPaths,
+    });
   }
 
   private async checkSegments(access: ArchiveStoreAccess): Promise<SegmentCheck> {
-    const expected = this.progress.last?.number ?? 0;
+    const expected = this.progress.lastSegment?.number ?? 0;
     const check = await this.readSegments(access);
-    const found = this.progress.last?.number ?? 0;
+    const found = this.progress.lastSegment?.number ?? 0;
     if (found !== expected)
       throw new Error(
         `the archive ends with binary log segment ${found} instead of ${expected}, so archiving resumes from there`,
@@ -148,19 +164,19 @@ export class ArchiveMaintenance {
   private async readSegments({ segments }: ArchiveStoreAccess): Promise<SegmentCheck> {
     const listing = await listArchive(segments);
     const progress = await readArchiveProgress(segments, listing);
-    const { holes, isComplete } = await this.holes.check(segments, listing);
+    const { holes, isComplete } = await this.holeFinder.check(segments, listing);
     this.progress = { ...progress, holes };
     return { objects: listing.objects, isComplete };
   }
 
   private async readBases({ store }: ArchiveStoreAccess): Promise<void> {
-    this.stored = await this.backups.read(store, this.config.clusterId);
+    this.storedBackups = await this.backupCache.read(store, this.config.clusterId);
     this.basesReadAtMs = this.clock.monotonicMs();
   }
 
   private detectForeignBackups({ store, key }: ArchiveStoreAccess, since: Date): Promise<void> {
     const open = () => openBinlogArchive(store, this.config.clusterId, key);
-    return this.foreign.check(this.bases, this.progress, since, open);
+    return this.foreignDetector.check(this.baseBackups, this.progress, since, open);
   }
 }
 

@@ -35,38 +35,42 @@ const MIN_OVERDUE_MS = 86_400_000;
 export interface PruningFacts {
   readonly progress: ArchiveProgress;
   /** All backups that have a manifest. */
-  readonly stored: readonly StoredBaseBackup[];
+  readonly storedBackups: readonly StoredBaseBackup[];
   /** The intact backups that belong to the archive's history. */
-  readonly usable: readonly BaseBackup[];
+  readonly usableBackups: readonly BaseBackup[];
   /** The start of the `keep` period. */
-  readonly since: Date;
+  readonly retentionStart: Date;
   readonly keepMs: number;
   readonly heldPaths: readonly string[];
 }
 
 export interface PruningPlan extends Pick<ArchiveState, "overdue"> {
   /** The first segment to keep, or 0 if the archive must stay as it is. */
-  readonly from: number;
+  readonly firstKeptSegment: number;
 }
 
 /** Keeps the segments that the `keep` period, the last durable backup and the holds need. */
 export async function planPruning(segments: BinlogSegmentStore, facts: PruningFacts): Promise<PruningPlan> {
-  const { progress, stored, usable, since, keepMs, heldPaths } = facts;
-  const now = new Date(since.getTime() + keepMs);
+  const { progress, storedBackups, usableBackups, retentionStart, keepMs, heldPaths } = facts;
+  const now = new Date(retentionStart.getTime() + keepMs);
   // A damaged backup is listed too, and prevents all pruning until a newer one replaces it.
-  const durable = [usable, stored].flatMap((bases) => selectLastDurableBases(bases, now));
-  let from = await findFirstKeptSegment(segments, progress, selectBasesOfPeriod(usable, progress, since));
+  const durable = [usableBackups, storedBackups].flatMap((bases) => selectLastDurableBases(bases, now));
+  let firstKeptSegment = await findFirstKeptSegment(
+    segments,
+    progress,
+    selectBasesOfPeriod(usableBackups, progress, retentionStart),
+  );
   let limit: { readonly path: string; readonly endedAt?: string } | undefined;
   for (const path of new Set([...durable.map((base) => base.path), ...heldPaths])) {
-    const kept = stored.filter((base) => base.path === path && base.isIntact);
+    const kept = storedBackups.filter((base) => base.path === path && base.isIntact);
     const needed = await findFirstKeptSegment(segments, progress, kept);
-    if (needed < from)
-      [from, limit] = [needed, { path, endedAt: needed === 0 ? undefined : kept[0]?.endedAt }];
+    if (needed < firstKeptSegment)
+      [firstKeptSegment, limit] = [needed, { path, endedAt: needed === 0 ? undefined : kept[0]?.endedAt }];
   }
-  const start = limit?.endedAt ?? progress.first?.firstCommit;
-  if (limit === undefined || start === undefined) return { from };
-  const isOverdue = since.getTime() - Date.parse(start) > Math.max(keepMs, MIN_OVERDUE_MS);
-  return isOverdue ? { from, overdue: { since: start, path: limit.path } } : { from };
+  const start = limit?.endedAt ?? progress.firstSegment?.firstCommit;
+  if (limit === undefined || start === undefined) return { firstKeptSegment };
+  const isOverdue = retentionStart.getTime() - Date.parse(start) > Math.max(keepMs, MIN_OVERDUE_MS);
+  return isOverdue ? { firstKeptSegment, overdue: { since: start, path: limit.path } } : { firstKeptSegment };
 }
 
 /**
@@ -95,13 +99,13 @@ async function findFirstKeptSegment(
   progress: ArchiveProgress,
   kept: readonly BaseBackup[],
 ): Promise<number> {
-  const { begins, startedAt } = buildArchiveOutline(progress);
+  const { gtidsBefore, timelineStartedAt } = buildArchiveOutline(progress);
   const read = (number: number) => segments.read(number).catch(ignoreInvalidSegment);
   let first = kept.length === 0 ? 0 : Infinity;
   for (const base of kept) {
-    if (!backupStartedAfter(base, startedAt)) return 0;
+    if (!backupStartedAfter(base, timelineStartedAt)) return 0;
     const needed = await findFirstNeededSegment(read, progress, base);
-    if (needed === progress.first?.number && !containsTransactions(base, begins)) return 0;
+    if (needed === progress.firstSegment?.number && !containsTransactions(base, gtidsBefore)) return 0;
     first = Math.min(first, needed);
   }
   return first;
@@ -120,7 +124,7 @@ export async function removeLeftovers(
   segments: BinlogSegmentStore,
   objects: readonly StoredObject[],
 ): Promise<void> {
-  await segments.remove(await segments.marks.listSuperseded());
+  await segments.remove(await segments.checkpoints.listSuperseded());
   for (const [number, names] of findDuplicateSegmentData(objects)) {
     const segment = await segments.read(number).catch(ignoreInvalidSegment);
     if (segment && names.includes(segment.data))
@@ -141,20 +145,20 @@ export async function findFirstNeededSegment(
   progress: ArchiveProgress,
   base: BaseBackup,
 ): Promise<number> {
-  const have = parseGtidSet(base.gtids);
+  const backupGtids = parseGtidSet(base.gtids);
   const { gaps } = buildArchiveOutline(progress);
   // A later timeline reuses GTIDs, so the search ends where the backup's timeline does.
   const nextFork = gaps.find(({ fork, until }) => fork !== undefined && !backupStartedAfter(base, until));
-  const end = nextFork ? nextFork.number - 1 : (progress.last?.number ?? 0);
-  const passed = gaps.filter(
-    ({ gtids, number }) => number <= end && containsGtidSet(have, parseGtidSet(gtids)),
+  const end = nextFork ? nextFork.number - 1 : (progress.lastSegment?.number ?? 0);
+  const coveredGaps = gaps.filter(
+    ({ gtids, number }) => number <= end && containsGtidSet(backupGtids, parseGtidSet(gtids)),
   );
-  let from = passed.at(-1)?.number ?? progress.first?.number ?? 0;
+  let from = coveredGaps.at(-1)?.number ?? progress.firstSegment?.number ?? 0;
   for (let to = end; from < to;) {
     const middle = Math.ceil((from + to) / 2);
     const probed = skipHole(progress, middle);
     const segment = probed <= to ? await read(probed) : undefined;
-    if (segment && containsGtidSet(have, getGtidsBeforeSegment(segment))) from = probed;
+    if (segment && containsGtidSet(backupGtids, getGtidsBeforeSegment(segment))) from = probed;
     else to = middle - 1;
   }
   return from;

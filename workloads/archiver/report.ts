@@ -34,7 +34,9 @@ export function reportRecoveryWindow(
   const needs = new Set([
     ...window.needs,
     ...[intact, bases].flatMap((some) => computeRecoveryWindow(some, { ...outline, holes: [] }, since).needs),
-    ...((progress.first?.number ?? 1) > 1 ? selectBaseAtStart(bases, since) : []).map(({ path }) => path),
+    ...((progress.firstSegment?.number ?? 1) > 1 ? selectBaseAtStart(bases, since) : []).map(
+      ({ path }) => path,
+    ),
   ]);
   const hole = holes.filter((one) => isWithinPeriod(one, intact, since)).at(-1);
   return {
@@ -50,12 +52,18 @@ export function reportRecoveryWindow(
  * contains them, so they are reported only if there is none.
  */
 function describeMissingStart(
-  { first }: ArchiveProgress,
-  { begins, holes = [] }: BinlogArchiveOutline,
+  { firstSegment }: ArchiveProgress,
+  { gtidsBefore, holes = [] }: BinlogArchiveOutline,
 ): readonly ArchiveGap[] {
-  if (first === undefined || first.number === 1 || (holes[0]?.firstMissing ?? Infinity) <= first.number)
+  if (
+    firstSegment === undefined ||
+    firstSegment.number === 1 ||
+    (holes[0]?.firstMissing ?? Infinity) <= firstSegment.number
+  )
     return [];
-  return [{ gtids: begins, until: first.firstCommit, number: first.number, firstMissing: 1 }];
+  return [
+    { gtids: gtidsBefore, until: firstSegment.firstCommit, number: firstSegment.number, firstMissing: 1 },
+  ];
 }
 
 /** Returns the backup that would cover `since`, even if the first segments after it are missing. */

@@ -54,51 +54,54 @@ const STALL_TIMEOUT_MS = 60_000;
 const UNCOMMITTED_POLL_MS = 1_000;
 
 export interface ArchiveSessionOptions {
-  readonly where: BinlogSourceEndpoint;
-  readonly pieces: BinlogSegmentStore;
+  readonly endpoint: BinlogSourceEndpoint;
+  readonly segments: BinlogSegmentStore;
   readonly spool: TransactionSpool;
   readonly key?: Buffer;
   /** Aborts on shutdown, after which one final segment is stored. */
   readonly signal: AbortSignal;
 }
 
-type SessionStart = Pick<ArchiveStartPoint, "before" | "lost" | "previous" | "fork">;
+type SessionStart = Pick<ArchiveStartPoint, "archivedGtids" | "lostGtids" | "previousCommit" | "fork">;
 
 export class ArchiveSession {
   /** The archived transactions. */
-  private before: GtidSet;
+  private archivedGtids: GtidSet;
   /** The gap after `before`, until a segment has recorded it. */
-  private lost: GtidSet;
+  private lostGtids: GtidSet;
   /** The last transaction before the next segment. */
-  private previous: CommitStamp | undefined;
+  private previousCommit: CommitStamp | undefined;
   /** Set until the first segment of a new timeline is stored. */
   private fork: ArchiveStartPoint["fork"];
 
   private constructor(
     private readonly options: ArchiveSessionOptions,
-    private readonly dump: BinlogStream,
-    public standing: ArchiveProgress,
-    { before, lost, previous, fork }: SessionStart,
+    private readonly stream: BinlogStream,
+    public progress: ArchiveProgress,
+    { archivedGtids, lostGtids, previousCommit, fork }: SessionStart,
   ) {
-    this.before = before;
-    this.lost = lost;
-    this.previous = lost.size === 0 || fork ? previous : undefined;
+    this.archivedGtids = archivedGtids;
+    this.lostGtids = lostGtids;
+    this.previousCommit = lostGtids.size === 0 || fork ? previousCommit : undefined;
     this.fork = fork;
   }
 
   /** The UUID of the server whose binary log is read. */
   get serverUuid(): string {
-    return this.dump.uuid;
+    return this.stream.serverUuid;
   }
 
   /** `passed` lists transactions that the server need not send although they are not archived. */
   static async begin(
     options: ArchiveSessionOptions,
     progress: ArchiveProgress,
-    startPoint: SessionStart & { readonly passed?: GtidSet },
+    startPoint: SessionStart & { readonly excludedGtids?: GtidSet },
   ): Promise<ArchiveSession> {
-    const { before, lost, passed = EMPTY_GTID_SET } = startPoint;
-    const dump = await BinlogStream.begin(options.where, [before, lost, passed].reduce(unionGtidSets));
+    const { archivedGtids, lostGtids, excludedGtids = EMPTY_GTID_SET } = startPoint;
+    const dump = await BinlogStream.begin(
+      options.endpoint,
+      [archivedGtids, lostGtids, excludedGtids].reduce(unionGtidSets),
+    );
     return new ArchiveSession(options, dump, progress, startPoint);
   }
 
@@ -107,15 +110,15 @@ export class ArchiveSession {
    * @throws Error if the member does not send them
    */
   async archiveTransactions(committed: ServerGtidSnapshot): Promise<void> {
-    while (!containsGtidSet(this.before, committed.gtids)) {
+    while (!containsGtidSet(this.archivedGtids, committed.gtids)) {
       await this.catchUp(committed.gtids);
-      const segment = await this.store(
+      const segment = await this.storeSegment(
         selectSegmentTransactions(this.options.spool.transactions, committed.gtids),
         committed,
       );
       if (!segment)
         throw new Error(
-          `the member at ${this.options.where.source.host} did not send the requested transactions from its binary logs`,
+          `the member at ${this.options.endpoint.source.host} did not send the requested transactions from its binary logs`,
         );
     }
   }
@@ -125,41 +128,42 @@ export class ArchiveSession {
    * cannot continue
    */
   async runRound(waitMs: number): Promise<void> {
-    const { spool, where } = this.options;
+    const { spool, endpoint } = this.options;
     await this.receive(waitMs, () => spool.completeBytes >= MAX_SEGMENT_BYTES);
     // A gap is stored in the first round, and even a segment without transactions needs the format
     // description.
-    if (this.lost.size > 0) await this.receive(STALL_TIMEOUT_MS, () => spool.description !== undefined);
-    const committed = await readPrimaryGtidSnapshot(where);
-    if (committed.uuid !== this.dump.uuid) throw new Error("another server has become the primary");
-    if (!containsGtidSet(committed.gtids, this.before))
+    if (this.lostGtids.size > 0)
+      await this.receive(STALL_TIMEOUT_MS, () => spool.formatDescription !== undefined);
+    const committed = await readPrimaryGtidSnapshot(endpoint);
+    if (committed.uuid !== this.stream.serverUuid) throw new Error("another server has become the primary");
+    if (!containsGtidSet(committed.gtids, this.archivedGtids))
       throw new Error("the primary no longer has all archived transactions");
     await this.catchUp(committed.gtids);
-    const segment = await this.store(
+    const segment = await this.storeSegment(
       selectSegmentTransactions(spool.transactions, committed.gtids),
       committed,
     );
-    if (this.lost.size === 0 && containsGtidSet(this.before, committed.gtids))
-      await this.writeCheckpoint(committed.at, committed.gtids);
-    else if (segment) await this.writeCheckpoint(segment.lastCommit, this.before);
+    if (this.lostGtids.size === 0 && containsGtidSet(this.archivedGtids, committed.gtids))
+      await this.writeCheckpoint(committed.serverTime, committed.gtids);
+    else if (segment) await this.writeCheckpoint(segment.lastCommit, this.archivedGtids);
     else await this.receive(UNCOMMITTED_POLL_MS, () => false);
   }
 
   close(): void {
-    this.dump.close();
+    this.stream.close();
   }
 
   private async receive(ms: number, isEnough: () => boolean): Promise<void> {
     const { spool, signal } = this.options;
     const end = performance.now() + ms;
     for (let left = ms; left > 0 && !isEnough() && !signal.aborted; left = end - performance.now())
-      await spool.append(await this.dump.read(Math.min(left, READ_POLL_MS)));
+      await spool.append(await this.stream.read(Math.min(left, READ_POLL_MS)));
   }
 
   /** Receives until all committed transactions have arrived or a segment is full. */
   private async catchUp(committed: GtidSet): Promise<void> {
     const { spool } = this.options;
-    const missing = subtractGtidSet(committed, unionGtidSets(this.before, this.lost));
+    const missing = subtractGtidSet(committed, unionGtidSets(this.archivedGtids, this.lostGtids));
     const all = countGtids(missing);
     let [received, scanned] = [0, 0];
     let lastProgress = { bytes: spool.bytes, at: performance.now() };
@@ -167,7 +171,7 @@ export class ArchiveSession {
       for (; scanned < spool.transactions.length; scanned += 1)
         if (hasGtid(missing, spool.transactions[scanned]?.gtid ?? "")) received += 1;
       if (received >= all || spool.completeBytes >= MAX_SEGMENT_BYTES) return;
-      await spool.append(await this.dump.read(READ_POLL_MS));
+      await spool.append(await this.stream.read(READ_POLL_MS));
       const now = performance.now();
       if (spool.bytes !== lastProgress.bytes) lastProgress = { bytes: spool.bytes, at: now };
       if (now - lastProgress.at > STALL_TIMEOUT_MS)
@@ -178,80 +182,81 @@ export class ArchiveSession {
   }
 
   /** @returns undefined when there is nothing to store */
-  private async store(
+  private async storeSegment(
     transactions: readonly SpooledTransaction[],
-    { at, uuid, version }: ServerGtidSnapshot,
+    { serverTime, uuid, version }: ServerGtidSnapshot,
   ): Promise<ArchiveSegment | undefined> {
-    const { pieces, spool } = this.options;
-    const description = transactions[0]?.description ?? spool.description;
-    if (description === undefined || (transactions.length === 0 && this.lost.size === 0)) return undefined;
-    const number = (this.standing.last?.number ?? 0) + 1;
+    const { segments, spool } = this.options;
+    const description = transactions[0]?.formatDescription ?? spool.formatDescription;
+    if (description === undefined || (transactions.length === 0 && this.lostGtids.size === 0))
+      return undefined;
+    const number = (this.progress.lastSegment?.number ?? 0) + 1;
     const [first, last] = [transactions[0], transactions.at(-1)];
-    const firstCommit = first ? formatCommitTime(first.committed) : at;
-    const head = encodeSegmentHeader(description, unionGtidSets(this.before, this.lost));
+    const firstCommit = first ? formatCommitTime(first.committedMicros) : serverTime;
+    const head = encodeSegmentHeader(description, unionGtidSets(this.archivedGtids, this.lostGtids));
     const data = async function* (): AsyncGenerator<Buffer> {
       yield head;
-      yield* spool.read(last?.end ?? 0);
+      yield* spool.read(last?.endOffset ?? 0);
     };
-    const facts: BinlogSegmentMetadata = {
-      ...this.lineage(),
-      before: formatGtidSet(this.before),
+    const metadata: BinlogSegmentMetadata = {
+      ...this.describeLineage(),
+      before: formatGtidSet(this.archivedGtids),
       gtids: formatGtidSet(collectTransactionGtids(transactions)),
       ...this.describeGaps({ until: firstCommit, number }),
       firstCommit,
-      lastCommit: last ? formatCommitTime(last.committed) : at,
+      lastCommit: last ? formatCommitTime(last.committedMicros) : serverTime,
       serverUuid: uuid,
       version,
     };
-    const segment = await pieces.add(number, { data: data(), facts });
+    const segment = await segments.add(number, { data: data(), metadata });
     if (segment === undefined)
       throw new Error(`another archiver for this cluster has already stored binary log segment ${number}`);
     await spool.drop(transactions.length);
-    this.before = getGtidsAfterSegment(segment);
-    this.lost = EMPTY_GTID_SET;
+    this.archivedGtids = getGtidsAfterSegment(segment);
+    this.lostGtids = EMPTY_GTID_SET;
     this.fork = undefined;
-    if (last) this.previous = { gtid: last.gtid, committedAt: segment.lastCommit };
-    this.standing = addSegmentToProgress(this.standing, segment);
+    if (last) this.previousCommit = { gtid: last.gtid, committedAt: segment.lastCommit };
+    this.progress = addSegmentToProgress(this.progress, segment);
     return segment;
   }
 
-  private lineage(): Pick<BinlogSegmentMetadata, "timeline" | "previous"> {
-    const { previous } = this;
-    const timeline = this.fork?.timeline ?? this.standing.last?.timeline;
-    return { ...(timeline && { timeline }), ...(previous && { previous }) };
+  private describeLineage(): Pick<BinlogSegmentMetadata, "timeline" | "previous"> {
+    const { previousCommit } = this;
+    const timeline = this.fork?.timeline ?? this.progress.lastSegment?.timeline;
+    return { ...(timeline && { timeline }), ...(previousCommit && { previous: previousCommit }) };
   }
 
   private describeGaps(
     gapEnd: Pick<ArchiveGap, "until" | "number">,
   ): Pick<BinlogSegmentMetadata, "lost" | "gaps"> {
-    const gaps = listGapsToRecord(this.standing);
-    const after = getLastArchivedTime(this.standing);
-    const about = { ...(after !== undefined && { after }), ...gapEnd };
-    if (this.lost.size > 0) {
-      const lost = formatGtidSet(this.lost);
+    const gaps = listGapsToRecord(this.progress);
+    const after = getLastArchivedTime(this.progress);
+    const gapTimes = { ...(after !== undefined && { after }), ...gapEnd };
+    if (this.lostGtids.size > 0) {
+      const lost = formatGtidSet(this.lostGtids);
       const { fork } = this;
       const forked = fork && {
         until: fork.timeline.startedAt,
         fork: { timeline: fork.timeline.id, cause: fork.cause },
       };
-      return { lost, gaps: [...gaps, { gtids: lost, ...about, ...forked }] };
+      return { lost, gaps: [...gaps, { gtids: lost, ...gapTimes, ...forked }] };
     }
     // A key change counts as a gap, because no single key decrypts the segments on both sides.
     if (this.hasOtherKey())
-      return { gaps: [...gaps, { gtids: formatGtidSet(this.before), ...about, isOtherKey: true }] };
+      return { gaps: [...gaps, { gtids: formatGtidSet(this.archivedGtids), ...gapTimes, isOtherKey: true }] };
     return gaps.length > 0 ? { gaps } : {};
   }
 
   private hasOtherKey(): boolean {
-    const { last } = this.standing;
+    const { lastSegment } = this.progress;
     const { key } = this.options;
-    return last !== undefined && last.encrypted?.keyId !== (key && computeBackupKeyId(key));
+    return lastSegment !== undefined && lastSegment.encrypted?.keyId !== (key && computeBackupKeyId(key));
   }
 
   private async writeCheckpoint(at: string, gtids: GtidSet): Promise<void> {
-    const number = this.standing.last?.number ?? 0;
-    const reached = { format: 1, at, gtids: formatGtidSet(gtids), number } as const;
-    await this.options.pieces.marks.write(reached);
-    this.standing = { ...this.standing, reached };
+    const number = this.progress.lastSegment?.number ?? 0;
+    const lastCheckpoint = { format: 1, at, gtids: formatGtidSet(gtids), number } as const;
+    await this.options.segments.checkpoints.write(lastCheckpoint);
+    this.progress = { ...this.progress, lastCheckpoint };
   }
 }

@@ -51,27 +51,27 @@ interface BackupMethod<Of extends BackupJobConfig, Made> {
  */
 export async function runBackupOnce<Of extends BackupJobConfig, Made>(
   config: Of,
-  around: BackupJobDependencies,
-  { read, create: make }: BackupMethod<Of, Made>,
+  dependencies: BackupJobDependencies,
+  { read, create }: BackupMethod<Of, Made>,
 ): Promise<Made> {
-  const { store, signal } = around;
+  const { store, signal } = dependencies;
   const { path, scratch } = config;
   const done = await read(store, path);
   if (done !== undefined) return done;
   const key = await readBackupKey(config.key);
   const account = await readReplicationCredentials(config.account);
   await assertWritable(store, path);
-  const data = join(scratch, "data");
+  const datadir = join(scratch, "data");
   try {
-    await rm(data, { recursive: true, force: true });
-    return await make({ config, around, key, account, data });
+    await rm(datadir, { recursive: true, force: true });
+    return await create({ config, dependencies, key, account, datadir });
   } catch (error) {
     const timeout = new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS).unref());
     await Promise.race([deleteStoredBackup(store, path).catch(() => undefined), timeout]);
     signal.throwIfAborted();
     throw error;
   } finally {
-    await rm(data, { recursive: true, force: true });
+    await rm(datadir, { recursive: true, force: true });
   }
 }
 
@@ -90,15 +90,15 @@ async function assertWritable(store: BackupObjectStore, path: string): Promise<v
 
 export interface BackupAttempt<Of extends BackupJobConfig = BackupJobConfig> {
   readonly config: Of;
-  readonly around: BackupJobDependencies;
+  readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
   readonly account: Awaited<ReturnType<typeof readReplicationCredentials>>;
-  readonly data: string;
+  readonly datadir: string;
 }
 
 export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "options"> {
   /** The mysqld that can open the copy. */
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
   readonly begunAt: string;
   /** A clone contains the transactions that were committed until shortly before it finished. */
   readonly dataAt: string;
@@ -107,19 +107,21 @@ export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "option
 /** Clones the source instance into `data`. */
 export async function cloneBackupSource({
   config,
-  around,
+  dependencies,
   account,
-  data,
+  datadir,
 }: BackupAttempt): Promise<ClonedBackupSource> {
-  const { progress, signal } = around;
+  const { progress, signal } = dependencies;
   const begunAt = new Date().toISOString();
-  const program = buildJobMysqldConfig(config, signal, progress);
+  const mysqld = buildJobMysqldConfig(config, signal, progress);
   const donor = await connectToCloneDonor(config, account);
-  progress.phase("copying");
-  await cloneIntoDirectory(data, { program, config, account, donor, progress }).finally(() => donor.close());
-  progress.phase("checking");
+  progress.startPhase("copying");
+  await cloneIntoDirectory(datadir, { mysqld, config, account, donor, progress }).finally(() =>
+    donor.close(),
+  );
+  progress.startPhase("checking");
   return {
-    program,
+    mysqld,
     begunAt,
     dataAt: new Date().toISOString(),
     version: donor.version,
@@ -128,13 +130,13 @@ export async function cloneBackupSource({
 }
 
 async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
-  const { config, around, key, data } = work;
-  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
-  const copy = { program, datadir: data, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
+  const { config, dependencies, key, datadir } = work;
+  const { mysqld, begunAt, dataAt, version, options } = await cloneBackupSource(work);
+  const copy = { mysqld, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
   const { gtids } = await verifyCopiedData(copy, config.source.instance);
-  const keyFingerprint = await readDataKeyFingerprint(data);
+  const keyFingerprint = await readDataKeyFingerprint(datadir);
   const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
-  const { format, ...stored } = await uploadDataDirectory(data, work);
+  const { format, ...stored } = await uploadDataDirectory(datadir, work);
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: BackupManifest = {
     format,
@@ -153,7 +155,7 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
     ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };
-  return storeBackupManifest(manifest, { config, around, key });
+  return storeBackupManifest(manifest, { config, dependencies, key });
 }
 
 /** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
@@ -161,7 +163,7 @@ export async function storeBackupManifest<Made extends BackupManifest | DumpMani
   manifest: Made,
   {
     config: { path, isGuest },
-    around: { store, signal },
+    dependencies: { store, signal },
     key,
   }: UploadContext & { readonly config: Pick<BackupJobConfig, "isGuest"> },
 ): Promise<Made> {

@@ -28,22 +28,22 @@ export const verifySnapshotBackup = (
 
 async function verifyAndRecord({
   config,
-  around,
+  dependencies,
   account,
   key,
 }: BackupAttempt<SnapshotJobConfig>): Promise<BackupManifest> {
-  const { progress, signal } = around;
+  const { progress, signal } = dependencies;
   const begunAt = new Date().toISOString();
   // Only the version and data format options are needed, and they are the same on every member.
   const donor = await connectToCloneDonor(config, account);
   donor.close();
   const { version, options } = donor;
-  progress.phase("checking");
-  const program = buildJobMysqldConfig(config, signal, progress);
+  progress.startPhase("checking");
+  const mysqld = buildJobMysqldConfig(config, signal, progress);
   const datadir = getVolumeDatadir(config.scratch);
-  await runCrashRecovery(program, datadir, { options });
+  await runCrashRecovery(mysqld, datadir, { options });
   const opened = await verifyCopiedData(
-    { program, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } },
+    { mysqld, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } },
     config.takenOf,
   );
   const gtids = formatGtidSet(await addNoOpTransactionGtids(config, parseGtidSet(opened.gtids)));
@@ -70,5 +70,5 @@ async function verifyAndRecord({
     ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };
-  return storeBackupManifest(manifest, { config, around, key });
+  return storeBackupManifest(manifest, { config, dependencies, key });
 }

@@ -39,7 +39,7 @@ const events = ((): readonly Buffer[] => {
     found.push(FILE.subarray(at, at + parseBinlogEventHeader(FILE.subarray(at)).length));
   return found;
 })();
-const [description = Buffer.alloc(0), previous = Buffer.alloc(0), ...others] = events;
+const [formatDescription = Buffer.alloc(0), previous = Buffer.alloc(0), ...others] = events;
 /** Omits the last event, which is the rotation to the next file. */
 const transactions = others.slice(0, -1);
 
@@ -63,27 +63,28 @@ const toEventPackets = (event: Buffer): Buffer => toPackets(Buffer.concat([Buffe
 
 function readInRandomChunks(stream: Buffer, next: RandomNumberSource, chunkMax: number): BinlogEventChunk[] {
   const reader = new BinlogEventReader();
-  const sent: BinlogEventChunk[] = [];
+  const received: BinlogEventChunk[] = [];
   for (let at = 0; at < stream.length;) {
     const to = at + 1 + Math.floor(next() * chunkMax);
-    sent.push(...reader.read(stream.subarray(at, to)));
+    received.push(...reader.read(stream.subarray(at, to)));
     at = to;
   }
-  return sent;
+  return received;
 }
-const concatChunks = (sent: readonly BinlogEventChunk[]): Buffer =>
-  Buffer.concat(sent.map((one) => (one.type === undefined ? one.bytes : one.event)));
+const concatChunks = (received: readonly BinlogEventChunk[]): Buffer =>
+  Buffer.concat(received.map((one) => (one.type === undefined ? one.bytes : one.event)));
 
 describe("binary log event reader", () => {
   test("returns all transactions, with complete format and GTID events, however the stream is split", () => {
     const stream = Buffer.concat(events.map(toEventPackets));
     for (let seed = 1; seed <= 100; seed += 1) {
       const next = createSeededRandom(seed);
-      const sent = readInRandomChunks(stream, next, 1 + Math.floor(next() ** 3 * 2_000));
-      expect(concatChunks(sent).equals(Buffer.concat([description, ...transactions])), `seed ${seed}`).toBe(
-        true,
-      );
-      expect(sent.flatMap(({ type }) => type ?? [])).toEqual([
+      const received = readInRandomChunks(stream, next, 1 + Math.floor(next() ** 3 * 2_000));
+      expect(
+        concatChunks(received).equals(Buffer.concat([formatDescription, ...transactions])),
+        `seed ${seed}`,
+      ).toBe(true);
+      expect(received.flatMap(({ type }) => type ?? [])).toEqual([
         BINLOG_EVENT.formatDescription,
         33,
         33,
@@ -100,13 +101,13 @@ describe("binary log event reader", () => {
       const event = Buffer.alloc(length - 1, 7);
       event.writeUInt8(30, 4);
       event.writeUInt32LE(event.length, 9);
-      const sent = readInRandomChunks(
-        Buffer.concat([toEventPackets(event), toEventPackets(description)]),
+      const received = readInRandomChunks(
+        Buffer.concat([toEventPackets(event), toEventPackets(formatDescription)]),
         createSeededRandom(1),
         4_000_000,
       );
-      expect(sent.at(-1)?.type).toBe(BINLOG_EVENT.formatDescription);
-      expect(concatChunks(sent).equals(Buffer.concat([event, description]))).toBe(true);
+      expect(received.at(-1)?.type).toBe(BINLOG_EVENT.formatDescription);
+      expect(concatChunks(received).equals(Buffer.concat([event, formatDescription]))).toBe(true);
     },
   );
 
@@ -150,11 +151,11 @@ describe("binary log encoding", () => {
   });
 
   test("writes a segment header that marks the log as closed and lists the previous GTIDs", () => {
-    const head = encodeSegmentHeader(description, parseGtidSet(`${SERVER}:1-3`));
-    const own = head.subarray(4, 4 + description.length);
-    expect(isSameBinlogFormat(own, description)).toBe(true);
+    const head = encodeSegmentHeader(formatDescription, parseGtidSet(`${SERVER}:1-3`));
+    const own = head.subarray(4, 4 + formatDescription.length);
+    expect(isSameBinlogFormat(own, formatDescription)).toBe(true);
     expect(own.readUInt16LE(17)).toBe(0);
-    const set = head.subarray(4 + description.length + EVENT_HEADER_BYTES, -4);
+    const set = head.subarray(4 + formatDescription.length + EVENT_HEADER_BYTES, -4);
     expect(formatGtidSet(parsePreviousGtidsEvent(set))).toBe(`${SERVER}:1-3`);
   });
 });
@@ -189,9 +190,9 @@ describe("transaction spool", () => {
       const pieces: Buffer[] = [];
       const gtids: string[] = [];
       const cut = async (count: number): Promise<void> => {
-        const piece = spool.transactions.slice(0, count);
-        pieces.push(await content(spool, piece.at(-1)?.end ?? 0));
-        gtids.push(...piece.map(({ gtid }) => gtid));
+        const batch = spool.transactions.slice(0, count);
+        pieces.push(await content(spool, batch.at(-1)?.endOffset ?? 0));
+        gtids.push(...batch.map(({ gtid }) => gtid));
         await spool.drop(count);
       };
       for (let at = 0; at < stream.length;) {
@@ -220,18 +221,18 @@ describe("transaction spool", () => {
   test("rejects events outside a transaction and nested transactions", async () => {
     const spool = await TransactionSpool.open(folder);
     const begin = { type: 33, event: transactions[0] ?? Buffer.alloc(0) };
-    await spool.append([{ type: BINLOG_EVENT.formatDescription, event: description }]);
+    await spool.append([{ type: BINLOG_EVENT.formatDescription, event: formatDescription }]);
     await expect(spool.append([{ bytes: Buffer.alloc(5) }])).rejects.toThrow("outside a transaction");
     await spool.append([begin]);
     await expect(spool.append([begin])).rejects.toThrow("starts inside another transaction");
     await spool.close();
   });
 
-  const transaction = (gtid: string, format = description): SpooledTransaction => ({
+  const transaction = (gtid: string, format = formatDescription): SpooledTransaction => ({
     gtid: `${SERVER}:${gtid}`,
-    end: 0,
-    committed: 0,
-    description: format,
+    endOffset: 0,
+    committedMicros: 0,
+    formatDescription: format,
   });
   const cases: readonly [string, readonly SpooledTransaction[], string, number][] = [
     ["nothing from an empty spool", [], "1-9", 0],
@@ -263,7 +264,7 @@ describe("transaction spool", () => {
         { length: 30 },
         () => `${next() < 0.7 ? SERVER : `${SERVER}:foo`}:${1 + Math.floor(next() * 40)}`,
       );
-      const all = names.map((gtid) => ({ gtid, end: 0, committed: 0, description }));
+      const all = names.map((gtid) => ({ gtid, endOffset: 0, committedMicros: 0, formatDescription }));
       expect(collectTransactionGtids(all)).toEqual(parseGtidSet(names.join(",")));
     }
   });

@@ -20,7 +20,7 @@ import {
 
 /** A transaction that is known by its commit time and by a GTID set that contains it. */
 export interface ExpectedCommit {
-  readonly among: GtidSet;
+  readonly candidateGtids: GtidSet;
   readonly committedAt: string;
 }
 
@@ -34,11 +34,11 @@ export type CommitSearchResult =
 /** Checks whether a server has committed the expected transaction. @throws Error when it cannot be read */
 export async function findCommitInBinlog(
   endpoint: BinlogSourceEndpoint,
-  { among, committedAt }: ExpectedCommit,
+  { candidateGtids, committedAt }: ExpectedCommit,
 ): Promise<CommitSearchResult> {
   const { gtids: executed, purged } = await readServerGtidSnapshot(endpoint);
-  const missing = subtractGtidSet(among, subtractGtidSet(executed, purged));
-  for await (const stamp of readStamps(endpoint, executed, subtractGtidSet(among, missing)))
+  const missing = subtractGtidSet(candidateGtids, subtractGtidSet(executed, purged));
+  for await (const stamp of readStamps(endpoint, executed, subtractGtidSet(candidateGtids, missing)))
     if (stamp.committedAt === committedAt) return { result: "found", stamp };
   return { result: missing.size === 0 ? "different" : "unavailable" };
 }
@@ -97,19 +97,19 @@ async function hasRunSince(endpoint: BinlogSourceEndpoint, time: string): Promis
 async function* readStamps(
   endpoint: BinlogSourceEndpoint,
   executed: GtidSet,
-  wanted: GtidSet,
+  requested: GtidSet,
 ): AsyncGenerator<CommitStamp> {
-  let remaining = countGtids(wanted);
+  let remaining = countGtids(requested);
   if (remaining === 0) return;
-  const dump = await BinlogStream.begin(endpoint, subtractGtidSet(executed, wanted));
+  const dump = await BinlogStream.begin(endpoint, subtractGtidSet(executed, requested));
   try {
-    for await (const { gtid, committed } of readBinlogTransactions(asBinaryLog(dump))) {
+    for await (const { gtid, committedMicros } of readBinlogTransactions(asBinaryLog(dump))) {
       // Anything else was committed after `executed` was read, so it follows everything that is wanted.
-      if (!hasGtid(wanted, gtid))
+      if (!hasGtid(requested, gtid))
         throw new Error(
           `${endpoint.source.host} did not send ${formatCount(remaining, "requested transaction")} from its binary log`,
         );
-      yield { gtid, committedAt: formatCommitTime(committed) };
+      yield { gtid, committedAt: formatCommitTime(committedMicros) };
       remaining -= 1;
       if (remaining === 0) return;
     }

@@ -82,12 +82,12 @@ export function isSameBinlogFormat(one: Buffer, other: Buffer): boolean {
  * cleared.
  */
 export function encodeSegmentHeader(description: Buffer, previous: GtidSet): Buffer {
-  const own = Buffer.from(description);
-  own.writeUInt16LE(0, 17);
-  own.writeUInt32LE(0, CREATED_AT_OFFSET);
-  own.writeUInt32LE(BINLOG_MAGIC.length + own.length, 13);
-  own.writeUInt32LE(crc32(own.subarray(0, -CHECKSUM_BYTES)), own.length - CHECKSUM_BYTES);
-  return Buffer.concat([BINLOG_MAGIC, own, encodePreviousGtidsEvent(own, encodeGtidSet(previous))]);
+  const cleared = Buffer.from(description);
+  cleared.writeUInt16LE(0, 17);
+  cleared.writeUInt32LE(0, CREATED_AT_OFFSET);
+  cleared.writeUInt32LE(BINLOG_MAGIC.length + cleared.length, 13);
+  cleared.writeUInt32LE(crc32(cleared.subarray(0, -CHECKSUM_BYTES)), cleared.length - CHECKSUM_BYTES);
+  return Buffer.concat([BINLOG_MAGIC, cleared, encodePreviousGtidsEvent(cleared, encodeGtidSet(previous))]);
 }
 
 function encodePreviousGtidsEvent(description: Buffer, set: Buffer): Buffer {

@@ -44,106 +44,107 @@ const [OK, ERROR] = [0x00, 0xff];
 
 class ByteAccumulator {
   private parts: Buffer[] = [];
-  private have = 0;
+  private bufferedBytes = 0;
 
   /** Accumulates bytes up to a total of `wanted`. @returns them in `all` once the total is reached */
-  take(from: Buffer, wanted: number): { readonly all?: Buffer; readonly rest: Buffer } {
-    const taken = from.subarray(0, wanted - this.have);
+  take(from: Buffer, totalBytes: number): { readonly complete?: Buffer; readonly rest: Buffer } {
+    const taken = from.subarray(0, totalBytes - this.bufferedBytes);
     this.parts.push(taken);
-    this.have += taken.length;
+    this.bufferedBytes += taken.length;
     const rest = from.subarray(taken.length);
-    if (this.have < wanted) return { rest };
-    const all = this.parts.length === 1 ? taken : Buffer.concat(this.parts);
+    if (this.bufferedBytes < totalBytes) return { rest };
+    const complete = this.parts.length === 1 ? taken : Buffer.concat(this.parts);
     this.parts = [];
-    this.have = 0;
-    return { all, rest };
+    this.bufferedBytes = 0;
+    return { complete, rest };
   }
 }
 
 export class BinlogEventReader {
-  private readonly packetHead = new ByteAccumulator();
-  private packetLeft = 0;
-  private continues = false;
+  private readonly packetHeader = new ByteAccumulator();
+  private packetBytesLeft = 0;
+  private payloadContinues = false;
   /** The length of the payload's first packet. */
   private payloadBytes = 0;
-  private readonly held = new ByteAccumulator();
+  private readonly partialData = new ByteAccumulator();
   /** The payload's status byte, or undefined if that byte comes next. */
-  private status: number | undefined;
-  private event: { readonly header: Buffer; readonly type: number; left: number } | undefined;
+  private statusByte: number | undefined;
+  private event: { readonly header: Buffer; readonly type: number; bytesLeft: number } | undefined;
 
   /** With `aboutFiles`, the reader also returns complete control events. */
-  constructor(private readonly options: { readonly aboutFiles?: boolean } = {}) {}
+  constructor(private readonly options: { readonly includeControlEvents?: boolean } = {}) {}
 
   /** @throws BinlogStreamError for an error packet, or Error for any other unexpected packet */
   read(chunk: Buffer): BinlogEventChunk[] {
-    const sent: BinlogEventChunk[] = [];
+    const chunks: BinlogEventChunk[] = [];
     for (let rest = chunk; rest.length > 0;) {
-      if (this.packetLeft === 0) {
-        const { all, rest: after } = this.packetHead.take(rest, 4);
-        if (all) this.beginPacket(all.readUIntLE(0, 3));
+      if (this.packetBytesLeft === 0) {
+        const { complete, rest: after } = this.packetHeader.take(rest, 4);
+        if (complete) this.beginPacket(complete.readUIntLE(0, 3));
         rest = after;
         continue;
       }
-      const payload = rest.subarray(0, this.packetLeft);
-      this.packetLeft -= payload.length;
+      const payload = rest.subarray(0, this.packetBytesLeft);
+      this.packetBytesLeft -= payload.length;
       rest = rest.subarray(payload.length);
-      this.readPayload(payload, sent);
+      this.readPayload(payload, chunks);
     }
-    return sent;
+    return chunks;
   }
 
   private beginPacket(length: number): void {
-    if (!this.continues) {
-      this.status = undefined;
+    if (!this.payloadContinues) {
+      this.statusByte = undefined;
       this.payloadBytes = length;
     }
-    this.continues = length === MAX_PACKET_BYTES;
-    this.packetLeft = length;
+    this.payloadContinues = length === MAX_PACKET_BYTES;
+    this.packetBytesLeft = length;
   }
 
-  private readPayload(payload: Buffer, sent: BinlogEventChunk[]): void {
+  private readPayload(payload: Buffer, chunks: BinlogEventChunk[]): void {
     let rest = payload;
-    if (this.status === undefined) {
-      this.status = rest.readUInt8(0);
+    if (this.statusByte === undefined) {
+      this.statusByte = rest.readUInt8(0);
       rest = rest.subarray(1);
     }
-    if (this.status === ERROR) return this.readError(rest);
-    if (this.status !== OK) throw new Error("the server ended the binary log stream unexpectedly");
+    if (this.statusByte === ERROR) return this.readError(rest);
+    if (this.statusByte !== OK) throw new Error("the server ended the binary log stream unexpectedly");
     while (rest.length > 0)
-      rest = this.event ? this.readBody(this.event, rest, sent) : this.readHeader(rest, sent);
+      rest = this.event ? this.readBody(this.event, rest, chunks) : this.readHeader(rest, chunks);
   }
 
-  private readHeader(bytes: Buffer, sent: BinlogEventChunk[]): Buffer {
-    const { all, rest } = this.held.take(bytes, EVENT_HEADER_BYTES);
-    if (all === undefined) return rest;
-    const { type, length } = parseBinlogEventHeader(all);
-    this.event = { header: all, type, left: length - EVENT_HEADER_BYTES };
-    if (isStreamed(type)) sent.push({ bytes: all });
+  private readHeader(bytes: Buffer, chunks: BinlogEventChunk[]): Buffer {
+    const { complete, rest } = this.partialData.take(bytes, EVENT_HEADER_BYTES);
+    if (complete === undefined) return rest;
+    const { type, length } = parseBinlogEventHeader(complete);
+    this.event = { header: complete, type, bytesLeft: length - EVENT_HEADER_BYTES };
+    if (isStreamed(type)) chunks.push({ bytes: complete });
     return rest;
   }
 
-  private readBody(event: NonNullable<typeof this.event>, bytes: Buffer, sent: BinlogEventChunk[]): Buffer {
+  private readBody(event: NonNullable<typeof this.event>, bytes: Buffer, chunks: BinlogEventChunk[]): Buffer {
     const { header, type } = event;
     if (
       BUFFERED_EVENT_TYPES.has(type) ||
-      (this.options.aboutFiles === true && BINLOG_CONTROL_EVENT_TYPES.has(type))
+      (this.options.includeControlEvents === true && BINLOG_CONTROL_EVENT_TYPES.has(type))
     ) {
-      const { all, rest } = this.held.take(bytes, event.left);
-      if (all === undefined) return rest;
-      sent.push({ type, event: Buffer.concat([header, all]) });
+      const { complete, rest } = this.partialData.take(bytes, event.bytesLeft);
+      if (complete === undefined) return rest;
+      chunks.push({ type, event: Buffer.concat([header, complete]) });
       this.event = undefined;
       return rest;
     }
-    const body = bytes.subarray(0, event.left);
-    if (isStreamed(type) && body.length > 0) sent.push({ bytes: body });
-    event.left -= body.length;
-    if (event.left === 0) this.event = undefined;
+    const body = bytes.subarray(0, event.bytesLeft);
+    if (isStreamed(type) && body.length > 0) chunks.push({ bytes: body });
+    event.bytesLeft -= body.length;
+    if (event.bytesLeft === 0) this.event = undefined;
     return bytes.subarray(body.length);
   }
 
   /** An error packet holds the error number, `#`, a five-character SQLSTATE and the message. */
   private readError(bytes: Buffer): void {
-    const { all } = this.held.take(bytes, this.payloadBytes - 1);
-    if (all) throw new BinlogStreamError(all.readUInt16LE(0), all.subarray(8).toString("utf8"));
+    const { complete } = this.partialData.take(bytes, this.payloadBytes - 1);
+    if (complete)
+      throw new BinlogStreamError(complete.readUInt16LE(0), complete.subarray(8).toString("utf8"));
   }
 }

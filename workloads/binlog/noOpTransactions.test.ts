@@ -23,9 +23,10 @@ const text = (set: ReturnType<typeof own>): string =>
 
 /** Yields what the server would send to a reader that already has `known`. */
 async function* streamExcept(known: ReturnType<typeof own>, size = 50): AsyncGenerator<Buffer> {
-  for await (const { gtid, offset, end } of readBinlogTransactions(Readable.from([FILE])))
+  for await (const { gtid, offset, endOffset } of readBinlogTransactions(Readable.from([FILE])))
     if (!hasGtid(known, gtid))
-      for (let at = offset; at < end; at += size) yield FILE.subarray(at, Math.min(end, at + size));
+      for (let at = offset; at < endOffset; at += size)
+        yield FILE.subarray(at, Math.min(endOffset, at + size));
 }
 
 describe("no-op transactions in a snapshot", () => {
@@ -51,35 +52,36 @@ describe("no-op transactions in a snapshot", () => {
 describe("binary log file with a snapshot's last transaction", () => {
   /** Builds files numbered from 7, given the previous GTIDs of each. */
   const logs = (...before: readonly string[]) => ({
-    first: 7,
-    purged: own(before[0]),
-    before: (number: number) => Promise.resolve(before[number - 7]).then((gtids) => gtids && own(gtids)),
+    firstFileNumber: 7,
+    purgedGtids: own(before[0]),
+    readPreviousGtids: (number: number) =>
+      Promise.resolve(before[number - 7]).then((gtids) => gtids && own(gtids)),
   });
   const many = Array.from({ length: 1_000 }, (_, each) => `1-${10 * (each + 1)}`);
 
   test.each([
-    { what: "is found when it is the only file", held: "1-3:5", all: logs("1-2"), before: "own:1-2" },
+    { description: "is found when it is the only file", held: "1-3:5", all: logs("1-2"), before: "own:1-2" },
     {
-      what: "is found between other files",
+      description: "is found between other files",
       held: "1-4:6-15",
       all: logs("1-10", "1-14", "1-20", "1-30"),
       before: "own:1-14",
     },
     {
-      what: "is found when it is the newest file",
+      description: "is found when it is the newest file",
       held: "1-35",
       all: logs("1-10", "1-20", "1-30"),
       before: "own:1-30",
     },
-    { what: "is found among 1,000 files", held: "1-7777", all: logs(...many), before: "own:1-7770" },
+    { description: "is found among 1,000 files", held: "1-7777", all: logs(...many), before: "own:1-7770" },
     {
-      what: "is found on a restored server, whose files omit the restored GTIDs",
+      description: "is found on a restored server, whose files omit the restored GTIDs",
       held: "1-25",
-      all: { ...logs("11", "11-20", "11-25"), purged: own("1-11") },
+      all: { ...logs("11", "11-20", "11-25"), purgedGtids: own("1-11") },
       before: "own:1-20",
     },
     {
-      what: "is not needed right after a clone",
+      description: "is not needed right after a clone",
       held: "1-9",
       all: logs("1-9"),
       before: "own:1-9",
@@ -89,7 +91,7 @@ describe("binary log file with a snapshot's last transaction", () => {
   });
 
   test("throws when the file has been purged", async () => {
-    const gone = findGtidsBeforeLastBinlog(logs("1-20"), own("1-3:5"));
-    await expect(gone).rejects.toThrow(`does not record the GTIDs ${SERVER}:4:6-20. Take another backup`);
+    const search = findGtidsBeforeLastBinlog(logs("1-20"), own("1-3:5"));
+    await expect(search).rejects.toThrow(`does not record the GTIDs ${SERVER}:4:6-20. Take another backup`);
   });
 });

@@ -30,11 +30,11 @@ import { BinlogStream, withBinlogFileIndex, type BinlogFileIndex, type BinlogSou
  */
 export async function addNoOpTransactionGtids(
   endpoint: BinlogSourceEndpoint,
-  held: GtidSet,
+  recorded: GtidSet,
 ): Promise<GtidSet> {
-  const before = await withBinlogFileIndex(endpoint, (logs) => findGtidsBeforeLastBinlog(logs, held));
-  const known = unionGtidSets(held, before);
-  const ends = selectLastGtidPerSource(subtractGtidSet(held, before));
+  const before = await withBinlogFileIndex(endpoint, (logs) => findGtidsBeforeLastBinlog(logs, recorded));
+  const known = unionGtidSets(recorded, before);
+  const ends = selectLastGtidPerSource(subtractGtidSet(recorded, before));
   if (ends.size === 0) return known;
   const dump = await BinlogStream.begin(endpoint, subtractGtidSet(known, ends));
   try {
@@ -48,26 +48,29 @@ export async function addNoOpTransactionGtids(
  * Returns the GTIDs logged before the file that contains the last transaction of `held`, and those of `held`
  * that no file contains. The server would end a stream that asked for one of these.
  */
-export async function findGtidsBeforeLastBinlog(logs: BinlogFileIndex, held: GtidSet): Promise<GtidSet> {
-  const { first, purged } = logs;
-  if (containsGtidSet(purged, held)) {
-    if (containsGtidSet(held, purged)) return purged;
-    const rest = formatGtidSet(subtractGtidSet(purged, held));
+export async function findGtidsBeforeLastBinlog(logs: BinlogFileIndex, recorded: GtidSet): Promise<GtidSet> {
+  const { firstFileNumber, purgedGtids } = logs;
+  if (containsGtidSet(purgedGtids, recorded)) {
+    if (containsGtidSet(recorded, purgedGtids)) return purgedGtids;
+    const rest = formatGtidSet(subtractGtidSet(purgedGtids, recorded));
     throw new Error(
       `the binary logs from the time of the snapshot have been purged, and the snapshot does not record the GTIDs ${rest}. Take another backup`,
     );
   }
-  const logged = subtractGtidSet(held, purged);
+  const logged = subtractGtidSet(recorded, purgedGtids);
   // An exponential search works because the previous GTIDs grow from one file to the next.
-  let found = { number: first, before: (await logs.before(first)) ?? EMPTY_GTID_SET };
+  let found = {
+    number: firstFileNumber,
+    before: (await logs.readPreviousGtids(firstFileNumber)) ?? EMPTY_GTID_SET,
+  };
   for (let step = 1; step >= 1;) {
     const number = found.number + step;
-    const before = await logs.before(number);
-    const isThere = before !== undefined && !containsGtidSet(before, logged);
-    if (isThere) found = { number, before };
-    step = isThere ? 2 * step : Math.floor(step / 2);
+    const before = await logs.readPreviousGtids(number);
+    const isEarlierFile = before !== undefined && !containsGtidSet(before, logged);
+    if (isEarlierFile) found = { number, before };
+    step = isEarlierFile ? 2 * step : Math.floor(step / 2);
   }
-  return unionGtidSets(found.before, subtractGtidSet(held, logged));
+  return unionGtidSets(found.before, subtractGtidSet(recorded, logged));
 }
 
 /** Returns the highest GTID of each source. One of them is the set's last transaction in log order. */
@@ -82,11 +85,11 @@ const STALL_TIMEOUT_MS = 60_000;
 /** Yields the bytes of transactions, without format description events. */
 export async function* streamTransactionBytes(dump: BinlogStream): AsyncGenerator<Buffer> {
   for (let since = performance.now(); ;) {
-    const sent = await dump.read(READ_POLL_MS);
-    for (const one of sent)
+    const chunks = await dump.read(READ_POLL_MS);
+    for (const one of chunks)
       if (one.type !== BINLOG_EVENT.formatDescription) yield one.type === undefined ? one.bytes : one.event;
     const now = performance.now();
-    if (sent.length > 0) since = now;
+    if (chunks.length > 0) since = now;
     if (now - since > STALL_TIMEOUT_MS)
       throw new Error(
         `timed out after ${STALL_TIMEOUT_MS / 1_000} s waiting for the server to send executed transactions from its binary log`,

@@ -34,7 +34,7 @@ const NET_WRITE_TIMEOUT_SECONDS = 3_600;
 export const BINLOG_READER_SERVER_ID = 4_294_967_295;
 
 export type BinlogSourceEndpoint = Pick<ArchiverConfig, "source" | "account" | "tls"> & {
-  readonly connectMs?: number;
+  readonly connectTimeoutMs?: number;
 };
 
 /** A server's GTID sets at one point in time. */
@@ -45,7 +45,7 @@ export interface ServerGtidSnapshot {
   /**
    * The server's time, such as 2026-11-21T02:30:00.123456Z. Every commit acknowledged earlier is in `gtids`.
    */
-  readonly at: string;
+  readonly serverTime: string;
   readonly gtids: GtidSet;
   /** The part of `gtids` that is no longer in the binary logs. */
   readonly purged: GtidSet;
@@ -64,8 +64,8 @@ export interface BinlogSourceConnection {
 
 /** @throws Error if the server is unreachable or is not the primary */
 export async function readPrimaryGtidSnapshot(endpoint: BinlogSourceEndpoint): Promise<ServerGtidSnapshot> {
-  const { isClosed, ...committed } = await readServerGtidSnapshot(endpoint);
-  if (isClosed && endpoint.source.isClosed !== true)
+  const { isReadOnly, ...committed } = await readServerGtidSnapshot(endpoint);
+  if (isReadOnly && endpoint.source.isClosed !== true)
     throw new Error(`the server at ${endpoint.source.host} is read-only, so it is not the primary`);
   return committed;
 }
@@ -76,22 +76,24 @@ export async function readPrimaryGtidSnapshot(endpoint: BinlogSourceEndpoint): P
  */
 export async function readServerGtidSnapshot(
   endpoint: BinlogSourceEndpoint,
-): Promise<ServerGtidSnapshot & { readonly isClosed: boolean }> {
-  const { queryRow: ask, socket } = await connectToBinlogSource(endpoint);
+): Promise<ServerGtidSnapshot & { readonly isReadOnly: boolean }> {
+  const { queryRow, socket } = await connectToBinlogSource(endpoint);
   try {
-    const { uuid, version, at } = await ask(
+    const { uuid, version, at } = await queryRow(
       "SELECT @@server_uuid uuid, VERSION() version, DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at",
     );
     // The order matters. The time is read first, so every commit acknowledged before it is in the GTID set.
     // super_read_only is read last, because a deposed primary becomes read-only before it commits its
     // unacknowledged transactions: if the server is still writable, the set contains none of them.
-    const { gtids, purged } = await ask("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
-    const { closed } = await ask("SELECT @@GLOBAL.super_read_only closed");
+    const { gtids, purged } = await queryRow(
+      "SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged",
+    );
+    const { closed } = await queryRow("SELECT @@GLOBAL.super_read_only closed");
     return {
-      isClosed: Number(closed) !== 0,
+      isReadOnly: Number(closed) !== 0,
       uuid: String(uuid),
       version: extractPatchVersion(String(version)) ?? String(version),
-      at: String(at),
+      serverTime: String(at),
       gtids: parseGtidSet(String(gtids)),
       purged: parseGtidSet(String(purged)),
     };
@@ -103,11 +105,11 @@ export async function readServerGtidSnapshot(
 /** A server's binary log files, addressed by number. */
 export interface BinlogFileIndex {
   /** The number of the oldest file. */
-  readonly first: number;
+  readonly firstFileNumber: number;
   /** `gtid_purged`. The GTIDs of restored or loaded data are in it, but in the previous GTIDs of no file. */
-  readonly purged: GtidSet;
+  readonly purgedGtids: GtidSet;
   /** Returns the GTIDs logged before a file, or undefined if the file does not exist. */
-  before(number: number): Promise<GtidSet | undefined>;
+  readPreviousGtids(number: number): Promise<GtidSet | undefined>;
 }
 
 /** Gives `work` access to the headers of the server's binary log files. */
@@ -115,23 +117,27 @@ export async function withBinlogFileIndex<T>(
   endpoint: BinlogSourceEndpoint,
   work: (logs: BinlogFileIndex) => Promise<T>,
 ): Promise<T> {
-  const { queryRow: ask, socket } = await connectToBinlogSource(endpoint);
+  const { queryRow, socket } = await connectToBinlogSource(endpoint);
   try {
-    const { Log_name: name } = await ask("SHOW BINLOG EVENTS LIMIT 1");
+    const { Log_name: name } = await queryRow("SHOW BINLOG EVENTS LIMIT 1");
     const [, base = "", digits = ""] = /^(.+)\.(\d+)$/.exec(String(name)) ?? [];
-    const before = async (number: number): Promise<GtidSet | undefined> => {
+    const readPreviousGtids = async (number: number): Promise<GtidSet | undefined> => {
       const file = `${base}.${String(number).padStart(digits.length, "0")}`;
       try {
         // PREVIOUS_GTIDS is the second event of every file.
-        const { Info: gtids } = await ask(`SHOW BINLOG EVENTS IN '${file}' LIMIT 1, 1`);
+        const { Info: gtids } = await queryRow(`SHOW BINLOG EVENTS IN '${file}' LIMIT 1, 1`);
         return parseGtidSet(String(gtids));
       } catch (error) {
         if (getWrappedMysqlErrno(error) === ERRNO_LOG_NOT_FOUND) return undefined;
         throw error;
       }
     };
-    const { purged } = await ask("SELECT @@GLOBAL.gtid_purged purged");
-    return await work({ first: Number(digits), purged: parseGtidSet(String(purged)), before });
+    const { purged } = await queryRow("SELECT @@GLOBAL.gtid_purged purged");
+    return await work({
+      firstFileNumber: Number(digits),
+      purgedGtids: parseGtidSet(String(purged)),
+      readPreviousGtids,
+    });
   } finally {
     socket.destroy();
   }
@@ -164,11 +170,11 @@ export async function connectToBinlogSource(endpoint: BinlogSourceEndpoint): Pro
 }
 
 async function connectTo(endpoint: BinlogSourceEndpoint, host: string): Promise<BinlogSourceConnection> {
-  const { source, account, tls, connectMs = CONNECT_TIMEOUT_MS } = endpoint;
+  const { source, account, tls, connectTimeoutMs = CONNECT_TIMEOUT_MS } = endpoint;
   const { username: user, password } = await readReplicationCredentials(account);
   const ssl = { ca: await readFile(join(tls, "ca.crt")), verifyIdentity: source.isNamed === true };
   try {
-    const options = { host, port: source.port, user, password, ssl, connectTimeout: connectMs };
+    const options = { host, port: source.port, user, password, ssl, connectTimeout: connectTimeoutMs };
     const connection = await createConnection(options);
     connection.on("error", () => undefined); // The caller receives the same error.
     const read = async (sql: string): Promise<readonly Row[]> => {
@@ -206,12 +212,14 @@ export const getConnectionSocket = (connection: Connection): Duplex =>
  */
 export class BinlogStream {
   private readonly chunks: AsyncIterator<Buffer>;
-  private next: { readonly chunk: Promise<IteratorResult<Buffer>>; readonly since: number } | undefined;
+  private pendingRead:
+    | { readonly chunk: Promise<IteratorResult<Buffer>>; readonly startedAtMs: number }
+    | undefined;
 
   private constructor(
     private readonly socket: Duplex,
     /** The server's UUID. */
-    readonly uuid: string,
+    readonly serverUuid: string,
     private readonly reader: BinlogEventReader,
   ) {
     this.chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
@@ -227,13 +235,13 @@ export class BinlogStream {
 
   /** Takes ownership of the connection. `identity` is an SQL expression that identifies the server. */
   static async fromConnection(
-    { queryRow: ask, socket }: Pick<BinlogSourceConnection, "queryRow" | "socket">,
+    { queryRow, socket }: Pick<BinlogSourceConnection, "queryRow" | "socket">,
     command: Buffer,
-    { identity = "@@server_uuid", aboutFiles = false } = {},
+    { identity = "@@server_uuid", aboutFiles: includeControlEvents = false } = {},
   ): Promise<BinlogStream> {
     try {
-      const { uuid } = await ask(`SELECT ${identity} uuid`);
-      await ask(
+      const { uuid } = await queryRow(`SELECT ${identity} uuid`);
+      await queryRow(
         `SET @source_binlog_checksum = 'CRC32', @source_heartbeat_period = ${HEARTBEAT_MS * 1e6}, @replica_uuid = '${randomUUID()}', SESSION net_write_timeout = ${NET_WRITE_TIMEOUT_SECONDS}`,
       );
       socket.pause();
@@ -241,7 +249,7 @@ export class BinlogStream {
       const head = Buffer.alloc(4);
       head.writeUIntLE(command.length, 0, 3);
       socket.write(Buffer.concat([head, command]));
-      return new BinlogStream(socket, String(uuid), new BinlogEventReader({ aboutFiles }));
+      return new BinlogStream(socket, String(uuid), new BinlogEventReader({ includeControlEvents }));
     } catch (error) {
       socket.destroy();
       throw error;
@@ -252,24 +260,24 @@ export class BinlogStream {
    * Returns the next chunks, or an empty list if none arrives within `withinMs`.
    * @throws BinlogStreamError if the server sends an error, or Error if the connection is lost
    */
-  async read(withinMs: number): Promise<readonly BinlogEventChunk[]> {
-    this.next ??= { chunk: this.chunks.next(), since: performance.now() };
-    const { chunk, since } = this.next;
-    const got = await raceTimeout(withinMs, chunk);
-    if (got === undefined) {
-      if (performance.now() - since > READ_TIMEOUT_MS)
+  async read(timeoutMs: number): Promise<readonly BinlogEventChunk[]> {
+    this.pendingRead ??= { chunk: this.chunks.next(), startedAtMs: performance.now() };
+    const { chunk, startedAtMs } = this.pendingRead;
+    const result = await raceTimeout(timeoutMs, chunk);
+    if (result === undefined) {
+      if (performance.now() - startedAtMs > READ_TIMEOUT_MS)
         throw new Error(
           `the primary has sent no binary log events or heartbeats for ${READ_TIMEOUT_MS / 1_000} s`,
         );
       return [];
     }
-    this.next = undefined;
-    if (got.done === true) throw new Error("the primary has closed the connection");
-    return this.reader.read(got.value);
+    this.pendingRead = undefined;
+    if (result.done === true) throw new Error("the primary has closed the connection");
+    return this.reader.read(result.value);
   }
 
   close(): void {
-    this.next?.chunk.catch(() => undefined);
+    this.pendingRead?.chunk.catch(() => undefined);
     this.socket.destroy();
   }
 }

@@ -14,11 +14,11 @@ import type { BinlogEventChunk } from "./events";
 export interface SpooledTransaction {
   readonly gtid: string;
   /** The file offset just after the transaction. */
-  readonly end: number;
+  readonly endOffset: number;
   /** The commit time in microseconds since the Unix epoch. */
-  readonly committed: number;
+  readonly committedMicros: number;
   /** The format description event. Transactions share one object until the format changes. */
-  readonly description: Buffer;
+  readonly formatDescription: Buffer;
 }
 
 /**
@@ -29,9 +29,9 @@ export function selectSegmentTransactions(
   transactions: readonly SpooledTransaction[],
   committed: GtidSet,
 ): readonly SpooledTransaction[] {
-  const format = transactions[0]?.description;
+  const format = transactions[0]?.formatDescription;
   const end = transactions.findIndex(
-    ({ gtid, description }) => description !== format || !hasGtid(committed, gtid),
+    ({ gtid, formatDescription }) => formatDescription !== format || !hasGtid(committed, gtid),
   );
   return end < 0 ? transactions : transactions.slice(0, end);
 }
@@ -76,13 +76,13 @@ export class TransactionSpool {
   /** The complete transactions, in log order. */
   transactions: SpooledTransaction[] = [];
   /** The format description that applies to the next transaction. */
-  description: Buffer | undefined;
+  formatDescription: Buffer | undefined;
   /** The size of the file, including an incomplete last transaction. */
   bytes = 0;
-  private incomplete: SpooledTransaction | undefined;
-  private readonly cipherFrom = createEphemeralCipher();
+  private partialTransaction: SpooledTransaction | undefined;
+  private readonly createCipherAt = createEphemeralCipher();
   /** The number of bytes removed from the start of the file so far. */
-  private dropped = 0;
+  private droppedBytes = 0;
 
   private constructor(
     private readonly path: string,
@@ -96,19 +96,19 @@ export class TransactionSpool {
 
   /** The size of the complete transactions. */
   get completeBytes(): number {
-    return this.transactions.at(-1)?.end ?? 0;
+    return this.transactions.at(-1)?.endOffset ?? 0;
   }
 
   /** @throws Error if the disk is full or the events are out of sequence */
-  async append(sent: readonly BinlogEventChunk[]): Promise<void> {
-    const cipher = this.cipherFrom(this.dropped + this.bytes);
-    const data = sent.flatMap((one) => this.take(one) ?? []).map((bytes) => cipher.update(bytes));
+  async append(received: readonly BinlogEventChunk[]): Promise<void> {
+    const cipher = this.createCipherAt(this.droppedBytes + this.bytes);
+    const data = received.flatMap((one) => this.acceptChunk(one) ?? []).map((bytes) => cipher.update(bytes));
     if (data.length === 0) return;
     try {
       await writeAllBuffers(this.file, data);
     } catch (error) {
-      const needed = this.incomplete
-        ? `a transaction of ${this.incomplete.end} bytes`
+      const needed = this.partialTransaction
+        ? `a transaction of ${this.partialTransaction.endOffset} bytes`
         : `${this.bytes} bytes`;
       throw new Error(`cannot buffer ${needed} in ${this.path}: give the archiver more scratch space`, {
         cause: error,
@@ -117,54 +117,61 @@ export class TransactionSpool {
   }
 
   /** @returns the bytes that belong to a transaction */
-  private take(sent: BinlogEventChunk): Buffer | undefined {
-    if (sent.type === BINLOG_EVENT.formatDescription) {
-      if (!this.description || !isSameBinlogFormat(this.description, sent.event))
-        this.description = sent.event;
+  private acceptChunk(received: BinlogEventChunk): Buffer | undefined {
+    if (received.type === BINLOG_EVENT.formatDescription) {
+      if (!this.formatDescription || !isSameBinlogFormat(this.formatDescription, received.event))
+        this.formatDescription = received.event;
       return undefined;
     }
-    const bytes = sent.type === undefined ? sent.bytes : sent.event;
-    if (sent.type !== undefined) this.begin(sent.type, sent.event);
-    const { incomplete: coming } = this;
+    const bytes = received.type === undefined ? received.bytes : received.event;
+    if (received.type !== undefined) this.beginTransaction(received.type, received.event);
+    const { partialTransaction } = this;
     this.bytes += bytes.length;
-    if (coming === undefined || this.bytes > coming.end)
+    if (partialTransaction === undefined || this.bytes > partialTransaction.endOffset)
       throw new Error("the primary sent binary log events outside a transaction");
-    if (this.bytes === coming.end) {
-      this.transactions.push(coming);
-      this.incomplete = undefined;
+    if (this.bytes === partialTransaction.endOffset) {
+      this.transactions.push(partialTransaction);
+      this.partialTransaction = undefined;
     }
     return bytes;
   }
 
-  private begin(type: number, event: Buffer): void {
-    const { description } = this;
-    if (type === BINLOG_EVENT.anonymous || description === undefined || this.incomplete !== undefined)
+  private beginTransaction(type: number, event: Buffer): void {
+    const { formatDescription } = this;
+    if (
+      type === BINLOG_EVENT.anonymous ||
+      formatDescription === undefined ||
+      this.partialTransaction !== undefined
+    )
       throw new Error("the primary sent a transaction that has no GTID or starts inside another transaction");
-    const { gtid, bytes, committed } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
-    this.incomplete = { gtid, committed, description, end: this.bytes + bytes };
+    const { gtid, bytes, committedMicros } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
+    this.partialTransaction = { gtid, committedMicros, formatDescription, endOffset: this.bytes + bytes };
   }
 
   /** Reads the file up to the offset `end`. */
   async *read(end: number): AsyncGenerator<Buffer> {
     if (end === 0) return;
-    const cipher = this.cipherFrom(this.dropped);
+    const cipher = this.createCipherAt(this.droppedBytes);
     for await (const chunk of createReadStream(this.path, { end: end - 1 }))
       yield cipher.update(chunk as Buffer);
   }
 
   /** Removes the first `count` transactions after they have been stored, and frees their disk space. */
   async drop(count: number): Promise<void> {
-    const cut = this.transactions[count - 1]?.end;
+    const cut = this.transactions[count - 1]?.endOffset;
     if (cut === undefined) return;
     const file = await this.copyTail(cut);
     await this.file.close();
     await rename(getTailPath(this.path), this.path);
-    const moved = (one: SpooledTransaction): SpooledTransaction => ({ ...one, end: one.end - cut });
+    const moved = (one: SpooledTransaction): SpooledTransaction => ({
+      ...one,
+      endOffset: one.endOffset - cut,
+    });
     this.file = file;
     this.bytes -= cut;
-    this.dropped += cut;
+    this.droppedBytes += cut;
     this.transactions = this.transactions.slice(count).map(moved);
-    this.incomplete = this.incomplete && moved(this.incomplete);
+    this.partialTransaction = this.partialTransaction && moved(this.partialTransaction);
   }
 
   /**

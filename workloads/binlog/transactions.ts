@@ -13,7 +13,7 @@ import type { EpochMicroseconds } from "./timestamp";
 export interface BinlogTransactionExtent extends ArchivedCommit {
   /** The transaction's first byte. `end` is the byte after its last. */
   readonly offset: number;
-  readonly end: number;
+  readonly endOffset: number;
 }
 
 /** @throws Error if the stream is not a binary log */
@@ -31,9 +31,9 @@ export async function* readBinlogTransactions(
       const { type, length } = parseBinlogEventHeader(header);
       const body = GTID_EVENT_TYPES.has(type) ? await bytes.take(length - EVENT_HEADER_BYTES) : undefined;
       const head = body && parseTransactionHeader(type, body);
-      const end = offset + (head?.bytes ?? length);
-      if (head) yield { gtid: head.gtid, committed: head.committed, offset, end };
-      await bytes.skipTo(end);
+      const endOffset = offset + (head?.bytes ?? length);
+      if (head) yield { gtid: head.gtid, committedMicros: head.committedMicros, offset, endOffset };
+      await bytes.skipTo(endOffset);
     }
   } finally {
     await bytes.close();
@@ -46,31 +46,32 @@ const MERGE_BATCH_SIZE = 1_000;
 /** Collects the transactions before the first one for which `isBeyond` returns true. */
 export async function scanBinlogSegment(
   source: AsyncIterable<Buffer>,
-  isBeyond: (transaction: ArchivedCommit) => boolean,
+  isPastTarget: (transaction: ArchivedCommit) => boolean,
 ): Promise<SegmentScanResult> {
   let gtids: GtidSet = EMPTY_GTID_SET;
   const names: string[] = [];
   const fold = (): GtidSet => (gtids = unionGtidSets(gtids, parseGtidSet(names.splice(0).join(","))));
   let last: BinlogTransactionExtent | undefined;
   for await (const transaction of readBinlogTransactions(source)) {
-    const own = last && { lastCommit: last.committed };
-    if (isBeyond(transaction)) return { gtids: fold(), end: transaction.offset, ...own };
+    const lastCommitField = last && { lastCommit: last.committedMicros };
+    if (isPastTarget(transaction))
+      return { gtids: fold(), stopOffset: transaction.offset, ...lastCommitField };
     if (names.push(transaction.gtid) >= MERGE_BATCH_SIZE) fold();
     last = transaction;
   }
-  return { gtids: fold(), ...(last && { lastCommit: last.committed }) };
+  return { gtids: fold(), ...(last && { lastCommit: last.committedMicros }) };
 }
 
 export interface ArchivedCommit {
   readonly gtid: string;
-  readonly committed: EpochMicroseconds;
+  readonly committedMicros: EpochMicroseconds;
 }
 
 /** The part of a segment before the point at which a scan stopped. */
 export interface SegmentScanResult {
   readonly gtids: GtidSet;
   /** The offset in the uncompressed data at which the scan stopped. Absent if it read the whole segment. */
-  readonly end?: number;
+  readonly stopOffset?: number;
   /** The commit time of the last transaction, if there is one. */
   readonly lastCommit?: EpochMicroseconds;
 }

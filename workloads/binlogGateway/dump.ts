@@ -52,13 +52,13 @@ export async function copyDump(
 ): Promise<void> {
   const scanner = new DumpScanner();
   for await (const chunk of dump) {
-    const { bytes, starts } = scanner.scan(chunk);
+    const { bytes, transactionStarts } = scanner.scan(chunk);
     let sent = 0;
-    for (const { offset, gtid } of starts) {
-      if (commits === undefined || hasGtid(commits.known, gtid)) continue;
+    for (const { offset, gtid } of transactionStarts) {
+      if (commits === undefined || hasGtid(commits.committedGtids, gtid)) continue;
       if (offset > sent) await write(bytes.subarray(sent, offset));
       sent = offset;
-      await waitUntilCommitted(commits, gtid, { signal, beat: () => Promise.resolve() });
+      await waitUntilCommitted(commits, gtid, { signal, sendHeartbeat: () => Promise.resolve() });
     }
     if (bytes.length > sent) await write(bytes.subarray(sent));
   }

@@ -27,10 +27,10 @@ async function copy(dump: Buffer, chunkBytes: number, ranges: string[]) {
     while (bytesRead < dump.length) yield dump.subarray(bytesRead, (bytesRead += chunkBytes));
   }
   const commits = {
-    known: parseGtidSet(""),
+    committedGtids: parseGtidSet(""),
     async refresh() {
       if (ranges.length === 0) throw new Error("deposed");
-      commits.known = parseGtidSet(`${UUID}:${ranges.shift()}`);
+      commits.committedGtids = parseGtidSet(`${UUID}:${ranges.shift()}`);
     },
   };
   const written: Buffer[] = [];

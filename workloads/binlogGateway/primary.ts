@@ -12,7 +12,7 @@ export const PRIMARY_CONNECT_TIMEOUT_MS = 5_000;
 
 export const getControlEndpoint = ({ control }: BinlogGatewayConfig): BinlogSourceEndpoint => ({
   ...control,
-  connectMs: PRIMARY_CONNECT_TIMEOUT_MS,
+  connectTimeoutMs: PRIMARY_CONNECT_TIMEOUT_MS,
 });
 
 export interface HostRestrictions {
@@ -37,7 +37,7 @@ export class PrimaryWaiter {
     const deadline = performance.now() + PRIMARY_WAIT_MS;
     for (;;) {
       try {
-        return await (this.attempt ??= this.read().finally(() => (this.attempt = undefined)));
+        return await (this.attempt ??= this.readRestrictions().finally(() => (this.attempt = undefined)));
       } catch (error) {
         const problem = getErrorMessage(error);
         if (problem !== this.lastProblem) this.log(`waiting for a primary: ${problem}`);
@@ -48,7 +48,7 @@ export class PrimaryWaiter {
     }
   }
 
-  private async read(): Promise<HostRestrictions> {
+  private async readRestrictions(): Promise<HostRestrictions> {
     const control = await connectToBinlogSource(getControlEndpoint(this.config));
     try {
       const { own, closed } = await control.queryRow("SELECT USER() own, @@global.super_read_only closed");

@@ -18,20 +18,20 @@ const INSPECTED_BYTES = EVENT_BODY_OFFSET + GTID_EVENT_PREFIX_BYTES;
 export interface ScannedDumpChunk {
   readonly bytes: Buffer;
   /** The offsets in `bytes` of the packets that start a transaction. */
-  readonly starts: readonly { readonly offset: number; readonly gtid: string }[];
+  readonly transactionStarts: readonly { readonly offset: number; readonly gtid: string }[];
 }
 
 export class DumpScanner {
   /** The beginning of a packet that is still too short to be inspected. Nothing else is retained. */
-  private undecided: Buffer = Buffer.alloc(0);
+  private partialPacket: Buffer = Buffer.alloc(0);
   private bytesLeftInPacket = 0;
   /** Whether the next packet continues an event of 16 MiB or more, and so begins with arbitrary data. */
   private isContinued = false;
 
   /** @throws Error if a transaction has no valid GTID */
   scan(chunk: Buffer): ScannedDumpChunk {
-    const bytes = this.undecided.length === 0 ? chunk : Buffer.concat([this.undecided, chunk]);
-    const starts = [];
+    const bytes = this.partialPacket.length === 0 ? chunk : Buffer.concat([this.partialPacket, chunk]);
+    const transactionStarts = [];
     let offset = this.bytesLeftInPacket;
     while (offset + PACKET_HEADER_BYTES <= bytes.length) {
       const length = bytes.readUIntLE(offset, 3);
@@ -39,13 +39,13 @@ export class DumpScanner {
       const inspectedEnd = payloadAt + Math.min(length, INSPECTED_BYTES);
       if (inspectedEnd > bytes.length) break;
       const gtid = this.isContinued ? undefined : readGtid(bytes.subarray(payloadAt, inspectedEnd));
-      if (gtid !== undefined) starts.push({ offset, gtid });
+      if (gtid !== undefined) transactionStarts.push({ offset, gtid });
       this.isContinued = length === MAX_PACKET_BYTES;
       offset = payloadAt + length;
     }
     this.bytesLeftInPacket = Math.max(0, offset - bytes.length);
-    this.undecided = bytes.subarray(offset);
-    return { bytes: bytes.subarray(0, offset), starts };
+    this.partialPacket = bytes.subarray(offset);
+    return { bytes: bytes.subarray(0, offset), transactionStarts };
   }
 }
 

@@ -28,7 +28,7 @@ export const CLONE_PROGRESS_QUERY = `SELECT SUM(estimate) estimate, SUM(data) da
   FROM performance_schema.clone_progress`;
 
 export interface RemoteCloneRequest {
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
   readonly config: Pick<BackupJobConfig, "source" | "tls" | "scratch" | "bytesPerSecond">;
   readonly account: ReplicationCredentials;
   readonly donor: CloneDonor;
@@ -40,9 +40,9 @@ export interface RemoteCloneRequest {
  * stalls
  */
 export async function cloneIntoDirectory(target: string, input: RemoteCloneRequest): Promise<void> {
-  const { program, config, donor, progress } = input;
+  const { mysqld, config, donor, progress } = input;
   try {
-    await retryInterruptedClone({ donor, progress, signal: program.signal }, (interrupted) =>
+    await retryInterruptedClone({ donor, progress, signal: mysqld.signal }, (interrupted) =>
       cloneOnce(target, input, interrupted),
     );
   } catch (error) {
@@ -56,16 +56,16 @@ async function cloneOnce(
   input: RemoteCloneRequest,
   interrupted: Promise<never>,
 ): Promise<void> {
-  const { program, config, donor } = input;
+  const { mysqld, config, donor } = input;
   const recipientDatadir = join(config.scratch, "recipient");
-  const options = { ...donor.options, ...donor.compared, ...NON_DURABLE_MYSQLD_OPTIONS };
+  const options = { ...donor.options, ...donor.matchingOptions, ...NON_DURABLE_MYSQLD_OPTIONS };
   const plugins = [...new Set([...donor.plugins, "mysql_clone.so"])].join(";");
   let server: JobMysqld | undefined;
   try {
     // An earlier attempt may have left these.
     for (const folder of [recipientDatadir, target]) await rm(folder, { recursive: true, force: true });
-    await JobMysqld.initialise(program, recipientDatadir, options);
-    server = await JobMysqld.start(program, recipientDatadir, { ...options, plugin_load_add: plugins });
+    await JobMysqld.initialise(mysqld, recipientDatadir, options);
+    server = await JobMysqld.start(mysqld, recipientDatadir, { ...options, plugin_load_add: plugins });
     for (const [name, value] of Object.entries(buildCloneSettings(config)))
       await server.query(`SET GLOBAL ${name}=${typeof value === "number" ? value : escape(value)}`);
     const ended = new AbortController();
@@ -74,12 +74,12 @@ async function cloneOnce(
     try {
       await Promise.race([
         copying,
-        donor.gone,
+        donor.whenUnavailable,
         interrupted,
         watchProgress(server, input.progress, ended.signal),
       ]);
       // The copy is encrypted with the recipient's keys, not the donor's.
-      if (program.encryption)
+      if (mysqld.encryption)
         await copyFile(join(recipientDatadir, SEALED_KEYRING_FILE), join(target, SEALED_KEYRING_FILE));
     } finally {
       ended.abort();
@@ -122,7 +122,7 @@ async function watchProgress(
   for (;;) {
     await sleep(PROGRESS_POLL_MS, undefined, { signal });
     const [row] = await server.query(CLONE_PROGRESS_QUERY);
-    progress.at(Number(row?.["data"] ?? 0), Number(row?.["estimate"] ?? 0));
+    progress.setBytes(Number(row?.["data"] ?? 0), Number(row?.["estimate"] ?? 0));
     const now = JSON.stringify(row);
     if (now !== last) [last, movedAt] = [now, performance.now()];
     if (performance.now() - movedAt > STALL_MS)

@@ -31,13 +31,13 @@ export async function retryInterruptedClone(
       throw new Error(
         `the clone was interrupted ${interruptions} times by repairs or failovers. Try again when the cluster is healthy`,
       );
-    progress.phase("copying");
-    progress.part?.(
+    progress.startPhase("copying");
+    progress.describeStep?.(
       outcome === "busy"
         ? "(waiting for another clone of this instance)"
         : "(interrupted by a repair or a failover)",
     );
-    await Promise.race([donor.gone, sleep(PAUSE_MS, undefined, { signal })]);
+    await Promise.race([donor.whenUnavailable, sleep(PAUSE_MS, undefined, { signal })]);
   }
 }
 
@@ -50,14 +50,14 @@ async function tryClone(
   clone: (interrupted: Promise<never>) => Promise<void>,
 ): Promise<"cloned" | "busy" | "interrupted"> {
   const marker = await input.donor.connect();
-  const { gone, close } = watchLiveness(marker);
+  const { whenUnavailable, close } = watchLiveness(marker);
   try {
-    await Promise.race([gone, markWhenDonorIsFree(marker, input)]);
-    await clone(gone);
+    await Promise.race([whenUnavailable, markWhenDonorIsFree(marker, input)]);
+    await clone(whenUnavailable);
     return "cloned";
   } catch (error) {
     if (isDonorBusyError(error)) return "busy";
-    const isMarked = await Promise.race([gone, marker.query("DO 0")]).then(
+    const isMarked = await Promise.race([whenUnavailable, marker.query("DO 0")]).then(
       () => true,
       () => false,
     );
@@ -74,9 +74,9 @@ async function markWhenDonorIsFree(marker: Connection, { progress, signal }: Clo
     if (selectCloneSessionIds(processlist).length === 0) break;
     // The text changes every minute, so the Job does not count as stalled while it waits.
     const minutes = Math.floor((performance.now() - since) / 60_000);
-    progress.part?.(`(waiting for another clone of this instance, ${minutes} min so far)`);
+    progress.describeStep?.(`(waiting for another clone of this instance, ${minutes} min so far)`);
   }
-  progress.phase("copying");
+  progress.startPhase("copying");
   // The marker of a Job whose node is lost must not stay for hours.
   await marker.query("SET SESSION wait_timeout=300");
   await marker.query(MARK_JOB_CLONE_SQL);

@@ -23,17 +23,17 @@ const DATA_FORMAT_DEFAULTS: Readonly<Record<DataFormatOption, string>> = {
 };
 
 /** CLONE requires these options to match on both servers, although the data does not depend on them. */
-const COMPARED = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
+const MATCHING_OPTIONS = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
 
 export interface CloneDonor {
   readonly version: string;
   readonly options: JobMysqldOptions;
   /** Further options that the recipient must share with the donor. */
-  readonly compared: JobMysqldOptions;
+  readonly matchingOptions: JobMysqldOptions;
   /** The donor's plugin libraries, all of which CLONE requires on the recipient. */
   readonly plugins: readonly string[];
   /** Rejects as soon as the donor becomes unavailable. */
-  readonly gone: Promise<never>;
+  readonly whenUnavailable: Promise<never>;
   /** Opens another connection. */
   connect(): Promise<Connection>;
   close(): void;
@@ -59,7 +59,11 @@ export async function connectToCloneDonor(
     const connection = await connect();
     const watched = watchLiveness(connection);
     try {
-      return { ...(await Promise.race([readDonorSettings(connection), watched.gone])), ...watched, connect };
+      return {
+        ...(await Promise.race([readDonorSettings(connection), watched.whenUnavailable])),
+        ...watched,
+        connect,
+      };
     } catch (error) {
       watched.close();
       throw error;
@@ -70,22 +74,22 @@ export async function connectToCloneDonor(
   }
 }
 
-type DonorSettings = Pick<CloneDonor, "version" | "options" | "compared" | "plugins">;
+type DonorSettings = Pick<CloneDonor, "version" | "options" | "matchingOptions" | "plugins">;
 
 async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
   const names = Object.keys(DATA_FORMAT_DEFAULTS) as DataFormatOption[];
-  const columns = [...names, ...COMPARED].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
+  const columns = [...names, ...MATCHING_OPTIONS].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
   const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${columns}`);
   const [plugins] = await connection.query<RowDataPacket[]>(
     "SELECT DISTINCT plugin_library file FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library IS NOT NULL",
   );
-  const valueOf = (name: string): string => String(row?.[name]);
+  const getValue = (name: string): string => String(row?.[name]);
   const toOptions = (all: readonly string[]): JobMysqldOptions =>
-    Object.fromEntries(all.map((name) => [name, valueOf(name)]));
+    Object.fromEntries(all.map((name) => [name, getValue(name)]));
   return {
     version: extractPatchVersion(String(row?.["version"])) ?? String(row?.["version"]),
-    options: toOptions(names.filter((name) => valueOf(name) !== DATA_FORMAT_DEFAULTS[name])),
-    compared: toOptions(COMPARED),
+    options: toOptions(names.filter((name) => getValue(name) !== DATA_FORMAT_DEFAULTS[name])),
+    matchingOptions: toOptions(MATCHING_OPTIONS),
     plugins: plugins.map((plugin) => String(plugin["file"])),
   };
 }
@@ -94,11 +98,11 @@ async function readDonorSettings(connection: Connection): Promise<DonorSettings>
  * CLONE waits five minutes for a failed donor, and indefinitely after a network partition. A second
  * connection therefore pings the donor every two seconds.
  */
-export function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" | "close"> {
+export function watchLiveness(connection: Connection): Pick<CloneDonor, "whenUnavailable" | "close"> {
   const pinging = new AbortController();
   const { signal } = pinging;
-  const gone = new Promise<never>((_, reject) => {
-    const fail = (why: string): void => reject(new Error(`the donor became unavailable: ${why}`));
+  const whenUnavailable = new Promise<never>((_, reject) => {
+    const fail = (reason: string): void => reject(new Error(`the donor became unavailable: ${reason}`));
     connection.on("error", (error) => fail(getErrorMessage(error)));
     const ping = async (): Promise<void> => {
       while (!signal.aborted) {
@@ -117,9 +121,9 @@ export function watchLiveness(connection: Connection): Pick<CloneDonor, "gone" |
       if (!signal.aborted) fail(getErrorMessage(error));
     });
   });
-  gone.catch(() => undefined);
+  whenUnavailable.catch(() => undefined);
   return {
-    gone,
+    whenUnavailable,
     close() {
       pinging.abort();
       connection.destroy();

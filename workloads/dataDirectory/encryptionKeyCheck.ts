@@ -28,9 +28,9 @@ export async function assertDataKeyMatches(
     const userKey = await read(encryption);
     if (userKey !== undefined && (await isSealedWithKey(key, userKey))) return;
   }
-  const place =
+  const location =
     "file" in encryption ? encryption.file : `Secret ${encryption.secretName} (entry "${encryption.key}")`;
   throw new Error(
-    `the encryption key in ${place} cannot decrypt ${path}, which was encrypted with a different key. Add that key ${describeUserKey(encryption).formerPlace}`,
+    `the encryption key in ${location} cannot decrypt ${path}, which was encrypted with a different key. Add that key ${describeUserKey(encryption).formerPlace}`,
   );
 }

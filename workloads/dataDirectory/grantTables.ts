@@ -23,7 +23,7 @@ export const buildCreateUser = ({ user, password }: TemporaryAccount): string =>
 
 /** The Job knows none of the copy's passwords, so an init file creates its own administrator. */
 export async function startWithGrantTables({
-  program,
+  mysqld,
   datadir,
   options,
 }: CopiedDataDirectory): Promise<JobMysqld> {
@@ -33,7 +33,7 @@ export async function startWithGrantTables({
   try {
     const grant = `GRANT ALL ON *.* TO ${account.user}@localhost WITH GRANT OPTION`;
     await writeFile(file, `${buildCreateUser(account)};\n${grant};\n`);
-    return await JobMysqld.start({ ...program, account }, datadir, {
+    return await JobMysqld.start({ ...mysqld, account }, datadir, {
       ...options,
       ...NON_DURABLE_MYSQLD_OPTIONS,
       skip_replica_start: "ON",

@@ -32,7 +32,7 @@ const ENGINES_NOT_CLONED = new Set(["MyISAM", "CSV", "ARCHIVE"]);
 
 export interface DataDirectorySummary {
   readonly gtids: GtidText;
-  readonly tables: number;
+  readonly tableCount: number;
   /** The user accounts, as user@host. */
   readonly accounts: readonly string[];
 }
@@ -42,11 +42,11 @@ export interface DataDirectorySummary {
  * cleanly so that the data needs no recovery. The temporary server's own files are then removed.
  */
 export async function inspectDataDirectory(
-  program: JobMysqldConfig,
+  mysqld: JobMysqldConfig,
   datadir: string,
   options: JobMysqldOptions,
 ): Promise<DataDirectorySummary> {
-  const { server, ...opened } = await startMysqldOnCopy(program, datadir, options);
+  const { server, ...opened } = await startMysqldOnCopy(mysqld, datadir, options);
   try {
     await server.stop();
     await removeDatadirEntries(datadir, (name) => !isIncludedInBackup(name));
@@ -60,14 +60,14 @@ export async function inspectDataDirectory(
 
 /** Starts mysqld on a copy and inspects the data. The server keeps running unless this throws. */
 export async function startMysqldOnCopy(
-  program: JobMysqldConfig,
+  mysqld: JobMysqldConfig,
   datadir: string,
   options: JobMysqldOptions,
 ): Promise<DataDirectorySummary & { readonly server: JobMysqld }> {
   // CLONE's status files must stay for this start: mysqld uses them to create the folders that hold no InnoDB
   // files.
   await removeDatadirEntries(datadir, (name) => /^#ib_.*dblwr$/.test(name));
-  const server = await JobMysqld.start(program, datadir, {
+  const server = await JobMysqld.start(mysqld, datadir, {
     ...options,
     ...COPIED_DATA_MYSQLD_OPTIONS,
     performance_schema_max_file_instances: "0",
@@ -78,7 +78,7 @@ export async function startMysqldOnCopy(
     const tables = await server.query(TABLES);
     for (let index = 0; index < tables.length; index += TABLES_PER_STATEMENT) {
       if (index > 0 && index % TABLES_BETWEEN_PAUSES === 0) await sleep(DICTIONARY_EVICTION_PAUSE_MS);
-      program.progress?.part?.(`table ${index + 1} of ${tables.length}`);
+      mysqld.progress?.describeStep?.(`table ${index + 1} of ${tables.length}`);
       await server.query(
         tables
           .slice(index, index + TABLES_PER_STATEMENT)
@@ -88,7 +88,7 @@ export async function startMysqldOnCopy(
     }
     const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
     const gtids = formatGtidSet(parseGtidSet(String(row?.["gtids"])));
-    return { server, gtids, tables: tables.length, accounts: await listRestoredUserAccounts(server) };
+    return { server, gtids, tableCount: tables.length, accounts: await listRestoredUserAccounts(server) };
   } catch (error) {
     await server.kill();
     throw error;

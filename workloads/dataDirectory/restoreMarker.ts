@@ -14,7 +14,7 @@ export const getPartialDatadir = ({ datadir }: RestoreDestination): string => `$
 /** Returns the marker of a restore that an earlier attempt completed, if any. */
 export async function readRestoreMarker(target: RestoreDestination): Promise<RestoredDataMarker | undefined> {
   await finishInterrupted(target);
-  return readMarker(target.note);
+  return readMarker(target.markerPath);
 }
 
 /** Turns the partial directory into the data directory. It is safe to interrupt at any point. */
@@ -22,37 +22,37 @@ export async function commitRestoredDatadir(
   target: RestoreDestination,
   details: Omit<RestoredDataMarker, "format" | "restoredAt">,
 ): Promise<void> {
-  await prepareMarker(target.note, { format: 1, ...details, restoredAt: new Date().toISOString() });
+  await prepareMarker(target.markerPath, { format: 1, ...details, restoredAt: new Date().toISOString() });
   await rename(getPartialDatadir(target), target.datadir);
   await finishInterrupted(target);
 }
 
-const getTemporaryPath = (note: string): string => `${note}.tmp`;
+const getTemporaryPath = (markerPath: string): string => `${markerPath}.tmp`;
 
 /**
  * The agent trusts the directory once the marker exists, so the marker gets its final name after the
  * directory does.
  */
-async function prepareMarker(note: string, restored: RestoredDataMarker): Promise<void> {
-  await writeFile(getTemporaryPath(note), JSON.stringify(restored));
-  await fsyncPath(getTemporaryPath(note));
-  await fsyncPath(dirname(note));
+async function prepareMarker(markerPath: string, restored: RestoredDataMarker): Promise<void> {
+  await writeFile(getTemporaryPath(markerPath), JSON.stringify(restored));
+  await fsyncPath(getTemporaryPath(markerPath));
+  await fsyncPath(dirname(markerPath));
 }
 
 /**
  * A Job that was killed between the two renames left complete data, so only the marker remains to be renamed.
  */
-async function finishInterrupted({ note, datadir }: RestoreDestination): Promise<void> {
-  if ((await readMarker(getTemporaryPath(note))) === undefined) return;
-  if (await isDirectoryEmptyOrMissing(datadir)) await rm(getTemporaryPath(note));
-  else await rename(getTemporaryPath(note), note);
-  await fsyncPath(dirname(note));
+async function finishInterrupted({ markerPath, datadir }: RestoreDestination): Promise<void> {
+  if ((await readMarker(getTemporaryPath(markerPath))) === undefined) return;
+  if (await isDirectoryEmptyOrMissing(datadir)) await rm(getTemporaryPath(markerPath));
+  else await rename(getTemporaryPath(markerPath), markerPath);
+  await fsyncPath(dirname(markerPath));
 }
 
 /** @returns undefined if the marker is missing or incomplete */
-async function readMarker(note: string): Promise<RestoredDataMarker | undefined> {
+async function readMarker(markerPath: string): Promise<RestoredDataMarker | undefined> {
   try {
-    return JSON.parse(await readFile(note, "utf8")) as RestoredDataMarker;
+    return JSON.parse(await readFile(markerPath, "utf8")) as RestoredDataMarker;
   } catch {
     return undefined;
   }

@@ -92,20 +92,20 @@ export async function restoreSnapshotData(
   partial: string,
   { data, snapshot }: { readonly data: string; readonly snapshot: string },
   work: {
-    readonly program: JobMysqldConfig;
+    readonly mysqld: JobMysqldConfig;
     readonly manifest: Pick<BackupManifest, "options" | "gtids">;
     readonly progress: JobProgressTracker;
   },
 ): Promise<void> {
-  const { program, manifest, progress } = work;
+  const { mysqld, manifest, progress } = work;
   if (snapshot === data) {
     await takeOverSnapshotVolume(data, partial);
-    return runCrashRecovery(program, partial, manifest);
+    return runCrashRecovery(mysqld, partial, manifest);
   }
   const datadir = getVolumeDatadir(snapshot);
-  await runCrashRecovery(program, datadir, manifest);
+  await runCrashRecovery(mysqld, datadir, manifest);
   const entries = await listDataDirectory(datadir);
-  progress.phase(
+  progress.startPhase(
     "copying",
     entries.reduce((sum, { bytes }) => sum + bytes, 0),
   );
@@ -113,6 +113,6 @@ export async function restoreSnapshotData(
   for (const { name, bytes, isDirectory } of entries) {
     if (isDirectory) await mkdir(join(partial, name), { mode: 0o750 });
     else await copyFile(join(datadir, name), join(partial, name), constants.COPYFILE_FICLONE);
-    progress.add(bytes);
+    progress.addBytes(bytes);
   }
 }

@@ -33,7 +33,7 @@ test("clearing a staged restore removes only what an earlier restore left", asyn
 test("accepts an empty volume and rejects one with a member's state", async () => {
   expect(resolveRestoreDestination({ data })).toEqual({
     datadir: join(data, "mysql"),
-    note: join(data, "restored.json"),
+    markerPath: join(data, "restored.json"),
   });
   await assertVolumeEmpty(data);
   write("agent/state.json");

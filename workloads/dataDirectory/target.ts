@@ -13,7 +13,7 @@ export const RESERVED_VOLUME_FRACTION = 0.05;
 export interface RestoreDestination {
   readonly datadir: string;
   /** The path of the marker that shows that the data is complete (api/wire/backups.ts). */
-  readonly note: string;
+  readonly markerPath: string;
 }
 
 export function resolveRestoreDestination({
@@ -23,16 +23,20 @@ export function resolveRestoreDestination({
 }: Pick<RestoreJobConfig, "data" | "beside" | "joins">): RestoreDestination {
   const on = (path: string): string => join(data, relative(POD_PATHS.data, path));
   return beside === true
-    ? { datadir: on(POD_PATHS.prepared), note: on(POD_PATHS.preparedNote) }
-    : { datadir: on(POD_PATHS.datadir), note: on(joins === true ? POD_PATHS.refilled : POD_PATHS.restored) };
+    ? { datadir: on(POD_PATHS.prepared), markerPath: on(POD_PATHS.preparedNote) }
+    : {
+        datadir: on(POD_PATHS.datadir),
+        markerPath: on(joins === true ? POD_PATHS.refilled : POD_PATHS.restored),
+      };
 }
 
 /**
  * Removes whatever an earlier restore staged, even if it is complete, because it may have had a different
  * target.
  */
-export async function clearStagedRestore({ datadir, note }: RestoreDestination): Promise<void> {
-  for (const left of [note, `${note}.tmp`, datadir]) await rm(left, { recursive: true, force: true });
+export async function clearStagedRestore({ datadir, markerPath }: RestoreDestination): Promise<void> {
+  for (const left of [markerPath, `${markerPath}.tmp`, datadir])
+    await rm(left, { recursive: true, force: true });
   await mkdir(dirname(datadir), { recursive: true, mode: 0o750 });
 }
 

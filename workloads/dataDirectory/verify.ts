@@ -26,7 +26,7 @@ const FAULTS: Readonly<Record<CorruptPage["fault"], string>> = {
 };
 
 export interface CopiedDataDirectory {
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
   readonly datadir: string;
   readonly options: JobMysqldOptions;
 }
@@ -41,7 +41,7 @@ export async function verifyCopiedData(
   copy: CopiedDataDirectory,
   instance: string,
 ): Promise<DataDirectorySummary> {
-  const opened = await inspectDataDirectory(copy.program, copy.datadir, copy.options).catch(
+  const opened = await inspectDataDirectory(copy.mysqld, copy.datadir, copy.options).catch(
     async (cause: unknown) => {
       // mysqld aborts when it reads a corrupt page, and does not name the table.
       const found = await findCorruptPage(copy).catch(() => undefined);
@@ -64,11 +64,11 @@ export async function verifyCopiedData(
 
 /** Returns the first corrupt page of the data directory. No mysqld may be running on it. */
 export async function findCorruptPage({
-  program,
+  mysqld,
   datadir,
   options,
 }: CopiedDataDirectory): Promise<Corruption | undefined> {
-  const { command, encryption, signal, progress } = program;
+  const { command, encryption, signal, progress } = mysqld;
   const keys: MasterKeyLookup = encryption
     ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
     : () => undefined;
@@ -80,7 +80,7 @@ export async function findCorruptPage({
         highWaterMark,
         signal,
       })) {
-        progress?.add((chunk as Buffer).length);
+        progress?.addBytes((chunk as Buffer).length);
         yield chunk;
       }
   }
@@ -91,14 +91,14 @@ export async function findCorruptPage({
   const entries = await listDataDirectory(datadir);
   const others = entries.filter((one) => !one.isDirectory && TABLESPACE_FILE.test(one.name));
   const checked = [...entries.filter(({ name }) => system.includes(name)), ...others];
-  progress?.phase(
+  progress?.startPhase(
     "checking",
     checked.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   const tablespaces = others.map(({ name, bytes }) => ({ files: [name], bytes }));
   for (const { files, bytes } of [{ files: system, bytes: Infinity }, ...tablespaces]) {
-    const { corrupt } = await checkTablespace(read(files, bytes), keys);
-    if (corrupt) return { ...corrupt, file: files.join(", ") };
+    const { corruptPage } = await checkTablespace(read(files, bytes), keys);
+    if (corruptPage) return { ...corruptPage, file: files.join(", ") };
   }
   return undefined;
 }
@@ -109,7 +109,7 @@ async function lookUpTable(
   { file, indexId }: Corruption,
 ): Promise<string | undefined> {
   if (indexId === undefined || file.includes("/")) return undefined;
-  const server = await JobMysqld.start(copy.program, copy.datadir, {
+  const server = await JobMysqld.start(copy.mysqld, copy.datadir, {
     ...copy.options,
     ...COPIED_DATA_MYSQLD_OPTIONS,
   });

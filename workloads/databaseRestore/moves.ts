@@ -8,18 +8,18 @@ import { formatSqlStringList, quoteSqlIdentifier } from "./storedObjects";
 export interface DatabaseSwapRequest {
   readonly id: string;
   /** The set of databases that becomes live. */
-  readonly take: StagingDatabaseRole;
+  readonly newLiveSet: StagingDatabaseRole;
 }
 
-export const getOppositeDatabaseSet = (aside: StagingDatabaseRole): StagingDatabaseRole =>
-  aside === "restored" ? "former" : "restored";
+export const getOppositeDatabaseSet = (role: StagingDatabaseRole): StagingDatabaseRole =>
+  role === "restored" ? "former" : "restored";
 
 /** Builds a query for the live tables that the restore covers, and for their replacements. */
 export function buildSwapTablesQuery(
-  { id, take }: DatabaseSwapRequest,
+  { id, newLiveSet }: DatabaseSwapRequest,
   { names, tables }: RestoreScope,
 ): string {
-  const staged = names.map((name) => buildStagingDatabaseName(id, take, name));
+  const staged = names.map((name) => buildStagingDatabaseName(id, newLiveSet, name));
   const live = tables
     ? buildTableCondition("table_schema, table_name", tables)
     : `table_schema IN (${formatSqlStringList(names)})`;
@@ -36,7 +36,7 @@ export interface TableRenamePlan {
 /** @param rows the result of `buildSwapTablesQuery` */
 export function planTableRenames(
   rows: readonly SqlResultRow[],
-  { id, take }: DatabaseSwapRequest,
+  { id, newLiveSet }: DatabaseSwapRequest,
   databases: readonly string[],
 ): TableRenamePlan {
   const qualify = (db: string, name: string): string =>
@@ -48,7 +48,7 @@ export function planTableRenames(
   }));
   const listTables = (db: string): typeof tables => tables.filter((one) => one.db === db);
   const pairs = databases.map((db) => {
-    const source = buildStagingDatabaseName(id, take, db);
+    const source = buildStagingDatabaseName(id, newLiveSet, db);
     const incoming = new Set(listTables(source).map(({ name }) => name));
     const own = listTables(db).filter(({ name, isView }) => !isView || incoming.has(name));
     // MySQL cannot move a view to another database, so a view whose name a table needs is only renamed.
@@ -57,7 +57,7 @@ export function planTableRenames(
         ? { from: qualify(db, name), to: qualify(db, `porpoise_${id}_${n}`) }
         : {
             from: qualify(db, name),
-            to: qualify(buildStagingDatabaseName(id, getOppositeDatabaseSet(take), db), name),
+            to: qualify(buildStagingDatabaseName(id, getOppositeDatabaseSet(newLiveSet), db), name),
           },
     );
     return {

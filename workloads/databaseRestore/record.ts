@@ -52,7 +52,7 @@ export interface DatabaseRestoreRecord extends RestoreScope {
 }
 
 export interface DatabaseRestoreState {
-  readonly standing: DatabaseSwapState;
+  readonly swapState: DatabaseSwapState;
   readonly record: DatabaseRestoreRecord;
 }
 
@@ -74,13 +74,13 @@ export async function readDatabaseRestoreRecord(
   const state = name === names[0] ? "ready" : "served";
   const [row] = await query(`SELECT text text FROM ${getRestoreRecordTable(id, state)}`);
   // The table is empty if a Job was killed between creating and writing it.
-  return row && { standing: state, record: JSON.parse(String(row["text"])) as DatabaseRestoreRecord };
+  return row && { swapState: state, record: JSON.parse(String(row["text"])) as DatabaseRestoreRecord };
 }
 
 export async function writeDatabaseRestoreRecord(
   query: SqlQueryFunction,
   id: string,
-  { standing: state, record }: DatabaseRestoreState,
+  { swapState: state, record }: DatabaseRestoreState,
 ): Promise<void> {
   const table = getRestoreRecordTable(id, state);
   await query(`REPLACE INTO ${table} (id, text) VALUES (1, ${escape(JSON.stringify(record))})`);
@@ -95,5 +95,5 @@ export async function createDatabaseRestoreRecord(
   await query(
     `CREATE TABLE IF NOT EXISTS ${getRestoreRecordTable(id, "ready")} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,
   );
-  await writeDatabaseRestoreRecord(query, id, { standing: "ready", record });
+  await writeDatabaseRestoreRecord(query, id, { swapState: "ready", record });
 }

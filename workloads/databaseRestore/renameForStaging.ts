@@ -30,8 +30,8 @@ export async function renameDatabasesForStaging(
       `CREATE DATABASE ${quoteSqlIdentifier(buildStagingDatabaseName(id, "restored", name))} CHARACTER SET ${charset} COLLATE ${collation}`,
     );
   // The renames are those of a revert, which moves the live tables to the "restored" names.
-  const leaving = { id, take: "former" } as const;
-  const { renames } = planTableRenames(await query(buildSwapTablesQuery(leaving, { names })), leaving, names);
+  const request = { id, newLiveSet: "former" } as const;
+  const { renames } = planTableRenames(await query(buildSwapTablesQuery(request, { names })), request, names);
   if (renames.length > 0) await query(`RENAME TABLE ${renames.join(", ")}`);
   return { names, restored };
 }

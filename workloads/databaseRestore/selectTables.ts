@@ -45,7 +45,10 @@ export interface RestorableTable extends TableName {
 }
 
 /** @returns the size of the tables' rows @throws Error naming a table that the restored data lacks */
-export async function measureTables(query: SqlQueryFunction, wanted: readonly TableName[]): Promise<number> {
+export async function measureTables(
+  query: SqlQueryFunction,
+  requested: readonly TableName[],
+): Promise<number> {
   const rows = await query(
     "SELECT table_schema db, table_name name, table_type type, COALESCE(data_length, 0) bytes FROM information_schema.tables",
   );
@@ -57,13 +60,13 @@ export async function measureTables(query: SqlQueryFunction, wanted: readonly Ta
       bytes: Number(bytes),
     }))
     .filter(({ database }) => !isReservedDatabase(database));
-  return wanted.reduce((sum, table) => sum + requireTable(all, table).bytes, 0);
+  return requested.reduce((sum, table) => sum + requireTable(all, table).bytes, 0);
 }
 
 /** @throws Error with the closest spelling, if there is one */
-export function requireTable(all: readonly RestorableTable[], wanted: TableName): RestorableTable {
-  const found = all.find((table) => includesTable([wanted], table));
-  const text = formatTableName(wanted);
+export function requireTable(all: readonly RestorableTable[], requested: TableName): RestorableTable {
+  const found = all.find((table) => includesTable([requested], table));
+  const text = formatTableName(requested);
   if (found?.isView)
     throw new Error(`${text} is a view, which has no rows. Restore the tables that it reads`);
   if (found) return found;

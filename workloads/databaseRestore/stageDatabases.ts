@@ -68,8 +68,8 @@ export async function stageRestoredDatabases(
     await loadStagedDatabases(server, address, {
       config,
       selection,
-      around: dependencies,
-      brought: restored,
+      dependencies,
+      restoredSource: restored,
     });
   } finally {
     await server.kill();
@@ -92,14 +92,14 @@ interface LoadContext {
   readonly config: PartialRestoreConfig;
   /** The selected tables, spelt as the cluster stores their names. */
   readonly selection: TableSelection | undefined;
-  readonly around: BackupJobDependencies;
-  readonly brought: RestoredSource;
+  readonly dependencies: BackupJobDependencies;
+  readonly restoredSource: RestoredSource;
 }
 
 async function loadStagedDatabases(
   server: JobMysqld,
   address: PrimaryLogin,
-  { config, selection, around: dependencies, brought: restored }: LoadContext,
+  { config, selection, dependencies, restoredSource: restored }: LoadContext,
 ): Promise<void> {
   const { id, room, bytesPerSecond, clients } = config;
   const { progress, signal } = dependencies;
@@ -114,14 +114,14 @@ async function loadStagedDatabases(
   const statements = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of streamDatabaseDump({ server, signal, clients }, stagedNames)) {
       await pace(chunk.length);
-      progress.add(chunk.length);
+      progress.addBytes(chunk.length);
       yield chunk;
     }
   };
   const isRecorded = async (query: SqlQueryFunction): Promise<boolean> =>
     (await readDatabaseRestoreRecord(query, id)) !== undefined;
   for (let tries = 1; ; tries += 1) {
-    progress.phase("loading", bytes);
+    progress.startPhase("loading", bytes);
     try {
       // This waits for a primary, so that a failover does not use up all attempts immediately. The record
       // shows that the load is complete, so nothing may be loaded again or dropped once it exists.
@@ -160,10 +160,10 @@ interface StagedData {
 async function stageDatabases(
   query: SqlQueryFunction,
   id: string,
-  wanted: readonly string[],
+  requested: readonly string[],
 ): Promise<StagedData> {
   const all = filterUserDatabases(await query(DATABASE_SIZES_QUERY));
-  const chosen = selectDatabases(all, wanted, { ignoresCase: await ignoresCase(query) });
+  const chosen = selectDatabases(all, requested, { ignoresCase: await ignoresCase(query) });
   const names = chosen.map(({ name }) => name);
   const bytes = chosen.reduce((sum, one) => sum + one.bytes, 0);
   return { bytes, objects: await renameDatabasesForStaging(query, id, names) };

@@ -60,17 +60,17 @@ export async function readStoredObjectDefinitions(
 const SETTINGS = ["sql_mode", "collation_connection", "time_zone"];
 
 function parseDefinition(
-  what: Pick<StoredObjectDefinition, "kind" | "db" | "name">,
+  object: Pick<StoredObjectDefinition, "kind" | "db" | "name">,
   row: SqlResultRow,
 ): StoredObjectDefinition {
   const [, sql] =
     Object.entries(row).find(([column]) => /^(Create |SQL Original Statement$)/.test(column)) ?? [];
   if (typeof sql !== "string")
     throw new Error(
-      `the restore account is not allowed to read the definition of ${what.kind} ${what.db}.${what.name}`,
+      `the restore account is not allowed to read the definition of ${object.kind} ${object.db}.${object.name}`,
     );
   const settings = SETTINGS.flatMap((name) => (row[name] === undefined ? [] : [[name, String(row[name])]]));
-  return { ...what, sql, settings: { sql_mode: "", ...Object.fromEntries(settings) } };
+  return { ...object, sql, settings: { sql_mode: "", ...Object.fromEntries(settings) } };
 }
 
 /** The statements must run in this order in one session. */
@@ -115,13 +115,13 @@ export async function createStoredObjects(
   for (;;) {
     const refused: (readonly [StoredObjectDefinition, string])[] = [];
     for (const program of remaining) {
-      const why = await tryCreate(query, program);
-      if (why !== undefined) refused.push([program, why]);
+      const reason = await tryCreate(query, program);
+      if (reason !== undefined) refused.push([program, reason]);
     }
     if (refused.length === 0 || refused.length === remaining.length) {
       // The last object's settings, such as NO_BACKSLASH_ESCAPES, would change the meaning of later literals.
       await query(SWAP_SESSION_SETUP_SQL);
-      return refused.map(([, why]) => why);
+      return refused.map(([, reason]) => reason);
     }
     remaining = refused.map(([program]) => program);
   }

@@ -54,14 +54,14 @@ export async function swapDatabases(
   query: SqlQueryFunction,
   wanted: DatabaseSwapRequest,
 ): Promise<readonly string[]> {
-  const { id, take } = wanted;
+  const { id, newLiveSet } = wanted;
   await query(SWAP_SESSION_SETUP_SQL);
-  const to: DatabaseSwapState = take === "restored" ? "served" : "ready";
+  const to: DatabaseSwapState = newLiveSet === "restored" ? "served" : "ready";
   const found = await requireRecord(query, id);
-  if (found.standing !== to) await moveTablesWithRetries(query, wanted, found.record);
+  if (found.swapState !== to) await moveTablesWithRetries(query, wanted, found.record);
   const now = await requireRecord(query, id);
   return now.record.unsettled
-    ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(take))
+    ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(newLiveSet))
     : (now.record.refused ?? []);
 }
 
@@ -72,7 +72,7 @@ export async function abandonDatabaseSwap(
   found: DatabaseRestoreState,
 ): Promise<void> {
   await query(SWAP_SESSION_SETUP_SQL);
-  await recreateSchemaObjects(query, { id, take: "former" }, found, "former");
+  await recreateSchemaObjects(query, { id, newLiveSet: "former" }, found, "former");
 }
 
 async function requireRecord(query: SqlQueryFunction, id: string): Promise<DatabaseRestoreState> {
@@ -112,10 +112,10 @@ const buildLockHoldersQuery = (condition: string): string =>
 /** Returns a clause that explains why the tables could not be locked. */
 async function describeLockHolders(
   query: SqlQueryFunction,
-  { id: restoreId, take }: DatabaseSwapRequest,
+  { id: restoreId, newLiveSet }: DatabaseSwapRequest,
   { names, tables }: RestoreScope,
 ): Promise<string> {
-  const incoming = (await requireRecord(query, restoreId)).record[take]?.programs ?? [];
+  const incoming = (await requireRecord(query, restoreId)).record[newLiveSet]?.programs ?? [];
   const condition = tables
     ? buildTableCondition("m.object_schema, m.object_name", [
         ...tables,
@@ -134,19 +134,22 @@ async function describeLockHolders(
 async function tryMoveTables(
   query: SqlQueryFunction,
   wanted: DatabaseSwapRequest,
-  { standing, record }: DatabaseRestoreState,
+  { swapState, record }: DatabaseRestoreState,
 ): Promise<boolean> {
-  const { id, take } = wanted;
+  const { id, newLiveSet } = wanted;
   const observed = await observeSwap(query, wanted, record);
-  const current = { ...(await readSchemaObjects(query, record, observed.objects)), tables: observed.live };
-  await createDatabases(query, wanted, { names: record.names, taken: record[take] });
-  const { locks, renames } = planTableRenames(observed.moved, wanted, record.names);
-  const dropped = observed.dropped.map(quoteTableName);
+  const current = {
+    ...(await readSchemaObjects(query, record, observed.objects)),
+    tables: observed.liveTables,
+  };
+  await createDatabases(query, wanted, { databaseNames: record.names, incomingObjects: record[newLiveSet] });
+  const { locks, renames } = planTableRenames(observed.movedTables, wanted, record.names);
+  const dropped = observed.droppedTables.map(quoteTableName);
   const [own, other] = [
-    getRestoreRecordTable(id, standing),
-    getRestoreRecordTable(id, standing === "ready" ? "served" : "ready"),
+    getRestoreRecordTable(id, swapState),
+    getRestoreRecordTable(id, swapState === "ready" ? "served" : "ready"),
   ];
-  const allLocks = [...locks, ...dropped, ...observed.linked.map(quoteTableName), own];
+  const allLocks = [...locks, ...dropped, ...observed.linkedTables.map(quoteTableName), own];
   let areDropped = false;
   let areMoved = false;
   try {
@@ -156,14 +159,14 @@ async function tryMoveTables(
     // An interrupted attempt has already saved the schema objects, from when they were still complete.
     const updated = record.unsettled
       ? record
-      : { ...record, [getOppositeDatabaseSet(take)]: current, unsettled: true as const };
-    await writeDatabaseRestoreRecord(query, id, { standing, record: updated });
+      : { ...record, [getOppositeDatabaseSet(newLiveSet)]: current, unsettled: true as const };
+    await writeDatabaseRestoreRecord(query, id, { swapState, record: updated });
     areDropped = true;
     await dropAttachedObjects(query, current.programs);
     if (dropped.length > 0) await query(`DROP TABLE ${dropped.join(", ")}`);
     await query(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
     areMoved = true;
-    await createStoredObjects(query, record[take]?.programs.filter(isAttachedToTable) ?? []);
+    await createStoredObjects(query, record[newLiveSet]?.programs.filter(isAttachedToTable) ?? []);
     return true;
   } catch (error) {
     if (areMoved || !isMysqlServerError(error)) throw error;
@@ -177,22 +180,22 @@ async function tryMoveTables(
 }
 
 interface SwapScope {
-  readonly names: readonly string[];
-  readonly taken: SchemaObjects | undefined;
+  readonly databaseNames: readonly string[];
+  readonly incomingObjects: SchemaObjects | undefined;
 }
 
 /** Creates the databases that the swap needs, including a live database that has been dropped. */
 async function createDatabases(
   query: SqlQueryFunction,
-  { id, take }: DatabaseSwapRequest,
-  { names, taken }: SwapScope,
+  { id, newLiveSet }: DatabaseSwapRequest,
+  { databaseNames, incomingObjects }: SwapScope,
 ): Promise<void> {
-  for (const name of names) {
-    const options = taken?.databases.find((one) => one.name === name);
+  for (const name of databaseNames) {
+    const options = incomingObjects?.databases.find((one) => one.name === name);
     await query(`CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(name)}${formatCharsetClause(options)}`);
-    for (const aside of [take, getOppositeDatabaseSet(take)])
+    for (const role of [newLiveSet, getOppositeDatabaseSet(newLiveSet)])
       await query(
-        `CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(buildStagingDatabaseName(id, aside, name))}`,
+        `CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(buildStagingDatabaseName(id, role, name))}`,
       );
   }
 }
@@ -200,12 +203,12 @@ async function createDatabases(
 /** Recreates views and stored programs once the tables are in place. Privileges on routines are preserved. */
 async function recreateSchemaObjects(
   query: SqlQueryFunction,
-  { id, take }: DatabaseSwapRequest,
-  { standing, record }: DatabaseRestoreState,
+  { id, newLiveSet }: DatabaseSwapRequest,
+  { swapState, record }: DatabaseRestoreState,
   lastInUse: StagingDatabaseRole,
 ): Promise<string[]> {
   const { names } = record;
-  const wanted = record[take] ?? { programs: [], grants: [], databases: [] };
+  const wanted = record[newLiveSet] ?? { programs: [], grants: [], databases: [] };
   const { rows: existing, foreignKeys } = await listStoredObjects(query, record);
   const getKey = ({ kind, db, name }: SqlResultRow | StoredObjectDefinition): string =>
     JSON.stringify([kind, db, name]);
@@ -233,7 +236,7 @@ async function recreateSchemaObjects(
     names.filter((name) => !wanted.databases.some((one) => one.name === name)),
   );
   const { unsettled: _, ...settled } = record;
-  await writeDatabaseRestoreRecord(query, id, { standing, record: { ...settled, refused } });
+  await writeDatabaseRestoreRecord(query, id, { swapState, record: { ...settled, refused } });
   return refused;
 }
 
@@ -275,6 +278,6 @@ export async function dropSetAsideDatabases(query: SqlQueryFunction, id: string)
     ...(await query(buildPrefixQuery(buildStagingDatabaseName(id, "restored", "")))),
   ])
     await query(`DROP DATABASE IF EXISTS ${quoteSqlIdentifier(String(name))}`);
-  for (const standing of ["ready", "served"] as const)
-    await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, standing)}`);
+  for (const swapState of ["ready", "served"] as const)
+    await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, swapState)}`);
 }

@@ -41,11 +41,11 @@ async function runStepWithLock(
 type Step = (query: SqlQueryFunction, id: string) => Promise<readonly string[]>;
 
 export const DATABASE_SWAP_STEPS: Readonly<Record<DatabaseSwapConfig["step"], Step>> = {
-  take: (query, id) => swapDatabases(query, { id, take: "restored" }),
+  take: (query, id) => swapDatabases(query, { id, newLiveSet: "restored" }),
   async revert(query, id) {
     // An earlier Job may have completed the revert without its result being recorded.
     const refused = (await readDatabaseRestoreRecord(query, id))
-      ? await swapDatabases(query, { id, take: "former" })
+      ? await swapDatabases(query, { id, newLiveSet: "former" })
       : [];
     await dropSetAsideDatabases(query, id);
     return refused;
@@ -56,7 +56,7 @@ export const DATABASE_SWAP_STEPS: Readonly<Record<DatabaseSwapConfig["step"], St
   },
   async giveUp(query, id) {
     const found = await readDatabaseRestoreRecord(query, id);
-    if (found?.standing === "served")
+    if (found?.swapState === "served")
       throw new Error("the restored databases are already in use: accept or revert the restore");
     // A swap was interrupted before the tables moved, so triggers may be missing.
     if (found?.record.unsettled) await abandonDatabaseSwap(query, id, found);

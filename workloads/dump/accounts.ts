@@ -22,9 +22,9 @@ const ACCOUNTS = `SELECT u.user, u.host, MIN(SUBSTRING_INDEX(a.name, ':', 1)) ki
 const ROLES = "SELECT from_user role, from_host role_host, to_user user, to_host host FROM mysql.role_edges";
 
 export interface AccountsDump {
-  readonly accounts: string;
+  readonly accountsSql: string;
   /** The grants on tables and routines. */
-  readonly grants: string;
+  readonly grantsSql: string;
   /** The names of the administrator accounts that were created from the cluster's Secret. */
   readonly administrators: readonly string[];
   readonly lostDefiners: readonly string[];
@@ -38,14 +38,14 @@ export interface AccountsDumpOptions {
   /**
    * The server was started without grant tables and must load them. Afterwards only this session has access.
    */
-  readonly isBare: boolean;
+  readonly mustLoadGrantTables: boolean;
 }
 
 export async function dumpAccounts(
   query: QueryFunction,
-  { databases, isBare }: AccountsDumpOptions,
+  { databases, mustLoadGrantTables }: AccountsDumpOptions,
 ): Promise<AccountsDump> {
-  if (isBare) {
+  if (mustLoadGrantTables) {
     await query("FLUSH PRIVILEGES");
     await revokeOrphanedGrants(query);
   }
@@ -65,11 +65,11 @@ export async function dumpAccounts(
   const administrators = accounts.filter(({ kind }) => kind === "root").map(({ user }) => String(user));
   const text = (statements: readonly string[]): string => [HEAD, ...statements, ""].join(";\n");
   return {
-    accounts: text([
+    accountsSql: text([
       ...createStatements,
       ...granted.filter((grant) => getObjectGrantDatabase(grant) === undefined).map(makeGrantPortable),
     ]),
-    grants: text(granted.filter((grant) => databases.includes(getObjectGrantDatabase(grant) ?? ""))),
+    grantsSql: text(granted.filter((grant) => databases.includes(getObjectGrantDatabase(grant) ?? ""))),
     administrators: [...new Set(administrators)],
     lostDefiners: await findMissingDefiners(query, accounts),
   };
@@ -114,14 +114,14 @@ export function sortRolesBeforeMembers(
   accounts: readonly SqlResultRow[],
   roles: readonly SqlResultRow[],
 ): SqlResultRow[] {
-  const keyOf = (user: unknown, host: unknown): string => JSON.stringify([user, host]);
-  const byKey = new Map(accounts.map((one) => [keyOf(one["user"], one["host"]), one]));
+  const toKey = (user: unknown, host: unknown): string => JSON.stringify([user, host]);
+  const byKey = new Map(accounts.map((one) => [toKey(one["user"], one["host"]), one]));
   const ordered = new Set<SqlResultRow>();
   const add = (key: string): void => {
     const account = byKey.get(key);
     if (account === undefined || !byKey.delete(key)) return;
     for (const { role, role_host, user, host } of roles)
-      if (keyOf(user, host) === key) add(keyOf(role, role_host));
+      if (toKey(user, host) === key) add(toKey(role, role_host));
     ordered.add(account);
   };
   for (const key of [...byKey.keys()]) add(key);

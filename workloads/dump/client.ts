@@ -26,7 +26,7 @@ export interface MysqlClientProcess {
   /**
    * Resolves to the exit code and standard error. Rejects if the executable is missing or the signal aborts.
    */
-  readonly ended: Promise<{ readonly code: number | null; readonly complaints: string }>;
+  readonly exited: Promise<{ readonly exitCode: number | null; readonly stderr: string }>;
   /** Does nothing if the process has already exited. */
   kill(): void;
 }
@@ -61,20 +61,20 @@ export function spawnMysqlClient(
     killSignal: "SIGKILL",
     stdio: ["pipe", "pipe", "pipe"],
   });
-  let complaints = "";
+  let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    if (complaints.length < MAX_STDERR_LENGTH) complaints += text;
+    if (stderr.length < MAX_STDERR_LENGTH) stderr += text;
   });
   // If the client stops reading, its exit status explains why.
   child.stdin.on("error", () => undefined);
-  const ended = new Promise<Awaited<MysqlClientProcess["ended"]>>((resolve, reject) => {
+  const exited = new Promise<Awaited<MysqlClientProcess["exited"]>>((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const isMissing = error.code === "ENOENT";
       const message = `the image does not contain ${name}. Use an image that includes the MySQL client programs`;
       reject(isMissing ? new Error(message) : signal.aborted ? (signal.reason as Error) : error);
     });
-    child.once("close", (code) => resolve({ code, complaints: complaints.trim() }));
+    child.once("close", (exitCode) => resolve({ exitCode, stderr: stderr.trim() }));
   });
-  ended.catch(() => undefined);
-  return { stdin: child.stdin, stdout: child.stdout, ended, kill: () => void child.kill("SIGKILL") };
+  exited.catch(() => undefined);
+  return { stdin: child.stdin, stdout: child.stdout, exited, kill: () => void child.kill("SIGKILL") };
 }

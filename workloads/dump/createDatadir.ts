@@ -39,11 +39,11 @@ const MIB = 2 ** 20;
 const MIN_BUFFER_POOL_BYTES = 64 * MIB;
 
 export interface EmptyServerOptions {
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
   /** The options that the new cluster's mysqld will use. */
   readonly options: JobMysqldOptions;
   /** Statements to run during initialisation, one per element. */
-  readonly first?: readonly string[];
+  readonly initStatements?: readonly string[];
 }
 
 export interface CreateDatadirOptions extends EmptyServerOptions {
@@ -85,11 +85,11 @@ export async function createDatadirFromSql(
 /** Initialises `datadir` and runs a server on it for the duration of `work`. */
 export async function withEmptyServer<T>(
   datadir: string,
-  { program, options, first = [] }: EmptyServerOptions,
+  { mysqld, options, initStatements = [] }: EmptyServerOptions,
   work: (server: JobMysqld) => Promise<T>,
 ): Promise<T> {
-  const asLoader = { ...program, account: { user: SQL_LOADER_ACCOUNT, password: "" } };
-  await initialise(asLoader, datadir, { options, first });
+  const asLoader = { ...mysqld, account: { user: SQL_LOADER_ACCOUNT, password: "" } };
+  await initialise(asLoader, datadir, { options, initStatements });
   // Only a running server can resolve a named time zone.
   const { default_time_zone: zone, ...others } = options;
   const server = await JobMysqld.start(asLoader, datadir, {
@@ -139,9 +139,12 @@ function buildMemoryOptions(): JobMysqldOptions {
  * Creates the initial contents of every cluster, except for the agents' accounts, which the agents create.
  */
 async function initialise(
-  program: JobMysqldConfig,
+  mysqld: JobMysqldConfig,
   datadir: string,
-  { options, first }: { readonly options: JobMysqldOptions; readonly first: readonly string[] },
+  {
+    options,
+    initStatements,
+  }: { readonly options: JobMysqldOptions; readonly initStatements: readonly string[] },
 ): Promise<void> {
   const statements = [
     ...CREATE_INTERNAL_TABLES,
@@ -149,7 +152,7 @@ async function initialise(
     ...buildTimeZoneStatements(),
     `CREATE USER ${SQL_LOADER_ACCOUNT}@localhost`,
     `GRANT ALL ON *.* TO ${SQL_LOADER_ACCOUNT}@localhost WITH GRANT OPTION`,
-    ...first,
+    ...initStatements,
     "DROP USER root@localhost",
   ];
   const folder = await mkdtemp(join(tmpdir(), "first-"));
@@ -157,7 +160,7 @@ async function initialise(
   try {
     await writeFile(file, `${statements.join(";\n")};\n`);
     const layoutOptions = Object.entries(options).filter(([name]) => INITIALISATION_OPTIONS.test(name));
-    await JobMysqld.initialise(program, datadir, { ...Object.fromEntries(layoutOptions), init_file: file });
+    await JobMysqld.initialise(mysqld, datadir, { ...Object.fromEntries(layoutOptions), init_file: file });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

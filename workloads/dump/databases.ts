@@ -23,14 +23,14 @@ export const filterUserDatabases = (rows: readonly SqlResultRow[]): DatabaseSize
  */
 export function selectDatabases(
   all: readonly DatabaseSize[],
-  wanted: readonly string[] | undefined,
+  requested: readonly string[] | undefined,
   { ignoresCase }: { readonly ignoresCase: boolean },
 ): readonly DatabaseSize[] {
-  if (wanted === undefined) return all;
-  const keyOf = (name: string): string => (ignoresCase ? name.toLowerCase() : name);
-  const byKey = new Map(all.map((one) => [keyOf(one.name), one]));
-  const missing = wanted.filter((name) => !byKey.has(keyOf(name)));
-  if (missing.length === 0) return [...new Set(wanted.flatMap((name) => byKey.get(keyOf(name)) ?? []))];
+  if (requested === undefined) return all;
+  const toKey = (name: string): string => (ignoresCase ? name.toLowerCase() : name);
+  const byKey = new Map(all.map((one) => [toKey(one.name), one]));
+  const missing = requested.filter((name) => !byKey.has(toKey(name)));
+  if (missing.length === 0) return [...new Set(requested.flatMap((name) => byKey.get(toKey(name)) ?? []))];
   const available = all.map(({ name }) => name).join(", ");
   const list = missing.join(", ");
   const problem = missing.length === 1 ? `database ${list} does not exist` : `databases ${list} do not exist`;

@@ -62,8 +62,8 @@ describe("logical backup manifest", () => {
     ],
     ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /no valid "files" list/],
     ["no list of administrators", { administrators: undefined }, /no valid "administrators"/],
-  ])("is rejected when it has %s", (_, change, says) =>
-    expect(() => parseDumpManifest("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(says),
+  ])("is rejected when it has %s", (_, change, expectedMessage) =>
+    expect(() => parseDumpManifest("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(expectedMessage),
   );
 });
 
@@ -118,7 +118,7 @@ describe("account dump", () => {
 
   test("includes users and administrators with their grants on dumped databases, but no system accounts", async () => {
     const named = (name: string, kind: string | null = null) => ({ user: name, host: "%", kind });
-    const answers: Readonly<Record<string, readonly object[]>> = {
+    const responses: Readonly<Record<string, readonly object[]>> = {
       "SHOW CREATE USER 'ann'@'%'": [{ a: "CREATE USER `ann`@`%` IDENTIFIED WITH 'x' AS 0x01" }],
       "SHOW CREATE USER 'admin'@'%'": [{ a: "CREATE USER `admin`@`%`" }],
       "SHOW GRANTS FOR 'ann'@'%'": [
@@ -128,18 +128,18 @@ describe("account dump", () => {
       ],
       "SHOW GRANTS FOR 'admin'@'%'": [{ a: "GRANT ALL ON *.* TO `admin`@`%`" }],
     };
-    const asked: string[] = [];
-    const ask = (statement: string) => {
-      asked.push(statement);
+    const queries: string[] = [];
+    const query = (statement: string) => {
+      queries.push(statement);
       if (/mysql\.(role_edges|\w+_priv)/.test(statement)) return Promise.resolve([]);
       if (statement.includes("information_schema"))
         return Promise.resolve([{ definer: "ann@%" }, { definer: "legacy@10.%" }]);
-      if (!statement.includes("mysql.user")) return Promise.resolve((answers[statement] ?? []) as never);
+      if (!statement.includes("mysql.user")) return Promise.resolve((responses[statement] ?? []) as never);
       const all = [named("admin", "root"), named("ann"), named("mysql.sys"), named("agent", "system")];
       return Promise.resolve([...all, named("porpoise_repl", "system")]);
     };
-    expect(await dumpAccounts(ask, { databases: ["shop"], isBare: true })).toEqual({
-      accounts: [
+    expect(await dumpAccounts(query, { databases: ["shop"], mustLoadGrantTables: true })).toEqual({
+      accountsSql: [
         "SET NAMES utf8mb4;",
         "CREATE USER IF NOT EXISTS `admin`@`%`;",
         "CREATE USER IF NOT EXISTS `ann`@`%` IDENTIFIED WITH 'x' AS 0x01;",
@@ -147,11 +147,11 @@ describe("account dump", () => {
         "GRANT USAGE ON *.* TO `ann`@`%`;",
         "",
       ].join("\n"),
-      grants: "SET NAMES utf8mb4;\nGRANT SELECT ON `shop`.`t` TO `ann`@`%`;\n",
+      grantsSql: "SET NAMES utf8mb4;\nGRANT SELECT ON `shop`.`t` TO `ann`@`%`;\n",
       administrators: ["admin"],
       lostDefiners: ["legacy@10.%"],
     });
-    expect(asked[0]).toBe("FLUSH PRIVILEGES");
+    expect(queries[0]).toBe("FLUSH PRIVILEGES");
   });
 });
 
@@ -265,7 +265,8 @@ test("names the object that a rejected line of a dump belongs to", async () => {
 });
 
 test("rewrites an 8.0 grant of SET_USER_ID to work on later series and leaves other grants unchanged", () => {
-  const grant = (rights: string): string => `GRANT ${rights} ON *.* TO \`ann\`@\`%\` WITH GRANT OPTION`;
+  const grant = (privileges: string): string =>
+    `GRANT ${privileges} ON *.* TO \`ann\`@\`%\` WITH GRANT OPTION`;
   const written = makeGrantPortable(grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"));
   const choices = [...written.matchAll(/X'(\w+)'/g)].map(([, hex = ""]) =>
     Buffer.from(hex, "hex").toString(),

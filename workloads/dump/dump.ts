@@ -52,19 +52,22 @@ export async function readDumpManifest(
 }
 
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
-  const { config, around, data } = work;
-  const { program, begunAt, dataAt, version, options } = await cloneBackupSource(work);
-  const { gtids, scripts, files, administrators, lostDefiners } = await dumpCopy(work, { program, options });
-  around.progress.phase("checking");
-  const { scratch, clients } = config;
-  await rm(data, { recursive: true, force: true });
-  await verifyDumpSchema(scripts, {
-    program,
+  const { config, dependencies, datadir } = work;
+  const { mysqld, begunAt, dataAt, version, options } = await cloneBackupSource(work);
+  const { gtids, schemaScripts, files, administrators, lostDefiners } = await dumpCopy(work, {
+    mysqld,
     options,
-    scratch,
+  });
+  dependencies.progress.startPhase("checking");
+  const { scratch: scratchFolder, clients } = config;
+  await rm(datadir, { recursive: true, force: true });
+  await verifyDumpSchema(schemaScripts, {
+    mysqld,
+    options,
+    scratchFolder,
     lostDefiners,
     clients,
-    signal: around.signal,
+    signal: dependencies.signal,
   });
   const parts = files.flatMap((file) => file.sections.flat());
   const { clusterId, cluster, namespace, backup, source } = config;
@@ -86,29 +89,35 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     parts,
     administrators,
     lostDefiners,
-    files: files.map(({ what, sections }) => ({ ...what, parts: sections.flat().map(({ name }) => name) })),
+    files: files.map(({ identity, sections }) => ({
+      ...identity,
+      parts: sections.flat().map(({ name }) => name),
+    })),
   };
   return storeBackupManifest(manifest, work);
 }
 
 async function dumpCopy(
   work: BackupAttempt<DumpJobConfig>,
-  { program, options }: Pick<ClonedBackupSource, "program" | "options">,
-): Promise<Contents & Pick<DumpManifest, "gtids">> {
+  { mysqld, options }: Pick<ClonedBackupSource, "mysqld" | "options">,
+): Promise<DumpContents & Pick<DumpManifest, "gtids">> {
   const serving = {
     ...options,
     ...NON_DURABLE_MYSQLD_OPTIONS,
     max_allowed_packet: "1G",
     max_connections: "20",
   };
-  const { server, gtids } = await startDumpSourceServer(program, work.data, serving);
-  const { config, around } = work;
+  const { server, gtids } = await startDumpSourceServer(mysqld, work.datadir, serving);
+  const { config, dependencies } = work;
   const ended = new AbortController();
-  const signal = AbortSignal.any([around.signal, ended.signal]);
+  const signal = AbortSignal.any([dependencies.signal, ended.signal]);
   const writer = new ParallelSectionWriter(chooseDumpSessionCount(config.parallel));
-  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
+  const throttle = createByteRateLimiter(config.bytesPerSecond, signal);
   try {
-    return { gtids, ...(await storeFiles(server, { ...work, around: { ...around, signal }, writer, pace })) };
+    return {
+      gtids,
+      ...(await storeFiles(server, { ...work, dependencies: { ...dependencies, signal }, writer, throttle })),
+    };
   } finally {
     // After a failure, the other uploads must end before the backup's objects are deleted.
     ended.abort();
@@ -122,12 +131,12 @@ type DumpFileIdentity = Omit<DumpFile, "parts">;
 interface DumpUpload extends BackupAttempt<DumpJobConfig> {
   readonly writer: ParallelSectionWriter;
   /** All sections share the rate limit. */
-  readonly pace: ByteRateLimiter;
+  readonly throttle: ByteRateLimiter;
 }
 
 /** Complete only once the writer has been drained. */
 interface StoredDumpFile {
-  readonly what: DumpFileIdentity;
+  readonly identity: DumpFileIdentity;
   /** The parts of each section. */
   readonly sections: (readonly BackupPart[])[];
   /** The uncompressed size. */
@@ -136,45 +145,45 @@ interface StoredDumpFile {
 
 const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE data_length >= ${LARGE_TABLE_BYTES}`;
 
-interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
+interface DumpContents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
   readonly files: readonly StoredDumpFile[];
   /** The same files without rows, for verification. */
-  readonly scripts: readonly CompressedSchemaScript[];
+  readonly schemaScripts: readonly CompressedSchemaScript[];
 }
 
 /** Returns the files in the order in which they must be loaded. */
-async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<Contents> {
-  const { config, around } = work;
+async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpContents> {
+  const { config, dependencies } = work;
   const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
   const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
-  const wanted = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  const selected = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
   await server.inOneSession(restoreEventStatuses);
-  const source: DumpSourceServer = { server, signal: around.signal, clients: config.clients };
-  const total = wanted.reduce((sum, { bytes }) => sum + bytes, 0);
-  around.progress.phase("storing", total);
+  const source: DumpSourceServer = { server, signal: dependencies.signal, clients: config.clients };
+  const total = selected.reduce((sum, { bytes }) => sum + bytes, 0);
+  dependencies.progress.startPhase("storing", total);
   const files: StoredDumpFile[] = [];
-  const scripts: CompressedSchemaScript[] = [];
-  const store = async ({ what, readBare, read = readBare }: PendingFile): Promise<void> => {
-    files.push(await storeFile(what, read(), work));
-    scripts.push(await compressSchemaScript(what, readBare()));
+  const schemaScripts: CompressedSchemaScript[] = [];
+  const store = async ({ identity, readWithoutRows, read = readWithoutRows }: PendingFile): Promise<void> => {
+    files.push(await storeFile(identity, read(), work));
+    schemaScripts.push(await compressSchemaScript(identity, readWithoutRows()));
   };
-  const names = wanted.map(({ name }) => name);
+  const names = selected.map(({ name }) => name);
   const largeTables = await server.query(LARGE_TABLES_QUERY);
   for (const pendingFile of planFiles(source, names, largeTables)) await store(pendingFile);
   await work.writer.drain();
   // Accounts are dumped last, because the server accepts no new connections afterwards.
-  const { accounts, grants, ...named } = await server.inOneSession((query) =>
-    dumpAccounts(query, { databases: names, isBare: true }),
+  const { accountsSql, grantsSql, ...named } = await server.inOneSession((query) =>
+    dumpAccounts(query, { databases: names, mustLoadGrantTables: true }),
   );
-  await store({ what: { holds: "grants" }, readBare: () => streamText(grants) });
-  await store({ what: { holds: "accounts" }, readBare: () => streamText(accounts) });
-  return { files: [...files.slice(-1), ...files.slice(0, -1)], scripts, ...named };
+  await store({ identity: { holds: "grants" }, readWithoutRows: () => streamText(grantsSql) });
+  await store({ identity: { holds: "accounts" }, readWithoutRows: () => streamText(accountsSql) });
+  return { files: [...files.slice(-1), ...files.slice(0, -1)], schemaScripts, ...named };
 }
 
 interface PendingFile {
-  readonly what: DumpFileIdentity;
+  readonly identity: DumpFileIdentity;
   /** Reads the file without rows. */
-  readBare(): AsyncIterable<Buffer>;
+  readWithoutRows(): AsyncIterable<Buffer>;
   /** Reads the file with its rows, if it has any. */
   read?(): AsyncIterable<Buffer | SeparateRows>;
 }
@@ -186,15 +195,18 @@ function planFiles(
 ): PendingFile[] {
   if (names.length === 0) return [];
   const databases = names.map((name) => ({
-    what: { holds: "database", database: name } as const,
+    identity: { holds: "database", database: name } as const,
     read: () =>
       streamDatabaseDump(source, [name], "rows", (table, readRows) =>
         largeTables.some((one) => one["db"] === name && one["name"] === table) ? readRows : undefined,
       ),
-    readBare: () => streamDatabaseDump(source, [name], "frame"),
+    readWithoutRows: () => streamDatabaseDump(source, [name], "definitions"),
   }));
   return [
-    { what: { holds: "structure" }, readBare: () => streamDatabaseDump(source, names, "structure") },
+    {
+      identity: { holds: "structure" },
+      readWithoutRows: () => streamDatabaseDump(source, names, "structure"),
+    },
     ...databases,
   ];
 }
@@ -204,11 +216,11 @@ async function* streamText(text: string): AsyncGenerator<Buffer> {
 }
 
 async function storeFile(
-  what: DumpFileIdentity,
+  identity: DumpFileIdentity,
   file: AsyncIterable<Buffer | SeparateRows>,
   work: DumpUpload,
 ): Promise<StoredDumpFile> {
-  const stored: StoredDumpFile = { what, sections: [], bytes: 0 };
+  const stored: StoredDumpFile = { identity, sections: [], bytes: 0 };
   async function* countBytes(data: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of data) {
       stored.bytes += chunk.length;
@@ -218,7 +230,7 @@ async function storeFile(
   await work.writer.write(file, async (data, section) => {
     stored.sections[section] = await uploadBackupStream(countBytes(data), {
       ...work,
-      nameOf: (number) => formatDumpPartName(what, number, section),
+      formatName: (number) => formatDumpPartName(identity, number, section),
     });
   });
   return stored;

@@ -23,20 +23,21 @@ const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, 
 export async function restoreEventStatuses(query: JobMysqld["query"]): Promise<void> {
   const events = await query(REPLICA_EVENTS);
   if (events.length === 0) return;
-  const [noted] = await query("SHOW TABLES FROM porpoise LIKE 'event'");
-  const notes = noted === undefined ? [] : await query(ENABLED_EVENTS);
-  for (const statement of buildEventStatusStatements(events, notes)) await query(statement);
+  const [recorded] = await query("SHOW TABLES FROM porpoise LIKE 'event'");
+  const recordedEvents = recorded === undefined ? [] : await query(ENABLED_EVENTS);
+  for (const statement of buildEventStatusStatements(events, recordedEvents)) await query(statement);
 }
 
 /** The statements must run in this order in one session. */
 export function buildEventStatusStatements(
   events: readonly SqlResultRow[],
-  notes: readonly SqlResultRow[],
+  recordedEvents: readonly SqlResultRow[],
 ): string[] {
-  const enabled = new Map(notes.map((note) => [getEventKey(note), Number(note["altered"])]));
+  const enabled = new Map(recordedEvents.map((row) => [getEventKey(row), Number(row["altered"])]));
   return events.filter(isSafeToName).flatMap((event) => {
-    const noted = enabled.get(getEventKey(event));
-    const isOn = (noted === ENABLING || noted === Number(event["altered"])) && Number(event["gone"]) !== 1;
+    const recorded = enabled.get(getEventKey(event));
+    const isOn =
+      (recorded === ENABLING || recorded === Number(event["altered"])) && Number(event["gone"]) !== 1;
     return alter(event, isOn ? "ENABLE" : "DISABLE");
   });
 }
@@ -44,11 +45,11 @@ export function buildEventStatusStatements(
 /** Without DEFINER and these character sets the event would take on those of the session. */
 function alter({ db, name, definer, charset, collation }: SqlResultRow, to: "ENABLE" | "DISABLE"): string[] {
   const at = String(definer).lastIndexOf("@");
-  const who = [String(definer).slice(0, at), String(definer).slice(at + 1)].map((part) => escape(part));
+  const account = [String(definer).slice(0, at), String(definer).slice(at + 1)].map((part) => escape(part));
   const event = [db, name].map((part) => escapeId(String(part), true)).join(".");
   return [
     `SET character_set_client=${escape(String(charset))}, collation_connection=${escape(String(collation))}`,
-    `ALTER DEFINER=${who.join("@")} EVENT ${event} ${to}`,
+    `ALTER DEFINER=${account.join("@")} EVENT ${event} ${to}`,
   ];
 }
 

@@ -52,12 +52,12 @@ export async function initialiseFromSql(
   if ((await readRestoreMarker(target))?.path === PATH) return;
   await assertVolumeEmpty(data);
   const files = (await Promise.all(sql.map((source) => listSqlFiles(source, dependencies.store)))).flat();
-  const program = buildJobMysqldConfig(config, dependencies.signal);
-  dependencies.progress.phase("loading");
-  const version = await readMysqldBinaryVersion(program);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal);
+  dependencies.progress.startPhase("loading");
+  const version = await readMysqldBinaryVersion(mysqld);
   await createDatadirFromSql(
     target,
-    { program, options, path: PATH, clusterId: "", first: buildOwnerStatements(config, version) },
+    { mysqld, options, path: PATH, clusterId: "", initStatements: buildOwnerStatements(config, version) },
     async (server) => {
       const { signal } = dependencies;
       const clientConfig: MysqlClientConfig = {
@@ -68,11 +68,11 @@ export async function initialiseFromSql(
       };
       await createDatabase(server, config);
       for (const file of files) {
-        const accounts = new Set(
+        const existingAccounts = new Set(
           (await server.query(ACCOUNTS_QUERY)).map(({ user, host }) => `${user}@${host}`),
         );
-        await loadFile(clientConfig, file, { database, accounts, progress: dependencies.progress });
-        if (getSeriesFeatures(version).takesLostDefiners === true) await assertDefiners(server, file);
+        await loadFile(clientConfig, file, { database, existingAccounts, progress: dependencies.progress });
+        if (getSeriesFeatures(version).allowsMissingDefiners === true) await assertDefiners(server, file);
       }
       await server.query(`DROP ROLE ${ROLE}`);
       await server.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${escape(owner)}@'%'`);
@@ -109,7 +109,7 @@ export async function grantDatabasesToOwner(server: Pick<JobMysqld, "query">, ow
 
 /** Creates the owner's account, temporarily with the privileges that root has in a cluster. */
 function buildOwnerStatements({ owner }: InitJobConfig, version: string): string[] {
-  const [anyDefiner = ""] = getSeriesFeatures(version).anyDefiner;
+  const [anyDefiner = ""] = getSeriesFeatures(version).definerPrivileges;
   const account = `${escape(owner)}@'%'`;
   return [
     `CREATE ROLE ${ROLE}`,
@@ -153,27 +153,31 @@ async function listSqlFiles(
 interface LoadOptions {
   readonly database: string;
   /** The existing accounts, as user@host. */
-  readonly accounts: ReadonlySet<string>;
+  readonly existingAccounts: ReadonlySet<string>;
   readonly progress: JobProgressTracker;
 }
 
 async function loadFile(
   server: MysqlClientConfig,
   file: SqlFile,
-  { database, accounts, progress }: LoadOptions,
+  { database, existingAccounts, progress }: LoadOptions,
 ): Promise<void> {
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of file.open()) {
-      progress.add(chunk.length);
+      progress.addBytes(chunk.length);
       yield chunk;
     }
   };
-  const { start, all } = await peekStreamStart(decodeSqlFile(counted())).catch((error: unknown) => {
+  const { firstBytes, stream } = await peekStreamStart(decodeSqlFile(counted())).catch((error: unknown) => {
     throw prefixWithFileName(file, error);
   });
-  const filter = selectSqlFromFilter(start);
+  const filter = selectSqlFromFilter(firstBytes);
   try {
-    await loadSqlStream(server, filter ? applyImportFilter(all, { ...filter, accounts }) : all, database);
+    await loadSqlStream(
+      server,
+      filter ? applyImportFilter(stream, { ...filter, accounts: existingAccounts }) : stream,
+      database,
+    );
   } catch (error) {
     if (!(error instanceof StatementRejectedError) || error.line === undefined)
       throw prefixWithFileName(file, error);

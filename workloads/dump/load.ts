@@ -32,8 +32,8 @@ export async function loadSqlStream(
     // Writing fails once the client has exited, and its standard error explains why.
     await pipeline(reading, client.stdin).catch(() => undefined);
     if ("broken" in failure) throw failure.broken;
-    const { code, complaints } = await client.ended;
-    if (code !== 0) throw parseMysqlClientError(complaints, code);
+    const { exitCode, stderr } = await client.exited;
+    if (exitCode !== 0) throw parseMysqlClientError(stderr, exitCode);
   } finally {
     client.kill();
   }

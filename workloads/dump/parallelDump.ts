@@ -21,7 +21,7 @@ export type SeparateRows = () => AsyncIterable<Buffer>;
 
 export class ParallelSectionWriter {
   private readonly pool: SessionPool<number>;
-  private readonly running = new Set<Promise<void>>();
+  private readonly runningUploads = new Set<Promise<void>>();
 
   constructor(sessions: number) {
     this.pool = new SessionPool(Array.from({ length: sessions }, (_, index) => index));
@@ -59,11 +59,11 @@ export class ParallelSectionWriter {
 
   /** Waits until nothing is being stored, whatever the outcome. */
   async settle(): Promise<void> {
-    await Promise.allSettled(this.running);
+    await Promise.allSettled(this.runningUploads);
   }
 
   private track(storing: Promise<void>): Promise<void> {
-    this.running.add(storing);
-    return storing.finally(() => this.running.delete(storing));
+    this.runningUploads.add(storing);
+    return storing.finally(() => this.runningUploads.delete(storing));
   }
 }

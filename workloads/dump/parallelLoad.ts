@@ -15,7 +15,7 @@ import { chooseLoadSessionCount, SessionPool } from "./sessionPool";
 export type LocalMysqlClientConfig = MysqlClientConfig & { readonly socket: string };
 
 /** The answer shows that the client has run everything before this line and has released the table. */
-const HAND_OVER = Buffer.from("UNLOCK TABLES; SELECT HEX(DATABASE());\n");
+const UNLOCK_AND_SYNC = Buffer.from("UNLOCK TABLES; SELECT HEX(DATABASE());\n");
 
 /** @throws StatementRejectedError with a line number in the file, or the source's error */
 export async function loadDumpInParallel(
@@ -27,7 +27,7 @@ export async function loadDumpInParallel(
   let divertedLines = 0;
 
   async function* divertRows(output: Readable): AsyncGenerator<Buffer> {
-    const answers = createInterface({ input: output })[Symbol.asyncIterator]();
+    const responses = createInterface({ input: output })[Symbol.asyncIterator]();
     const pool = new SessionPool(sessions);
     let nextLine = 1;
     let isDiverting = false;
@@ -41,12 +41,12 @@ export async function loadDumpInParallel(
         continue;
       }
       if (!isDiverting) {
-        yield HAND_OVER;
-        const answer = await answers.next();
-        if (answer.done === true) return; // The client has failed, and reports why.
-        const use = Buffer.from(`USE ${escapeId(Buffer.from(answer.value, "hex").toString(), true)}`);
+        yield UNLOCK_AND_SYNC;
+        const response = await responses.next();
+        if (response.done === true) return; // The client has failed, and reports why.
+        const use = Buffer.from(`USE ${escapeId(Buffer.from(response.value, "hex").toString(), true)}`);
         await Promise.all(sessions.map((session) => session.execute(use)));
-        divertedLines -= countLines(HAND_OVER);
+        divertedLines -= countLines(UNLOCK_AND_SYNC);
         isDiverting = true;
       }
       divertedLines += nextLine - line;

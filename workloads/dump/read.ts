@@ -11,12 +11,12 @@ import { readTableDefinition } from "../../lib/sqlDump/table";
  * `frame`: everything except rows.
  * `structure`: tables, views and routines, without rows, triggers or events.
  */
-export type DumpScope = "rows" | "frame" | "structure";
+export type DumpScope = "rows" | "definitions" | "structure";
 
 const ALL = ["--routines", "--events", "--triggers"];
 const FLAGS_BY_SCOPE: Readonly<Record<DumpScope, readonly string[]>> = {
   rows: [...ALL, "--where=FALSE"],
-  frame: [...ALL, "--no-data"],
+  definitions: [...ALL, "--no-data"],
   structure: ["--routines", "--no-data", "--skip-triggers"],
 };
 const OPTIONS = ["--single-transaction", "--set-gtid-purged=OFF", "--no-tablespaces", "--skip-dump-date"];
@@ -61,9 +61,9 @@ export async function* streamDatabaseDump<Separate = never>(
         return replacement === undefined ? dumpTableRows(rows, db, name, columns) : [replacement];
       },
     });
-    const { code, complaints } = await client.ended;
-    if (code !== 0)
-      throw new Error(formatDumpError(databases, complaints || `mysqldump exited with code ${code}`));
+    const { exitCode, stderr } = await client.exited;
+    if (exitCode !== 0)
+      throw new Error(formatDumpError(databases, stderr || `mysqldump exited with code ${exitCode}`));
   } finally {
     client.kill();
     rows.close();
@@ -80,8 +80,8 @@ function startRowClient(server: MysqlClientConfig): RowClient & { close(): void 
     async read() {
       const { value, done } = await chunks.next();
       if (done !== true) return value;
-      const { code, complaints } = await client.ended;
-      throw new Error(complaints || `the mysql client exited with code ${code}`);
+      const { exitCode, stderr } = await client.exited;
+      throw new Error(stderr || `the mysql client exited with code ${exitCode}`);
     },
     close: () => client.kill(),
   };

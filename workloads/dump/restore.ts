@@ -69,16 +69,16 @@ export async function restoreLogicalBackup(
     await listStoreObjects(dependencies.store, path),
   );
   if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
-  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal);
   const options = {
     ...(config.options ?? manifest.options),
     ...LENIENT_SCHEMA_OPTIONS,
     ...PARALLEL_LOAD_OPTIONS,
   };
   const { clusterId } = manifest;
-  dependencies.progress.phase("loading", manifest.storedBytes);
+  dependencies.progress.startPhase("loading", manifest.storedBytes);
   let accounts: readonly string[] = [];
-  const datadirOptions = { program, options, path, clusterId, listAccounts: () => accounts };
+  const datadirOptions = { mysqld, options, path, clusterId, listAccounts: () => accounts };
   const gtids = await createDatadirFromSql(target, datadirOptions, async (server) => {
     const { signal } = dependencies;
     const clientConfig: LocalMysqlClientConfig = {
@@ -91,9 +91,9 @@ export async function restoreLogicalBackup(
       for (const file of manifest.files)
         if (holds.includes(file.holds))
           await loadDumpFile(clientConfig, file, {
-            found: { path, manifest },
+            backup: { path, manifest },
             config,
-            around: dependencies,
+            dependencies,
             key,
           });
     };
@@ -155,9 +155,9 @@ function assertRestoreSupported(path: string, { to, beside, joins }: RestoreJobC
 }
 
 interface LoadContext {
-  readonly found: StoredLogicalBackup;
+  readonly backup: StoredLogicalBackup;
   readonly config: Pick<RestoreJobConfig, "bytesPerSecond">;
-  readonly around: BackupJobDependencies;
+  readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
 }
 
@@ -178,7 +178,7 @@ async function loadDumpFile(
 
 async function* downloadStatements(
   file: DumpFile,
-  { found: { path, manifest }, config, around: dependencies, key }: LoadContext,
+  { backup: { path, manifest }, config, dependencies, key }: LoadContext,
 ): AsyncGenerator<Buffer> {
   const { store, progress, signal } = dependencies;
   const pace = createByteRateLimiter(config.bytesPerSecond, signal);
@@ -186,7 +186,7 @@ async function* downloadStatements(
     const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, name));
     for await (const chunk of readBackupParts(getDumpFileParts(manifest, file), { get, key })) {
       await pace(chunk.length);
-      progress.add(chunk.length);
+      progress.addBytes(chunk.length);
       yield chunk;
     }
   };

@@ -14,19 +14,19 @@ test.each([
 test("runs one task at a time in each session, and starts a task in the session that was borrowed", async () => {
   const pool = new SessionPool(["a", "b", "c"]);
   const busy = new Set<string>();
-  let mostBusy = 0;
+  let maxBusy = 0;
   for (let task = 0; task < 20; task += 1) {
     const borrowed = await pool.borrow();
     await nextTurn();
     await pool.start(async (session) => {
       expect([session, busy.has(session)]).toEqual([borrowed, false]);
-      mostBusy = Math.max(mostBusy, busy.add(session).size);
+      maxBusy = Math.max(maxBusy, busy.add(session).size);
       for (let turn = 0; turn < task % 9; turn += 1) await nextTurn();
       busy.delete(session);
     });
   }
   await pool.drain();
-  expect([mostBusy, busy.size]).toEqual([3, 0]);
+  expect([maxBusy, busy.size]).toEqual([3, 0]);
 });
 
 test("reports a failure without waiting for the other tasks, and starts no more", async () => {

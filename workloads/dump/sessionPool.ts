@@ -20,30 +20,30 @@ export function chooseLoadSessionCount(
  * rejects with its error, without waiting for the other tasks. The caller ends those by closing the sessions.
  */
 export class SessionPool<Session> {
-  private readonly idle: Session[];
+  private readonly idleSessions: Session[];
   private failure: { readonly error: unknown } | undefined;
-  private wake: (() => void) | undefined;
+  private wakeWaiter: (() => void) | undefined;
 
   constructor(private readonly sessions: readonly Session[]) {
-    this.idle = [...sessions];
+    this.idleSessions = [...sessions];
   }
 
   /** Waits for an idle session, which the caller may use until its next call. */
   async borrow(): Promise<Session> {
     await this.waitForIdle(1);
-    return this.idle[0] as Session;
+    return this.idleSessions[0] as Session;
   }
 
   /** Resolves as soon as the task has started. */
   async start(task: (session: Session) => Promise<void>): Promise<void> {
     const session = await this.borrow();
-    this.idle.shift();
+    this.idleSessions.shift();
     void task(session)
       .then(
-        () => this.idle.push(session),
+        () => this.idleSessions.push(session),
         (error: unknown) => (this.failure ??= { error }),
       )
-      .then(() => this.wake?.());
+      .then(() => this.wakeWaiter?.());
   }
 
   /** Resolves when all tasks have succeeded. */
@@ -52,8 +52,8 @@ export class SessionPool<Session> {
   }
 
   private async waitForIdle(count: number): Promise<void> {
-    while (this.failure === undefined && this.idle.length < count)
-      await new Promise<void>((resolve) => (this.wake = resolve));
+    while (this.failure === undefined && this.idleSessions.length < count)
+      await new Promise<void>((resolve) => (this.wakeWaiter = resolve));
     if (this.failure) throw this.failure.error;
   }
 }

@@ -11,11 +11,11 @@ const VIEWS_THAT_NEED_A_COMPONENT = `SELECT 1 FROM information_schema.views
  * cannot show a view that calls them, so it is restarted with grant tables. The copy must be discarded afterwards.
  */
 export async function startDumpSourceServer(
-  program: JobMysqldConfig,
+  mysqld: JobMysqldConfig,
   datadir: string,
   options: JobMysqldOptions,
 ): ReturnType<typeof startMysqldOnCopy> {
-  const opened = await startMysqldOnCopy(program, datadir, options);
+  const opened = await startMysqldOnCopy(mysqld, datadir, options);
   try {
     if ((await opened.server.query(VIEWS_THAT_NEED_A_COMPONENT)).length === 0) return opened;
     await opened.server.stop();
@@ -23,5 +23,5 @@ export async function startDumpSourceServer(
     await opened.server.kill();
     throw error;
   }
-  return { ...opened, server: await startWithGrantTables({ program, datadir, options }) };
+  return { ...opened, server: await startWithGrantTables({ mysqld, datadir, options }) };
 }

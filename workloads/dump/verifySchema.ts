@@ -18,25 +18,25 @@ import { LENIENT_SCHEMA_OPTIONS, loadDumpFilesInOrder } from "./restore";
 
 /** Kept compressed, because the definitions of thousands of tables may not fit into the Job's memory. */
 export interface CompressedSchemaScript {
-  readonly what: Omit<DumpFile, "parts">;
-  readonly packed: readonly Buffer[];
+  readonly identity: Omit<DumpFile, "parts">;
+  readonly compressedChunks: readonly Buffer[];
 }
 
 export async function compressSchemaScript(
-  what: CompressedSchemaScript["what"],
+  identity: CompressedSchemaScript["identity"],
   source: AsyncIterable<Buffer>,
 ): Promise<CompressedSchemaScript> {
-  const packed: Buffer[] = [];
-  for await (const chunk of compressZstdStream(source)) packed.push(chunk);
-  return { what, packed };
+  const compressedChunks: Buffer[] = [];
+  for await (const chunk of compressZstdStream(source)) compressedChunks.push(chunk);
+  return { identity, compressedChunks };
 }
 
 interface VerificationOptions
   extends Pick<DumpManifest, "lostDefiners">, Pick<MysqlClientConfig, "clients" | "signal"> {
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
   readonly options: JobMysqldOptions;
   /** A folder with a few hundred MiB of space for the temporary server. */
-  readonly scratch: string;
+  readonly scratchFolder: string;
 }
 
 /** @throws Error naming the object that MySQL rejects */
@@ -44,13 +44,13 @@ export async function verifyDumpSchema(
   scripts: readonly CompressedSchemaScript[],
   verification: VerificationOptions,
 ): Promise<void> {
-  const { program, options, scratch, lostDefiners, clients, signal } = verification;
-  const datadir = join(scratch, "proof");
+  const { mysqld, options, scratchFolder, lostDefiners, clients, signal } = verification;
+  const datadir = join(scratchFolder, "proof");
   try {
     await rm(datadir, { recursive: true, force: true });
     await withEmptyServer(
       datadir,
-      { program, options: { ...options, ...LENIENT_SCHEMA_OPTIONS } },
+      { mysqld, options: { ...options, ...LENIENT_SCHEMA_OPTIONS } },
       (server) => {
         const clientConfig: MysqlClientConfig = {
           socket: server.socket,
@@ -60,7 +60,7 @@ export async function verifyDumpSchema(
         };
         return loadDumpFilesInOrder(server, lostDefiners, async (...holds) => {
           for (const script of scripts)
-            if (holds.includes(script.what.holds)) await loadOne(clientConfig, script);
+            if (holds.includes(script.identity.holds)) await loadOne(clientConfig, script);
         });
       },
     );
@@ -69,8 +69,8 @@ export async function verifyDumpSchema(
   }
 }
 
-const decompressScript = ({ packed }: CompressedSchemaScript): AsyncIterable<Buffer> =>
-  Readable.from(packed).pipe(createZstdDecompressor()) as AsyncIterable<Buffer>;
+const decompressScript = ({ compressedChunks }: CompressedSchemaScript): AsyncIterable<Buffer> =>
+  Readable.from(compressedChunks).pipe(createZstdDecompressor()) as AsyncIterable<Buffer>;
 
 async function loadOne(server: MysqlClientConfig, script: CompressedSchemaScript): Promise<void> {
   try {
@@ -79,7 +79,7 @@ async function loadOne(server: MysqlClientConfig, script: CompressedSchemaScript
     if (!(error instanceof StatementRejectedError)) throw error;
     const object =
       (await findDumpObjectAtLine(decompressScript(script), error.line ?? 0)) ??
-      describeDumpFile(script.what);
+      describeDumpFile(script.identity);
     throw new Error(
       `the dump cannot be reloaded, because MySQL rejects its own definition of ${object}: ${error.message}. Change the definition and take another backup`,
       {

@@ -7,8 +7,8 @@ test.each([
     /Use a larger volume$/,
   ],
   ["the donor closed the connection", /^the donor closed the connection$/],
-])("appends a remedy only if the disk is full: %s", (text, says) =>
-  expect(appendDiskFullHint(text)).toMatch(says),
+])("appends a remedy only if the disk is full: %s", (text, expectedMessage) =>
+  expect(appendDiskFullHint(text)).toMatch(expectedMessage),
 );
 
 test("translates disk errors and ignores other errors", () => {

@@ -132,8 +132,8 @@ async function prepareKeyring(
       );
     return { command, options: {} };
   }
-  const program = await new KeyringManager({ datadir, command, encryption }).prepare();
-  return { command: program.command, options: { ...program.options, ...buildEncryptionOptions(false) } };
+  const config = await new KeyringManager({ datadir, command, encryption }).prepare();
+  return { command: config.command, options: { ...config.options, ...buildEncryptionOptions(false) } };
 }
 
 export class JobMysqld {
@@ -141,24 +141,24 @@ export class JobMysqld {
   private readonly errorLines: string[] = [];
   /** A pool is needed because the progress of a clone is queried on a second connection. */
   private readonly sessions: Pool;
-  private readonly exited: Promise<string>;
+  private readonly exitStatus: Promise<string>;
   private readonly signal: AbortSignal;
   private hasExited = false;
 
   private constructor(
     private readonly child: ChildProcess,
-    private readonly run: string,
+    private readonly runDirectory: string,
     { signal, account = { user: "root", password: "" } }: JobMysqldConfig,
   ) {
     this.signal = signal;
     this.account = account;
     this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
-    this.exited = new Promise((resolve) => {
+    this.exitStatus = new Promise((resolve) => {
       // Aborting a running process also emits "error", before the process has exited.
       child.on("error", (error) => (child.pid === undefined ? resolve(error.message) : undefined));
-      child.once("close", (code, by) => resolve(by === null ? `code ${code}` : by));
+      child.once("close", (code, exitSignal) => resolve(exitSignal === null ? `code ${code}` : exitSignal));
     });
-    void this.exited.then(() => (this.hasExited = true));
+    void this.exitStatus.then(() => (this.hasExited = true));
     if (child.stderr)
       createInterface({ input: child.stderr }).on("line", (line) => {
         if (line.includes("[ERROR]") && this.errorLines.length < MAX_ERROR_LINES) this.errorLines.push(line);
@@ -167,29 +167,29 @@ export class JobMysqld {
 
   /** Creates an empty data directory whose `root` account has no password. */
   static async initialise(
-    program: JobMysqldConfig,
+    config: JobMysqldConfig,
     datadir: string,
     options: JobMysqldOptions,
   ): Promise<void> {
     await mkdir(datadir, { recursive: true, mode: 0o750 });
-    const server = await JobMysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
-    const exitStatus = await server.exited;
-    await server.clear();
+    const server = await JobMysqld.spawn(config, datadir, { ...options, initialize_insecure: "ON" });
+    const exitStatus = await server.exitStatus;
+    await server.cleanUp();
     if (exitStatus !== "code 0")
       throw server.buildError("mysqld failed to initialise its data directory", exitStatus);
   }
 
   /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
   static async start(
-    program: JobMysqldConfig,
+    config: JobMysqldConfig,
     datadir: string,
     options: JobMysqldOptions,
   ): Promise<JobMysqld> {
-    const server = await JobMysqld.spawn(program, datadir, options);
+    const server = await JobMysqld.spawn(config, datadir, options);
     for (;;) {
       if (server.hasExited) {
-        await server.clear();
-        throw server.buildError("mysqld did not start", await server.exited);
+        await server.cleanUp();
+        throw server.buildError("mysqld did not start", await server.exitStatus);
       }
       try {
         await server.sessions.query("DO 0");
@@ -205,14 +205,14 @@ export class JobMysqld {
   }
 
   private static async spawn(
-    program: JobMysqldConfig,
+    config: JobMysqldConfig,
     datadir: string,
     options: JobMysqldOptions,
   ): Promise<JobMysqld> {
-    const { signal } = program;
+    const { signal } = config;
     signal.throwIfAborted();
     const { command, options: keyringOptions } = await prepareKeyring(
-      program,
+      config,
       datadir,
       "initialize_insecure" in options,
     );
@@ -230,17 +230,17 @@ export class JobMysqld {
       socket: join(runDirectory, "s"),
     };
     const args = Object.entries(all).map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`);
-    const own = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
-    const child = spawn(file, [...leading, "--no-defaults", ...args, ...own], {
+    const fixedArgs = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
+    const child = spawn(file, [...leading, "--no-defaults", ...args, ...fixedArgs], {
       stdio: ["ignore", "ignore", "pipe"],
       signal,
       killSignal: "SIGKILL",
     });
-    return new JobMysqld(child, runDirectory, program);
+    return new JobMysqld(child, runDirectory, config);
   }
 
   get socket(): string {
-    return join(this.run, "s");
+    return join(this.runDirectory, "s");
   }
 
   /**
@@ -274,7 +274,7 @@ export class JobMysqld {
       if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
       throw this.buildError(
         "mysqld exited unexpectedly",
-        await Promise.race([this.exited, sleep(1_000, getErrorMessage(error))]),
+        await Promise.race([this.exitStatus, sleep(1_000, getErrorMessage(error))]),
       );
     }
   }
@@ -284,7 +284,7 @@ export class JobMysqld {
     await this.sessions.end().catch(() => undefined);
     this.child.kill("SIGTERM");
     const isFlushing = createIoActivityProbe(this.child.pid ?? process.pid);
-    const exitStatus = await waitWhileActive(this.exited, isFlushing, SHUTDOWN_IDLE_MS);
+    const exitStatus = await waitWhileActive(this.exitStatus, isFlushing, SHUTDOWN_IDLE_MS);
     await this.kill();
     this.signal.throwIfAborted();
     if (exitStatus !== "code 0")
@@ -297,22 +297,22 @@ export class JobMysqld {
   /** Kills mysqld and waits for it to exit. */
   async kill(): Promise<void> {
     if (!this.hasExited) this.child.kill("SIGKILL");
-    await this.exited;
-    await this.clear();
+    await this.exitStatus;
+    await this.cleanUp();
   }
 
-  private async clear(): Promise<void> {
+  private async cleanUp(): Promise<void> {
     await this.sessions.end().catch(() => undefined);
-    await rm(this.run, { recursive: true, force: true });
+    await rm(this.runDirectory, { recursive: true, force: true });
   }
 
-  private buildError(what: string, exitStatus: string): Error {
+  private buildError(problem: string, exitStatus: string): Error {
     this.signal.throwIfAborted();
     // Errors logged before a SIGKILL do not explain it.
-    const why =
+    const reason =
       exitStatus === "SIGKILL"
         ? "it was killed, possibly because it ran out of memory. Check the events of the Job's pod and node"
         : (summariseStartFailure(this.errorLines) ?? exitStatus);
-    return new Error(`${what}: ${why}`);
+    return new Error(`${problem}: ${reason}`);
   }
 }

@@ -18,14 +18,14 @@ function startReporter(isActive = () => false) {
     isActive,
     onStall: ({ message }) => stalls.push(message),
   });
-  reporter.phase("fetching", 1e12);
+  reporter.startPhase("fetching", 1e12);
   return { reporter, reports, stalls };
 }
 
 test("a Job runs for as long as it advances, and stalls an hour after its last progress", () => {
   const { reporter, reports, stalls } = startReporter();
   for (let step = 0; step < 4; step += 1) {
-    reporter.add(1);
+    reporter.addBytes(1);
     vi.advanceTimersByTime(59 * MINUTE_MS);
   }
   expect(stalls).toEqual([]);
@@ -44,7 +44,7 @@ test("I/O counts as progress in a step that counts no bytes", () => {
 test("the reported rate is steady when data arrives in bursts", () => {
   const { reporter, reports } = startReporter();
   for (let burst = 0; burst < 12; burst += 1) {
-    reporter.add(10_000);
+    reporter.addBytes(10_000);
     vi.advanceTimersByTime(10_000);
   }
   expect(new Set(reports.slice(-4).map(({ bytesPerSecond }) => bytesPerSecond))).toEqual(new Set([1_000]));

@@ -13,13 +13,13 @@ type Phase = JobProgress["phase"];
 
 export interface JobProgressTracker {
   /** Starts a new phase at 0 bytes. */
-  phase(phase: Phase, totalBytes?: number): void;
+  startPhase(phase: Phase, totalBytes?: number): void;
   /** Adds to the bytes processed. */
-  add(bytes: number): void;
+  addBytes(bytes: number): void;
   /** Sets the bytes processed. */
-  at(bytes: number, totalBytes?: number): void;
+  setBytes(bytes: number, totalBytes?: number): void;
   /** Describes the current step of the phase for users. */
-  part?(part: string): void;
+  describeStep?(part: string): void;
 }
 
 const REPORT_INTERVAL_MS = 2_000;
@@ -38,32 +38,36 @@ export interface JobStallDetection {
 }
 
 export class JobProgressReporter implements JobProgressTracker {
-  private current: Omit<JobProgress, "bytesPerSecond"> = { phase: "starting", bytes: 0, totalBytes: 0 };
-  private samples = [{ bytes: 0, at: performance.now() }];
+  private currentProgress: Omit<JobProgress, "bytesPerSecond"> = {
+    phase: "starting",
+    bytes: 0,
+    totalBytes: 0,
+  };
+  private rateSamples = [{ bytes: 0, at: performance.now() }];
   private lastAdvance = { position: "", at: performance.now(), epochMs: Date.now() };
   private lastReported = "";
   private readonly timer = setInterval(() => void this.report(), REPORT_INTERVAL_MS).unref();
 
   constructor(
     private readonly publish: (progress: JobProgress) => Promise<unknown>,
-    private readonly stall?: JobStallDetection,
+    private readonly stallDetection?: JobStallDetection,
   ) {}
 
-  phase(phase: Phase, totalBytes = 0): void {
-    this.current = { phase, bytes: 0, totalBytes };
-    this.samples = [{ bytes: 0, at: performance.now() }];
+  startPhase(phase: Phase, totalBytes = 0): void {
+    this.currentProgress = { phase, bytes: 0, totalBytes };
+    this.rateSamples = [{ bytes: 0, at: performance.now() }];
   }
 
-  add(bytes: number): void {
-    this.at(this.current.bytes + bytes);
+  addBytes(bytes: number): void {
+    this.setBytes(this.currentProgress.bytes + bytes);
   }
 
-  at(bytes: number, totalBytes = this.current.totalBytes): void {
-    this.current = { ...this.current, bytes, totalBytes };
+  setBytes(bytes: number, totalBytes = this.currentProgress.totalBytes): void {
+    this.currentProgress = { ...this.currentProgress, bytes, totalBytes };
   }
 
-  part(part: string): void {
-    this.current = { ...this.current, part };
+  describeStep(part: string): void {
+    this.currentProgress = { ...this.currentProgress, part };
   }
 
   close(): void {
@@ -74,7 +78,7 @@ export class JobProgressReporter implements JobProgressTracker {
   private async report(): Promise<void> {
     this.detectStall();
     const progress = {
-      ...this.current,
+      ...this.currentProgress,
       bytesPerSecond: this.sampleRate(),
       advancedAtMs: this.lastAdvance.epochMs,
     };
@@ -85,9 +89,9 @@ export class JobProgressReporter implements JobProgressTracker {
   }
 
   private sampleRate(): number {
-    const latest = { bytes: this.current.bytes, at: performance.now() };
-    const [oldest = latest] = this.samples;
-    this.samples = [...this.samples, latest].slice(-RATE_SAMPLES);
+    const latest = { bytes: this.currentProgress.bytes, at: performance.now() };
+    const [oldest = latest] = this.rateSamples;
+    this.rateSamples = [...this.rateSamples, latest].slice(-RATE_SAMPLES);
     return Math.max(
       0,
       Math.round((1_000 * (latest.bytes - oldest.bytes)) / Math.max(1, latest.at - oldest.at)),
@@ -95,14 +99,14 @@ export class JobProgressReporter implements JobProgressTracker {
   }
 
   private detectStall(): void {
-    const [position, at] = [JSON.stringify(this.current), performance.now()];
-    if (this.stall?.isActive() === true || position !== this.lastAdvance.position)
+    const [position, at] = [JSON.stringify(this.currentProgress), performance.now()];
+    if (this.stallDetection?.isActive() === true || position !== this.lastAdvance.position)
       this.lastAdvance = { position, at, epochMs: Date.now() };
-    if (!this.stall || at - this.lastAdvance.at < STALL_MINUTES * 60_000) return;
+    if (!this.stallDetection || at - this.lastAdvance.at < STALL_MINUTES * 60_000) return;
     this.close();
-    const { phase, part } = this.current;
+    const { phase, part } = this.currentProgress;
     const step = part === undefined ? phase : `${phase} ${part}`;
-    this.stall.onStall(
+    this.stallDetection.onStall(
       new Error(
         `the Job made no progress for ${STALL_MINUTES} minutes while ${step}. Check its volume, and the store or server that it uses`,
       ),

@@ -21,25 +21,25 @@ import type { ExternalCommitTracker } from "./externalCommits";
 const SOURCE_TIMEOUT_MS = 3_000;
 
 export class LinkQueryHandler {
-  private reader: ExternalReadOnlySession | undefined;
+  private sourceSession: ExternalReadOnlySession | undefined;
 
   constructor(
     private readonly config: ReplicationLinkConfig,
     private readonly feed: ClusterBinlogFeed | undefined,
-    private readonly tracker: ExternalCommitTracker,
+    private readonly commitTracker: ExternalCommitTracker,
     private readonly observeLateWrites: LateWriteObserver | undefined,
   ) {}
 
   /** Returns the response as JSON, or undefined if the statement is not an agent query. */
   answer(statement: string): Promise<string> | undefined {
     if (!statement.startsWith(LINK_QUERY_PREFIX)) return undefined;
-    const question = parseWireMessageJson(LINK_QUERY_SCHEMA, statement.slice(LINK_QUERY_PREFIX.length));
-    if (typeof question === "string") return Promise.reject(new Error(question));
-    return this.dispatch(question).then((answer) => JSON.stringify(answer));
+    const query = parseWireMessageJson(LINK_QUERY_SCHEMA, statement.slice(LINK_QUERY_PREFIX.length));
+    if (typeof query === "string") return Promise.reject(new Error(query));
+    return this.dispatch(query).then((answer) => JSON.stringify(answer));
   }
 
   close(): void {
-    this.reader?.close();
+    this.sourceSession?.close();
   }
 
   private async describeFeed(withSource: boolean): Promise<LinkFeedStatus> {
@@ -62,35 +62,35 @@ export class LinkQueryHandler {
       await readSourceRole(server)
         .then((role) => this.observeLateWrites?.(server, role))
         .catch(() => undefined);
-      return this.tracker.committed(server).finally(() => server.close());
+      return this.commitTracker.readCommittedGtids(server).finally(() => server.close());
     }
     if (!config.live) return undefined;
-    const session = await connectToBinlogSource({ ...config.live, connectMs: SOURCE_TIMEOUT_MS });
+    const session = await connectToBinlogSource({ ...config.live, connectTimeoutMs: SOURCE_TIMEOUT_MS });
     const { gtids } = await session.queryRow(SELECT_GTID_EXECUTED).finally(() => session.close());
     return parseGtidSet(String(gtids));
   }
 
-  private async dispatch(question: LinkQuery): Promise<object> {
-    const { config, tracker } = this;
-    const { committed } = tracker;
-    if (question.about === "feed") return this.describeFeed(question.withSource === true);
-    if (question.about === "far") {
+  private async dispatch(query: LinkQuery): Promise<object> {
+    const { config, commitTracker } = this;
+    const { readCommittedGtids } = commitTracker;
+    if (query.about === "feed") return this.describeFeed(query.withSource === true);
+    if (query.about === "far") {
       if ("outside" in config || !config.live)
         throw new Error("the replication link is not configured to connect to a remote primary");
-      return readRemotePrimary(config.live, question);
+      return readRemotePrimary(config.live, query);
     }
     if (!("outside" in config))
       throw new Error("the replication link is not configured to connect to an external server");
-    if (question.about === "outside") {
+    if (query.about === "outside") {
       const state = await readExternalSourceState(config, {
-        checked: question.check,
-        acceptSourceWrites: question.acceptSourceWrites,
-        committed,
+        runsChecks: query.check,
+        acceptSourceWrites: query.acceptSourceWrites,
+        readCommittedGtids,
         observeLateWrites: this.observeLateWrites,
       });
-      return { ...state, lastChange: tracker.filter?.lastChange };
+      return { ...state, lastChange: commitTracker.filter?.lastChange };
     }
-    this.reader ??= new ExternalReadOnlySession(config.outside, committed);
-    return { answers: await this.reader.read(question.statements) };
+    this.sourceSession ??= new ExternalReadOnlySession(config.outside, readCommittedGtids);
+    return { answers: await this.sourceSession.read(query.statements) };
   }
 }

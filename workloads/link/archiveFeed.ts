@@ -40,9 +40,9 @@ import { LINK_HEARTBEAT_INTERVAL_MS, type BinlogSender } from "./sender";
 export interface ArchiveFeedOptions {
   readonly archive: NonNullable<ClusterLinkSource["archive"]>;
   /** The transactions that the replica already has. */
-  readonly known: GtidSet;
-  readonly agents: InternalAccountNames;
-  readonly out: BinlogSender;
+  readonly replicaGtids: GtidSet;
+  readonly agentAccounts: InternalAccountNames;
+  readonly sender: BinlogSender;
   readonly signal: AbortSignal;
   /** Returns true once a replica with these transactions can switch to the live source. */
   canSwitchToLive(known: GtidSet): boolean;
@@ -64,12 +64,12 @@ const forkError = (timeline: number): Error =>
   );
 
 export class ArchiveFeed {
-  private known: GtidSet;
+  private replicaGtids: GtidSet;
   /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
   private isSending = false;
 
   private constructor(private readonly options: ArchiveFeedOptions) {
-    this.known = options.known;
+    this.replicaGtids = options.replicaGtids;
   }
 
   /**
@@ -78,34 +78,35 @@ export class ArchiveFeed {
    */
   static async run(options: ArchiveFeedOptions): Promise<GtidSet> {
     const feed = new ArchiveFeed(options);
-    await options.out.beginLog();
+    await options.sender.beginLog();
     // A store request can take longer than the replica's timeout.
-    const beat = (): unknown => feed.isSending || options.out.sendHeartbeat().catch(() => undefined);
-    const beating = setInterval(beat, LINK_HEARTBEAT_INTERVAL_MS / 2);
-    await feed.forward().finally(() => clearInterval(beating));
-    return feed.known;
+    const sendHeartbeat = (): unknown =>
+      feed.isSending || options.sender.sendHeartbeat().catch(() => undefined);
+    const heartbeatTimer = setInterval(sendHeartbeat, LINK_HEARTBEAT_INTERVAL_MS / 2);
+    await feed.forward().finally(() => clearInterval(heartbeatTimer));
+    return feed.replicaGtids;
   }
 
   private async forward(): Promise<void> {
-    const { archive: config, signal, canSwitchToLive: isOver, reportProgress: reached } = this.options;
+    const { archive: config, signal, canSwitchToLive, reportProgress } = this.options;
     const key = await readBackupKey(config.key);
     const store = await openBackupStore(config.store);
     const archive = await openBinlogArchive(store, config.clusterId, key);
     const segments = new BinlogSegmentStore(store, config.clusterId, key);
-    if (archive.numbers.length === 0 && archive.reached === undefined)
+    if (archive.segmentNumbers.length === 0 && archive.lastCheckpoint === undefined)
       throw new Error(`the store has no archive of cluster ${config.clusterId}`);
     const timelines = await splitArchiveIntoTimelines(archive);
     const [current] = timelines;
-    if (!followsCurrentTimeline(timelines, this.known)) throw forkError(current.id);
+    if (!followsCurrentTimeline(timelines, this.replicaGtids)) throw forkError(current.id);
     let last = await this.findLastKnownSegment(current);
-    let number = last?.number ?? (current.numbers[0] ?? 1) - 1;
-    for (let emptyPolls = 0; !isOver(this.known);) {
+    let number = last?.number ?? (current.segmentNumbers[0] ?? 1) - 1;
+    for (let emptyPolls = 0; !canSwitchToLive(this.replicaGtids);) {
       const segment = await segments.read(number + 1);
       if (segment) {
         if (getTimelineId(segment) !== current.id) throw forkError(getTimelineId(segment));
         await this.sendSegment(archive, segment);
         [last, number, emptyPolls] = [segment, segment.number, 0];
-        reached(segment.lastCommit);
+        reportProgress(segment.lastCommit);
         continue;
       }
       if (emptyPolls++ % POLLS_PER_CHECKPOINT === 0) await this.readCheckpoint(segments, last, number);
@@ -115,9 +116,9 @@ export class ArchiveFeed {
 
   /** Returns the last segment that the replica has in full, if any. */
   private async findLastKnownSegment(archive: ArchiveHistory): Promise<ArchiveSegment | undefined> {
-    const lacks = (segment: ArchiveSegment): boolean =>
-      !containsGtidSet(this.known, getGtidsAfterSegment(segment));
-    const index = await findFirstSegmentIndex(archive, [0, archive.numbers.length], lacks);
+    const isMissing = (segment: ArchiveSegment): boolean =>
+      !containsGtidSet(this.replicaGtids, getGtidsAfterSegment(segment));
+    const index = await findFirstSegmentIndex(archive, [0, archive.segmentNumbers.length], isMissing);
     return index === 0 ? undefined : archive.readSegment(index - 1);
   }
 
@@ -127,15 +128,16 @@ export class ArchiveFeed {
     last: ArchiveSegment | undefined,
     number: number,
   ): Promise<void> {
-    const mark = await segments.readCheckpoint(last);
-    if (mark === undefined) return;
-    if (containsGtidSet(this.known, parseGtidSet(mark.gtids))) this.options.reportProgress(mark.at);
-    else if (mark.number > number && (await segments.read(number + 1)) === undefined)
+    const checkpoint = await segments.readCheckpoint(last);
+    if (checkpoint === undefined) return;
+    if (containsGtidSet(this.replicaGtids, parseGtidSet(checkpoint.gtids)))
+      this.options.reportProgress(checkpoint.at);
+    else if (checkpoint.number > number && (await segments.read(number + 1)) === undefined)
       throw new Error(`segment ${number + 1} is missing from the archive`);
   }
 
   private async sendSegment(archive: StoredBinlogArchive, segment: ArchiveSegment): Promise<void> {
-    const gap = subtractGtidSet(parseGtidSet(`${segment.before},${segment.lost ?? ""}`), this.known);
+    const gap = subtractGtidSet(parseGtidSet(`${segment.before},${segment.lost ?? ""}`), this.replicaGtids);
     if (gap.size > 0)
       throw new Error(
         `the archive is missing ${formatCount(countGtids(gap), "transaction")} before segment ${segment.number}`,
@@ -147,12 +149,12 @@ export class ArchiveFeed {
     } finally {
       await bytes.close();
     }
-    this.known = unionGtidSets(this.known, getGtidsAfterSegment(segment));
+    this.replicaGtids = unionGtidSets(this.replicaGtids, getGtidsAfterSegment(segment));
   }
 
   /** Handles one transaction, or one event between transactions. @returns false at the end of the segment */
   private async sendNext(bytes: ByteReader): Promise<boolean> {
-    const { out } = this.options;
+    const { sender } = this.options;
     const { offset } = bytes;
     const header = await bytes.take(EVENT_HEADER_BYTES);
     if (header === undefined) return false;
@@ -160,32 +162,32 @@ export class ArchiveFeed {
     const body = await readExactly(bytes, length - EVENT_HEADER_BYTES);
     const event = Buffer.concat([header, body]);
     if (type === BINLOG_EVENT.formatDescription) {
-      await out.beginLog(event);
-      out.advancePosition(event.length, event.readUInt32LE(13));
+      await sender.beginLog(event);
+      sender.advancePosition(event.length, event.readUInt32LE(13));
     }
     if (!GTID_EVENT_TYPES.has(type)) return true;
     const { gtid, bytes: size } = parseTransactionHeader(type, body);
-    if (hasGtid(this.known, gtid)) await bytes.skipTo(offset + size);
+    if (hasGtid(this.replicaGtids, gtid)) await bytes.skipTo(offset + size);
     else await this.send(event, bytes, size);
     return true;
   }
 
   private async send(head: Buffer, bytes: ByteReader, size: number): Promise<void> {
-    const { out, agents } = this.options;
+    const { sender, agentAccounts } = this.options;
     const end = head.readUInt32LE(13) - head.length + size;
     if (size <= MAX_INSPECTED_TRANSACTION_BYTES) {
       const whole = emptyIfClusterLocal(
         Buffer.concat([head, await readExactly(bytes, size - head.length)]),
-        agents,
+        agentAccounts,
       );
-      out.advancePosition(whole.length, end);
-      return out.stream(whole);
+      sender.advancePosition(whole.length, end);
+      return sender.stream(whole);
     }
     this.isSending = true;
-    await out.stream(head);
+    await sender.stream(head);
     for (let left = size - head.length; left > 0; left -= CHUNK_BYTES)
-      await out.stream(await readExactly(bytes, Math.min(left, CHUNK_BYTES)));
-    out.advancePosition(size, end);
+      await sender.stream(await readExactly(bytes, Math.min(left, CHUNK_BYTES)));
+    sender.advancePosition(size, end);
     this.isSending = false;
   }
 }
@@ -204,10 +206,10 @@ async function openVerifiedSegment(
   const held: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const chunk of archive.open(segment) as AsyncIterable<Buffer>)
+    for await (const chunk of archive.openSegment(segment) as AsyncIterable<Buffer>)
       if ((bytes += chunk.length) <= MAX_BUFFERED_BYTES) held.push(chunk);
   } catch (error) {
-    throw await archive.explain(segment, error);
+    throw await archive.explainReadError(segment, error);
   }
-  return bytes <= MAX_BUFFERED_BYTES ? Readable.from(held) : archive.open(segment);
+  return bytes <= MAX_BUFFERED_BYTES ? Readable.from(held) : archive.openSegment(segment);
 }

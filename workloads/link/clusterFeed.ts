@@ -12,7 +12,7 @@ import { BinlogSender } from "./sender";
 const CONNECT_TIMEOUT_MS = 2_000;
 const PROBE_INTERVAL_MS = 2_000;
 
-type Receiver = Pick<LiveBinlogFeedOptions, "known" | "signal"> &
+type Receiver = Pick<LiveBinlogFeedOptions, "replicaGtids" | "signal"> &
   ConstructorParameters<typeof BinlogSender>[0];
 
 export class ClusterBinlogFeed {
@@ -23,37 +23,46 @@ export class ClusterBinlogFeed {
 
   /** Runs until the source fails or the signal is aborted, and then rejects. */
   async run(receiver: Receiver): Promise<never> {
-    const { live, agents } = this.config;
-    const out = new BinlogSender(receiver);
-    const known = await this.catchUpFromArchive(receiver, out);
+    const { live, agents: agentAccounts } = this.config;
+    const sender = new BinlogSender(receiver);
+    const replicaGtids = await this.catchUpFromArchive(receiver, sender);
     if (live === undefined) throw new Error("the replication link has no address for the source cluster");
     this.state = {};
-    return LiveBinlogFeed.run({ where: live, known, agents, out, signal: receiver.signal });
+    return LiveBinlogFeed.run({
+      endpoint: live,
+      replicaGtids,
+      agentAccounts,
+      sender,
+      signal: receiver.signal,
+    });
   }
 
   /** @returns the transactions that the replica has afterwards */
-  private async catchUpFromArchive({ known, signal }: Receiver, out: BinlogSender): Promise<GtidSet> {
-    const { live, archive, agents } = this.config;
-    if (archive === undefined) return known;
+  private async catchUpFromArchive(
+    { replicaGtids, signal }: Receiver,
+    sender: BinlogSender,
+  ): Promise<GtidSet> {
+    const { live, archive, agents: agentAccounts } = this.config;
+    if (archive === undefined) return replicaGtids;
     const primary = live && new PrimaryProbe(live);
     await primary?.probe();
-    if (primary?.canServe(known) === true) return known;
+    if (primary?.canServe(replicaGtids) === true) return replicaGtids;
     this.state = { archive: this.state.archive ?? {} };
     const ended = new AbortController();
     void primary?.watch(ended.signal);
     try {
       return await ArchiveFeed.run({
         archive,
-        known,
-        agents,
-        out,
+        replicaGtids,
+        agentAccounts,
+        sender,
         signal,
         canSwitchToLive: (has) => primary?.canServe(has) === true,
         reportProgress: (until) => (this.state = { archive: { until } }),
       });
     } catch (cause) {
       throw new Error(
-        [getErrorMessage(cause), ...(primary ? [primary.why] : [])].join(
+        [getErrorMessage(cause), ...(primary ? [primary.unavailableReason] : [])].join(
           "; the source primary cannot be used either: ",
         ),
         { cause },
@@ -66,22 +75,24 @@ export class ClusterBinlogFeed {
 
 class PrimaryProbe {
   /** Why the primary cannot serve the replica. */
-  why = "";
+  unavailableReason = "";
   /** Undefined while the primary is unreachable. */
-  private purged: GtidSet | undefined;
+  private purgedGtids: GtidSet | undefined;
 
-  constructor(private readonly where: BinlogSourceEndpoint) {}
+  constructor(private readonly endpoint: BinlogSourceEndpoint) {}
 
   canServe(known: GtidSet): boolean {
-    return this.purged !== undefined && containsGtidSet(known, this.purged);
+    return this.purgedGtids !== undefined && containsGtidSet(known, this.purgedGtids);
   }
 
   async probe(): Promise<void> {
     try {
-      this.purged = (await readPrimaryGtidSnapshot({ ...this.where, connectMs: CONNECT_TIMEOUT_MS })).purged;
-      this.why = "it has purged the required binary logs";
+      this.purgedGtids = (
+        await readPrimaryGtidSnapshot({ ...this.endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS })
+      ).purged;
+      this.unavailableReason = "it has purged the required binary logs";
     } catch (error) {
-      [this.purged, this.why] = [undefined, getErrorMessage(error)];
+      [this.purgedGtids, this.unavailableReason] = [undefined, getErrorMessage(error)];
     }
   }
 

@@ -12,15 +12,15 @@ interface EventHeaderFields {
   /** The position of the next event in the source's log. */
   readonly position: number;
   readonly flags?: number;
-  readonly seconds?: number;
+  readonly timestampSeconds?: number;
 }
 
 export function buildBinlogEvent(
-  { type, serverId, position, flags = 0, seconds = 0 }: EventHeaderFields,
+  { type, serverId, position, flags = 0, timestampSeconds = 0 }: EventHeaderFields,
   body: Buffer,
 ): Buffer {
   const header = Buffer.alloc(EVENT_HEADER_BYTES);
-  header.writeUInt32LE(seconds, 0);
+  header.writeUInt32LE(timestampSeconds, 0);
   header.writeUInt8(type, 4);
   header.writeUInt32LE(serverId, 5);
   header.writeUInt32LE(EVENT_HEADER_BYTES + body.length + EVENT_CHECKSUM_BYTES, 9);
@@ -33,7 +33,7 @@ export function buildBinlogEvent(
 }
 
 export const readEventHeaderFields = (bytes: Buffer): EventHeaderFields => ({
-  seconds: bytes.readUInt32LE(0),
+  timestampSeconds: bytes.readUInt32LE(0),
   type: bytes.readUInt8(4),
   serverId: bytes.readUInt32LE(5),
   position: bytes.readUInt32LE(13),
@@ -63,9 +63,12 @@ export function buildRotateEvent(serverId: number, log: string): Buffer {
  */
 export const buildHeartbeatEvent = (
   serverId: number,
-  at: { readonly log: string; readonly position: number },
+  at: { readonly logName: string; readonly position: number },
 ): Buffer =>
-  buildBinlogEvent({ type: BINLOG_EVENT.heartbeat, serverId, position: at.position }, Buffer.from(at.log));
+  buildBinlogEvent(
+    { type: BINLOG_EVENT.heartbeat, serverId, position: at.position },
+    Buffer.from(at.logName),
+  );
 
 /** The statement has no default database and uses default session settings. */
 export function buildQueryEvent(head: Omit<EventHeaderFields, "type" | "flags">, sql: string): Buffer {

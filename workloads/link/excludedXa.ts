@@ -16,15 +16,15 @@ const ROW_EVENT_TYPES: ReadonlySet<number> = new Set([
 ]);
 
 export class ExcludedXaFilter {
-  private held: { readonly xid: string; events: Buffer[] } | undefined;
+  private heldTransaction: { readonly xid: string; events: Buffer[] } | undefined;
   private readonly emptiedXids = new Set<string>();
 
   get isHolding(): boolean {
-    return this.held !== undefined;
+    return this.heldTransaction !== undefined;
   }
 
   start(xid: string): void {
-    this.held = { xid, events: [] };
+    this.heldTransaction = { xid, events: [] };
   }
 
   /** Returns true if the transaction was emptied, so that the replica has nothing to commit or roll back. */
@@ -33,21 +33,23 @@ export class ExcludedXaFilter {
   }
 
   /** Returns the events to send now. `hasChanges` tells whether the transaction has changed migrated data. */
-  pass(event: Buffer, hasChanges: boolean): readonly Buffer[] {
-    const { held } = this;
-    if (!held) return [event];
+  filterEvent(event: Buffer, hasChanges: boolean): readonly Buffer[] {
+    const { heldTransaction } = this;
+    if (!heldTransaction) return [event];
     const type = event.readUInt8(4);
     if (!hasChanges && type !== XA_PREPARE_EVENT) {
       // All table maps of a statement precede its rows, so these rows and their maps are not needed.
       if (ROW_EVENT_TYPES.has(type))
-        held.events = held.events.filter((one) => one.readUInt8(4) === BINLOG_EVENT.query);
-      else held.events.push(event);
+        heldTransaction.events = heldTransaction.events.filter(
+          (one) => one.readUInt8(4) === BINLOG_EVENT.query,
+        );
+      else heldTransaction.events.push(event);
       return [];
     }
-    this.held = undefined;
-    if (hasChanges) return [...held.events, event];
+    this.heldTransaction = undefined;
+    if (hasChanges) return [...heldTransaction.events, event];
     const isOnePhase = event.readUInt8(EVENT_HEADER_BYTES) !== 0;
-    if (!isOnePhase) this.emptiedXids.add(held.xid);
+    if (!isOnePhase) this.emptiedXids.add(heldTransaction.xid);
     return ["BEGIN", "COMMIT"].map((sql) => buildQueryEvent(readEventHeaderFields(event), sql));
   }
 }

@@ -15,7 +15,7 @@ const POLL_INTERVAL_MS = 2;
 
 export class ExternalCommitTracker {
   /** The GTID assigner of the most recent replica, if it replicates by position. */
-  numbering: SyntheticGtidAssigner | undefined;
+  gtidAssigner: SyntheticGtidAssigner | undefined;
   /** The filter of the most recent replica, for as long as it is connected. */
   filter: MigrationEventFilter | undefined;
 
@@ -23,15 +23,15 @@ export class ExternalCommitTracker {
    * If the feed is still behind, returns a GTID that no member has unless the data was copied at exactly that
    * position.
    */
-  readonly committed = async (server: ExternalServerSession): Promise<GtidSet> => {
-    if (this.numbering === undefined && (await server.hasGtids())) return server.readCommittedGtids();
+  readonly readCommittedGtids = async (server: ExternalServerSession): Promise<GtidSet> => {
+    if (this.gtidAssigner === undefined && (await server.hasGtids())) return server.readCommittedGtids();
     const end = await server.readBinlogEnd();
     for (
       const until = performance.now() + WAIT_MS;
       performance.now() < until;
       await sleep(POLL_INTERVAL_MS)
     ) {
-      const numbered = this.numbering?.getGtidsUpTo(end);
+      const numbered = this.gtidAssigner?.getGtidsUpTo(end);
       if (numbered) return numbered;
     }
     return buildAnchorGtidSet(end);

@@ -28,9 +28,9 @@ import { SyntheticGtidAssigner } from "./gtidAssigner";
 import type { ExternalCommitTracker } from "./externalCommits";
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 
-type Options = Pick<LiveBinlogFeedOptions, "known" | "out" | "signal"> &
+type ExternalFeedOptions = Pick<LiveBinlogFeedOptions, "replicaGtids" | "sender" | "signal"> &
   ExternalLinkSource & {
-    readonly log: ExternalCommitTracker;
+    readonly commitTracker: ExternalCommitTracker;
     /** Called for each change to migrated data. `serverId` identifies the server on which a client made it. */
     readonly onChange?: (change: { readonly serverId: number; readonly object: string | undefined }) => void;
   };
@@ -49,45 +49,45 @@ const pickReaderServerId = (): number => randomInt(2 ** 31, 2 ** 32 - 2);
  * inspected event.
  */
 interface PendingEvent {
-  left: number;
-  readonly gathered?: Buffer[];
+  remainingBytes: number;
+  readonly chunks?: Buffer[];
   /** Whether the replica already has the event, or receives a substitute. */
   readonly isDropped?: boolean;
   readonly substitute?: readonly TranslatedEvent[];
 }
 
 export class ExternalBinlogFeed {
-  known: GtidSet = EMPTY_GTID_SET;
-  private readonly out: BinlogSender;
-  private readonly mariadb: MariadbBinlogTranslator | undefined;
+  committedGtids: GtidSet = EMPTY_GTID_SET;
+  private readonly sender: BinlogSender;
+  private readonly mariadbTranslator: MariadbBinlogTranslator | undefined;
   private readonly filter: MigrationEventFilter;
-  private numbering: SyntheticGtidAssigner | undefined;
+  private gtidAssigner: SyntheticGtidAssigner | undefined;
   private pending: PendingEvent | undefined;
   private eventServerId = 0;
 
   private constructor(
-    private readonly options: Options,
+    private readonly options: ExternalFeedOptions,
     private readonly sourceServer: ExternalServerSession,
-    private readonly identity: string,
+    private readonly sourceIdentity: string,
     systemTimeZone: string,
   ) {
-    this.out = options.out;
+    this.sender = options.sender;
     this.filter = new MigrationEventFilter(options.destination, randomUUID(), systemTimeZone);
     this.filter.onChange = (object) => options.onChange?.({ serverId: this.eventServerId, object });
-    if (sourceServer.isMariadb) this.mariadb = new MariadbBinlogTranslator(options.known);
+    if (sourceServer.isMariadb) this.mariadbTranslator = new MariadbBinlogTranslator(options.replicaGtids);
   }
 
   /** Runs until the source fails or the signal is aborted, and then rejects. */
-  static async run(options: Options): Promise<never> {
+  static async run(options: ExternalFeedOptions): Promise<never> {
     const sourceServer = await ExternalServerSession.connectToAny(options.outside, QUERY_TIMEOUT_MS);
     try {
       const zone = await readSystemTimeZone(sourceServer, options.destination);
-      const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.identify(), zone);
+      const feed = new ExternalBinlogFeed(options, sourceServer, await sourceServer.readIdentity(), zone);
       const dump = await feed.beginDump();
-      options.log.filter = feed.filter;
+      options.commitTracker.filter = feed.filter;
       return await feed.forward(dump).finally(() => {
         dump.close();
-        if (options.log.filter === feed.filter) options.log.filter = undefined;
+        if (options.commitTracker.filter === feed.filter) options.commitTracker.filter = undefined;
       });
     } finally {
       sourceServer.close();
@@ -95,39 +95,45 @@ export class ExternalBinlogFeed {
   }
 
   async refresh(): Promise<void> {
-    this.known = await this.sourceServer.readCommittedGtids();
+    this.committedGtids = await this.sourceServer.readCommittedGtids();
   }
 
   private async beginDump(): Promise<BinlogStream> {
-    const { options, sourceServer: asked } = this;
+    const { options, sourceServer } = this;
     const { settings, command } = await this.buildDumpRequest();
-    const server = await ExternalServerSession.connect(options.outside, asked.endpoint, QUERY_TIMEOUT_MS);
-    const ask = (sql: string) => server.row(settings).then(() => server.row(sql));
-    const wanted = { identity: asked.identity, aboutFiles: true };
-    const dump = await BinlogStream.fromConnection(
-      { queryRow: ask, socket: getConnectionSocket(server.connection) },
-      command,
-      wanted,
+    const server = await ExternalServerSession.connect(
+      options.outside,
+      sourceServer.endpoint,
+      QUERY_TIMEOUT_MS,
     );
-    if (dump.uuid === this.identity) return dump;
+    const queryRow = (sql: string) => server.queryRow(settings).then(() => server.queryRow(sql));
+    const streamOptions = { identity: sourceServer.identitySql, aboutFiles: true };
+    const dump = await BinlogStream.fromConnection(
+      { queryRow, socket: getConnectionSocket(server.connection) },
+      command,
+      streamOptions,
+    );
+    if (dump.serverUuid === this.sourceIdentity) return dump;
     dump.close();
     throw new Error("the source address reaches more than one server: use the address of a single server");
   }
 
   /** Builds the request for everything that the replica is missing. */
   private async buildDumpRequest(): Promise<{ readonly settings: string; readonly command: Buffer }> {
-    const { known } = this.options;
-    const anchor = findLastBinlogAnchor(known);
-    if (anchor) return { settings: LEGACY_DUMP_SETTINGS, command: await this.numberFrom(anchor) };
+    const { replicaGtids } = this.options;
+    const anchor = findLastBinlogAnchor(replicaGtids);
+    if (anchor) return { settings: LEGACY_DUMP_SETTINGS, command: await this.assignGtidsFrom(anchor) };
     await this.refresh();
-    if (this.mariadb) {
-      const position = findMariadbResumePosition(known).map(formatMariadbGtid).join(",");
+    if (this.mariadbTranslator) {
+      const position = findMariadbResumePosition(replicaGtids).map(formatMariadbGtid).join(",");
       const settings = `${LEGACY_DUMP_SETTINGS}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
       // MariaDB uses COM_BINLOG_DUMP without a file name, and takes the position from the session.
       return { settings, command: encodeBinlogDumpCommand("", BINLOG_MAGIC.length, pickReaderServerId()) };
     }
     // A server without GTID tag support cannot parse a set that contains tags.
-    const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
+    const plain = new Map(
+      [...replicaGtids].filter(([source]) => !source.includes(":") || this.committedGtids.has(source)),
+    );
     return {
       settings: LEGACY_DUMP_SETTINGS,
       command: encodeBinlogDumpGtidCommand(plain, pickReaderServerId()),
@@ -135,15 +141,18 @@ export class ExternalBinlogFeed {
   }
 
   /** @returns the command that requests the log from the anchor onwards */
-  private async numberFrom(anchor: ExternalBinlogPosition): Promise<Buffer> {
-    const { base, server } = await this.sourceServer.readBinlogEnd();
-    if (server !== anchor.server)
+  private async assignGtidsFrom(anchor: ExternalBinlogPosition): Promise<Buffer> {
+    const { baseName, serverHash } = await this.sourceServer.readBinlogEnd();
+    if (serverHash !== anchor.serverHash)
       throw new Error(
         "the source is not the server that was copied, and replication cannot switch servers without GTIDs",
       );
-    this.options.log.numbering = this.numbering = new SyntheticGtidAssigner(anchor, this.options.known);
+    this.options.commitTracker.gtidAssigner = this.gtidAssigner = new SyntheticGtidAssigner(
+      anchor,
+      this.options.replicaGtids,
+    );
     return encodeBinlogDumpCommand(
-      `${base}.${String(anchor.file).padStart(6, "0")}`,
+      `${baseName}.${String(anchor.fileNumber).padStart(6, "0")}`,
       anchor.position,
       pickReaderServerId(),
     );
@@ -152,84 +161,89 @@ export class ExternalBinlogFeed {
   private async forward(dump: BinlogStream): Promise<never> {
     for (;;) {
       this.options.signal.throwIfAborted();
-      for (const sent of await dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(sent);
-      if (this.pending === undefined || this.pending.isDropped === true) await this.out.sendHeartbeat();
+      for (const chunk of await dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(chunk);
+      if (this.pending === undefined || this.pending.isDropped === true) await this.sender.sendHeartbeat();
     }
   }
 
-  private async handleEvent(sent: BinlogEventChunk): Promise<void> {
-    if (sent.type === undefined) return this.continueEvent(sent.bytes);
-    const { numbering } = this;
-    const { type, event } = sent;
-    if (type === BINLOG_EVENT.rotate) return numbering?.rotate(event);
+  private async handleEvent(chunk: BinlogEventChunk): Promise<void> {
+    if (chunk.type === undefined) return this.continueEvent(chunk.bytes);
+    const { gtidAssigner } = this;
+    const { type, event } = chunk;
+    if (type === BINLOG_EVENT.rotate) return gtidAssigner?.rotate(event);
     if (type === BINLOG_EVENT.formatDescription) await this.beginLog(event);
     else if (!BINLOG_CONTROL_EVENT_TYPES.has(type)) await this.beginTransaction(type, event);
-    numbering?.advancePosition(event);
+    gtidAssigner?.advancePosition(event);
   }
 
   private async beginLog(original: Buffer): Promise<void> {
     if (!hasEventChecksums(original.subarray(EVENT_HEADER_BYTES)))
       throw new Error("the source's log has no checksums: binlog_checksum must stay CRC32");
-    const description = this.mariadb?.translateFormatDescription(original) ?? original;
-    await this.out.beginLog(description);
-    this.count(description);
-    for (const event of this.numbering?.begin(original) ?? []) await this.send(event);
+    const description = this.mariadbTranslator?.translateFormatDescription(original) ?? original;
+    await this.sender.beginLog(description);
+    this.advancePosition(description);
+    for (const event of this.gtidAssigner?.beginFile(original) ?? []) await this.send(event);
   }
 
   private async beginTransaction(type: number, original: Buffer): Promise<void> {
     this.filter.beginTransaction();
-    if (this.numbering) {
-      for (const event of this.numbering.next(original)) await this.send(event);
+    if (this.gtidAssigner) {
+      for (const event of this.gtidAssigner.assignNext(original)) await this.send(event);
       return;
     }
     if (type === BINLOG_EVENT.anonymous)
       throw new Error("the source committed a transaction without a GTID: gtid_mode must stay ON");
-    const waiting = { signal: this.options.signal, beat: () => this.out.sendHeartbeat() };
+    const waiting = { signal: this.options.signal, sendHeartbeat: () => this.sender.sendHeartbeat() };
     await waitUntilCommitted(this, parseGtidEvent(type, original.subarray(EVENT_HEADER_BYTES)), waiting);
     await this.send(original);
   }
 
-  private count(header: Buffer): void {
-    this.out.advancePosition(parseBinlogEventHeader(header).length, header.readUInt32LE(13));
+  private advancePosition(header: Buffer): void {
+    this.sender.advancePosition(parseBinlogEventHeader(header).length, header.readUInt32LE(13));
   }
 
   private beginEvent(header: Buffer): PendingEvent {
     const { type, length } = parseBinlogEventHeader(header);
     this.eventServerId = header.readUInt32LE(5);
-    this.numbering?.advancePosition(header);
-    if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
+    this.gtidAssigner?.advancePosition(header);
+    if (this.gtidAssigner?.isOnReplica === true) return { remainingBytes: length, isDropped: true };
     const isInspected =
-      (this.filter.needsEvent(type) || this.mariadb !== undefined) && length <= MAX_INSPECTED_EVENT_BYTES;
-    if (isInspected) return { left: length, gathered: [] };
-    if (this.mariadb)
-      return { left: length, isDropped: true, substitute: this.mariadb.translateOversized(header) };
+      (this.filter.needsEvent(type) || this.mariadbTranslator !== undefined) &&
+      length <= MAX_INSPECTED_EVENT_BYTES;
+    if (isInspected) return { remainingBytes: length, chunks: [] };
+    if (this.mariadbTranslator)
+      return {
+        remainingBytes: length,
+        isDropped: true,
+        substitute: this.mariadbTranslator.translateOversized(header),
+      };
     if (this.filter.isHoldingEvents)
       return {
-        left: length,
+        remainingBytes: length,
         isDropped: true,
         substitute: [{ header, reason: "it is an XA transaction with a statement larger than 32 MiB" }],
       };
     this.filter.noteUnreadEvent(type);
-    this.count(header);
-    return { left: length };
+    this.advancePosition(header);
+    return { remainingBytes: length };
   }
 
   /** An event's header always arrives as a separate chunk. */
   private async continueEvent(bytes: Buffer): Promise<void> {
     const pending = (this.pending ??= this.beginEvent(bytes));
-    pending.left -= bytes.length;
-    if (pending.gathered) pending.gathered.push(bytes);
-    else if (pending.isDropped !== true) await this.out.stream(bytes);
-    if (pending.left > 0) return;
+    pending.remainingBytes -= bytes.length;
+    if (pending.chunks) pending.chunks.push(bytes);
+    else if (pending.isDropped !== true) await this.sender.stream(bytes);
+    if (pending.remainingBytes > 0) return;
     this.pending = undefined;
-    const whole = pending.gathered && Buffer.concat(pending.gathered);
-    const events = whole ? (this.mariadb?.translate(whole) ?? [whole]) : pending.substitute;
+    const whole = pending.chunks && Buffer.concat(pending.chunks);
+    const events = whole ? (this.mariadbTranslator?.translate(whole) ?? [whole]) : pending.substitute;
     for (const event of events ?? [])
       for (const filtered of this.filter.filter(event)) await this.send(filtered);
   }
 
   private async send(event: Buffer): Promise<void> {
-    await this.out.stream(event);
-    this.count(event);
+    await this.sender.stream(event);
+    this.advancePosition(event);
   }
 }

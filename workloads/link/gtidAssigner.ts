@@ -22,13 +22,13 @@ const SERIAL_CLOCK = Buffer.concat([Buffer.of(2), Buffer.alloc(16)]);
 
 export class SyntheticGtidAssigner {
   /** Whether the replica already has the current transaction. */
-  isKnown = false;
-  private last = 1;
+  isOnReplica = false;
+  private lastGtidNumber = 1;
   private position: number;
 
   constructor(
     private anchor: ExternalBinlogPosition,
-    private readonly known: GtidSet,
+    private readonly replicaGtids: GtidSet,
   ) {
     this.position = anchor.position;
   }
@@ -36,10 +36,10 @@ export class SyntheticGtidAssigner {
   /**
    * Returns the GTIDs that represent the log up to a position, or undefined if it has not been read that far.
    */
-  getGtidsUpTo(place: ExternalBinlogPosition): GtidSet | undefined {
-    const isRead = !isBinlogPositionBefore({ ...this.anchor, position: this.position }, place);
-    return isRead && place.server === this.anchor.server
-      ? buildAnchorGtidSet(this.anchor, this.last)
+  getGtidsUpTo(target: ExternalBinlogPosition): GtidSet | undefined {
+    const isRead = !isBinlogPositionBefore({ ...this.anchor, position: this.position }, target);
+    return isRead && target.serverHash === this.anchor.serverHash
+      ? buildAnchorGtidSet(this.anchor, this.lastGtidNumber)
       : undefined;
   }
 
@@ -53,25 +53,25 @@ export class SyntheticGtidAssigner {
    * has changed.
    */
   rotate(original: Buffer): void {
-    const { file } = parseBinlogFileName(
+    const { fileNumber } = parseBinlogFileName(
       original.toString("utf8", EVENT_HEADER_BYTES + 8, original.length - EVENT_CHECKSUM_BYTES),
     );
-    if (file === this.anchor.file) return;
+    if (fileNumber === this.anchor.fileNumber) return;
     if (
-      file < this.anchor.file ||
-      containsGtidSet(this.known, buildAnchorGtidSet(this.anchor, this.last + 1))
+      fileNumber < this.anchor.fileNumber ||
+      containsGtidSet(this.replicaGtids, buildAnchorGtidSet(this.anchor, this.lastGtidNumber + 1))
     )
       throw new Error("the source's binary log has been reset or truncated since it was replicated");
-    this.anchor = { server: this.anchor.server, file, position: BINLOG_MAGIC.length };
-    [this.last, this.position] = [1, BINLOG_MAGIC.length];
+    this.anchor = { serverHash: this.anchor.serverHash, fileNumber, position: BINLOG_MAGIC.length };
+    [this.lastGtidNumber, this.position] = [1, BINLOG_MAGIC.length];
   }
 
   /**
    * Emits an empty transaction number 1, so that the replica resumes from this file even if it has no
    * transactions.
    */
-  begin(description: Buffer): readonly Buffer[] {
-    if (containsGtidSet(this.known, buildAnchorGtidSet(this.anchor))) return [];
+  beginFile(description: Buffer): readonly Buffer[] {
+    if (containsGtidSet(this.replicaGtids, buildAnchorGtidSet(this.anchor))) return [];
     const head = readEventHeaderFields(description);
     const gtid = buildBinlogEvent(
       { ...head, type: BINLOG_EVENT.gtid, flags: 0 },
@@ -81,14 +81,17 @@ export class SyntheticGtidAssigner {
   }
 
   /** Returns the replacement for a transaction's first event. @throws Error for a tagged GTID. */
-  next(original: Buffer): readonly Buffer[] {
+  assignNext(original: Buffer): readonly Buffer[] {
     if (original.readUInt8(4) === BINLOG_EVENT.taggedGtid)
       throw new Error("cannot replicate a tagged GTID from a server that was copied without GTIDs");
-    this.last += 1;
+    this.lastGtidNumber += 1;
     // A replica that is missing one transaction is also missing all later ones.
-    if (this.isKnown || this.last === 2)
-      this.isKnown = containsGtidSet(this.known, buildAnchorGtidSet(this.anchor, this.last));
-    if (this.isKnown) return [];
+    if (this.isOnReplica || this.lastGtidNumber === 2)
+      this.isOnReplica = containsGtidSet(
+        this.replicaGtids,
+        buildAnchorGtidSet(this.anchor, this.lastGtidNumber),
+      );
+    if (this.isOnReplica) return [];
     const rest = original.subarray(EVENT_HEADER_BYTES + REST_OFFSET, -EVENT_CHECKSUM_BYTES);
     return [
       buildBinlogEvent(
@@ -100,7 +103,7 @@ export class SyntheticGtidAssigner {
 
   private buildGtidBody(flags: number, rest: Buffer): Buffer {
     const number = Buffer.alloc(8);
-    number.writeBigUInt64LE(BigInt(this.last));
+    number.writeBigUInt64LE(BigInt(this.lastGtidNumber));
     return Buffer.concat([Buffer.of(flags), encodeBinlogAnchorUuid(this.anchor), number, rest]);
   }
 }

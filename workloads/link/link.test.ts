@@ -33,7 +33,7 @@ const events = ((): readonly Buffer[] => {
     found.push(FILE.subarray(at, at + parseBinlogEventHeader(FILE.subarray(at)).length));
   return found;
 })();
-const HEAD = { serverId: 7, position: 400, seconds: 1_700_000_000 };
+const HEAD = { serverId: 7, position: 400, timestampSeconds: 1_700_000_000 };
 
 /** Builds the part of a table map event that the link reads: table ID, flags and names. */
 function tableMap(database: string, table: string): Buffer {
@@ -125,13 +125,13 @@ test("events that are available together leave in one write, without waiting for
   });
   const writer = new BinlogPacketWriter(to);
   for (const position of [1, 2, 3])
-    await writer.stream(buildHeartbeatEvent(7, { log: "site.000001", position }));
+    await writer.stream(buildHeartbeatEvent(7, { logName: "site.000001", position }));
   await setImmediate();
   expect(writes).toEqual([3]);
 });
 
 test("a heartbeat carries the position, and a rotate event carries the log name", () => {
-  expect(buildHeartbeatEvent(7, { log: "site.000002", position: 300 }).readUInt32LE(13)).toBe(300);
+  expect(buildHeartbeatEvent(7, { logName: "site.000002", position: 300 }).readUInt32LE(13)).toBe(300);
   expect(
     buildRotateEvent(7, "site.000002").toString("latin1", EVENT_HEADER_BYTES + 8, EVENT_HEADER_BYTES + 19),
   ).toBe("site.000002");
@@ -157,7 +157,7 @@ describe("logging in to the link", () => {
     const places = { account: join(folder, "account"), tls: join(folder, "tls") };
     server = createServer((socket) => {
       socket.on("error", () => undefined);
-      void acceptReplicaConnection(socket, places, { uuid: "u", id: 9, seconds: 0 }).catch(
+      void acceptReplicaConnection(socket, places, { uuid: "u", id: 9, nowSeconds: 0 }).catch(
         (error: unknown) => {
           errors.push(String(error));
           socket.destroy();

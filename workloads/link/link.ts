@@ -34,11 +34,11 @@ interface Link {
   readonly uuid: string;
   /** Set if the source is another Porpoise cluster. */
   readonly feed: ClusterBinlogFeed | undefined;
-  readonly log: ExternalCommitTracker;
+  readonly commitTracker: ExternalCommitTracker;
   /** Set if the source is an external server. */
   readonly observeLateWrites: LateWriteObserver | undefined;
   /** Connections that have not logged in yet, oldest first. */
-  readonly unauthenticated: Set<Socket>;
+  readonly pendingLogins: Set<Socket>;
 }
 
 /** Resolves when the signal is aborted. */
@@ -50,14 +50,14 @@ export async function runReplicationLink(
   const link = {
     uuid: randomUUID(),
     feed,
-    log: new ExternalCommitTracker(),
+    commitTracker: new ExternalCommitTracker(),
     observeLateWrites: "outside" in config ? createLateWriteObserver(config, { signal, log }) : undefined,
-    unauthenticated: new Set<Socket>(),
+    pendingLogins: new Set<Socket>(),
   };
   const sockets = new Set<Socket>();
   const listener = createServer((socket) => {
     sockets.add(socket);
-    limitUnauthenticated(link.unauthenticated, socket);
+    limitUnauthenticated(link.pendingLogins, socket);
     socket.setNoDelay(true);
     socket.on("error", () => undefined);
     socket.on("close", () => sockets.delete(socket));
@@ -88,28 +88,38 @@ function limitUnauthenticated(sockets: Set<Socket>, newest: Socket): void {
 async function serve(
   socket: Socket,
   config: ReplicationLinkConfig,
-  { uuid, feed, log, observeLateWrites, unauthenticated }: Link,
+  { uuid, feed, commitTracker, observeLateWrites, pendingLogins }: Link,
 ): Promise<void> {
   const disconnected = new AbortController();
   socket.on("close", () => disconnected.abort(new Error("the replica disconnected")));
-  const questions = new LinkQueryHandler(config, feed, log, observeLateWrites);
-  const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
+  const queryHandler = new LinkQueryHandler(config, feed, commitTracker, observeLateWrites);
+  const server = {
+    uuid,
+    id: SERVER_ID,
+    nowSeconds: 0,
+    answerAgentQuery: (text: string) => queryHandler.answer(text),
+  };
   const request = await acceptReplicaConnection(socket, config.own, server, () =>
-    unauthenticated.delete(socket),
-  ).finally(() => questions.close());
+    pendingLogins.delete(socket),
+  ).finally(() => queryHandler.close());
   if (request === undefined) return;
-  const { socket: to, known } = request;
-  to.on("close", () => disconnected.abort(new Error("the replica disconnected")));
-  to.resume(); // The replica sends nothing more, but its disconnect must be noticed.
-  const options = { known, serverId: SERVER_ID, to, signal: disconnected.signal };
+  const { socket: output, replicaGtids } = request;
+  output.on("close", () => disconnected.abort(new Error("the replica disconnected")));
+  output.resume(); // The replica sends nothing more, but its disconnect must be noticed.
+  const options = { replicaGtids, serverId: SERVER_ID, output, signal: disconnected.signal };
   try {
     if ("outside" in config)
-      await ExternalBinlogFeed.run({ ...options, ...config, log, out: new BinlogSender(options) });
+      await ExternalBinlogFeed.run({
+        ...options,
+        ...config,
+        commitTracker,
+        sender: new BinlogSender(options),
+      });
     else await feed?.run(options);
   } catch (error) {
     // In the middle of an event, the replica reads this packet as event data and reconnects.
     const errno = error instanceof BinlogStreamError && error.errno === PURGED ? PURGED : SERVER_LOST_ERRNO;
-    if (!to.destroyed) to.end(framePackets(1, [buildErrorPacket(errno, getErrorMessage(error))]));
+    if (!output.destroyed) output.end(framePackets(1, [buildErrorPacket(errno, getErrorMessage(error))]));
     throw error;
   }
 }

@@ -15,41 +15,41 @@ import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./localTra
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 
 export interface LiveBinlogFeedOptions {
-  readonly where: BinlogSourceEndpoint;
+  readonly endpoint: BinlogSourceEndpoint;
   /** The transactions that the replica already has. */
-  readonly known: GtidSet;
-  readonly agents: InternalAccountNames;
-  readonly out: BinlogSender;
+  readonly replicaGtids: GtidSet;
+  readonly agentAccounts: InternalAccountNames;
+  readonly sender: BinlogSender;
   /** Aborted when the replica disconnects. */
   readonly signal: AbortSignal;
 }
 
 interface PendingTransaction {
   /** The number of bytes still to arrive. */
-  left: number;
+  remainingBytes: number;
   /** The bytes received so far. Only small transactions are buffered. */
-  readonly gathered?: Buffer[];
+  readonly chunks?: Buffer[];
 }
 
 export class LiveBinlogFeed {
   private pending: PendingTransaction | undefined;
-  private readonly out: BinlogSender;
+  private readonly sender: BinlogSender;
 
   private constructor(
     private readonly options: LiveBinlogFeedOptions,
     private readonly dump: BinlogStream,
-    private readonly committed: CommittedGtidPoller,
+    private readonly commitPoller: CommittedGtidPoller,
   ) {
-    this.out = options.out;
+    this.sender = options.sender;
   }
 
   /** Runs until the source fails or the signal is aborted, and then rejects. */
   static async run(options: LiveBinlogFeedOptions): Promise<never> {
-    const committed = await CommittedGtidPoller.open(options.where);
+    const committed = await CommittedGtidPoller.open(options.endpoint);
     try {
-      const dump = await BinlogStream.begin(options.where, options.known);
+      const dump = await BinlogStream.begin(options.endpoint, options.replicaGtids);
       try {
-        committed.assertSameServer(dump.uuid);
+        committed.assertSameServer(dump.serverUuid);
         return await new LiveBinlogFeed(options, dump, committed).forward();
       } finally {
         dump.close();
@@ -63,46 +63,48 @@ export class LiveBinlogFeed {
     const { signal } = this.options;
     for (;;) {
       signal.throwIfAborted();
-      for (const sent of await this.dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(sent);
+      for (const chunk of await this.dump.read(LINK_HEARTBEAT_INTERVAL_MS / 2)) await this.handleEvent(chunk);
       await this.sendHeartbeat();
     }
   }
 
   /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
   private async sendHeartbeat(): Promise<void> {
-    if (this.pending === undefined) await this.out.sendHeartbeat();
+    if (this.pending === undefined) await this.sender.sendHeartbeat();
   }
 
-  private async handleEvent(sent: BinlogEventChunk): Promise<void> {
-    if (sent.type === BINLOG_EVENT.formatDescription) return this.out.beginLog(sent.event);
-    if (sent.type !== undefined) return this.beginTransaction(sent.type, sent.event);
-    await this.continueTransaction(sent.bytes);
+  private async handleEvent(chunk: BinlogEventChunk): Promise<void> {
+    if (chunk.type === BINLOG_EVENT.formatDescription) return this.sender.beginLog(chunk.event);
+    if (chunk.type !== undefined) return this.beginTransaction(chunk.type, chunk.event);
+    await this.continueTransaction(chunk.bytes);
   }
 
   private async beginTransaction(type: number, event: Buffer): Promise<void> {
     if (type === BINLOG_EVENT.anonymous || this.pending !== undefined)
       throw new Error("the source sent a transaction that has no GTID or starts inside another transaction");
     const { gtid, bytes } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
-    await waitUntilCommitted(this.committed, gtid, {
+    await waitUntilCommitted(this.commitPoller, gtid, {
       signal: this.options.signal,
-      beat: () => this.sendHeartbeat(),
+      sendHeartbeat: () => this.sendHeartbeat(),
     });
     // The position field has four bytes, but a log can be longer than 4 GiB.
-    this.out.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
-    this.pending = { left: bytes, ...(bytes <= MAX_INSPECTED_TRANSACTION_BYTES && { gathered: [] }) };
+    this.sender.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
+    this.pending = { remainingBytes: bytes, ...(bytes <= MAX_INSPECTED_TRANSACTION_BYTES && { chunks: [] }) };
     await this.continueTransaction(event);
   }
 
   private async continueTransaction(bytes: Buffer): Promise<void> {
-    const { pending: coming } = this;
-    if (coming === undefined || bytes.length > coming.left)
+    const { pending } = this;
+    if (pending === undefined || bytes.length > pending.remainingBytes)
       throw new Error("the source sent events outside a transaction");
-    coming.left -= bytes.length;
-    if (coming.gathered === undefined) await this.out.stream(bytes);
-    else coming.gathered.push(bytes);
-    if (coming.left > 0) return;
+    pending.remainingBytes -= bytes.length;
+    if (pending.chunks === undefined) await this.sender.stream(bytes);
+    else pending.chunks.push(bytes);
+    if (pending.remainingBytes > 0) return;
     this.pending = undefined;
-    if (coming.gathered)
-      await this.out.stream(emptyIfClusterLocal(Buffer.concat(coming.gathered), this.options.agents));
+    if (pending.chunks)
+      await this.sender.stream(
+        emptyIfClusterLocal(Buffer.concat(pending.chunks), this.options.agentAccounts),
+      );
   }
 }

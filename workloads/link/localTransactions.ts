@@ -49,7 +49,7 @@ function buildEmptyTransaction(events: readonly Buffer[]): Buffer {
   if (![BINLOG_EVENT.gtid, BINLOG_EVENT.taggedGtid].some((type) => type === readEventType(gtid)))
     throw new Error("the source sent a transaction without a GTID");
   const last = events.at(-1) ?? gtid;
-  const head = { serverId: gtid.readUInt32LE(5), seconds: gtid.readUInt32LE(0) };
+  const head = { serverId: gtid.readUInt32LE(5), timestampSeconds: gtid.readUInt32LE(0) };
   const position = last.readUInt32LE(13);
   return Buffer.concat([
     gtid,

@@ -47,20 +47,24 @@ const POST_HEADER_LENGTHS = [
 ];
 
 export class MariadbBinlogTranslator {
-  private readonly last: Map<number, number>;
+  private readonly lastSequenceByDomain: Map<number, number>;
   /** A transaction whose GTID has not been sent yet, because that depends on its first event. */
-  private begun: { readonly gtid: MariadbGtid; readonly flags: number; readonly group: string } | undefined;
+  private pendingTransaction:
+    | { readonly gtid: MariadbGtid; readonly flags: number; readonly commitGroup: string }
+    | undefined;
   private readonly preparedXids = new Set<string>();
   /** The logical clock. Transactions that committed together may be applied in parallel. */
-  private clock = { sequence: 0, parent: 0, group: "" };
+  private logicalClock = { sequence: 0, parent: 0, group: "" };
 
-  constructor(private readonly known: GtidSet) {
-    this.last = new Map(findMariadbResumePosition(known).map(({ domain, number }) => [domain, number]));
+  constructor(private readonly replicaGtids: GtidSet) {
+    this.lastSequenceByDomain = new Map(
+      findMariadbResumePosition(replicaGtids).map(({ domain, sequence }) => [domain, sequence]),
+    );
   }
 
   /** The replacement never indicates that the server has just started. */
   translateFormatDescription(original: Buffer): Buffer {
-    this.clock = { sequence: 0, parent: 0, group: "" };
+    this.logicalClock = { sequence: 0, parent: 0, group: "" };
     const version = Buffer.alloc(50 + 4);
     version.write("5.7.44-mariadb");
     const body = [Buffer.of(4, 0), version, Buffer.of(EVENT_HEADER_BYTES, ...POST_HEADER_LENGTHS, 1)];
@@ -71,11 +75,11 @@ export class MariadbBinlogTranslator {
   translate(original: Buffer): readonly TranslatedEvent[] {
     const type = original.readUInt8(4);
     if (DROPPED_EVENTS.has(type)) return [];
-    if (type === MARIADB_GTID_EVENT) return this.begin(original);
+    if (type === MARIADB_GTID_EVENT) return this.onGtidEvent(original);
     if (type === BINLOG_EVENT.query) return this.onStatement(original);
     if (type === XA_PREPARE_EVENT)
       return [
-        ...this.open(original, { isAlone: false }),
+        ...this.openTransaction(original, { isStandalone: false }),
         {
           header: original,
           reason: "it prepares an XA transaction, which cannot be replicated from MariaDB",
@@ -87,7 +91,7 @@ export class MariadbBinlogTranslator {
       throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);
     // A standalone statement's context events precede it, so they can open the transaction.
     return [
-      ...this.open(original, { isAlone: this.isAlone }),
+      ...this.openTransaction(original, { isStandalone: this.isStandalone }),
       rows === undefined ? original : translateRowsEvent(original, rows),
     ];
   }
@@ -96,42 +100,59 @@ export class MariadbBinlogTranslator {
   translateOversized(header: Buffer): readonly TranslatedEvent[] {
     if (DROPPED_EVENTS.has(header.readUInt8(4))) return [];
     const reason = "it has a row or statement larger than 32 MiB, which cannot be replicated from MariaDB";
-    return [...this.open(header, { isAlone: this.isAlone }), { header, reason }];
+    return [...this.openTransaction(header, { isStandalone: this.isStandalone }), { header, reason }];
   }
 
-  private get isAlone(): boolean {
-    return ((this.begun?.flags ?? 0) & FLAG.standalone) !== 0;
+  private get isStandalone(): boolean {
+    return ((this.pendingTransaction?.flags ?? 0) & FLAG.standalone) !== 0;
   }
 
-  private begin(original: Buffer): readonly Buffer[] {
+  private onGtidEvent(original: Buffer): readonly Buffer[] {
     const body = original.subarray(EVENT_HEADER_BYTES);
     const gtid = {
       domain: body.readUInt32LE(8),
-      server: original.readUInt32LE(5),
-      number: Number(body.readBigUInt64LE(0)),
+      serverId: original.readUInt32LE(5),
+      sequence: Number(body.readBigUInt64LE(0)),
     };
     const flags = body.readUInt8(12);
     // Resuming from the highest number works only if the numbers increase.
-    if (gtid.number <= (this.last.get(gtid.domain) ?? 0))
+    if (gtid.sequence <= (this.lastSequenceByDomain.get(gtid.domain) ?? 0))
       throw new Error(
         `transaction ${formatMariadbGtid(gtid)} is out of order: enable gtid_strict_mode on the source to prevent this`,
       );
-    this.last.set(gtid.domain, gtid.number);
-    this.begun = { gtid, flags, group: (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21) };
+    this.lastSequenceByDomain.set(gtid.domain, gtid.sequence);
+    this.pendingTransaction = {
+      gtid,
+      flags,
+      commitGroup: (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21),
+    };
     return [];
   }
 
   private onStatement(original: Buffer): readonly TranslatedEvent[] {
-    const { begun, isAlone } = this;
+    const { pendingTransaction, isStandalone } = this;
     const text = readQueryText(original);
     const [, xaVerb, xid = ""] = /^XA (END|COMMIT|ROLLBACK) (\S+)/.exec(text) ?? [];
     if (xaVerb !== undefined) return this.onXaStatement(original, xaVerb, xid);
-    const isCreation = begun && !isAlone && (begun.flags & FLAG.ddl) !== 0 && /^CREATE\b/.test(text);
-    if (!isCreation) return [...this.open(original, { isAlone }), translateQueryEvent(original)];
+    const isCreation =
+      pendingTransaction &&
+      !isStandalone &&
+      (pendingTransaction.flags & FLAG.ddl) !== 0 &&
+      /^CREATE\b/.test(text);
+    if (!isCreation)
+      return [...this.openTransaction(original, { isStandalone }), translateQueryEvent(original)];
     // The applier parses even a statement that it skips, so one that was replaced must not be sent again.
-    if (hasGtid(this.known, `${formatUuid(encodeMariadbSourceUuid(begun.gtid, 1))}:${begun.gtid.number}`))
+    if (
+      hasGtid(
+        this.replicaGtids,
+        `${formatUuid(encodeMariadbSourceUuid(pendingTransaction.gtid, 1))}:${pendingTransaction.gtid.sequence}`,
+      )
+    )
       return [];
-    return [this.buildGtidEvent(original, begun.gtid, { part: 1, group: "" }), translateQueryEvent(original)];
+    return [
+      this.buildGtidEvent(original, pendingTransaction.gtid, { uuidPart: 1, commitGroup: "" }),
+      translateQueryEvent(original),
+    ];
   }
 
   /**
@@ -146,42 +167,45 @@ export class MariadbBinlogTranslator {
     const isHarmless = this.preparedXids.delete(xid) || verb === "ROLLBACK";
     const reason = "it commits an XA transaction, which cannot be replicated from MariaDB";
     return [
-      ...this.open(original, { isAlone: false }),
+      ...this.openTransaction(original, { isStandalone: false }),
       ...(isHarmless ? [] : [{ header: original, reason }]),
       buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
     ];
   }
 
   /** Returns the events that start a MySQL transaction, unless they were already sent. */
-  private open(first: Buffer, { isAlone }: { readonly isAlone: boolean }): readonly Buffer[] {
-    const { begun } = this;
-    if (begun === undefined) return [];
-    this.begun = undefined;
-    const group = (begun.flags & FLAG.ddl) === 0 ? begun.group : "";
-    const gtid = this.buildGtidEvent(first, begun.gtid, { part: 0, group });
-    return isAlone ? [gtid] : [gtid, buildQueryEvent(readEventHeaderFields(first), "BEGIN")];
+  private openTransaction(
+    first: Buffer,
+    { isStandalone }: { readonly isStandalone: boolean },
+  ): readonly Buffer[] {
+    const { pendingTransaction } = this;
+    if (pendingTransaction === undefined) return [];
+    this.pendingTransaction = undefined;
+    const commitGroup = (pendingTransaction.flags & FLAG.ddl) === 0 ? pendingTransaction.commitGroup : "";
+    const gtid = this.buildGtidEvent(first, pendingTransaction.gtid, { uuidPart: 0, commitGroup });
+    return isStandalone ? [gtid] : [gtid, buildQueryEvent(readEventHeaderFields(first), "BEGIN")];
   }
 
   private buildGtidEvent(
     first: Buffer,
     gtid: MariadbGtid,
-    { part, group }: { part: number; group: string },
+    { uuidPart, commitGroup }: { uuidPart: number; commitGroup: string },
   ): Buffer {
-    const { sequence, parent, group: before } = this.clock;
-    this.clock = {
+    const { sequence, parent, group: before } = this.logicalClock;
+    this.logicalClock = {
       sequence: sequence + 1,
-      parent: group !== "" && group === before ? parent : sequence,
-      group,
+      parent: commitGroup !== "" && commitGroup === before ? parent : sequence,
+      group: commitGroup,
     };
     const numbers = Buffer.alloc(25);
-    numbers.writeBigUInt64LE(BigInt(gtid.number), 0);
+    numbers.writeBigUInt64LE(BigInt(gtid.sequence), 0);
     numbers.writeUInt8(2, 8); // The next two numbers are a logical clock.
-    numbers.writeBigUInt64LE(BigInt(this.clock.parent), 9);
-    numbers.writeBigUInt64LE(BigInt(this.clock.sequence), 17);
+    numbers.writeBigUInt64LE(BigInt(this.logicalClock.parent), 9);
+    numbers.writeBigUInt64LE(BigInt(this.logicalClock.sequence), 17);
     const head = { ...readEventHeaderFields(first), type: BINLOG_EVENT.gtid, flags: 0 };
     return buildBinlogEvent(
       head,
-      Buffer.concat([Buffer.of(1), encodeMariadbSourceUuid(gtid, part), numbers]),
+      Buffer.concat([Buffer.of(1), encodeMariadbSourceUuid(gtid, uuidPart), numbers]),
     );
   }
 }
@@ -211,16 +235,16 @@ const SETTING = {
   defaultCollations: 131,
 } as const;
 /** The sizes of the status variables that are translated, which precede all others. A list starts with its length. */
-const STATUS_VARIABLE_SIZES: Readonly<Record<number, number | { readonly perItem: number }>> = {
+const STATUS_VARIABLE_SIZES: Readonly<Record<number, number | { readonly bytesPerItem: number }>> = {
   0: 4,
   1: 8,
   3: 4,
   4: 6,
-  5: { perItem: 1 },
-  6: { perItem: 1 },
+  5: { bytesPerItem: 1 },
+  6: { bytesPerItem: 1 },
   7: 2,
   8: 2,
-  131: { perItem: 4 },
+  131: { bytesPerItem: 4 },
 };
 /** The bits for foreign key checks and unique checks. */
 const OPTIONS = (1 << 26) | (1 << 27);
@@ -257,7 +281,7 @@ function translateQueryEvent(original: Buffer): Buffer {
   for (let at = STATUS_VARIABLES_OFFSET; at < end;) {
     const size = STATUS_VARIABLE_SIZES[original.readUInt8(at)];
     if (size === undefined) break;
-    const length = 1 + (typeof size === "number" ? size : 1 + size.perItem * original.readUInt8(at + 1));
+    const length = 1 + (typeof size === "number" ? size : 1 + size.bytesPerItem * original.readUInt8(at + 1));
     kept.push(...translateStatusVariable(original.subarray(at, at + length)));
     at += length;
   }

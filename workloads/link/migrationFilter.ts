@@ -37,7 +37,7 @@ export interface UnsupportedEvent {
 export class MigrationEventFilter {
   /** Called for each change to migrated data. */
   onChange: ((object: string | undefined) => void) | undefined;
-  private readonly xa = new ExcludedXaFilter();
+  private readonly xaFilter = new ExcludedXaFilter();
   private changeCount = 0;
   private changedObject: string | undefined;
   private transaction = { isEmpty: false, hasBegun: false, hasChanges: false };
@@ -64,7 +64,7 @@ export class MigrationEventFilter {
 
   /** No event may bypass `filter` now, because it would overtake earlier ones. */
   get isHoldingEvents(): boolean {
-    return this.xa.isHolding;
+    return this.xaFilter.isHolding;
   }
 
   /** Must be called for each event that is forwarded without `filter`. */
@@ -75,8 +75,8 @@ export class MigrationEventFilter {
   /** Returns the events to send instead. */
   filter(event: Buffer | UnsupportedEvent): readonly Buffer[] {
     const events = this.filterEvent(event);
-    return this.xa.isHolding
-      ? events.flatMap((one) => this.xa.pass(one, this.transaction.hasChanges))
+    return this.xaFilter.isHolding
+      ? events.flatMap((one) => this.xaFilter.filterEvent(one, this.transaction.hasChanges))
       : events;
   }
 
@@ -137,9 +137,9 @@ export class MigrationEventFilter {
 
   private filterTransactionControl(event: Buffer, sql: string): readonly Buffer[] {
     const [, xaVerb, xid = ""] = /^XA (START|COMMIT|ROLLBACK) (\S+)/.exec(sql) ?? [];
-    if (xaVerb === "START") this.xa.start(xid);
+    if (xaVerb === "START") this.xaFilter.start(xid);
     else if (xaVerb !== undefined) {
-      if (this.xa.finish(xid)) return this.buildNoOperation(event);
+      if (this.xaFilter.finish(xid)) return this.buildNoOperation(event);
       // The rows were logged earlier, when the transaction was prepared.
       this.noteChange(undefined);
     }

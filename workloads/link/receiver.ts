@@ -34,14 +34,14 @@ const MAX_FIRST_PACKET_BYTES = 4_096;
 const READ_TIMEOUT_MS = 60_000;
 
 interface Packet {
-  readonly number: number;
+  readonly sequenceId: number;
   readonly payload: Buffer;
 }
 
 export interface BinlogDumpRequest {
   readonly socket: TLSSocket;
   /** The transactions that the replica already has. */
-  readonly known: GtidSet;
+  readonly replicaGtids: GtidSet;
 }
 
 /**
@@ -58,15 +58,17 @@ export async function acceptReplicaConnection(
   const first = await readPacket(socket, MAX_FIRST_PACKET_BYTES);
   if (!isTlsRequest(first.payload)) {
     socket.end(
-      framePackets(first.number + 1, [buildErrorPacket(ACCESS_DENIED, "the replication link requires TLS")]),
+      framePackets(first.sequenceId + 1, [
+        buildErrorPacket(ACCESS_DENIED, "the replication link requires TLS"),
+      ]),
     );
     throw new Error("rejected a client that connected without TLS");
   }
   const secured = await upgradeToTls(socket, own.tls);
   await logIn(secured, own.account);
   onAuthenticated?.();
-  const known = await answerUntilDump(secured, server);
-  return known && { socket: secured, known };
+  const replicaGtids = await answerUntilDump(secured, server);
+  return replicaGtids && { socket: secured, replicaGtids };
 }
 
 /**
@@ -79,8 +81,8 @@ async function upgradeToTls(socket: Socket, folder: string): Promise<TLSSocket> 
   );
   const server = createServer({ ca, cert, key, requestCert: true, rejectUnauthorized: true });
   return new Promise((resolve, reject) => {
-    const refuse = (why: string): void =>
-      reject(new Error(`rejected a client without a certificate from this cluster: ${why}`));
+    const refuse = (reason: string): void =>
+      reject(new Error(`rejected a client without a certificate from this cluster: ${reason}`));
     server.once("secureConnection", (client) => {
       client.on("error", () => undefined);
       resolve(client);
@@ -92,19 +94,19 @@ async function upgradeToTls(socket: Socket, folder: string): Promise<TLSSocket> 
 }
 
 async function logIn(socket: TLSSocket, folder: string): Promise<void> {
-  const { payload, number } = await readPacket(socket);
-  socket.write(framePackets(number + 1, [FULL_AUTHENTICATION_REQUEST]));
+  const { payload, sequenceId } = await readPacket(socket);
+  socket.write(framePackets(sequenceId + 1, [FULL_AUTHENTICATION_REQUEST]));
   const answer = await readPacket(socket);
   const { username, password } = await readReplicationCredentials(folder);
   if (parseLoginUsername(payload) !== username || parseLoginPassword(answer.payload) !== password) {
     socket.end(
-      framePackets(answer.number + 1, [
+      framePackets(answer.sequenceId + 1, [
         buildErrorPacket(ACCESS_DENIED, "access denied: use this cluster's replication account"),
       ]),
     );
     throw new Error(`access denied for user ${parseLoginUsername(payload)}`);
   }
-  socket.write(framePackets(answer.number + 1, [OK_PACKET]));
+  socket.write(framePackets(answer.sequenceId + 1, [OK_PACKET]));
 }
 
 async function answerUntilDump(socket: TLSSocket, server: EmulatedMysqlServer): Promise<GtidSet | undefined> {
@@ -113,7 +115,8 @@ async function answerUntilDump(socket: TLSSocket, server: EmulatedMysqlServer): 
     const command = payload.readUInt8(0);
     if (command === MYSQL_COMMAND.dumpGtid) return parseDumpGtidSet(payload);
     if (command === MYSQL_COMMAND.quit) return undefined;
-    const response = command === MYSQL_COMMAND.query ? server.ask?.(payload.toString("utf8", 1)) : undefined;
+    const response =
+      command === MYSQL_COMMAND.query ? server.answerAgentQuery?.(payload.toString("utf8", 1)) : undefined;
     if (response !== undefined) {
       socket.write(
         framePackets(
@@ -123,10 +126,10 @@ async function answerUntilDump(socket: TLSSocket, server: EmulatedMysqlServer): 
       );
       continue;
     }
-    const seconds = Math.floor(Date.now() / 1_000);
+    const nowSeconds = Math.floor(Date.now() / 1_000);
     const answer =
       command === MYSQL_COMMAND.query
-        ? answerHandshakeQuery(payload.toString("utf8", 1), { ...server, seconds })
+        ? answerHandshakeQuery(payload.toString("utf8", 1), { ...server, nowSeconds })
         : [
             command === MYSQL_COMMAND.ping || command === MYSQL_COMMAND.registerReplica
               ? OK_PACKET
@@ -156,5 +159,5 @@ async function readPacket(socket: Socket, maxBytes = MAX_PACKET_BYTES - 1): Prom
   const length = head.readUIntLE(0, 3);
   if (length === 0 || length > maxBytes)
     throw new Error("the client sent a MySQL packet with an invalid length");
-  return { number: head.readUInt8(3), payload: await readSocketBytes(socket, length, READ_TIMEOUT_MS) };
+  return { sequenceId: head.readUInt8(3), payload: await readSocketBytes(socket, length, READ_TIMEOUT_MS) };
 }

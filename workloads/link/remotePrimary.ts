@@ -23,12 +23,13 @@ const SELECT_PROMOTION_REQUESTS =
   "SELECT cluster FROM porpoise.ask WHERE until > NOW(3) AND epoch >= (SELECT MAX(epoch) FROM porpoise.site)";
 
 export async function readRemotePrimary(
-  where: BinlogSourceEndpoint,
-  { gtids: wanted, forMs }: Extract<LinkQuery, { about: "far" }>,
+  endpoint: BinlogSourceEndpoint,
+  { gtids: awaitedGtids, forMs }: Extract<LinkQuery, { about: "far" }>,
 ): Promise<RemotePrimaryState> {
-  const session = await connectToBinlogSource({ ...where, connectMs: CONNECT_TIMEOUT_MS });
+  const session = await connectToBinlogSource({ ...endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS });
   try {
-    if (forMs > 0) await session.queryRow(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', ${forMs / 1_000})`);
+    if (forMs > 0)
+      await session.queryRow(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${awaitedGtids}', ${forMs / 1_000})`);
     const sets = await session.queryRow("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
     const rows = await readOptionalRows(
       session,
@@ -38,7 +39,7 @@ export async function readRemotePrimary(
     const { closed, refuses } = await session.queryRow(
       "SELECT @@GLOBAL.super_read_only closed, @@GLOBAL.read_only refuses",
     );
-    if (Number(closed) !== 0) throw new Error(`the server at ${where.source.host} is not a primary`);
+    if (Number(closed) !== 0) throw new Error(`the server at ${endpoint.source.host} is not a primary`);
     const [gtids = "", purged = ""] = [sets["gtids"], sets["purged"]].map((set) =>
       formatGtidSet(parseGtidSet(String(set))),
     );

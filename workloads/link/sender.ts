@@ -18,25 +18,25 @@ const COMMIT_POLL_BACKOFF = { initialMs: 5, maxMs: 50 };
 export class BinlogSender {
   /** A position at or after the end of what has been sent from the current log. */
   position: number = BINLOG_MAGIC.length;
-  private log = 0;
-  private sentAt = performance.now();
-  private readonly out: BinlogPacketWriter;
+  private logNumber = 0;
+  private lastSentAtMs = performance.now();
+  private readonly writer: BinlogPacketWriter;
 
-  constructor(private readonly options: { readonly to: Writable; readonly serverId: number }) {
-    this.out = new BinlogPacketWriter(options.to);
+  constructor(private readonly options: { readonly output: Writable; readonly serverId: number }) {
+    this.writer = new BinlogPacketWriter(options.output);
   }
 
   /** Sends event bytes, which may be split at any point. */
   async stream(bytes: Buffer): Promise<void> {
-    await this.out.stream(bytes);
-    this.sentAt = performance.now();
+    await this.writer.stream(bytes);
+    this.lastSentAtMs = performance.now();
   }
 
   /** Starts a new log, in which positions restart. */
   async beginLog(description?: Buffer): Promise<void> {
-    this.log += 1;
+    this.logNumber += 1;
     this.position = BINLOG_MAGIC.length;
-    await this.stream(buildRotateEvent(this.options.serverId, formatLinkLogName(this.log)));
+    await this.stream(buildRotateEvent(this.options.serverId, formatLinkLogName(this.logNumber)));
     if (description) await this.stream(description);
   }
 
@@ -50,10 +50,10 @@ export class BinlogSender {
 
   /** Sends a heartbeat if the connection has been idle. It must not be called in the middle of an event. */
   async sendHeartbeat(): Promise<void> {
-    if (this.log === 0 || performance.now() - this.sentAt < LINK_HEARTBEAT_INTERVAL_MS) return;
+    if (this.logNumber === 0 || performance.now() - this.lastSentAtMs < LINK_HEARTBEAT_INTERVAL_MS) return;
     await this.stream(
       buildHeartbeatEvent(this.options.serverId, {
-        log: formatLinkLogName(this.log),
+        logName: formatLinkLogName(this.logNumber),
         position: this.position,
       }),
     );
@@ -61,19 +61,19 @@ export class BinlogSender {
 }
 
 export interface CommittedGtidSource {
-  readonly known: GtidSet;
+  readonly committedGtids: GtidSet;
   refresh(): Promise<void>;
 }
 
 export async function waitUntilCommitted(
   commits: CommittedGtidSource,
   gtid: string,
-  { signal, beat }: { readonly signal: AbortSignal; readonly beat: () => Promise<void> },
+  { signal, sendHeartbeat }: { readonly signal: AbortSignal; readonly sendHeartbeat: () => Promise<void> },
 ): Promise<void> {
-  for (let retries = 0; !hasGtid(commits.known, gtid); retries += 1) {
+  for (let retries = 0; !hasGtid(commits.committedGtids, gtid); retries += 1) {
     await commits.refresh();
-    if (hasGtid(commits.known, gtid)) return;
+    if (hasGtid(commits.committedGtids, gtid)) return;
     await sleep(computeBackoffMs(COMMIT_POLL_BACKOFF, retries), undefined, { signal });
-    await beat();
+    await sendHeartbeat();
   }
 }

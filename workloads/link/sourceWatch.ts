@@ -24,29 +24,29 @@ const RETRY_BACKOFF = { initialMs: 500, maxMs: 30_000 };
 
 /** Reads one server's binary log after a GTID set, until a client of that server changes migrated data. */
 class EndpointWatch {
-  write: SourceWrite | undefined;
+  detectedWrite: SourceWrite | undefined;
   /** Resolves when a write has been found or the watch has been stopped. */
   readonly ended: Promise<void>;
-  private readonly stopping = new AbortController();
-  private readonly tracker = new ExternalCommitTracker();
+  private readonly stopController = new AbortController();
+  private readonly commitTracker = new ExternalCommitTracker();
   private lastError: string | undefined;
 
   constructor(
     private readonly source: ExternalLinkSource,
     private readonly endpoint: ExternalServerSession["endpoint"],
-    private readonly known: GtidSet,
+    private readonly startGtids: GtidSet,
     { signal, log }: WatchDependencies,
   ) {
-    this.ended = this.run({ signal: AbortSignal.any([signal, this.stopping.signal]), log });
+    this.ended = this.run({ signal: AbortSignal.any([signal, this.stopController.signal]), log });
   }
 
   /** Why the binary log is not being read. */
   get problem(): string | undefined {
-    return this.tracker.filter ? undefined : this.lastError;
+    return this.commitTracker.filter ? undefined : this.lastError;
   }
 
   stop(): void {
-    this.stopping.abort();
+    this.stopController.abort();
   }
 
   private async run({ signal, log }: WatchDependencies): Promise<void> {
@@ -62,20 +62,20 @@ class EndpointWatch {
   }
 
   private async read(signal: AbortSignal): Promise<never> {
-    const { source, endpoint, known } = this;
+    const { source, endpoint, startGtids: replicaGtids } = this;
     const server = await ExternalServerSession.connect(source.outside, endpoint);
-    const { id } = await server.row("SELECT @@GLOBAL.server_id id").finally(() => server.close());
+    const { id } = await server.queryRow("SELECT @@GLOBAL.server_id id").finally(() => server.close());
     return ExternalBinlogFeed.run({
       destination: source.destination,
       outside: { ...source.outside, endpoints: [endpoint] },
-      known,
+      replicaGtids,
       signal,
-      log: this.tracker,
-      out: new BinlogSender({ to: new Writable({ write: (_, __, done) => done() }), serverId: 0 }),
+      commitTracker: this.commitTracker,
+      sender: new BinlogSender({ output: new Writable({ write: (_, __, done) => done() }), serverId: 0 }),
       onChange: ({ serverId, object }) => {
         // A server that replicates from the cluster, to allow a rollback, logs the cluster's writes too.
         if (serverId !== Number(id)) return;
-        this.write ??= { server: formatEndpoint(endpoint), object };
+        this.detectedWrite ??= { server: formatEndpoint(endpoint), object };
         this.stop();
       },
     });
@@ -88,20 +88,20 @@ export function createLateWriteObserver(
   dependencies: WatchDependencies,
 ): LateWriteObserver {
   const watches = new Map<string, EndpointWatch>();
-  return async (server, { closedTo, isReplica }) => {
+  return async (server, { readOnlyFor, isReplica }) => {
     const name = formatEndpoint(server.endpoint);
-    if (closedTo === "nobody") {
+    if (readOnlyFor === "nobody") {
       watches.get(name)?.stop();
       watches.delete(name);
-    } else if (closedTo === "clients" && !isReplica && !watches.has(name)) {
+    } else if (readOnlyFor === "clients" && !isReplica && !watches.has(name)) {
       const known = (await server.hasGtids())
         ? await server.readCommittedGtids()
         : buildAnchorGtidSet(await server.readBinlogEnd());
       if (!watches.has(name))
         watches.set(name, new EndpointWatch(source, server.endpoint, known, dependencies));
     }
-    const { write, problem } = watches.get(name) ?? {};
-    return { lateWrite: write, watchProblem: problem };
+    const { detectedWrite, problem } = watches.get(name) ?? {};
+    return { lateWrite: detectedWrite, watchProblem: problem };
   };
 }
 
@@ -119,5 +119,5 @@ export async function watchFormerSource(
   clearTimeout(timer);
   stop();
   signal.throwIfAborted();
-  return watches.find(({ write }) => write)?.write ?? {};
+  return watches.find(({ detectedWrite }) => detectedWrite)?.detectedWrite ?? {};
 }

@@ -5,9 +5,9 @@ export interface EmulatedMysqlServer {
   readonly uuid: string;
   /** A server ID that no member uses. */
   readonly id: number;
-  readonly seconds: number;
+  readonly nowSeconds: number;
   /** Answers a query from the primary's agent, or returns undefined for any other statement. */
-  readonly ask?: (statement: string) => Promise<string> | undefined;
+  readonly answerAgentQuery?: (statement: string) => Promise<string> | undefined;
 }
 
 /** ER_NOT_SUPPORTED_YET. */
@@ -16,13 +16,13 @@ const NOT_SUPPORTED = 1235;
 /** Returns packet payloads without headers. */
 export function answerHandshakeQuery(
   statement: string,
-  { uuid, id, seconds }: EmulatedMysqlServer,
+  { uuid, id, nowSeconds }: EmulatedMysqlServer,
 ): readonly Buffer[] {
   const query = statement.trim();
   if (/^SET\b/i.test(query)) return [OK_PACKET];
   const [, name = ""] = /^SELECT\s+([@\w.]+(?:\(\))?)/i.exec(query) ?? [];
   const value = {
-    "unix_timestamp()": String(seconds),
+    "unix_timestamp()": String(nowSeconds),
     "@@global.server_id": String(id),
     "@@global.server_uuid": uuid,
     "@@global.gtid_mode": "ON",

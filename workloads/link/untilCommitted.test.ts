@@ -10,16 +10,16 @@ const B = "bbbbbbbb-0000-4000-8000-000000000002";
 function wait(known: string, answers: (string | Error)[], signal = new AbortController().signal) {
   const calls: string[] = [];
   const commits = {
-    known: parseGtidSet(known),
+    committedGtids: parseGtidSet(known),
     async refresh(): Promise<void> {
       calls.push("refresh");
       const answer = answers.shift() ?? new Error("asked too often");
       if (answer instanceof Error) throw answer;
-      commits.known = parseGtidSet(answer);
+      commits.committedGtids = parseGtidSet(answer);
     },
   };
-  const beat = async (): Promise<void> => void calls.push("beat");
-  return { calls, done: waitUntilCommitted(commits, `${A}:5`, { signal, beat }) };
+  const sendHeartbeat = async (): Promise<void> => void calls.push("beat");
+  return { calls, done: waitUntilCommitted(commits, `${A}:5`, { signal, sendHeartbeat }) };
 }
 
 test("does not ask about a transaction that is known to be committed", async () => {

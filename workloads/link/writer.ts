@@ -10,68 +10,68 @@ import { buildPacketHeader, MAX_PACKET_BYTES } from "./packets";
 const OK = Buffer.of(0);
 
 export class BinlogPacketWriter {
-  private number = 1;
+  private sequenceId = 1;
   /** The part of an event header that has arrived so far. */
-  private head: Buffer = Buffer.alloc(0);
+  private partialHeader: Buffer = Buffer.alloc(0);
   /** The bytes remaining in the current event and in its current packet. */
-  private eventLeft = 0;
-  private packetLeft = 0;
+  private eventBytesLeft = 0;
+  private packetBytesLeft = 0;
 
-  constructor(private readonly to: Writable) {}
+  constructor(private readonly output: Writable) {}
 
   /** Writes event bytes, which may be split at any point. Resolves when the replica can accept more. */
   async stream(bytes: Buffer): Promise<void> {
     const out: Buffer[] = [];
     for (let rest = bytes; rest.length > 0;) {
-      if (this.eventLeft === 0) {
-        rest = this.begin(rest, out);
+      if (this.eventBytesLeft === 0) {
+        rest = this.beginEvent(rest, out);
         continue;
       }
-      const part = rest.subarray(0, this.packetLeft);
+      const part = rest.subarray(0, this.packetBytesLeft);
       out.push(part);
       rest = rest.subarray(part.length);
-      this.eventLeft -= part.length;
-      this.packetLeft -= part.length;
-      if (this.packetLeft === 0) this.endPacket(out);
+      this.eventBytesLeft -= part.length;
+      this.packetBytesLeft -= part.length;
+      if (this.packetBytesLeft === 0) this.endPacket(out);
     }
     if (out.length === 0) return;
     this.combineWrites();
-    if (!this.to.write(Buffer.concat(out))) await once(this.to, "drain");
+    if (!this.output.write(Buffer.concat(out))) await once(this.output, "drain");
   }
 
   /** Holds the data until the caller waits for I/O, so that a backlog does not cost a system call per event. */
   private combineWrites(): void {
-    if (this.to.writableCorked > 0) return;
-    this.to.cork();
-    process.nextTick(() => this.to.uncork());
+    if (this.output.writableCorked > 0) return;
+    this.output.cork();
+    process.nextTick(() => this.output.uncork());
   }
 
-  private begin(bytes: Buffer, out: Buffer[]): Buffer {
-    const taken = bytes.subarray(0, EVENT_HEADER_BYTES - this.head.length);
-    this.head = Buffer.concat([this.head, taken]);
+  private beginEvent(bytes: Buffer, out: Buffer[]): Buffer {
+    const taken = bytes.subarray(0, EVENT_HEADER_BYTES - this.partialHeader.length);
+    this.partialHeader = Buffer.concat([this.partialHeader, taken]);
     const rest = bytes.subarray(taken.length);
-    if (this.head.length < EVENT_HEADER_BYTES) return rest;
-    this.eventLeft = parseBinlogEventHeader(this.head).length;
-    this.open(this.eventLeft + OK.length, out);
-    out.push(OK, this.head);
-    this.eventLeft -= EVENT_HEADER_BYTES;
-    this.packetLeft -= OK.length + EVENT_HEADER_BYTES;
-    this.head = Buffer.alloc(0);
-    if (this.packetLeft === 0) this.endPacket(out);
+    if (this.partialHeader.length < EVENT_HEADER_BYTES) return rest;
+    this.eventBytesLeft = parseBinlogEventHeader(this.partialHeader).length;
+    this.beginPacket(this.eventBytesLeft + OK.length, out);
+    out.push(OK, this.partialHeader);
+    this.eventBytesLeft -= EVENT_HEADER_BYTES;
+    this.packetBytesLeft -= OK.length + EVENT_HEADER_BYTES;
+    this.partialHeader = Buffer.alloc(0);
+    if (this.packetBytesLeft === 0) this.endPacket(out);
     return rest;
   }
 
-  private open(bytes: number, out: Buffer[]): void {
-    this.packetLeft = Math.min(bytes, MAX_PACKET_BYTES);
-    out.push(buildPacketHeader(this.packetLeft, this.number));
-    this.number = (this.number + 1) & 0xff;
-    this.isFull = this.packetLeft === MAX_PACKET_BYTES;
+  private beginPacket(bytes: number, out: Buffer[]): void {
+    this.packetBytesLeft = Math.min(bytes, MAX_PACKET_BYTES);
+    out.push(buildPacketHeader(this.packetBytesLeft, this.sequenceId));
+    this.sequenceId = (this.sequenceId + 1) & 0xff;
+    this.isPacketFull = this.packetBytesLeft === MAX_PACKET_BYTES;
   }
 
-  private isFull = false;
+  private isPacketFull = false;
 
   /** A full packet is never the last: an empty one may follow. */
   private endPacket(out: Buffer[]): void {
-    while (this.isFull && this.packetLeft === 0) this.open(this.eventLeft, out);
+    while (this.isPacketFull && this.packetBytesLeft === 0) this.beginPacket(this.eventBytesLeft, out);
   }
 }

@@ -11,8 +11,8 @@ took_seconds_sum 3
 `;
 
 test("merges responses into one family per metric and labels each sample with its instance", () => {
-  const of = (instance: string) => parseMetricFamilies(one, { cluster: "shop", instance });
-  expect(formatMetricFamilies(mergeMetricFamilies([of("shop-0"), of('a"\\')])))
+  const parseFor = (instance: string) => parseMetricFamilies(one, { cluster: "shop", instance });
+  expect(formatMetricFamilies(mergeMetricFamilies([parseFor("shop-0"), parseFor('a"\\')])))
     .toBe(`# HELP mysql_up Whether it is up.
 # TYPE mysql_up gauge
 mysql_up{cluster="shop",instance="shop-0"} 1

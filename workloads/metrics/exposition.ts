@@ -29,11 +29,11 @@ export function parseMetricFamilies(text: string, labels: MetricLabels = {}): Me
   const added = formatMetricLabels(labels);
   let current = "";
   for (const line of text.split("\n")) {
-    const [, what, named = "", rest = ""] = METADATA_LINE.exec(line) ?? [];
+    const [, keyword, named = "", rest = ""] = METADATA_LINE.exec(line) ?? [];
     const [name] = NAME.exec(line) ?? [];
-    if (what !== undefined) {
+    if (keyword !== undefined) {
       current = named;
-      getOrCreateFamily(named)[what === "HELP" ? "help" : "type"] = rest;
+      getOrCreateFamily(named)[keyword === "HELP" ? "help" : "type"] = rest;
     } else if (name !== undefined) {
       // A histogram's sample names extend the family name.
       if (current === "" || !name.startsWith(current)) current = name;

@@ -32,7 +32,7 @@ export const buildExporterOptionFile = ({ username, password }: MetricsLogin, au
   ].join("\n");
 
 export class ExporterLoginManager {
-  private lastWritten = "";
+  private lastOptionFile = "";
 
   constructor(
     private readonly config: ExporterConfig,
@@ -43,12 +43,12 @@ export class ExporterLoginManager {
   async refresh(): Promise<void> {
     const { account, authority, login, url } = this.config;
     const text = buildExporterOptionFile(await readMountedLogin(account), authority);
-    if (text === this.lastWritten) return;
+    if (text === this.lastOptionFile) return;
     await writeFile(`${login}.new`, text, { mode: 0o600 });
     await rename(`${login}.new`, login);
     const answer = await this.httpFetch(`${url}/-/reload`, { method: "POST" });
     if (!answer.ok)
       throw new Error(`mysqld_exporter failed to reload its credentials: HTTP ${answer.status}`);
-    this.lastWritten = text;
+    this.lastOptionFile = text;
   }
 }

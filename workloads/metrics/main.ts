@@ -45,7 +45,7 @@ function createScrapeSources({ exporter, queries }: MetricsConfig): ScrapeSource
   return {
     get,
     log,
-    ...(loginManager && { keepLogin: () => loginManager.refresh() }),
+    ...(loginManager && { refreshLogin: () => loginManager.refresh() }),
     ...(exporter && {
       readOldestLockWait: (member, signal) =>
         withMemberConnection(exporter, member, signal, queryOldestLockWaitSeconds),
@@ -56,7 +56,8 @@ function createScrapeSources({ exporter, queries }: MetricsConfig): ScrapeSource
       }),
     }),
     ...(queries && {
-      ask: (member, labels, signal) => runCustomQueries(queries, member, { labels, signal, log }),
+      runCustomQueries: (member, labels, signal) =>
+        runCustomQueries(queries, member, { labels, signal, log }),
     }),
   };
 }

@@ -56,8 +56,8 @@ const formatValue = (value: unknown): string =>
   value === undefined ? "nothing" : Array.isArray(value) ? "a list" : JSON.stringify(value);
 
 function parseQuery(path: string, name: string, value: unknown): CustomMetricQuery {
-  const fail = (what: string, got: unknown, remedy: string): never => {
-    throw new Error(`${path}${what}; got ${formatValue(got)}. ${remedy}`);
+  const fail = (problem: string, got: unknown, remedy: string): never => {
+    throw new Error(`${path}${problem}; got ${formatValue(got)}. ${remedy}`);
   };
   if (!NAME.test(name)) fail(": must be a valid metric name", name, "Use letters, digits and _.");
   const { query, metrics } = isJsonObject(value) ? value : {};
@@ -66,8 +66,8 @@ function parseQuery(path: string, name: string, value: unknown): CustomMetricQue
   if (!Array.isArray(metrics))
     return fail(".metrics: must be a list of columns", metrics, "Name each column.");
   const columns = metrics.map((one: unknown): Column => {
-    const [[column, about] = ["", undefined]] = isJsonObject(one) ? Object.entries(one) : [];
-    const { usage, description = "" } = isJsonObject(about) ? about : {};
+    const [[column, settings] = ["", undefined]] = isJsonObject(one) ? Object.entries(one) : [];
+    const { usage, description = "" } = isJsonObject(settings) ? settings : {};
     if (!NAME.test(column))
       fail(
         ".metrics: must name a column",

@@ -28,14 +28,14 @@ const ROLES: Readonly<Record<string, string>> = { "shop-0": "primary", "shop-1":
 
 function createFakeSources(
   unreachable: readonly string[] = [],
-): ScrapeSources & { readonly asked: string[]; readonly told: string[] } {
-  const [asked, told]: [string[], string[]] = [[], []];
+): ScrapeSources & { readonly requests: string[]; readonly logs: string[] } {
+  const [requests, logs]: [string[], string[]] = [[], []];
   return {
-    asked,
-    told,
-    log: (message) => void told.push(message),
+    requests,
+    logs,
+    log: (message) => void logs.push(message),
     get: async (text) => {
-      asked.push(text);
+      requests.push(text);
       const url = new URL(text);
       const name = (url.searchParams.get("target") ?? url.hostname).split(".")[0] ?? "";
       if (unreachable.includes(name)) throw new Error("no answer");
@@ -67,7 +67,7 @@ test("scrapes every agent and server, and collects cluster-wide metrics once fro
   expect(found.filter((line) => /tables/.test(line))).toEqual([
     'mysql_tables{namespace="retail",cluster="shop",instance="shop",t="a"} 5',
   ]);
-  expect(sources.asked.filter((url) => url.includes("tables"))).toEqual([
+  expect(sources.requests.filter((url) => url.includes("tables"))).toEqual([
     "http://exporter/probe?target=shop-1.example%3A3306&collect%5B%5D=info_schema.tables",
   ]);
 });

@@ -23,9 +23,13 @@ export interface ScrapeSources {
   /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
   get(url: string, signal: AbortSignal): Promise<string>;
   /** Refreshes the exporter's login before it is queried. */
-  keepLogin?(): Promise<void>;
+  refreshLogin?(): Promise<void>;
   /** Runs the custom queries on a member. */
-  ask?(member: MonitoredMember, labels: MetricLabels, signal: AbortSignal): Promise<MetricFamilies>;
+  runCustomQueries?(
+    member: MonitoredMember,
+    labels: MetricLabels,
+    signal: AbortSignal,
+  ): Promise<MetricFamilies>;
   /** Returns the age of the member's oldest lock wait, in seconds. */
   readOldestLockWait?(member: MonitoredMember, signal: AbortSignal): Promise<number>;
   readonly autoIncrement?: Pick<AutoIncrementScanner, "scanIfDue" | "buildMetrics">;
@@ -48,7 +52,7 @@ export async function scrapeCluster(
   const { namespace, cluster, exporter, members } = config;
   if (exporter)
     await sources
-      .keepLogin?.()
+      .refreshLogin?.()
       .catch((error: unknown) =>
         sources.log(`failed to refresh the exporter's credentials: ${String(error)}`),
       );
@@ -181,8 +185,8 @@ export function selectClusterMetricsSource<T extends Pick<AgentScrape, "member" 
   all: readonly T[],
 ): T | undefined {
   const withData = all.filter(({ member }) => member.port !== undefined);
-  const wanted = withData.length === 1 ? ["primary"] : ["replica"];
-  return withData.find(({ role }) => wanted.includes(role));
+  const eligibleRoles = withData.length === 1 ? ["primary"] : ["replica"];
+  return withData.find(({ role }) => eligibleRoles.includes(role));
 }
 
 /**
@@ -205,7 +209,8 @@ async function scrapeClusterWide(
       [...parseMetricFamilies(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)),
     );
   };
-  const custom = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();
+  const custom =
+    queries && sources.runCustomQueries ? sources.runCustomQueries(member, labels, signal) : new Map();
   const logFailure = (error: unknown): MetricFamilies => {
     sources.log(`failed to collect cluster-wide metrics from ${member.instance}: ${String(error)}`);
     return new Map();

@@ -13,34 +13,36 @@ const digest = (parts: string[]): string =>
 /** Returns undefined for an account that does not exist. */
 export function computeAccountFingerprint({
   name,
-  row,
-  rights,
+  userRow,
+  privilegeRows,
   roles,
   defaultRoles = [],
   adminRoles = [],
 }: ExternalAccount): AccountFingerprint | undefined {
-  if (!row) return undefined;
+  if (!userRow) return undefined;
   const privileges = [
     // Accounts that an earlier release copied are compared with this digest too, so its input cannot grow.
-    ...rights
+    ...privilegeRows
       .filter(({ what, kind }) => kind === undefined || what === "EXECUTE")
       .map(({ what, db, name: object, field }) => JSON.stringify([what, db, object, field])),
     ...roles,
   ];
   return {
-    password: pbkdf2Sync(`${row["plugin"]}:${row["hash"]}`, name, HASH_ROUNDS, 4, "sha256").toString("hex"),
+    password: pbkdf2Sync(`${userRow["plugin"]}:${userRow["hash"]}`, name, HASH_ROUNDS, 4, "sha256").toString(
+      "hex",
+    ),
     privileges: digest(privileges),
     options: digest([
-      buildAccountOptions({ ...row, account_locked: "N" }),
-      `expired ${row["password_expired"]}`,
+      buildAccountOptions({ ...userRow, account_locked: "N" }),
+      `expired ${userRow["password_expired"]}`,
       ...new Set(
-        rights
+        privilegeRows
           .filter(({ grantable }) => grantable === "YES")
           .map(({ db, name: object }) => `grant ${db}.${object}`),
       ),
       ...defaultRoles.map((role) => `default ${role}`),
       ...adminRoles.map((role) => `admin ${role}`),
     ]),
-    isLocked: row["account_locked"] === "Y",
+    isLocked: userRow["account_locked"] === "Y",
   };
 }

@@ -30,7 +30,7 @@ import { formatAccountName, readAccount, type ExternalAccount, type TextRow } fr
 import { ignoreDeniedTable } from "./trial/dialect";
 
 export interface AccountMigrationPlan {
-  readonly obstacles: readonly string[];
+  readonly blockers: readonly string[];
   readonly notes: readonly string[];
   /** The accounts that `made` creates, in the same order. */
   readonly names: readonly string[];
@@ -38,9 +38,9 @@ export interface AccountMigrationPlan {
    * The CREATE USER statements. They run before views and stored programs, which may name the accounts as
    * definers.
    */
-  readonly made: readonly string[];
+  readonly createStatements: readonly string[];
   /** GRANT and other statements. They run afterwards, because a privilege on an object requires the object. */
-  readonly granted: readonly string[];
+  readonly grantStatements: readonly string[];
 }
 
 interface AccountSource {
@@ -104,8 +104,8 @@ async function describeUniversalPrivileges(
   const anonymous = await server.queryTextRows(
     "SELECT 'privileges' what, db db FROM mysql.db WHERE user = ''",
   );
-  const { rights = [], roles = [] } = server.isMariadb ? await readAccount(server, "PUBLIC@%") : {};
-  const scopes = [...anonymous, ...rights]
+  const { privilegeRows = [], roles = [] } = server.isMariadb ? await readAccount(server, "PUBLIC@%") : {};
+  const scopes = [...anonymous, ...privilegeRows]
     .filter((right) => right["what"] !== "USAGE" && isOnMigratedObject(right, destination))
     .map(({ db = "*", name = "*" }) => `privileges on ${db}.${name}`);
   const all = [...new Set(scopes), ...roles.map((role) => `role ${role}`)];
@@ -131,7 +131,7 @@ export function planAccountMigration(
   const usable = found.filter((one) => findBlocker(one, destination) === undefined);
   const names = usable.map(({ name }) => name);
   return {
-    obstacles: found.flatMap(
+    blockers: found.flatMap(
       (one) =>
         findBlocker(one, destination) ?? [
           ...describeMissingPassword(one),
@@ -146,8 +146,8 @@ export function planAccountMigration(
       ]),
     ],
     names,
-    made: usable.map(buildCreateUser),
-    granted: usable.flatMap((one) => [...buildGrants(one, destination), ...buildPasswordAge(one)]),
+    createStatements: usable.map(buildCreateUser),
+    grantStatements: usable.flatMap((one) => [...buildGrants(one, destination), ...buildPasswordAge(one)]),
   };
 }
 
@@ -174,42 +174,42 @@ const UNSUPPORTED_RESTRICTIONS = {
 const COPIED_ATTRIBUTES = ["metadata", "Password_locking"];
 
 function findBlocker(account: ExternalAccount, { owner }: MigrationDestination): string | undefined {
-  const { name, row } = account;
+  const { name, userRow } = account;
   const { user } = splitAccountName(name);
   if (user === owner)
     return `The account name ${name} is reserved for the cluster's application account, which gets all privileges on the migrated databases: remove it from the accounts to migrate. To keep its password, put the password into the Secret <cluster>-app (docs/migration.md).`;
   if (isReservedAccount(user))
     return `The account name ${name} is reserved in this cluster: remove it from the accounts to migrate.`;
-  if (row === undefined)
+  if (userRow === undefined)
     return `The source has no account ${name}: correct the name or remove it from the accounts to migrate.`;
-  const attributes = readUserAttributes(row);
+  const attributes = readUserAttributes(userRow);
   const restriction = Object.entries(UNSUPPORTED_RESTRICTIONS).find(([key]) => key in attributes)?.[1];
   if (restriction !== undefined)
     return `Account ${name} has ${restriction} and would gain access in this cluster: remove it from the accounts to migrate and create a MySQLUser instead.`;
   // The hash becomes part of a statement, and the source can answer HEX() with any text.
-  if (!/^([0-9a-f]{2})*$/i.test(row["hash"] ?? ""))
+  if (!/^([0-9a-f]{2})*$/i.test(userRow["hash"] ?? ""))
     return `The source returned a password hash for ${name} that is not hexadecimal: remove the account from the accounts to migrate and create a MySQLUser instead.`;
   return undefined;
 }
 
 function describeMissingPassword(account: ExternalAccount): string[] {
-  const { name, row = {}, password } = account;
+  const { name, userRow = {}, password } = account;
   const { user } = splitAccountName(name);
-  const isKnown = row["plugin"] === PLUGIN && row["hash"] !== "";
-  return isKnown || password !== undefined || isAccountLocked(row)
+  const isKnown = userRow["plugin"] === PLUGIN && userRow["hash"] !== "";
+  return isKnown || password !== undefined || isAccountLocked(userRow)
     ? []
     : [
-        `The password of ${name} cannot be copied (plugin ${row["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`,
+        `The password of ${name} cannot be copied (plugin ${userRow["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`,
       ];
 }
 
 function describeMissingRoles(
-  { name, rights, roles }: ExternalAccount,
+  { name, privilegeRows, roles }: ExternalAccount,
   destination: MigrationDestination,
 ): string[] {
   const hasPrivileges =
     roles.some((role) => destination.users?.includes(role)) ||
-    rights.some(
+    privilegeRows.some(
       (right) => right["what"] !== "USAGE" && isGrantable(right) && isOnMigratedObject(right, destination),
     );
   return hasPrivileges || roles.length === 0
@@ -219,10 +219,10 @@ function describeMissingRoles(
       ];
 }
 
-function hasOtherPassword({ row = {}, password }: ExternalAccount): boolean {
-  if (password === undefined || row["plugin"] !== "mysql_native_password") return false;
+function hasOtherPassword({ userRow = {}, password }: ExternalAccount): boolean {
+  if (password === undefined || userRow["plugin"] !== "mysql_native_password") return false;
   const expected = `*${computeHash("sha1", computeHash("sha1", password, "buffer")).toUpperCase()}`;
-  return Buffer.from(row["hash"] ?? "", "hex").toString() !== expected;
+  return Buffer.from(userRow["hash"] ?? "", "hex").toString() !== expected;
 }
 
 /** A mistyped password would otherwise be noticed only after the cutover. */
@@ -233,15 +233,15 @@ const describeChangedPassword = (account: ExternalAccount): string[] =>
       ]
     : [];
 
-function describeChangedLogin({ name, row = {}, password }: ExternalAccount): string[] {
-  if (isAccountLocked(row)) return [];
+function describeChangedLogin({ name, userRow = {}, password }: ExternalAccount): string[] {
+  if (isAccountLocked(userRow)) return [];
   const changes: readonly (readonly [holds: boolean, note: string])[] = [
     [
       password !== undefined,
-      `logs in with the password in the Secret and the plugin ${PLUGIN}, instead of its ${row["plugin"]} credentials. Check that its clients have that password and support that plugin`,
+      `logs in with the password in the Secret and the plugin ${PLUGIN}, instead of its ${userRow["plugin"]} credentials. Check that its clients have that password and support that plugin`,
     ],
     [
-      needsClientCertificate(row),
+      needsClientCertificate(userRow),
       "keeps its REQUIRE clause, which needs a client certificate from a CA that the cluster trusts. Issue one (docs/certificates.md), or change the clause with ALTER USER after the cutover",
     ],
     [
@@ -258,10 +258,11 @@ const quoteAccount = (name: string): string =>
     .join("@");
 
 function buildCreateUser(account: ExternalAccount): string {
-  const { name, row = {}, password } = account;
-  const copied = row["plugin"] === PLUGIN && row["hash"] ? `AS 0x${row["hash"]}` : "BY RANDOM PASSWORD";
+  const { name, userRow = {}, password } = account;
+  const copied =
+    userRow["plugin"] === PLUGIN && userRow["hash"] ? `AS 0x${userRow["hash"]}` : "BY RANDOM PASSWORD";
   const hash = password === undefined ? copied : `AS ${escape(hashMysqlPassword(password))}`;
-  const { metadata } = readUserAttributes(row);
+  const { metadata } = readUserAttributes(userRow);
   // The agents use attributes with this prefix to mark what they manage.
   const copiedMetadata = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
     ([key]) => !key.startsWith("porpoise"),
@@ -270,16 +271,16 @@ function buildCreateUser(account: ExternalAccount): string {
     ...Object.fromEntries(copiedMetadata),
     [ACCOUNT_FINGERPRINT_ATTRIBUTE]: computeAccountFingerprint(account),
   });
-  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash} ${buildAccountOptions(row)} ATTRIBUTE ${escape(attribute)}`;
+  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash} ${buildAccountOptions(userRow)} ATTRIBUTE ${escape(attribute)}`;
 }
 
 /** Without its age, a password that has outlived its lifetime would be valid again. No statement sets the age. */
-function buildPasswordAge({ name, row = {} }: ExternalAccount): string[] {
+function buildPasswordAge({ name, userRow = {} }: ExternalAccount): string[] {
   const { user, host } = splitAccountName(name);
-  const changedAt = Number(row["changedAt"]);
+  const changedAt = Number(userRow["changedAt"]);
   const update = `UPDATE mysql.user SET password_last_changed = FROM_UNIXTIME(${changedAt}) WHERE user = ${escape(user)} AND host = ${escape(host)}`;
   return [
-    ...(row["password_expired"] === "Y" ? [`ALTER USER ${quoteAccount(name)} PASSWORD EXPIRE`] : []),
+    ...(userRow["password_expired"] === "Y" ? [`ALTER USER ${quoteAccount(name)} PASSWORD EXPIRE`] : []),
     ...(changedAt > 0 ? [update] : []),
   ];
 }
@@ -307,16 +308,16 @@ function isOnMigratedObject({ db, name, kind }: TextRow, destination: MigrationD
 }
 
 function buildGrants(
-  { name: who, rights, roles, defaultRoles = [], adminRoles = [] }: ExternalAccount,
+  { name: grantee, privilegeRows, roles, defaultRoles = [], adminRoles = [] }: ExternalAccount,
   destination: MigrationDestination,
 ): string[] {
-  const own = rights.filter(
+  const own = privilegeRows.filter(
     (privilege) => isGrantable(privilege) && isOnMigratedObject(privilege, destination),
   );
   const grants = own.map(({ what, db, name, field, kind = "", grantable }) => {
     const scope = [db, name].map((part) => (part === undefined ? "*" : escapeId(part, true))).join(".");
     const column = field === undefined ? "" : ` (${escapeId(field, true)})`;
-    return `GRANT ${translatePrivilege(what)}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(who)}${grantable === "YES" ? " WITH GRANT OPTION" : ""}`;
+    return `GRANT ${translatePrivilege(what)}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(grantee)}${grantable === "YES" ? " WITH GRANT OPTION" : ""}`;
   });
   const taken = roles.filter((role) => destination.users?.includes(role));
   const active = taken.filter((role) => defaultRoles.includes(role)).map(quoteAccount);
@@ -324,9 +325,9 @@ function buildGrants(
     ...grants,
     ...taken.map(
       (role) =>
-        `GRANT ${quoteAccount(role)} TO ${quoteAccount(who)}${adminRoles.includes(role) ? " WITH ADMIN OPTION" : ""}`,
+        `GRANT ${quoteAccount(role)} TO ${quoteAccount(grantee)}${adminRoles.includes(role) ? " WITH ADMIN OPTION" : ""}`,
     ),
-    ...(active.length === 0 ? [] : [`SET DEFAULT ROLE ${active.join(", ")} TO ${quoteAccount(who)}`]),
+    ...(active.length === 0 ? [] : [`SET DEFAULT ROLE ${active.join(", ")} TO ${quoteAccount(grantee)}`]),
   ];
 }
 
@@ -336,15 +337,20 @@ function describePrivilege({ what = "", db }: TextRow): string {
 }
 
 function describeLosses(
-  { row, rights, roles, extras = [] }: ExternalAccount,
+  { userRow, privilegeRows, roles, unsupportedSettings = [] }: ExternalAccount,
   { users = [] }: MigrationDestination,
 ): string[] {
-  const refused = [...new Set(rights.filter((privilege) => !isGrantable(privilege)).map(describePrivilege))];
-  const attributes = Object.keys(readUserAttributes(row))
+  const refused = [
+    ...new Set(privilegeRows.filter((privilege) => !isGrantable(privilege)).map(describePrivilege)),
+  ];
+  const attributes = Object.keys(readUserAttributes(userRow))
     .filter((key) => !COPIED_ATTRIBUTES.includes(key))
     .map((key) => (key === "additional_password" ? "its secondary password" : `the attribute ${key}`));
   const losses: readonly (readonly [lost: readonly string[], remedy: string])[] = [
-    [[...refused, ...extras, ...attributes], "Change any client that depends on this before the cutover"],
+    [
+      [...refused, ...unsupportedSettings, ...attributes],
+      "Change any client that depends on this before the cutover",
+    ],
     [
       roles.filter((role) => !users.includes(role)).map((role) => `role ${role}`),
       "To keep a role, list it in users",

@@ -5,7 +5,7 @@ import type { ExternalObjectDefinition } from "./schema";
 /** `isSchedulerNew` means that the event scheduler runs in the cluster, but not on the source. */
 export function disableUnsafeEvents(
   programs: readonly ExternalObjectDefinition[],
-  { isSchedulerNew }: { readonly isSchedulerNew: boolean },
+  { enablesScheduler }: { readonly enablesScheduler: boolean },
 ): { readonly programs: readonly ExternalObjectDefinition[]; readonly notes: readonly string[] } {
   const notes: string[] = [];
   const disable = (event: ExternalObjectDefinition): ExternalObjectDefinition => {
@@ -16,8 +16,8 @@ export function disableUnsafeEvents(
     const [before, status] = [tokens.slice(0, at).map((token) => token.text), tokens[at + 1]];
     // The source replicates the removal of a one-time event that has run, but not the fact that a preserved one has.
     const mayRunTwice = before.includes("AT") && !before.includes("NOT");
-    if (status?.text !== "ENABLE" || !(isSchedulerNew || mayRunTwice)) return event;
-    const reason = isSchedulerNew
+    if (status?.text !== "ENABLE" || !(enablesScheduler || mayRunTwice)) return event;
+    const reason = enablesScheduler
       ? "the source's event scheduler is off"
       : "it may run on the source before the cutover, and would then run again";
     notes.push(

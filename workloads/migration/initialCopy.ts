@@ -41,32 +41,32 @@ export async function copyExternalServer(
   await assertVolumeEmpty(data);
   const source = await ExternalServerSession.connectToAny(outside);
   try {
-    await source.rows(buildRowCopySessionSql(source));
+    await source.queryRows(buildRowCopySessionSql(source));
     const ownerAccount = `${escape(destination.owner)}@'%'`;
     // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
     // created.
-    const first = [
+    const initStatements = [
       `CREATE USER ${ownerAccount} IDENTIFIED BY RANDOM PASSWORD`,
       `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${ownerAccount}`,
     ];
     const datadirOptions = {
-      program: buildJobMysqldConfig(config, dependencies.signal),
+      mysqld: buildJobMysqldConfig(config, dependencies.signal),
       options: { ...options, ...PARALLEL_LOAD_OPTIONS },
       path: PATH,
       clusterId: "",
-      first,
+      initStatements,
     };
-    await createDatadirFromSql(target, datadirOptions, async (own) => {
-      dependencies.progress.phase("checking");
-      const { report, prepared } = await prepareMigrationTarget(own, config, source.endpoint);
+    await createDatadirFromSql(target, datadirOptions, async (mysqld) => {
+      dependencies.progress.startPhase("checking");
+      const { report, prepared } = await prepareMigrationTarget(mysqld, config, source.endpoint);
       dependencies.log(formatMigrationReportLine(report));
       // A check must not end successfully, because the controller would then take the volume for filled.
       if (!prepared || config.checkOnly === true) throw new Error(summariseMigrationReport(report));
-      const gtids = await copy({ source, own, config, around: dependencies }, prepared.schema);
-      await createTriggers(own, prepared);
-      await own.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${ownerAccount}`);
-      await grantDatabasesToOwner(own, destination.owner);
-      if (config.isOnce !== true) await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
+      const gtids = await copy({ source, mysqld, config, dependencies }, prepared.schema);
+      await createTriggers(mysqld, prepared);
+      await mysqld.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${ownerAccount}`);
+      await grantDatabasesToOwner(mysqld, destination.owner);
+      if (config.isOnce !== true) await mysqld.query(`SET GLOBAL gtid_purged='+${gtids}'`);
     });
   } finally {
     source.close();
@@ -75,9 +75,9 @@ export async function copyExternalServer(
 
 interface CopyContext {
   readonly source: ExternalServerSession;
-  readonly own: JobMysqld;
+  readonly mysqld: JobMysqld;
   readonly config: MigrationJobConfig;
-  readonly around: MigrationCopyDependencies;
+  readonly dependencies: MigrationCopyDependencies;
 }
 
 /**
@@ -85,16 +85,18 @@ interface CopyContext {
  * @returns the GTID set that matches the copied data
  */
 async function copy(context: CopyContext, structure: ExternalServerSchema): Promise<string> {
-  const { source, own, config, around: dependencies } = context;
+  const { source, mysqld, config, dependencies } = context;
   const connect = () => ExternalServerSession.connect(config.outside, source.endpoint);
   const withSecondSession = async <T>(work: (server: ExternalServerSession) => Promise<T>): Promise<T> => {
     const server = await connect();
     return work(server).finally(() => server.close());
   };
-  const all = filterUserDatabases(await withSecondSession((server) => server.rows(DATABASE_SIZES_QUERY)));
+  const all = filterUserDatabases(
+    await withSecondSession((server) => server.queryRows(DATABASE_SIZES_QUERY)),
+  );
   const sizes = selectDatabases(all, config.destination.databases, { ignoresCase: false });
   const structureNow = () => withSecondSession((server) => readExternalSchema(server, config.destination));
-  dependencies.progress.phase(
+  dependencies.progress.startPhase(
     "copying",
     sizes.reduce((sum, { bytes }) => sum + bytes, 0),
   );
@@ -102,7 +104,7 @@ async function copy(context: CopyContext, structure: ExternalServerSchema): Prom
     ...dependencies,
     source,
     connect,
-    socket: own.socket,
+    socket: mysqld.socket,
     tables: structure.tables,
     isOnce: config.isOnce,
   });

@@ -22,8 +22,8 @@ const KEY_PARTS =
 export interface TableCopyPlan {
   readonly table: CopiedTable;
   /** The leading columns of the primary key that ranges use. It is empty if the table cannot be split. */
-  readonly key: readonly DumpedColumn[];
-  readonly rangeRows: number;
+  readonly keyColumns: readonly DumpedColumn[];
+  readonly rowsPerRange: number;
   readonly estimatedBytes: number;
 }
 
@@ -49,14 +49,15 @@ export async function planTableCopies(
     const { bytes = 0, rowBytes = 0 } = sizes.get(name) ?? {};
     return {
       table,
-      key: rowBytes > MAX_SPLIT_ROW_BYTES ? [] : selectRangeKey(table, keys.get(name) ?? []),
-      rangeRows: Math.min(MAX_RANGE_ROWS, Math.ceil(rangeBytes / rowBytes)),
+      keyColumns: rowBytes > MAX_SPLIT_ROW_BYTES ? [] : selectRangeKey(table, keys.get(name) ?? []),
+      rowsPerRange: Math.min(MAX_RANGE_ROWS, Math.ceil(rangeBytes / rowBytes)),
       estimatedBytes: bytes,
     };
   });
   return plans.sort(
     (one, other) =>
-      Math.sign(one.key.length) - Math.sign(other.key.length) || other.estimatedBytes - one.estimatedBytes,
+      Math.sign(one.keyColumns.length) - Math.sign(other.keyColumns.length) ||
+      other.estimatedBytes - one.estimatedBytes,
   );
 }
 
@@ -97,13 +98,13 @@ const buildKeyComparison = (
  * key, and the first and last are open-ended, so each row is in exactly one range.
  */
 export function buildRangeClauses(
-  { key }: TableCopyPlan,
+  { keyColumns }: TableCopyPlan,
   after?: KeyBoundary,
   through?: KeyBoundary,
 ): string {
   const conditions = [
-    ...(after ? [buildKeyComparison(key, ">", after)] : []),
-    ...(through ? [buildKeyComparison(key, "<=", through)] : []),
+    ...(after ? [buildKeyComparison(keyColumns, ">", after)] : []),
+    ...(through ? [buildKeyComparison(keyColumns, "<=", through)] : []),
   ];
   return conditions.length === 0 ? "" : ` FORCE INDEX (PRIMARY) WHERE ${conditions.join(" AND ")}`;
 }
@@ -117,15 +118,15 @@ export async function findRangeEnd(
   plan: TableCopyPlan,
   after: KeyBoundary | undefined,
 ): Promise<KeyBoundary | undefined> {
-  const { table, key, rangeRows } = plan;
-  if (key.length === 0) return undefined;
-  const names = key.map(({ name }) => escapeId(name, true)).join(",");
+  const { table, keyColumns, rowsPerRange } = plan;
+  if (keyColumns.length === 0) return undefined;
+  const names = keyColumns.map(({ name }) => escapeId(name, true)).join(",");
   const [[row]] = await connection.query<RowDataPacket[]>({
-    sql: `SELECT ${names} FROM ${quoteQualifiedName(table)}${buildRangeClauses(plan, after)} ORDER BY ${names} LIMIT ${rangeRows - 1}, 1`,
+    sql: `SELECT ${names} FROM ${quoteQualifiedName(table)}${buildRangeClauses(plan, after)} ORDER BY ${names} LIMIT ${rowsPerRange - 1}, 1`,
     rowsAsArray: true,
     typeCast: (field) => field.buffer(),
   });
-  return row && key.map((column, at) => formatKeyLiteral(column, row[at] as Buffer));
+  return row && keyColumns.map((column, at) => formatKeyLiteral(column, row[at] as Buffer));
 }
 
 /** A string literal in the column's character set is compared in the column's collation. */

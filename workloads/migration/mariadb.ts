@@ -3,8 +3,8 @@ import { parseGtidSet, formatUuid, type GtidSet } from "../../api/mysql/gtid";
 
 export interface MariadbGtid {
   readonly domain: number;
-  readonly server: number;
-  readonly number: number;
+  readonly serverId: number;
+  readonly sequence: number;
 }
 
 /** "mariadb" in hexadecimal. */
@@ -14,10 +14,10 @@ const UUID_PREFIX = "6d617269616462";
  * Encodes the domain and server ID in the UUID, so that no mapping has to be stored. `part` is 1 for the
  * CREATE of a `CREATE TABLE … SELECT`, which becomes a separate transaction.
  */
-export function encodeMariadbSourceUuid({ domain, server }: MariadbGtid, part = 0): Buffer {
+export function encodeMariadbSourceUuid({ domain, serverId }: MariadbGtid, part = 0): Buffer {
   const bytes = Buffer.concat([Buffer.from(UUID_PREFIX, "hex"), Buffer.of(part), Buffer.alloc(8)]);
   bytes.writeUInt32BE(domain, 8);
-  bytes.writeUInt32BE(server, 12);
+  bytes.writeUInt32BE(serverId, 12);
   return bytes;
 }
 
@@ -27,8 +27,8 @@ export function encodeMariadbSourceUuid({ domain, server }: MariadbGtid, part = 
  */
 export function parseMariadbPosition(position: string): GtidSet {
   const names = (position.match(/\d+-\d+-\d+/g) ?? []).map((one) => {
-    const [domain = 0, server = 0, number = 0] = one.split("-").map(Number);
-    return `${formatUuid(encodeMariadbSourceUuid({ domain, server, number }))}:${number}`;
+    const [domain = 0, serverId = 0, sequence = 0] = one.split("-").map(Number);
+    return `${formatUuid(encodeMariadbSourceUuid({ domain, serverId, sequence }))}:${sequence}`;
   });
   return parseGtidSet(names.join(","));
 }
@@ -39,15 +39,15 @@ export function findMariadbResumePosition(known: GtidSet): readonly MariadbGtid[
   for (const [source, intervals] of known) {
     const hex = source.replaceAll("-", "");
     if (!hex.startsWith(`${UUID_PREFIX}00`)) continue;
-    const [domain, server] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
-    const number = intervals.at(-1)?.[1] ?? 0;
-    if (number > (last.get(domain)?.number ?? 0)) last.set(domain, { domain, server, number });
+    const [domain, serverId] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
+    const sequence = intervals.at(-1)?.[1] ?? 0;
+    if (sequence > (last.get(domain)?.sequence ?? 0)) last.set(domain, { domain, serverId, sequence });
   }
   return [...last.values()];
 }
 
-export const formatMariadbGtid = ({ domain, server, number }: MariadbGtid): string =>
-  `${domain}-${server}-${number}`;
+export const formatMariadbGtid = ({ domain, serverId, sequence }: MariadbGtid): string =>
+  `${domain}-${serverId}-${sequence}`;
 
 /** By default, MariaDB truncates fractional seconds and MySQL rounds them. */
 export function translateMariadbSqlMode(sqlMode: string): string {

@@ -35,7 +35,7 @@ describe("migration preflight check", () => {
         ...more,
       },
       { series: "8.4", lowerCaseTableNames: "0", owner: "app" },
-    ).obstacles.join(" ");
+    ).blockers.join(" ");
 
   test.each<[Partial<MigrationSourceFacts>, RegExp]>([
     [{}, /^$/],
@@ -45,12 +45,12 @@ describe("migration preflight check", () => {
     [{ variables: { version: "11.8.2-MariaDB" } }, /^$/],
     [{ variables: { version: "10.11.6-MariaDB", gtid_mode: "OFF" } }, /^$/],
     [
-      { variables: { version: "10.11.6-MariaDB" }, strange: ["a.b has the type uuid"] },
+      { variables: { version: "10.11.6-MariaDB" }, unsupportedFeatures: ["a.b has the type uuid"] },
       /a.b has the type uuid/,
     ],
     [{ variables: { gtid_mode: "OFF" } }, /^$/],
     [
-      { variables: { gtid_mode: "ON_PERMISSIVE" }, hasOthers: true },
+      { variables: { gtid_mode: "ON_PERMISSIVE" }, hasOtherEndpoints: true },
       /consistency=ON; SET GLOBAL gtid_mode=ON;$/,
     ],
     [
@@ -68,16 +68,16 @@ describe("migration preflight check", () => {
       /restricts the migration account in database a\./,
     ],
     [{ grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE EVENT ON `mysql`.* FROM `m`@`%`"] }, /^$/],
-  ])("reports the blockers, if any, of a source with %j", (facts, says) =>
-    expect(obstacles(facts)).toMatch(says),
+  ])("reports the blockers, if any, of a source with %j", (facts, expected) =>
+    expect(obstacles(facts)).toMatch(expected),
   );
 });
 
 describe("migration cutover readiness", () => {
   const closed = {
     name: "a",
-    closedTo: "all",
-    closedBy: "Run on the source: SET GLOBAL read_only=ON",
+    readOnlyFor: "all",
+    readOnlyHint: "Run on the source: SET GLOBAL read_only=ON",
     isReplica: false,
     gtids: "",
   } as const;
@@ -87,12 +87,12 @@ describe("migration cutover readiness", () => {
     ["is ready when all endpoints are read-only", [closed, replica], /^no$/],
     [
       "waits for a writable endpoint",
-      [closed, { ...replica, closedTo: "nobody" }],
+      [closed, { ...replica, readOnlyFor: "nobody" }],
       /^source server b to become read-only/,
     ],
     [
       "waits for an unresponsive endpoint",
-      [closed, { name: "b", silent: "timeout" }],
+      [closed, { name: "b", probeError: "timeout" }],
       /^source server b to respond/,
     ],
     [
@@ -102,15 +102,19 @@ describe("migration cutover readiness", () => {
     ],
   ])("%s", (_, all, open) => expect(summariseExternalEndpoints(all).open ?? "no").toMatch(open));
 
-  const readOnly = { ...closed, closedTo: "clients", bypassers: ["root@%"] } as const;
+  const readOnly = { ...closed, readOnlyFor: "clients", readOnlyBypassers: ["root@%"] } as const;
   const lateWrite = { server: "a", object: "shop.orders" };
 
   test.each<[string, ExternalEndpointStatus, RegExp]>([
     ["only other accounts can bypass read_only", readOnly, /^no$/],
-    ["a migrated account can bypass it", { ...readOnly, bypassers: ["api@%"] }, /^your consent.+: api@%\./],
+    [
+      "a migrated account can bypass it",
+      { ...readOnly, readOnlyBypassers: ["api@%"] },
+      /^your consent.+: api@%\./,
+    ],
     ["migrated data has changed", { ...readOnly, lateWrite }, /^your consent, because shop.orders changed/],
     ["a change would go unnoticed", { ...readOnly, watchProblem: "timeout" }, /^your consent.+\(timeout\)/],
-    ["super_read_only is set", { ...closed, bypassers: ["api@%"], lateWrite }, /^no$/],
+    ["super_read_only is set", { ...closed, readOnlyBypassers: ["api@%"], lateWrite }, /^no$/],
   ])("decides whether consent is needed when %s", (_, endpoint, open) => {
     const users = ["api@%"];
     expect(summariseExternalEndpoints([endpoint], { users }).open ?? "no").toMatch(open);
@@ -118,14 +122,14 @@ describe("migration cutover readiness", () => {
   });
 
   test("consent does not replace read_only", () => {
-    const { open } = summariseExternalEndpoints([{ ...closed, closedTo: "nobody" }], {
+    const { open } = summariseExternalEndpoints([{ ...closed, readOnlyFor: "nobody" }], {
       acceptSourceWrites: true,
     });
     expect(open).toContain("to become read-only");
   });
 
   test("read_only alone lets administrators write", () => {
-    expect(summariseExternalEndpoints([{ ...closed, closedTo: "clients" }, replica]).isSealed).toBe(false);
+    expect(summariseExternalEndpoints([{ ...closed, readOnlyFor: "clients" }, replica]).isSealed).toBe(false);
   });
 });
 
@@ -153,7 +157,7 @@ const view = (name: string, text: string): ExternalObjectDefinition => ({
   db: "d",
   name,
   kind: "VIEW",
-  session: [],
+  sessionSettings: [],
   definition: Buffer.from(text),
 });
 
@@ -163,14 +167,18 @@ test("sorts a view after the views that it reads", () => {
 });
 
 test("detects a definition change during the copy but ignores AUTO_INCREMENT", () => {
-  const of = (text: string, programs: ExternalObjectDefinition[] = []): ExternalServerSchema => ({
+  const buildSchema = (text: string, programs: ExternalObjectDefinition[] = []): ExternalServerSchema => ({
     databases: [],
     programs,
     tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
   });
-  expect(findFirstSchemaChange(of("(a INT)"), of("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();
-  expect(findFirstSchemaChange(of("(a INT)"), of("(a BIGINT)"))).toBe("`d`.`t`");
-  expect(findFirstSchemaChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
+  expect(
+    findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a INT) AUTO_INCREMENT=7")),
+  ).toBeUndefined();
+  expect(findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a BIGINT)"))).toBe("`d`.`t`");
+  expect(findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a INT)", [view("v", "")]))).toBe(
+    "`d`.`v`",
+  );
 });
 
 test("recovers the last MariaDB GTID of each domain, whichever server wrote it", () => {

@@ -7,34 +7,37 @@ import type { ExternalAccount } from "./sourceAccounts";
 const DESTINATION = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
 const API: ExternalAccount = {
   name: "api@%",
-  row: { plugin: "caching_sha2_password", hash: "2441" },
-  rights: [],
+  userRow: { plugin: "caching_sha2_password", hash: "2441" },
+  privilegeRows: [],
   roles: [],
 };
 
 test.each<[Partial<ExternalAccount>, string]>([
   [{ name: "root@%" }, "The account name root@% is reserved"],
   [{ name: "app@10.%" }, "The account name app@10.% is reserved"],
-  [{ row: { ...API.row, hash: "2441, other@localhost" } }, "not hexadecimal"],
-  [{ row: undefined }, "The source has no account api@%"],
-  [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
-  [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
-  [{ row: { ...API.row, User_attributes: '{"multi_factor_authentication": []}' } }, "multifactor"],
-  [{ rights: [{ what: "USAGE" }], roles: ["cloudsqlsuperuser@%"] }, "List cloudsqlsuperuser@% in users"],
-])("blocks the migration of an account with %j", (more, says) => {
-  expect(planAccountMigration([{ ...API, ...more }], DESTINATION).obstacles.join()).toContain(says);
+  [{ userRow: { ...API.userRow, hash: "2441, other@localhost" } }, "not hexadecimal"],
+  [{ userRow: undefined }, "The source has no account api@%"],
+  [{ userRow: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
+  [{ userRow: { ...API.userRow, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
+  [{ userRow: { ...API.userRow, User_attributes: '{"multi_factor_authentication": []}' } }, "multifactor"],
+  [
+    { privilegeRows: [{ what: "USAGE" }], roles: ["cloudsqlsuperuser@%"] },
+    "List cloudsqlsuperuser@% in users",
+  ],
+])("blocks the migration of an account with %j", (more, expected) => {
+  expect(planAccountMigration([{ ...API, ...more }], DESTINATION).blockers.join()).toContain(expected);
 });
 
 test("does not migrate privileges that bypass fencing or write to system databases", () => {
-  const rights: ExternalAccount["rights"] = [
+  const privilegeRows: ExternalAccount["privilegeRows"] = [
     ...["SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
     ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
   ];
-  const { granted, notes } = planAccountMigration(
-    [{ ...API, rights, roles: ["reader@%", "dba@%"], defaultRoles: ["reader@%", "dba@%"] }],
+  const { grantStatements, notes } = planAccountMigration(
+    [{ ...API, privilegeRows, roles: ["reader@%", "dba@%"], defaultRoles: ["reader@%", "dba@%"] }],
     DESTINATION,
   );
-  expect(granted).toEqual([
+  expect(grantStatements).toEqual([
     "GRANT PROCESS ON *.* TO 'api'@'%'",
     "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
     "GRANT 'reader'@'%' TO 'api'@'%'",
@@ -46,26 +49,28 @@ test("does not migrate privileges that bypass fencing or write to system databas
 });
 
 test("names only the privilege that is dropped from MariaDB's ALL PRIVILEGES on a database", () => {
-  const rights = ["SELECT", "DELETE HISTORY"].map((what) => ({ what, db: "web" }));
-  expect(planAccountMigration([{ ...API, rights }], DESTINATION).notes).toEqual([
+  const privilegeRows = ["SELECT", "DELETE HISTORY"].map((what) => ({ what, db: "web" }));
+  expect(planAccountMigration([{ ...API, privilegeRows }], DESTINATION).notes).toEqual([
     "Account api@% is migrated without DELETE HISTORY on web. Change any client that depends on this before the cutover.",
   ]);
 });
 
 test("does not migrate privileges on excluded objects", () => {
-  const rights = ["kept", "old"].map((name) => ({ what: "SELECT", db: "web", name }));
-  const { granted } = planAccountMigration([{ ...API, rights }], {
+  const privilegeRows = ["kept", "old"].map((name) => ({ what: "SELECT", db: "web", name }));
+  const { grantStatements } = planAccountMigration([{ ...API, privilegeRows }], {
     ...DESTINATION,
     exclude: { views: ["web.old"] },
   });
-  expect(granted).toEqual(["GRANT SELECT ON `web`.`kept` TO 'api'@'%'"]);
+  expect(grantStatements).toEqual(["GRANT SELECT ON `web`.`kept` TO 'api'@'%'"]);
 });
 
 test("warns if the password in the Secret does not match the source's hash", () => {
   const hash = Buffer.from("*2470C0C06DEE42FD1618BB99005ADCA2EC9D1E19").toString("hex");
   const notesFor = (password: string) =>
-    planAccountMigration([{ ...API, row: { plugin: "mysql_native_password", hash }, password }], DESTINATION)
-      .notes;
+    planAccountMigration(
+      [{ ...API, userRow: { plugin: "mysql_native_password", hash }, password }],
+      DESTINATION,
+    ).notes;
   expect(notesFor("password").join()).not.toContain("is not the password");
   expect(notesFor("Password").join()).toContain("password-api in the Secret is not the password");
 });
@@ -73,11 +78,11 @@ test("warns if the password in the Secret does not match the source's hash", () 
 test.each<Record<string, string>>([{ plugin: "mysql_no_login" }, { max_user_connections: "-1" }])(
   "locks an account that cannot log in because of %j",
   (columns) => {
-    const { obstacles, made } = planAccountMigration(
-      [{ ...API, row: { ...API.row, ...columns } }],
+    const { blockers, createStatements } = planAccountMigration(
+      [{ ...API, userRow: { ...API.userRow, ...columns } }],
       DESTINATION,
     );
-    expect([obstacles, made]).toEqual([[], [expect.stringContaining(" ACCOUNT LOCK ")]]);
+    expect([blockers, createStatements]).toEqual([[], [expect.stringContaining(" ACCOUNT LOCK ")]]);
   },
 );
 
@@ -94,11 +99,11 @@ test.each([
   [{ version: "8.0.33-google" }, "in the source's database flags"],
   [{ aad_auth_only: "OFF" }, "in the source's server parameters"],
 ])("does not suggest SET GLOBAL for a managed server with %j", (variables, where) => {
-  const message = evaluateMigrationSource(facts(variables), DESTINATION).obstacles.join(" ");
+  const message = evaluateMigrationSource(facts(variables), DESTINATION).blockers.join(" ");
   expect(message).toContain(`Set binlog_format=ROW ${where}`);
   expect(message).not.toContain("SET GLOBAL");
 });
 
 test("a one-time copy does not require a binary log", () => {
-  expect(evaluateMigrationSource({ ...facts({}), isOnce: true }, DESTINATION).obstacles).toEqual([]);
+  expect(evaluateMigrationSource({ ...facts({}), isOnce: true }, DESTINATION).blockers).toEqual([]);
 });

@@ -30,13 +30,13 @@ export interface ParallelCopyOptions extends CopyReporter {
   /** A one-time copy needs no GTID set. */
   readonly isOnce?: boolean | undefined;
   /** Defaults to what the Job's memory and cores allow. */
-  readonly sessions?: number;
+  readonly sessionCount?: number;
   readonly rangeBytes?: number;
 }
 
 /** @returns the GTID set that matches the copied rows */
 export async function copyTablesFromSnapshot(options: ParallelCopyOptions): Promise<GtidSet> {
-  const { source, tables, signal, sessions = chooseLoadSessionCount() } = options;
+  const { source, tables, signal, sessionCount = chooseLoadSessionCount() } = options;
   const readers = [source];
   const interrupt = (): void => readers.forEach(({ connection }) => disconnect(connection));
   const locking = await options.connect();
@@ -44,19 +44,19 @@ export async function copyTablesFromSnapshot(options: ParallelCopyOptions): Prom
   try {
     const plans = await planTableCopies(locking, tables, options.rangeBytes);
     try {
-      while (readers.length < sessions) readers.push(await options.connect());
+      while (readers.length < sessionCount) readers.push(await options.connect());
     } catch (error) {
       if (!TOO_MANY_CONNECTIONS.has(getWrappedMysqlErrno(error))) throw error;
-      options.log(`the source's connection limit allows only ${readers.length} of ${sessions} sessions`);
+      options.log(`the source's connection limit allows only ${readers.length} of ${sessionCount} sessions`);
     }
-    for (const reader of readers) await reader.rows(buildRowCopySessionSql(reader));
+    for (const reader of readers) await reader.queryRows(buildRowCopySessionSql(reader));
     const gtids = await beginConsistentSnapshot(readers, locking, options);
     locking.close();
     options.log(
       `copying ${formatCount(tables.length, "table")} in ${formatCount(readers.length, "session")}`,
     );
     await copyTables(readers, plans, options);
-    await source.rows("ROLLBACK");
+    await source.queryRows("ROLLBACK");
     return gtids;
   } catch (error) {
     interrupt();
@@ -76,7 +76,7 @@ async function copyTables(
   options: ParallelCopyOptions,
 ): Promise<void> {
   const { source, socket, progress } = options;
-  const isOld = source.isMariadb || source.version.startsWith("5.");
+  const isLegacySource = source.isMariadb || source.version.startsWith("5.");
   const workers: CopyWorker[] = [];
   try {
     for (const { connection } of readers) {
@@ -88,8 +88,8 @@ async function copyTables(
     }
     const pool = new SessionPool(workers);
     for (const [at, plan] of plans.entries()) {
-      progress.part?.(`table ${at + 1} of ${plans.length} (${plan.table.db}.${plan.table.name})`);
-      await new TableCopy(plan, buildRowLayout(plan.table, isOld), options).start(pool);
+      progress.describeStep?.(`table ${at + 1} of ${plans.length} (${plan.table.db}.${plan.table.name})`);
+      await new TableCopy(plan, buildRowLayout(plan.table, isLegacySource), options).start(pool);
     }
     await pool.drain();
   } finally {

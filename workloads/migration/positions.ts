@@ -9,8 +9,8 @@ import { parseGtidSet, formatUuid, type GtidSet } from "../../api/mysql/gtid";
 
 export interface ExternalBinlogPosition {
   /** The result of `hashServerUuid`. A position is meaningless on any other server. */
-  readonly server: string;
-  readonly file: number;
+  readonly serverHash: string;
+  readonly fileNumber: number;
   readonly position: number;
 }
 
@@ -24,9 +24,9 @@ export function hashServerUuid(uuid: string): string {
   return `${hash.slice(0, 6)}0${hash.slice(6, 9)}`;
 }
 
-export function encodeBinlogAnchorUuid({ server, file, position }: ExternalBinlogPosition): Buffer {
-  const bytes = Buffer.concat([Buffer.from(`${UUID_PREFIX}${server}`, "hex"), Buffer.alloc(8)]);
-  bytes.writeUInt32BE(file, 8);
+export function encodeBinlogAnchorUuid({ serverHash, fileNumber, position }: ExternalBinlogPosition): Buffer {
+  const bytes = Buffer.concat([Buffer.from(`${UUID_PREFIX}${serverHash}`, "hex"), Buffer.alloc(8)]);
+  bytes.writeUInt32BE(fileNumber, 8);
   bytes.writeUInt32BE(position, 12);
   return bytes;
 }
@@ -36,7 +36,7 @@ export const buildAnchorGtidSet = (anchor: ExternalBinlogPosition, last = 1): Gt
   parseGtidSet(`${formatUuid(encodeBinlogAnchorUuid(anchor))}:1-${last}`);
 
 export const isBinlogPositionBefore = (one: ExternalBinlogPosition, other: ExternalBinlogPosition): boolean =>
-  one.file === other.file ? one.position < other.position : one.file < other.file;
+  one.fileNumber === other.fileNumber ? one.position < other.position : one.fileNumber < other.fileNumber;
 
 /** Returns the anchor from which replication resumes, or undefined if it does not use positions. */
 export function findLastBinlogAnchor(known: GtidSet): ExternalBinlogPosition | undefined {
@@ -44,15 +44,18 @@ export function findLastBinlogAnchor(known: GtidSet): ExternalBinlogPosition | u
   for (const source of known.keys()) {
     const hex = source.replaceAll("-", "");
     if (!ANCHOR.test(hex)) continue;
-    const [file, position] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
-    const anchor = { server: hex.slice(UUID_PREFIX.length, 16), file, position };
+    const [fileNumber, position] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
+    const anchor = { serverHash: hex.slice(UUID_PREFIX.length, 16), fileNumber, position };
     if (last === undefined || isBinlogPositionBefore(last, anchor)) last = anchor;
   }
   return last;
 }
 
-export function parseBinlogFileName(name: string): { readonly base: string; readonly file: number } {
-  const [, base, digits] = /^(.+)\.(\d+)$/.exec(name) ?? [];
-  if (base === undefined) throw new Error(`"${name}" is not a valid binary log file name`);
-  return { base, file: Number(digits) };
+export function parseBinlogFileName(name: string): {
+  readonly baseName: string;
+  readonly fileNumber: number;
+} {
+  const [, baseName, digits] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  if (baseName === undefined) throw new Error(`"${name}" is not a valid binary log file name`);
+  return { baseName, fileNumber: Number(digits) };
 }

@@ -25,26 +25,26 @@ export interface MigrationSourceFacts {
   readonly grants: readonly string[];
   readonly tables: readonly MigrationTableFacts[];
   /** Descriptions of MariaDB features in use that MySQL does not support or stores differently. */
-  readonly strange?: readonly string[];
+  readonly unsupportedFeatures?: readonly string[];
   /** The source is copied once, without replication afterwards. */
   readonly isOnce?: boolean;
   /** The source is one of several endpoints. */
-  readonly hasOthers?: boolean;
+  readonly hasOtherEndpoints?: boolean;
 }
 
 export interface MigrationTableFacts {
   readonly db: string;
   readonly name: string;
   readonly engine: string;
-  readonly hasKey: boolean;
+  readonly hasUniqueKey: boolean;
 }
 
 /** Each entry consists of complete sentences. */
 export interface MigrationPreflightResult {
-  readonly obstacles: readonly string[];
+  readonly blockers: readonly string[];
   readonly notes: readonly string[];
   /** The entries of `spec.config` that the obstacles and notes recommend. */
-  readonly config?: Readonly<Record<string, string>>;
+  readonly recommendedConfig?: Readonly<Record<string, string>>;
 }
 
 const DEPENDENCY_TRACKING = "binlog_transaction_dependency_tracking";
@@ -76,10 +76,10 @@ export async function runMigrationPreflight(
   server: ExternalServerSession,
   config: PreflightConfig,
 ): Promise<MigrationPreflightResult> {
-  const { obstacles, notes, isReadable } = await checkMigrationSource(server, config);
-  if (!isReadable) return { obstacles, notes };
+  const { blockers, notes, isReadable } = await checkMigrationSource(server, config);
+  if (!isReadable) return { blockers, notes };
   return {
-    obstacles: [...obstacles, ...(await checkHashFunctions(server, config.destination))],
+    blockers: [...blockers, ...(await checkHashFunctions(server, config.destination))],
     notes,
   };
 }
@@ -91,15 +91,15 @@ export async function checkMigrationSource(
 ): Promise<MigrationPreflightResult & { readonly isReadable: boolean }> {
   const { destination } = config;
   const facts = await readSourceFacts(server, config);
-  const { obstacles, notes } = evaluateMigrationSource(facts, destination);
-  if (checkVersion(server.version, destination) !== undefined) return { obstacles, notes, isReadable: false };
+  const { blockers, notes } = evaluateMigrationSource(facts, destination);
+  if (checkVersion(server.version, destination) !== undefined) return { blockers, notes, isReadable: false };
   const settings = compareSettings(await readSourceSettings(server), destination);
   const variables = compareVariables(await server.readVariables(COMPARED_VARIABLES), destination);
   const missing = listMissingPrivileges(facts);
   const isReadable = !missing.includes("SELECT");
   const isPartial = missing.some((privilege) => DEFINITION_PRIVILEGES.includes(privilege));
   return {
-    obstacles: [...obstacles, ...(isReadable ? await checkScope(server, facts, destination) : [])],
+    blockers: [...blockers, ...(isReadable ? await checkScope(server, facts, destination) : [])],
     notes: [
       ...(isPartial
         ? ["The missing privileges hide part of the schema, so the next check may find more problems."]
@@ -109,7 +109,7 @@ export async function checkMigrationSource(
       ...variables.notes,
       ...notes,
     ],
-    config: { ...settings.config, ...variables.config },
+    recommendedConfig: { ...settings.config, ...variables.config },
     isReadable,
   };
 }
@@ -159,21 +159,24 @@ async function readSourceFacts(
   server: ExternalServerSession,
   { outside, destination, isOnce }: PreflightConfig,
 ): Promise<MigrationSourceFacts> {
-  const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
-  const keyed = new Set((await server.rows(TABLES_WITH_UNIQUE_KEY)).map(keyOf));
-  const tables = (await server.rows(TABLES)).map((row) => ({
+  const buildKey = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
+  const keyed = new Set((await server.queryRows(TABLES_WITH_UNIQUE_KEY)).map(buildKey));
+  const tables = (await server.queryRows(TABLES)).map((row) => ({
     db: String(row["db"]),
     name: String(row["name"]),
     engine: String(row["engine"]),
-    hasKey: keyed.has(keyOf(row)),
+    hasUniqueKey: keyed.has(buildKey(row)),
   }));
-  const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
-  const strange: string[] = [];
+  const grants = (await server.queryRows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
+  const unsupportedFeatures: string[] = [];
   for (const sql of server.isMariadb ? MARIADB_FEATURE_QUERIES : [])
-    for (const { db, name, what } of await server.rows(sql))
-      if (isMigratedTable(String(db), String(name), destination)) strange.push(String(what));
-  const [variables, hasOthers] = [await server.readVariables(VARIABLES), outside.endpoints.length > 1];
-  return { variables, grants, tables, strange, isOnce, hasOthers };
+    for (const { db, name, what } of await server.queryRows(sql))
+      if (isMigratedTable(String(db), String(name), destination)) unsupportedFeatures.push(String(what));
+  const [variables, hasOtherEndpoints] = [
+    await server.readVariables(VARIABLES),
+    outside.endpoints.length > 1,
+  ];
+  return { variables, grants, tables, unsupportedFeatures, isOnce, hasOtherEndpoints };
 }
 
 async function checkHashFunctions(
@@ -199,10 +202,10 @@ export function evaluateMigrationSource(
   destination: MigrationDestination,
 ): MigrationPreflightResult {
   const versionProblem = checkVersion(facts.variables["version"] ?? "", destination);
-  if (versionProblem !== undefined) return { obstacles: [versionProblem], notes: [] };
+  if (versionProblem !== undefined) return { blockers: [versionProblem], notes: [] };
   const tables = facts.tables.filter(({ db, name }) => isMigratedTable(db, name, destination));
   return {
-    obstacles: [
+    blockers: [
       ...(facts.isOnce === true ? [] : checkBinaryLog(facts)),
       ...checkNameCase(facts, destination),
       ...checkPrivileges(facts),
@@ -236,7 +239,7 @@ const usesPositions = ({
 }: MigrationSourceFacts): boolean => mode !== "ON" && !isMariadbVersion(version) && isOnce !== true;
 
 function checkBinaryLog(facts: MigrationSourceFacts): string[] {
-  const { variables, hasOthers } = facts;
+  const { variables, hasOtherEndpoints } = facts;
   const { log_bin: log, gtid_mode: gtids = "OFF" } = variables;
   const provider = detectManagedProvider(variables);
   const formatRemedy = (run: string, settings: readonly string[]): string =>
@@ -244,7 +247,7 @@ function checkBinaryLog(facts: MigrationSourceFacts): string[] {
       ? `${provider.describeHowToSet(settings.join(", then "))}.`
       : `${run}: ${settings.map((one) => `SET GLOBAL ${one};`).join(" ")}`;
   const steps = GTID_STEPS.slice(GTID_STEPS.indexOf(gtids) + 1).map((step) => `gtid_mode=${step}`);
-  const logOn = provider?.log ?? "Add log_bin and server_id=1 to its my.cnf and restart it.";
+  const logOn = provider?.enableBinlogHint ?? "Add log_bin and server_id=1 to its my.cnf and restart it.";
   const problems: readonly (readonly [holds: boolean, text: string])[] = [
     [log !== "ON", `Binary logging is disabled on the source. ${logOn}`],
     [
@@ -252,7 +255,7 @@ function checkBinaryLog(facts: MigrationSourceFacts): string[] {
       `The source's binary log is compressed. ${formatRemedy("Run on the source", ["log_bin_compress=OFF"])}`,
     ],
     [
-      usesPositions(facts) && hasOthers === true,
+      usesPositions(facts) && hasOtherEndpoints === true,
       `GTIDs are disabled on the source, so only one endpoint can be used: list only the primary, or enable GTIDs. ${formatRemedy("Run these statements on the source and save the settings in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
     ],
     ...Object.entries(REQUIRED_SETTINGS).map(([name, value]) => {
@@ -283,15 +286,17 @@ function checkNameCase(
 const DEFINITION_PRIVILEGES = ["SELECT", "SHOW VIEW", "TRIGGER", "EVENT"];
 const REQUIRED_PRIVILEGES = ["REPLICATION SLAVE", "LOCK TABLES", ...DEFINITION_PRIVILEGES];
 
-const parseGlobalGrants = ({ grants }: MigrationSourceFacts): { rights: string[]; who: string }[] =>
+const parseGlobalGrants = ({ grants }: MigrationSourceFacts): { privileges: string[]; grantee: string }[] =>
   grants.flatMap((line) => {
-    const [, rights, who] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
-    return rights === undefined || who === undefined ? [] : [{ rights: rights.split(/, ?/), who }];
+    const [, privileges, grantee] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
+    return privileges === undefined || grantee === undefined
+      ? []
+      : [{ privileges: privileges.split(/, ?/), grantee }];
   });
 
 function listMissingPrivileges(facts: MigrationSourceFacts): string[] {
   const needed = usesPositions(facts) ? [...REQUIRED_PRIVILEGES, "REPLICATION CLIENT"] : REQUIRED_PRIVILEGES;
-  const has = new Set(parseGlobalGrants(facts).flatMap(({ rights }) => rights));
+  const has = new Set(parseGlobalGrants(facts).flatMap(({ privileges }) => privileges));
   if (facts.isOnce === true) has.add("REPLICATION SLAVE");
   return has.has("ALL PRIVILEGES") ? [] : needed.filter((privilege) => !has.has(privilege));
 }
@@ -300,17 +305,17 @@ function checkPrivileges(facts: MigrationSourceFacts): string[] {
   const { grants } = facts;
   const missing = listMissingPrivileges(facts);
   const revoked = grants.flatMap((line) => {
-    const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
+    const [, privileges, db = "", grantee] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
     const hides =
-      rights?.split(", ").some((privilege) => REQUIRED_PRIVILEGES.includes(privilege)) === true &&
+      privileges?.split(", ").some((privilege) => REQUIRED_PRIVILEGES.includes(privilege)) === true &&
       !isReservedDatabase(db);
     return hides
       ? [
-          `A partial revoke restricts the migration account in database ${db}. Run on the source: GRANT ${rights} ON \`${db}\`.* TO ${who};`,
+          `A partial revoke restricts the migration account in database ${db}. Run on the source: GRANT ${privileges} ON \`${db}\`.* TO ${grantee};`,
         ]
       : [];
   });
-  const grant = `GRANT ${missing.join(", ")} ON *.* TO ${parseGlobalGrants(facts)[0]?.who ?? ""};`;
+  const grant = `GRANT ${missing.join(", ")} ON *.* TO ${parseGlobalGrants(facts)[0]?.grantee ?? ""};`;
   return [
     ...(missing.length === 0
       ? []
@@ -338,11 +343,11 @@ function checkEngines(tables: readonly MigrationTableFacts[]): string[] {
       ];
 }
 
-const checkMariadbFeatures = ({ strange = [] }: MigrationSourceFacts): string[] =>
-  strange.length === 0
+const checkMariadbFeatures = ({ unsupportedFeatures = [] }: MigrationSourceFacts): string[] =>
+  unsupportedFeatures.length === 0
     ? []
     : [
-        `MySQL does not support these MariaDB features, so change them on the source or list their tables in exclude.tables: ${strange.join("; ")}.`,
+        `MySQL does not support these MariaDB features, so change them on the source or list their tables in exclude.tables: ${unsupportedFeatures.join("; ")}.`,
       ];
 
 const DAY_S = 86_400;
@@ -350,7 +355,7 @@ const DAY_S = 86_400;
 function collectWarnings(facts: MigrationSourceFacts, { owner, users }: MigrationDestination): string[] {
   const { variables, tables } = facts;
   const provider = detectManagedProvider(variables);
-  const keyless = tables.filter(({ hasKey }) => !hasKey).map(quoteTableName);
+  const keyless = tables.filter(({ hasUniqueKey }) => !hasUniqueKey).map(quoteTableName);
   const retentionSeconds =
     Number(variables["binlog_expire_logs_seconds"] ?? 0) ||
     DAY_S * Number(variables["expire_logs_days"] ?? 0);
@@ -367,7 +372,7 @@ function collectWarnings(facts: MigrationSourceFacts, { owner, users }: Migratio
       usesPositions(facts),
       "GTIDs are disabled on the source, so replication uses binary log positions. If the source fails over, this cluster must be recreated.",
     ],
-    [provider !== undefined, provider?.keep ?? ""],
+    [provider !== undefined, provider?.retentionHint ?? ""],
     [
       keyless.length > 0,
       `Tables without a primary or unique key replicate slowly: ${formatShortList(keyless, ", ")}.`,

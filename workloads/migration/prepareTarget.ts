@@ -33,7 +33,7 @@ export interface PreparedSchema {
 
 /** `prepared` is present only if the report has no problems. */
 export async function prepareMigrationTarget(
-  own: JobMysqld,
+  mysqld: JobMysqld,
   config: MigrationJobConfig,
   endpoint: ExternalServerSession["endpoint"],
 ): Promise<{ readonly report: MigrationReport; readonly prepared?: PreparedSchema }> {
@@ -48,43 +48,43 @@ export async function prepareMigrationTarget(
     const { event_scheduler: scheduler } = await source.readVariables(["event_scheduler"]);
     const schema = await readExternalSchema(source, destination);
     const { programs, notes } = disableUnsafeEvents(schema.programs, {
-      isSchedulerNew: isSwitchedOff(scheduler) && !isSwitchedOff(destination.options?.["event_scheduler"]),
+      enablesScheduler: isSwitchedOff(scheduler) && !isSwitchedOff(destination.options?.["event_scheduler"]),
     });
     const { objects, fixes } = fixSchema(
       { ...schema, programs },
       {
         owner: destination.owner,
         users: accounts.names,
-        isOld: source.isMysql57OrMariadb,
+        isLegacySource: source.isMysql57OrMariadb,
         systemTimeZone,
       },
     );
-    const setup = new TargetSetup(own, accounts);
+    const setup = new TargetSetup(mysqld, accounts);
     await setup.createAccountsAndDatabases(schema.databases);
-    const trial = await runSchemaTrial(own, {
+    const trial = await runSchemaTrial(mysqld, {
       objects,
-      source: (sql) => source.rows(sql),
+      querySource: (sql) => source.queryRows(sql),
       grantPrivileges: () => setup.grantPrivileges(),
     });
     const report = buildMigrationReport(servers, [
       basics,
       accounts,
       setup.findings,
-      { obstacles: [], notes, fixes },
+      { blockers: [], notes, fixes },
       describeSchemaScope(schema, destination),
       describeTrialResult(trial, schema, destination.series),
     ]);
     if (report.problems.length > 0) return { report };
     const triggers = objects.filter(({ kind }) => kind === "TRIGGER");
-    for (const trigger of triggers) await own.query(`DROP TRIGGER ${quoteQualifiedName(trigger)}`);
+    for (const trigger of triggers) await mysqld.query(`DROP TRIGGER ${quoteQualifiedName(trigger)}`);
     return { report, prepared: { schema, triggers } };
   } finally {
     source.close();
   }
 }
 
-export const createTriggers = (own: JobMysqld, { triggers }: PreparedSchema): Promise<void> =>
-  DefinitionSession.use(own.socket, async (session) => {
+export const createTriggers = (mysqld: JobMysqld, { triggers }: PreparedSchema): Promise<void> =>
+  DefinitionSession.use(mysqld.socket, async (session) => {
     for (const trigger of triggers) {
       const error = await session.create(trigger);
       if (error)
@@ -97,47 +97,47 @@ const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
 /** Creates what the schema's objects need, and collects the server's errors instead of stopping at them. */
 class TargetSetup {
-  private readonly obstacles: string[] = [];
+  private readonly blockers: string[] = [];
   private readonly pendingGrants: string[];
 
   constructor(
-    private readonly own: JobMysqld,
+    private readonly mysqld: JobMysqld,
     private readonly accounts: AccountMigrationPlan,
   ) {
-    this.pendingGrants = [...accounts.granted];
+    this.pendingGrants = [...accounts.grantStatements];
   }
 
   get findings(): MigrationFindings {
     const notes = this.pendingGrants.map(
       (grant) => `A grant is skipped because its object does not exist: ${grant}.`,
     );
-    return { obstacles: this.obstacles, notes };
+    return { blockers: this.blockers, notes };
   }
 
   async createAccountsAndDatabases(databases: readonly string[]): Promise<void> {
-    const { made, names } = this.accounts;
-    for (const [at, statement] of made.entries())
-      await this.own
+    const { createStatements, names } = this.accounts;
+    for (const [at, statement] of createStatements.entries())
+      await this.mysqld
         .query(statement)
-        .catch((error: unknown) => this.record(`the account ${names[at]}`, error));
+        .catch((error: unknown) => this.recordBlocker(`the account ${names[at]}`, error));
     for (const statement of databases)
-      await this.own.query(statement).catch((error: unknown) => this.record(statement, error));
+      await this.mysqld.query(statement).catch((error: unknown) => this.recordBlocker(statement, error));
   }
 
   async grantPrivileges(): Promise<void> {
     for (const grant of this.pendingGrants.splice(0))
-      await this.own.query(grant).catch((error: unknown) => {
+      await this.mysqld.query(grant).catch((error: unknown) => {
         if (NO_OBJECT.has(getMysqlErrno(error))) this.pendingGrants.push(grant);
-        else this.record(grant, error);
+        else this.recordBlocker(grant, error);
       });
   }
 
-  private record(what: string, error: unknown): void {
+  private recordBlocker(subject: string, error: unknown): void {
     const errno = getMysqlErrno(error);
     if (errno === undefined) throw error;
-    const why = formatRejection({ errno, message: getErrorMessage(error) });
-    this.obstacles.push(
-      `MySQL rejects ${what} (${why}). Change it on the source, or leave it out of users or databases.`,
+    const reason = formatRejection({ errno, message: getErrorMessage(error) });
+    this.blockers.push(
+      `MySQL rejects ${subject} (${reason}). Change it on the source, or leave it out of users or databases.`,
     );
   }
 }

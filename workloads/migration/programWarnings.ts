@@ -5,10 +5,14 @@ import type { ExternalServerSchema } from "./schema";
 import { formatSchemaObject } from "./trial/describeFailure";
 
 /** Each pattern is applied to the upper-case tokens, separated by spaces and with empty strings. */
-const RISKS: readonly { readonly pattern: RegExp; readonly since?: string; readonly warning: string }[] = [
+const RISKS: readonly {
+  readonly pattern: RegExp;
+  readonly sinceSeries?: string;
+  readonly warning: string;
+}[] = [
   {
     pattern: /(?<!\.) (MD5|SHA1?) \(/,
-    since: "9.6",
+    sinceSeries: "9.6",
     warning:
       "calls MD5() or SHA1(), which fail with error 1123 in the cluster unless the argument is a string. Put CAST(… AS CHAR) around other arguments",
   },
@@ -36,7 +40,8 @@ export function describeProgramRisks(
       const qualifiers = tokens.filter((_, at) => tokens[at + 1]?.text === ".").map(unquoteSqlName);
       return [
         ...RISKS.filter(
-          ({ pattern, since = series }) => compareSeries(series, since) >= 0 && pattern.test(code),
+          ({ pattern, sinceSeries = series }) =>
+            compareSeries(series, sinceSeries) >= 0 && pattern.test(code),
         ).map(({ warning }) => warning),
         ...omittedDatabases
           .filter((db) => qualifiers.includes(db))

@@ -4,8 +4,8 @@ export interface ManagedMysqlProvider {
   /** Returns the instruction for changing settings, without a final full stop. */
   describeHowToSet(settings: string): string;
   /** Instructions for enabling the binary log (`log`) and for retaining it long enough (`keep`). */
-  readonly log: string;
-  readonly keep: string;
+  readonly enableBinlogHint: string;
+  readonly retentionHint: string;
 }
 
 export const PROVIDER_DETECTION_VARIABLES = ["aurora_version", "basedir", "version_comment", "aad_auth_only"];
@@ -21,25 +21,27 @@ export function detectManagedProvider(
     return {
       describeHowToSet: (settings) =>
         `Set ${settings} in the source's cluster parameter group and restart its writer instance`,
-      log: "Set binlog_format=ROW in its cluster parameter group and restart its writer instance.",
-      keep: AWS_RETENTION_HINT,
+      enableBinlogHint:
+        "Set binlog_format=ROW in its cluster parameter group and restart its writer instance.",
+      retentionHint: AWS_RETENTION_HINT,
     };
   if (basedir.startsWith("/rdsdbbin"))
     return {
       describeHowToSet: (settings) => `Set ${settings} in the source's parameter group`,
-      log: "Enable automated backups on it.",
-      keep: AWS_RETENTION_HINT,
+      enableBinlogHint: "Enable automated backups on it.",
+      retentionHint: AWS_RETENTION_HINT,
     };
   if (/google/i.test(version + comment))
     return {
       describeHowToSet: (settings) => `Set ${settings} in the source's database flags`,
-      log: "Enable point-in-time recovery on it.",
-      keep: "The source keeps binary logs only for its point-in-time recovery retention period.",
+      enableBinlogHint: "Enable point-in-time recovery on it.",
+      retentionHint: "The source keeps binary logs only for its point-in-time recovery retention period.",
     };
   if (!("aad_auth_only" in variables) && !/azure/i.test(version)) return undefined;
   return {
     describeHowToSet: (settings) => `Set ${settings} in the source's server parameters`,
-    log: "Ask the provider to enable it.",
-    keep: "The source purges binary logs early unless the server parameter binlog_expire_logs_seconds is set.",
+    enableBinlogHint: "Ask the provider to enable it.",
+    retentionHint:
+      "The source purges binary logs early unless the server parameter binlog_expire_logs_seconds is set.",
   };
 }

@@ -11,32 +11,32 @@ const READ_ONLY_SESSION = "SET SESSION TRANSACTION READ ONLY";
 type TextRow = Readonly<Record<string, string>>;
 
 export class ExternalReadOnlySession {
-  private readonly opening: Promise<ExternalServerSession>;
+  private readonly session: Promise<ExternalServerSession>;
 
   constructor(
     outside: ExternalServerConfig,
-    private readonly committed: CommittedGtidReader,
+    private readonly readCommittedGtids: CommittedGtidReader,
   ) {
-    this.opening = ExternalServerSession.connectToAny(outside).then(async (server) => {
-      for (const statement of [SESSION, READ_ONLY_SESSION]) await server.rows(statement);
+    this.session = ExternalServerSession.connectToAny(outside).then(async (server) => {
+      for (const statement of [SESSION, READ_ONLY_SESSION]) await server.queryRows(statement);
       return server;
     });
   }
 
   /** @throws the server's error */
   async read(statements: readonly string[]): Promise<readonly (readonly TextRow[])[]> {
-    const server = await this.opening;
+    const server = await this.session;
     const results: (readonly TextRow[])[] = [];
     for (const statement of statements)
       results.push(
         statement === SELECT_GTID_EXECUTED
-          ? [{ gtids: formatGtidSet(await this.committed(server)) }]
+          ? [{ gtids: formatGtidSet(await this.readCommittedGtids(server)) }]
           : await server.queryTextRows(statement),
       );
     return results;
   }
 
   close(): void {
-    this.opening.then((server) => server.close()).catch(() => undefined);
+    this.session.then((server) => server.close()).catch(() => undefined);
   }
 }

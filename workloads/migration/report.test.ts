@@ -12,32 +12,32 @@ import { formatRejection } from "./trial/describeFailure";
 import { compareVariables } from "./variables";
 
 describe("time zone and sql_mode", () => {
-  const instants = ["2027-01-15", "2027-07-15"].map((day) => Date.parse(day) / 1_000);
+  const sampleTimes = ["2027-01-15", "2027-07-15"].map((day) => Date.parse(day) / 1_000);
   const UTC: SourceSettings = {
     sqlMode: "",
     timeZone: "SYSTEM",
-    instants,
-    offsets: [0, 0],
+    sampleTimes,
+    zoneOffsets: [0, 0],
     systemOffsets: [0, 0],
   };
-  const offsets = [3_600, 7_200];
+  const zoneOffsets = [3_600, 7_200];
 
   test.each<[string, Partial<SourceSettings>, Parameters<typeof compareSettings>[1], object]>([
     ["accepts UTC on both sides", {}, {}, {}],
-    ["accepts another name for the same offsets", { offsets }, { timeZone: "europe/oslo" }, {}],
+    ["accepts another name for the same offsets", { zoneOffsets }, { timeZone: "europe/oslo" }, {}],
     [
       "recommends the source's named zone",
-      { offsets, timeZone: "Europe/Rome" },
+      { zoneOffsets, timeZone: "Europe/Rome" },
       {},
       { default_time_zone: "Europe/Rome" },
     ],
     [
       "notices that a fixed offset lacks summer time",
-      { offsets, timeZone: "Europe/Rome" },
+      { zoneOffsets, timeZone: "Europe/Rome" },
       { timeZone: "+01:00" },
       { default_time_zone: "Europe/Rome" },
     ],
-    ["recommends a fixed offset", { offsets: [-12_600, -12_600] }, {}, { default_time_zone: "-03:30" }],
+    ["recommends a fixed offset", { zoneOffsets: [-12_600, -12_600] }, {}, { default_time_zone: "-03:30" }],
     [
       "omits modes that the cluster cannot have",
       { sqlMode: "STRICT_TRANS_TABLES,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION" },
@@ -101,18 +101,18 @@ describe("variables", () => {
 });
 
 const buildProgram = (kind: "EVENT" | "PROCEDURE", text: string) =>
-  ({ kind, db: "d", name: "p", session: [], definition: Buffer.from(text) }) as const;
+  ({ kind, db: "d", name: "p", sessionSettings: [], definition: Buffer.from(text) }) as const;
 
 test.each([
   ["EVERY 1 DAY ON COMPLETION NOT PRESERVE", true, "DISABLE"],
   ["EVERY 1 DAY ON COMPLETION PRESERVE", false, "ENABLE"],
   ["AT '2037-01-01' ON COMPLETION NOT PRESERVE", false, "ENABLE"],
   ["AT '2037-01-01' ON COMPLETION PRESERVE", false, "DISABLE"],
-])("an enabled event with %s (new scheduler: %s) is copied with %s", (schedule, isSchedulerNew, status) => {
+])("an enabled event with %s (new scheduler: %s) is copied with %s", (schedule, enablesScheduler, status) => {
   const define = (word: string): string =>
     `CREATE EVENT \`PRESERVE ENABLE\` ON SCHEDULE ${schedule} ${word} DO DO 'ü'`;
   const { programs, notes } = disableUnsafeEvents([buildProgram("EVENT", define("ENABLE"))], {
-    isSchedulerNew,
+    enablesScheduler,
   });
   expect(String(programs[0]?.definition)).toBe(define(status));
   expect(notes).toHaveLength(Number(status === "DISABLE"));
@@ -137,7 +137,7 @@ describe("automatic fixes", () => {
         tables: tables.map(([db, name, text]) => ({ db, name, definition: Buffer.from(text), columns: [] })),
         programs: [],
       },
-      { owner: "app", isOld: true, systemTimeZone: "SYSTEM" },
+      { owner: "app", isLegacySource: true, systemTimeZone: "SYSTEM" },
     ).objects.map(({ definition }) => definition.toString());
   const check = (name: string): string => `  CONSTRAINT \`${name}\` CHECK (1)`;
 
@@ -182,8 +182,8 @@ test("a syntax error does not reveal the strings in a definition", () => {
 });
 
 test("a long report is complete in the log, and its summary fits into a termination message", () => {
-  const obstacles = Array.from({ length: 500 }, (_, at) => `The table "注文${at}"\nis rejected.`);
-  const report = buildMigrationReport({ source: "db:3306", target: "9.7" }, [{ obstacles, notes: [] }]);
+  const blockers = Array.from({ length: 500 }, (_, at) => `The table "注文${at}"\nis rejected.`);
+  const report = buildMigrationReport({ source: "db:3306", target: "9.7" }, [{ blockers, notes: [] }]);
   expect(parseMigrationReportLine(`2027-01-01T00:00:00Z ${formatMigrationReportLine(report)}`)).toEqual(
     report,
   );

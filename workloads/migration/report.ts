@@ -16,7 +16,7 @@ import type { SchemaTrialResult } from "./trial/schemaTrial";
 export interface MigrationFindings extends MigrationPreflightResult {
   readonly fixes?: readonly string[];
   /** The objects whose exclusion would remove an obstacle. */
-  readonly rejected?: readonly ExcludableObject[];
+  readonly rejectedObjects?: readonly ExcludableObject[];
 }
 
 export function buildMigrationReport(
@@ -24,16 +24,18 @@ export function buildMigrationReport(
   findings: readonly MigrationFindings[],
 ): MigrationReport {
   const exclude: Record<string, string[]> = {};
-  for (const { kind, db, name } of findings.flatMap(({ rejected = [] }) => rejected)) {
+  for (const { kind, db, name } of findings.flatMap(({ rejectedObjects = [] }) => rejectedObjects)) {
     const list = (exclude[EXCLUSION_FIELD[kind]] ??= []);
     if (!list.includes(`${db}.${name}`)) list.push(`${db}.${name}`);
   }
   return {
     ...servers,
-    problems: findings.flatMap(({ obstacles }) => obstacles),
+    problems: findings.flatMap(({ blockers }) => blockers),
     warnings: findings.flatMap(({ notes }) => notes),
     automaticFixes: findings.flatMap(({ fixes = [] }) => fixes),
-    config: Object.fromEntries(findings.flatMap(({ config = {} }) => Object.entries(config))),
+    config: Object.fromEntries(
+      findings.flatMap(({ recommendedConfig = {} }) => Object.entries(recommendedConfig)),
+    ),
     exclude,
   };
 }
@@ -45,16 +47,18 @@ export function describeTrialResult(
 ): MigrationFindings {
   // A trigger is fixed or excluded together with its table.
   const reported = failures.filter(
-    ({ object, cause }) => object.kind !== "TRIGGER" || cause.is !== "dependent",
+    ({ object, cause }) => object.kind !== "TRIGGER" || cause.kind !== "dependent",
   );
-  const excludable = reported.filter(({ cause }) => cause.is !== "needsOptionOff" && !isLooseGrouping(cause));
+  const excludable = reported.filter(
+    ({ cause }) => cause.kind !== "needsOptionOff" && !isLooseGrouping(cause),
+  );
   const isReserved = (name: string): boolean => reservedWords.has(name.toUpperCase());
   const names = tables.flatMap(({ db, name, columns }) => [
     ...(isReserved(name) ? [`${db}.${name}`] : []),
     ...columns.filter((column) => isReserved(column.name)).map((column) => `${db}.${name}.${column.name}`),
   ]);
   return {
-    obstacles: reported.map((failure) => {
+    blockers: reported.map((failure) => {
       const { problem, remedy } = describeTrialFailure(failure, series);
       return `${problem} ${remedy}.${excludable.includes(failure) ? ` ${offerExclusion(failure.object)}` : ""}`;
     }),
@@ -64,10 +68,10 @@ export function describeTrialResult(
         : [
             `These names are reserved words in MySQL ${series}, so the application must quote them: ${names.join(", ")}.`,
           ],
-    config: Object.fromEntries(
-      reported.flatMap(({ cause }) => (cause.is === "needsOptionOff" ? [[cause.option, "OFF"]] : [])),
+    recommendedConfig: Object.fromEntries(
+      reported.flatMap(({ cause }) => (cause.kind === "needsOptionOff" ? [[cause.option, "OFF"]] : [])),
     ),
-    rejected: excludable.map(({ object }) => object),
+    rejectedObjects: excludable.map(({ object }) => object),
   };
 }
 
@@ -105,10 +109,10 @@ export function describeSchemaScope(
         );
     });
   return {
-    obstacles: [
+    blockers: [
       ...unreadable.map(
         (object) =>
-          `The definition of the ${formatSchemaObject(object)} cannot be read (${object.why}). Check the object and the migration account's privileges. ${offerExclusion(object)}`,
+          `The definition of the ${formatSchemaObject(object)} cannot be read (${object.reason}). Check the object and the migration account's privileges. ${offerExclusion(object)}`,
       ),
       ...packages.map(
         ({ db, name }) =>
@@ -133,7 +137,7 @@ export function describeSchemaScope(
             `The definition of the column ${column} contains a question mark, which this source also shows in place of an emoji. If an ENUM or SET member has one, change the column to VARCHAR on the source. If the default value has one, set it again after the cutover.`,
         ),
     ],
-    rejected: [...unreadable, ...packages],
+    rejectedObjects: [...unreadable, ...packages],
   };
 }
 

@@ -39,9 +39,9 @@ function findFieldEnd({ buffer, end }: RowPacket, field: number): number {
  */
 export class TableChecksum {
   rows = 0;
-  private high = 0;
-  private low = 0;
-  private viewed: Buffer | undefined;
+  private hashHigh = 0;
+  private hashLow = 0;
+  private viewedBuffer: Buffer | undefined;
   private view: DataView = new DataView(new ArrayBuffer(0));
 
   /** @param skippedFields the number of leading fields to leave out */
@@ -49,8 +49,8 @@ export class TableChecksum {
 
   add(row: RowPacket): void {
     const { buffer, end } = row;
-    if (buffer !== this.viewed) {
-      this.viewed = buffer;
+    if (buffer !== this.viewedBuffer) {
+      this.viewedBuffer = buffer;
       this.view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
     }
     const { view } = this;
@@ -64,12 +64,12 @@ export class TableChecksum {
       low = scramble(low + high);
     }
     this.rows += 1;
-    this.high = (this.high + scramble(high ^ low)) | 0;
-    this.low = (this.low + scramble(low)) | 0;
+    this.hashHigh = (this.hashHigh + scramble(high ^ low)) | 0;
+    this.hashLow = (this.hashLow + scramble(low)) | 0;
   }
 
   toString(): string {
-    const halves = [this.high, this.low].map((half) => (half >>> 0).toString(16).padStart(8, "0"));
+    const halves = [this.hashHigh, this.hashLow].map((half) => (half >>> 0).toString(16).padStart(8, "0"));
     return `${formatCount(this.rows, "row")} with checksum ${halves.join("")}`;
   }
 }

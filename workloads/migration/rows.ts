@@ -40,14 +40,14 @@ interface SelectedField {
   readonly format: FieldFormat;
 }
 
-function selectField(column: DumpedColumn, isOld: boolean): SelectedField {
+function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedField {
   const { type } = column;
   const value = escapeId(column.name, true);
   if (isExactNumberType(type) || type === "year") return { expression: value, format: "number" };
   // MySQL 5.7 cannot cast to DOUBLE.
   if (type === "float") return { expression: `CONCAT(${value}*1e0)`, format: "bytes" };
   if (type === "double") return { expression: `CONCAT(${value})`, format: "bytes" };
-  if (type === "json" && isOld)
+  if (type === "json" && isLegacySource)
     return {
       expression: `IF(${value} IS NULL,'NULL',QUOTE(CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)))`,
       format: "literal",
@@ -59,9 +59,9 @@ function selectField(column: DumpedColumn, isOld: boolean): SelectedField {
 
 export interface RowLayout {
   /** The SELECT statement for the whole table. */
-  readonly select: string;
+  readonly selectSql: string;
   /** The LOAD DATA statement for a batch. If it is undefined, a batch is a whole INSERT, which is slower. */
-  readonly load: string | undefined;
+  readonly loadDataSql: string | undefined;
   readonly syntax: RowSyntax;
   readonly formats: readonly FieldFormat[];
   /** The number of leading fields that checksums leave out. */
@@ -69,18 +69,18 @@ export interface RowLayout {
 }
 
 /** @param isOld whether the source is MySQL 5.7 or MariaDB, which print JSON documents differently */
-export function buildRowLayout(table: CopiedTable, isOld: boolean): RowLayout {
-  const unchecked = table.columns.filter(({ type }) => isOld && type === "json");
+export function buildRowLayout(table: CopiedTable, isLegacySource: boolean): RowLayout {
+  const unchecked = table.columns.filter(({ type }) => isLegacySource && type === "json");
   const columns = [...new Set([...unchecked, ...table.columns])];
-  const fields = columns.map((column) => selectField(column, isOld));
+  const fields = columns.map((column) => selectField(column, isLegacySource));
   // A table may have only generated columns.
   if (fields.length === 0) fields.push({ expression: "''", format: "literal" });
   const names = columns.map((column) => escapeId(column.name, true)).join(",");
   const name = quoteQualifiedName(table);
   const hasLiterals = fields.some(({ format }) => format === "literal");
   return {
-    select: `SELECT ${fields.map(({ expression }) => expression).join(",")} FROM ${name}`,
-    load: hasLiterals
+    selectSql: `SELECT ${fields.map(({ expression }) => expression).join(",")} FROM ${name}`,
+    loadDataSql: hasLiterals
       ? undefined
       : `LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${name} CHARACTER SET binary (${names})`,
     syntax: hasLiterals ? buildInsertSyntax(`INSERT INTO ${name} (${names}) VALUES`) : LOAD_DATA_SYNTAX,
@@ -130,7 +130,7 @@ export function streamRowBatches(
   const socket = getConnectionSocket(connection);
   const builder = new RowBatchBuilder(layout.syntax, layout.formats);
   const batches = new Readable({ objectMode: true, highWaterMark: 1, read: () => void socket.resume() });
-  visitRows(connection, layout.select + range, (row) => {
+  visitRows(connection, layout.selectSql + range, (row) => {
     checksum.add(row);
     builder.add(row);
     if (builder.isFull && !batches.push(builder.take())) socket.pause();

@@ -3,7 +3,7 @@ import { escape, escapeId } from "mysql2";
 import type { RowDataPacket } from "mysql2/promise";
 import {
   isExcludedObject,
-  type ExcludableKind,
+  type SchemaObjectKind,
   type ExcludableObject,
 } from "../../api/kinds/migrationExclusions";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -33,7 +33,7 @@ export interface ExternalTableDefinition extends QualifiedObjectName {
 /** A view, a routine, a trigger or an event. */
 export interface ExternalObjectDefinition extends ExcludableObject {
   /** Assignments for the session variables with which the object was created. */
-  readonly session: readonly string[];
+  readonly sessionSettings: readonly string[];
   readonly definition: Buffer;
   /** Set if the database had another collation when the program was created. Its variables keep that collation. */
   readonly databaseCollation?: { readonly original: string; readonly current: string };
@@ -48,7 +48,7 @@ export interface ExternalServerSchema {
   /** The objects that the spec excludes. */
   readonly excluded?: readonly ExcludableObject[];
   /** The objects whose definition the source does not show. */
-  readonly unreadable?: readonly (ExcludableObject & { readonly why: string })[];
+  readonly unreadable?: readonly (ExcludableObject & { readonly reason: string })[];
   /** MariaDB's stored packages, which count as procedures for exclusions. */
   readonly packages?: readonly ExcludableObject[];
   /** The databases that are not migrated, apart from information_schema. */
@@ -93,7 +93,7 @@ const readName = (row: RawRow): QualifiedObjectName => ({
 });
 const readObject = (row: RawRow): ExcludableObject => ({
   ...readName(row),
-  kind: readField(row, "kind") as ExcludableKind,
+  kind: readField(row, "kind") as SchemaObjectKind,
   table: row["parent"]?.toString(),
 });
 const findDefinition = (shown: RawRow): Buffer | null | undefined =>
@@ -104,7 +104,7 @@ export async function readExternalSchema(
   server: ExternalServerSession,
   destination: MigrationDestination,
 ): Promise<ExternalServerSchema> {
-  await server.rows(SESSION);
+  await server.queryRows(SESSION);
   const reader = new SchemaReader(server, destination);
   const columns = groupColumns(await reader.query(COLUMNS));
   const tables: ExternalTableDefinition[] = [];
@@ -112,7 +112,7 @@ export async function readExternalSchema(
   const baseTables = (await reader.listIncluded(TABLES)).filter(
     (row) => readField(row, "type") === "BASE TABLE",
   );
-  for await (const { object, definition: bytes } of reader.show(baseTables)) {
+  for await (const { object, definition: bytes } of reader.showCreate(baseTables)) {
     const quoted = quoteQualifiedName(object);
     const ownColumns = columns.get(quoted) ?? [];
     const { definition: shown, uncertainColumns } = await recoverHiddenCharacters(
@@ -131,7 +131,7 @@ export async function readExternalSchema(
   const collations = new Map(databases.map((row) => [readField(row, "db"), readField(row, "collation")]));
   const programs: ExternalObjectDefinition[] = [];
   for (const list of PROGRAMS)
-    for await (const shown of reader.show(await reader.listIncluded(list)))
+    for await (const shown of reader.showCreate(await reader.listIncluded(list)))
       programs.push(parseDefinition(shown, { isMariadb: server.isMariadb, collations }));
   const readOnly = await reader.query(READ_ONLY_DATABASES).catch((error: unknown) => {
     if (getMysqlErrno(error) !== UNKNOWN_TABLE) throw error;
@@ -153,14 +153,14 @@ export async function readExternalSchema(
 interface ShownObject {
   readonly object: ExcludableObject;
   /** The result of SHOW CREATE. */
-  readonly shown: RawRow;
+  readonly showCreateRow: RawRow;
   readonly definition: Buffer;
 }
 
 /** Reads the migrated databases, and records the objects that it has to pass over. */
 class SchemaReader {
   readonly excluded: ExcludableObject[] = [];
-  readonly unreadable: (ExcludableObject & { readonly why: string })[] = [];
+  readonly unreadable: (ExcludableObject & { readonly reason: string })[] = [];
 
   constructor(
     private readonly server: ExternalServerSession,
@@ -172,9 +172,9 @@ class SchemaReader {
       sql,
       typeCast: (field) => field.buffer(),
     });
-    const isWanted = (db: string): boolean =>
+    const isMigrated = (db: string): boolean =>
       !isReservedDatabase(db) && isMigratedDatabase(db, this.destination);
-    return rows.filter((row) => !("db" in row) || isWanted(readField(row, "db")));
+    return rows.filter((row) => !("db" in row) || isMigrated(readField(row, "db")));
   }
 
   async listIncluded(sql: string): Promise<readonly RawRow[]> {
@@ -190,16 +190,18 @@ class SchemaReader {
       : definition;
   }
 
-  async *show(rows: readonly RawRow[]): AsyncGenerator<ShownObject> {
+  async *showCreate(rows: readonly RawRow[]): AsyncGenerator<ShownObject> {
     for (const object of rows.map(readObject)) {
       try {
-        const [shown = {}] = await this.query(`SHOW CREATE ${object.kind} ${quoteQualifiedName(object)}`);
-        const definition = findDefinition(shown);
-        if (definition) yield { object, shown, definition: this.translate(definition) };
-        else this.unreadable.push({ ...object, why: "the source hides it from the migration account" });
+        const [showCreateRow = {}] = await this.query(
+          `SHOW CREATE ${object.kind} ${quoteQualifiedName(object)}`,
+        );
+        const definition = findDefinition(showCreateRow);
+        if (definition) yield { object, showCreateRow, definition: this.translate(definition) };
+        else this.unreadable.push({ ...object, reason: "the source hides it from the migration account" });
       } catch (error) {
         if (getMysqlErrno(error) === undefined) throw error;
-        this.unreadable.push({ ...object, why: getErrorMessage(error) });
+        this.unreadable.push({ ...object, reason: getErrorMessage(error) });
       }
     }
   }
@@ -233,27 +235,27 @@ const REMOVED_SQL_MODE =
   /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL|NO_ENGINE_SUBSTITUTION|TRADITIONAL)$/;
 
 function parseDefinition(
-  { object, shown, definition }: ShownObject,
+  { object, showCreateRow, definition }: ShownObject,
   {
     isMariadb,
     collations,
   }: { readonly isMariadb: boolean; readonly collations: ReadonlyMap<string, string> },
 ): ExternalObjectDefinition {
-  const sqlMode = readField(shown, "sql_mode");
+  const sqlMode = readField(showCreateRow, "sql_mode");
   const modes = (isMariadb ? translateMariadbSqlMode(sqlMode) : sqlMode)
     .split(",")
     .filter((mode) => !REMOVED_SQL_MODE.test(mode));
-  const session = Object.entries({
+  const sessionSettings = Object.entries({
     sql_mode: modes.join(","),
-    time_zone: shown["time_zone"]?.toString() ?? "+00:00",
-    character_set_client: readField(shown, "character_set_client"),
-    collation_connection: translateMariadbCollation(readField(shown, "collation_connection")),
+    time_zone: showCreateRow["time_zone"]?.toString() ?? "+00:00",
+    character_set_client: readField(showCreateRow, "character_set_client"),
+    collation_connection: translateMariadbCollation(readField(showCreateRow, "collation_connection")),
   }).map(([name, value]) => `${name}=${escape(value)}`);
   const current = translateMariadbCollation(collations.get(object.db) ?? "");
-  const original = translateMariadbCollation(shown["Database Collation"]?.toString() ?? current);
+  const original = translateMariadbCollation(showCreateRow["Database Collation"]?.toString() ?? current);
   return {
     ...object,
-    session,
+    sessionSettings,
     definition,
     ...(original !== current && { databaseCollation: { original, current } }),
   };
@@ -285,7 +287,7 @@ export function findFirstSchemaChange(
   before: ExternalServerSchema,
   after: ExternalServerSchema,
 ): string | undefined {
-  const linesOf = ({
+  const listDefinitions = ({
     databases,
     tables,
     programs,
@@ -299,6 +301,6 @@ export function findFirstSchemaChange(
         return [`${quoteQualifiedName(one)} ${definition}`, quoteQualifiedName(one)] as const;
       }),
     ]);
-  const [old, now] = [linesOf(before), linesOf(after)];
+  const [old, now] = [listDefinitions(before), listDefinitions(after)];
   return [...old, ...now].find(([line]) => !old.has(line) || !now.has(line))?.[1];
 }

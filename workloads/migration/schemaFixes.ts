@@ -6,9 +6,9 @@ import { rewriteDefiner } from "./definer";
 import type { ExternalServerSchema } from "./schema";
 import type { SchemaObject } from "./trial/definitionSession";
 
-interface FixOptions extends Pick<MigrationDestination, "owner" | "users"> {
+interface SchemaFixOptions extends Pick<MigrationDestination, "owner" | "users"> {
   /** The source is MySQL 5.7 or MariaDB. */
-  readonly isOld: boolean;
+  readonly isLegacySource: boolean;
   /** The zone that has, in the cluster, the offsets that SYSTEM has on the source. */
   readonly systemTimeZone: string;
 }
@@ -32,20 +32,28 @@ const SYSTEM_ZONE = "time_zone='SYSTEM'";
 
 export function fixSchema(
   schema: Pick<ExternalServerSchema, "tables" | "programs">,
-  options: FixOptions,
+  options: SchemaFixOptions,
 ): FixedSchema {
-  const { isOld, systemTimeZone, owner } = options;
-  const session = isOld ? [...TABLE_SESSION, OLD_COLLATION] : TABLE_SESSION;
+  const { isLegacySource, systemTimeZone, owner } = options;
+  const sessionSettings = isLegacySource ? [...TABLE_SESSION, OLD_COLLATION] : TABLE_SESSION;
   const renamed = renameDuplicateChecks(
-    schema.tables.map(({ db, name, definition }) => ({ kind: "TABLE", db, name, session, definition })),
+    schema.tables.map(({ db, name, definition }) => ({
+      kind: "TABLE",
+      db,
+      name,
+      sessionSettings,
+      definition,
+    })),
   );
   const tables = renamed.objects.map(removeStorageOptions);
   const programs = schema.programs.map((program) => ({
     ...program,
-    session: [
-      ...program.session.map((one) => (one === SYSTEM_ZONE ? `time_zone=${escape(systemTimeZone)}` : one)),
+    sessionSettings: [
+      ...program.sessionSettings.map((one) =>
+        one === SYSTEM_ZONE ? `time_zone=${escape(systemTimeZone)}` : one,
+      ),
       // The RETURNS clause omits a default collation.
-      ...(isOld && program.kind === "FUNCTION" ? [OLD_COLLATION] : []),
+      ...(isLegacySource && program.kind === "FUNCTION" ? [OLD_COLLATION] : []),
     ],
     definition: rewriteDefiner(program.definition, options),
   }));
@@ -53,7 +61,7 @@ export function fixSchema(
     ({ definition }, at) => programs[at]?.definition.equals(definition) === false,
   );
   const rezoned = schema.programs.filter(
-    (one) => systemTimeZone !== "SYSTEM" && one.session.includes(SYSTEM_ZONE),
+    (one) => systemTimeZone !== "SYSTEM" && one.sessionSettings.includes(SYSTEM_ZONE),
   );
   return {
     objects: [...tables.flatMap(({ objects }) => objects), ...programs],
@@ -82,22 +90,22 @@ const decodeName = (quoted: string): string =>
 
 /** The name of a CHECK constraint is unique per table in MariaDB, but per database in MySQL. */
 function renameDuplicateChecks(tables: readonly SchemaObject[]): FixedSchema {
-  const keyOf = (db: string, name: string): string => JSON.stringify([db, name.toLowerCase()]);
+  const buildKey = (db: string, name: string): string => JSON.stringify([db, name.toLowerCase()]);
   const uses = new Map<string, number>();
   for (const { db, definition } of tables)
     for (const quoted of definition.toString("latin1").match(CHECK_NAME) ?? []) {
-      const key = keyOf(db, decodeName(quoted));
+      const key = buildKey(db, decodeName(quoted));
       uses.set(key, (uses.get(key) ?? 0) + 1);
     }
   const fixes: string[] = [];
   const rename = ({ db, name: table }: SchemaObject, quoted: string): string => {
     const old = decodeName(quoted);
-    if (uses.get(keyOf(db, old)) === 1) return quoted;
+    if (uses.get(buildKey(db, old)) === 1) return quoted;
     const build = (suffix: string): string =>
       `${table}_${old}`.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
     let name = build("");
-    for (let number = 2; uses.has(keyOf(db, name)); number += 1) name = build(`_${number}`);
-    uses.set(keyOf(db, name), 1);
+    for (let number = 2; uses.has(buildKey(db, name)); number += 1) name = build(`_${number}`);
+    uses.set(buildKey(db, name), 1);
     fixes.push(
       `The CHECK constraint ${old} of ${db}.${table} is renamed to ${name}, because another table uses the same name.`,
     );

@@ -34,21 +34,21 @@ export class ExternalServerSession {
   private constructor(
     readonly endpoint: Endpoint,
     readonly connection: Connection,
-    private readonly answerMs: number,
+    private readonly queryTimeoutMs: number,
     readonly version: string,
   ) {}
 
   /** Reads the credentials again for every connection. @throws Error naming the endpoint */
   static async connect(
-    outside: ExternalServerConfig,
+    config: ExternalServerConfig,
     endpoint: Endpoint,
     queryTimeoutMs = QUERY_TIMEOUT_MS,
   ): Promise<ExternalServerSession> {
-    const { account } = outside;
+    const { account } = config;
     const read = async (name: string): Promise<string> =>
       (await readFile(join(account, name), "utf8")).replace(/\r?\n$/, "");
     const [user, password] = await Promise.all([read("username"), read("password")]);
-    const ssl = await buildSourceTlsOptions(outside);
+    const ssl = await buildSourceTlsOptions(config);
     try {
       // LOCAL_FILES is disabled so that a server cannot request files from this pod.
       const options = {
@@ -70,7 +70,7 @@ export class ExternalServerSession {
       return new ExternalServerSession(endpoint, connection, queryTimeoutMs, String(versionRow?.["version"]));
     } catch (cause) {
       const reason =
-        explainSourceTlsError(cause, outside) ??
+        explainSourceTlsError(cause, config) ??
         (getErrorMessage(cause) || String((cause as NodeJS.ErrnoException).code));
       throw new Error(`cannot connect to ${formatEndpoint(endpoint)}: ${reason}`, { cause });
     }
@@ -78,13 +78,13 @@ export class ExternalServerSession {
 
   /** Connects to the first reachable endpoint. @throws Error with every endpoint's failure */
   static async connectToAny(
-    outside: ExternalServerConfig,
+    config: ExternalServerConfig,
     queryTimeoutMs?: number,
   ): Promise<ExternalServerSession> {
     const errors: string[] = [];
-    for (const endpoint of outside.endpoints) {
+    for (const endpoint of config.endpoints) {
       try {
-        return await ExternalServerSession.connect(outside, endpoint, queryTimeoutMs);
+        return await ExternalServerSession.connect(config, endpoint, queryTimeoutMs);
       } catch (error) {
         errors.push(getErrorMessage(error));
       }
@@ -93,8 +93,8 @@ export class ExternalServerSession {
   }
 
   /** @throws the server's error */
-  async rows(sql: string): Promise<readonly SqlResultRow[]> {
-    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: this.answerMs });
+  async queryRows(sql: string): Promise<readonly SqlResultRow[]> {
+    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: this.queryTimeoutMs });
     return Array.isArray(rows) ? rows : [];
   }
 
@@ -102,7 +102,7 @@ export class ExternalServerSession {
   async queryTextRows(sql: string): Promise<readonly Readonly<Record<string, string>>[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>({
       sql,
-      timeout: this.answerMs,
+      timeout: this.queryTimeoutMs,
       typeCast: (field) => field.string("utf8"),
     });
     const omitNulls = (row: SqlResultRow) =>
@@ -110,8 +110,8 @@ export class ExternalServerSession {
     return Array.isArray(rows) ? rows.map((row) => Object.fromEntries(omitNulls(row))) : [];
   }
 
-  async row(sql: string): Promise<SqlResultRow> {
-    return (await this.rows(sql))[0] ?? {};
+  async queryRow(sql: string): Promise<SqlResultRow> {
+    return (await this.queryRows(sql))[0] ?? {};
   }
 
   get isMysql57OrMariadb(): boolean {
@@ -123,41 +123,47 @@ export class ExternalServerSession {
   }
 
   /** An SQL expression that identifies the server. */
-  get identity(): string {
+  get identitySql(): string {
     return this.isMariadb ? "CONCAT(@@hostname, ':', @@server_id)" : "@@server_uuid";
   }
 
-  async identify(): Promise<string> {
-    return String((await this.row(`SELECT ${this.identity} id`))["id"]);
+  async readIdentity(): Promise<string> {
+    return String((await this.queryRow(`SELECT ${this.identitySql} id`))["id"]);
   }
 
   /** For MariaDB, returns only the last GTID of each domain, which implies all earlier ones. */
   async readCommittedGtids(): Promise<GtidSet> {
     if (this.isMariadb)
-      return parseMariadbPosition(String((await this.row("SELECT @@GLOBAL.gtid_binlog_pos last"))["last"]));
-    const { gtids } = await this.row("SELECT @@GLOBAL.gtid_executed gtids");
+      return parseMariadbPosition(
+        String((await this.queryRow("SELECT @@GLOBAL.gtid_binlog_pos last"))["last"]),
+      );
+    const { gtids } = await this.queryRow("SELECT @@GLOBAL.gtid_executed gtids");
     return parseGtidSet(String(gtids));
   }
 
   /** Checks whether every transaction gets a GTID. */
   async hasGtids(): Promise<boolean> {
-    return this.isMariadb || (await this.row("SELECT @@GLOBAL.gtid_mode mode"))["mode"] === "ON";
+    return this.isMariadb || (await this.queryRow("SELECT @@GLOBAL.gtid_mode mode"))["mode"] === "ON";
   }
 
   /** Returns the position of the next transaction. `base` is the log's file name without its number. */
-  async readBinlogEnd(): Promise<ExternalBinlogPosition & { readonly base: string }> {
+  async readBinlogEnd(): Promise<ExternalBinlogPosition & { readonly baseName: string }> {
     const isOld = /^(5\.|8\.[01]\.)/.test(this.version);
-    const { File: name, Position: at } = await this.row(`SHOW ${isOld ? "MASTER" : "BINARY LOG"} STATUS`);
+    const { File: name, Position: at } = await this.queryRow(
+      `SHOW ${isOld ? "MASTER" : "BINARY LOG"} STATUS`,
+    );
     return {
       ...parseBinlogFileName(String(name)),
       position: Number(at),
-      server: hashServerUuid(await this.identify()),
+      serverHash: hashServerUuid(await this.readIdentity()),
     };
   }
 
   /** Reads global variables. Those that the server does not have are absent. */
   async readVariables(names: readonly string[]): Promise<Readonly<Record<string, string>>> {
-    const rows = await this.rows(`SHOW GLOBAL VARIABLES WHERE variable_name IN ('${names.join("', '")}')`);
+    const rows = await this.queryRows(
+      `SHOW GLOBAL VARIABLES WHERE variable_name IN ('${names.join("', '")}')`,
+    );
     return Object.fromEntries(rows.map((row) => [String(row["Variable_name"]), String(row["Value"])]));
   }
 

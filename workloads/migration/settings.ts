@@ -11,9 +11,9 @@ export interface SourceSettings {
   /** The value of `time_zone`. */
   readonly timeZone: string;
   /** Zones are compared by their offsets at these Unix times, because a name such as SYSTEM says nothing. */
-  readonly instants: readonly number[];
+  readonly sampleTimes: readonly number[];
   /** Seconds east of UTC, for `timeZone` and for the operating system's zone. */
-  readonly offsets: readonly number[];
+  readonly zoneOffsets: readonly number[];
   readonly systemOffsets: readonly number[];
 }
 
@@ -25,19 +25,19 @@ export async function readSourceSettings(server: ExternalServerSession): Promise
     "time_zone",
   ]);
   const now = Math.floor(Date.now() / 1_000);
-  const instants = Array.from({ length: 53 }, (_, week) => now + week * WEEK_SECONDS);
+  const sampleTimes = Array.from({ length: 53 }, (_, week) => now + week * WEEK_SECONDS);
   const readOffsets = async (zone: string): Promise<number[]> => {
-    const columns = instants.map((seconds, week) => {
+    const columns = sampleTimes.map((seconds, week) => {
       const utc = `TIMESTAMP'1970-01-01 00:00:00' + INTERVAL ${seconds} SECOND`;
       return `TIMESTAMPDIFF(SECOND, ${utc}, CONVERT_TZ(${utc}, '+00:00', ${escape(zone)})) week${week}`;
     });
-    return Object.values(await server.row(`SELECT ${columns.join(", ")}`)).map(Number);
+    return Object.values(await server.queryRow(`SELECT ${columns.join(", ")}`)).map(Number);
   };
   return {
     sqlMode: server.isMariadb ? translateMariadbSqlMode(sqlMode) : sqlMode,
     timeZone,
-    instants,
-    offsets: await readOffsets(timeZone),
+    sampleTimes,
+    zoneOffsets: await readOffsets(timeZone),
     systemOffsets: await readOffsets("SYSTEM"),
   };
 }
@@ -47,10 +47,10 @@ export async function readSystemTimeZone(
   server: ExternalServerSession,
   { timeZone = "SYSTEM" }: MigrationDestination,
 ): Promise<string> {
-  const { systemOffsets, instants } = await readSourceSettings(server);
+  const { systemOffsets, sampleTimes } = await readSourceSettings(server);
   return systemOffsets.every((offset) => offset === 0)
     ? "SYSTEM"
-    : nameTimeZone(systemOffsets, instants, [timeZone]);
+    : nameTimeZone(systemOffsets, sampleTimes, [timeZone]);
 }
 
 const formatOffset = (seconds = 0): string =>
@@ -96,8 +96,8 @@ export function compareSettings(
 ): { readonly notes: readonly string[]; readonly config: Readonly<Record<string, string>> } {
   const notes: string[] = [];
   const config: Record<string, string> = {};
-  const offset = formatOffset(source.offsets[0]);
-  const zone = nameTimeZone(source.offsets, source.instants, [timeZone, source.timeZone]);
+  const offset = formatOffset(source.zoneOffsets[0]);
+  const zone = nameTimeZone(source.zoneOffsets, source.sampleTimes, [timeZone, source.timeZone]);
   if (zone !== timeZone) {
     config["default_time_zone"] = zone;
     notes.push(

@@ -38,11 +38,11 @@ export async function beginConsistentSnapshot(
   locking: ExternalServerSession,
   { tables, signal, isOnce }: SnapshotOptions,
 ): Promise<GtidSet> {
-  const runInReaders = (sql: string) => Promise.all(readers.map((reader) => reader.rows(sql)));
-  if (new Set(await Promise.all([locking, ...readers].map((session) => session.identify()))).size > 1)
+  const runInReaders = (sql: string) => Promise.all(readers.map((reader) => reader.queryRows(sql)));
+  if (new Set(await Promise.all([locking, ...readers].map((session) => session.readIdentity()))).size > 1)
     throw new Error("the source address routes to more than one server. Use the address of a single server");
   await runInReaders("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
-  await locking.rows(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
+  await locking.queryRows(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
   for (let tries = 1; !(await lock(locking, tables)); tries += 1) {
     if (tries === MAX_ATTEMPTS)
       throw new Error(
@@ -59,16 +59,18 @@ export async function beginConsistentSnapshot(
       : buildAnchorGtidSet(await locking.readBinlogEnd());
   } finally {
     // A session loses its lock only with its connection, so success proves that the lock was held throughout.
-    await locking.rows("UNLOCK TABLES");
+    await locking.queryRows("UNLOCK TABLES");
   }
 }
 
 async function lock(server: ExternalServerSession, tables: readonly QualifiedObjectName[]): Promise<boolean> {
   try {
-    await server.rows("FLUSH TABLES WITH READ LOCK").catch(async (error: unknown) => {
+    await server.queryRows("FLUSH TABLES WITH READ LOCK").catch(async (error: unknown) => {
       if (!DENIED.has(getMysqlErrno(error))) throw error;
       if (tables.length > 0)
-        await server.rows(`LOCK TABLES ${tables.map((one) => `${quoteQualifiedName(one)} READ`).join(", ")}`);
+        await server.queryRows(
+          `LOCK TABLES ${tables.map((one) => `${quoteQualifiedName(one)} READ`).join(", ")}`,
+        );
     });
     return true;
   } catch (error) {

@@ -12,15 +12,15 @@ export interface ExternalAccount {
   /** The name from the spec, such as `api@%`. */
   readonly name: string;
   /** The row in mysql.user, with MySQL's columns. Absent if the account does not exist. */
-  readonly row?: TextRow;
+  readonly userRow?: TextRow;
   /** One row per privilege, with `grantable`, and with `db`, `name`, `field` and `kind` depending on its scope. */
-  readonly rights: readonly TextRow[];
+  readonly privilegeRows: readonly TextRow[];
   readonly roles: readonly string[];
   /** Those of `roles` that are active at login, and those that the account may grant. */
   readonly defaultRoles?: readonly string[];
   readonly adminRoles?: readonly string[];
   /** What else the account has that cannot be copied, as noun phrases. */
-  readonly extras?: readonly string[];
+  readonly unsupportedSettings?: readonly string[];
   /** The password from the Secret, if there is one. */
   readonly password?: string;
 }
@@ -36,86 +36,99 @@ export function parseJsonObject(text = "{}"): Readonly<Record<string, unknown>> 
 export async function readAccount(server: ExternalServerSession, name: string): Promise<ExternalAccount> {
   const { user, host: listedHost } = splitAccountName(name);
   const changed = server.isMariadb ? "" : ", UNIX_TIMESTAMP(password_last_changed) changedAt";
-  const [row] = await server.queryTextRows(
+  const [userRow] = await server.queryTextRows(
     `SELECT u.*, HEX(authentication_string) hash${changed} FROM mysql.user u WHERE user = ${escape(user)} AND IF(host = '', '%', host) = ${escape(listedHost)} ORDER BY host DESC`,
   );
-  if (!row) return { name, rights: [], roles: [] };
-  const { Host: host = "" } = row;
-  const is = `user = ${escape(user)} AND host = ${escape(host)}`;
+  if (!userRow) return { name, privilegeRows: [], roles: [] };
+  const { Host: host = "" } = userRow;
+  const accountFilter = `user = ${escape(user)} AND host = ${escape(host)}`;
   const grants = (await readRoleGrants(server)).filter(({ grantee }) => grantee === name);
   const proxied = await server.queryTextRows(
-    `SELECT proxied_user user, proxied_host host FROM mysql.proxies_priv WHERE ${is}`,
+    `SELECT proxied_user user, proxied_host host FROM mysql.proxies_priv WHERE ${accountFilter}`,
   );
   const account = {
     name,
-    row,
-    rights: await readPrivileges(server, { user, host, is }),
+    userRow,
+    privilegeRows: await readPrivileges(server, { user, host, is: accountFilter }),
     roles: grants.map(({ role }) => role),
     adminRoles: grants.filter(({ isAdmin }) => isAdmin).map(({ role }) => role),
-    extras: proxied.map((other) => `PROXY on ${formatAccountName(other)}`),
+    unsupportedSettings: proxied.map((other) => `PROXY on ${formatAccountName(other)}`),
   };
-  if (server.isMariadb) return addMariadbDetails(server, account, is);
+  if (server.isMariadb) return addMariadbDetails(server, account, accountFilter);
   if (server.isMysql57OrMariadb) return account;
   const defaults = await server.queryTextRows(
-    `SELECT default_role_user user, default_role_host host FROM mysql.default_roles WHERE ${is}`,
+    `SELECT default_role_user user, default_role_host host FROM mysql.default_roles WHERE ${accountFilter}`,
   );
-  const history = await server.rows(`SELECT 1 FROM mysql.password_history WHERE ${is}`);
+  const history = await server.queryRows(`SELECT 1 FROM mysql.password_history WHERE ${accountFilter}`);
   return {
     ...account,
     defaultRoles: defaults.map(formatAccountName),
-    extras: [...account.extras, ...(history.length > 0 ? ["its password history"] : [])],
+    unsupportedSettings: [
+      ...account.unsupportedSettings,
+      ...(history.length > 0 ? ["its password history"] : []),
+    ],
   };
 }
 
 async function readPrivileges(
   server: ExternalServerSession,
-  { user, host, is }: Readonly<Record<"user" | "host" | "is", string>>,
+  { user, host, is: accountFilter }: Readonly<Record<"user" | "host" | "is", string>>,
 ): Promise<TextRow[]> {
-  const rights: TextRow[] = [];
+  const privilegeRows: TextRow[] = [];
   for (const [level, columns] of Object.entries({
     user: "",
     schema: ", table_schema db",
     table: ", table_schema db, table_name name",
     column: ", table_schema db, table_name name, column_name field",
   }))
-    rights.push(
+    privilegeRows.push(
       ...(await server.queryTextRows(
         `SELECT privilege_type what, is_grantable grantable${columns} FROM information_schema.${level}_privileges WHERE grantee = ${escape(`'${user}'@'${host}'`)}`,
       )),
     );
   for (const { privileges = "", ...routine } of await server.queryTextRows(
-    `SELECT proc_priv \`privileges\`, db db, routine_name name, routine_type kind FROM mysql.procs_priv WHERE ${is}`,
+    `SELECT proc_priv \`privileges\`, db db, routine_name name, routine_type kind FROM mysql.procs_priv WHERE ${accountFilter}`,
   )) {
     const names = privileges.toUpperCase().split(",");
     const grantable = names.includes("GRANT") ? "YES" : "NO";
-    for (const what of names) if (what !== "GRANT") rights.push({ ...routine, what, grantable });
+    for (const what of names) if (what !== "GRANT") privilegeRows.push({ ...routine, what, grantable });
   }
-  return rights;
+  return privilegeRows;
 }
 
 /** MariaDB's mysql.user is a view that omits part of mysql.global_priv. */
 async function addMariadbDetails(
   server: ExternalServerSession,
-  account: ExternalAccount & Required<Pick<ExternalAccount, "row" | "extras">>,
-  is: string,
+  account: ExternalAccount & Required<Pick<ExternalAccount, "userRow" | "unsupportedSettings">>,
+  accountFilter: string,
 ): Promise<ExternalAccount> {
-  const [stored] = await server.queryTextRows(`SELECT priv priv FROM mysql.global_priv WHERE ${is}`);
+  const [stored] = await server.queryTextRows(
+    `SELECT priv priv FROM mysql.global_priv WHERE ${accountFilter}`,
+  );
   const details = parseJsonObject(stored?.["priv"]);
-  const { User: user = "", is_role: isRole, default_role: role, max_statement_time: seconds } = account.row;
+  const {
+    User: user = "",
+    is_role: isRole,
+    default_role: role,
+    max_statement_time: seconds,
+  } = account.userRow;
   const lifetime = Number(details["password_lifetime"] ?? -1);
   const isLocked = details["account_locked"] === true || isRole === "Y";
   return {
     ...account,
-    row: {
-      ...account.row,
+    userRow: {
+      ...account.userRow,
       account_locked: isLocked ? "Y" : "N",
       changedAt: String(Number(details["password_last_changed"])),
       ...(lifetime >= 0 && { password_lifetime: String(lifetime) }),
     },
-    rights: [...(isRole === "Y" ? await readMariadbRolePrivileges(server, user) : []), ...account.rights],
+    privilegeRows: [
+      ...(isRole === "Y" ? await readMariadbRolePrivileges(server, user) : []),
+      ...account.privilegeRows,
+    ],
     defaultRoles: role ? [`${role}@%`] : [],
-    extras: [
-      ...account.extras,
+    unsupportedSettings: [
+      ...account.unsupportedSettings,
       ...(Number(seconds) > 0 ? ["MAX_STATEMENT_TIME"] : []),
       ...("auth_or" in details ? ["its other authentication methods"] : []),
     ],

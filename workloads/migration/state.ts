@@ -21,10 +21,10 @@ const RUNNING_CHANNELS =
   "SELECT channel_name name FROM performance_schema.replication_connection_status WHERE service_state <> 'OFF'";
 const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
 
-interface Role {
-  readonly closedTo: "nobody" | "clients" | "all";
+interface SourceServerRole {
+  readonly readOnlyFor: "nobody" | "clients" | "all";
   /** The instruction for making the server read-only, without a final full stop. */
-  readonly closedBy: string;
+  readonly readOnlyHint: string;
   readonly isReplica: boolean;
 }
 
@@ -35,17 +35,26 @@ interface LateWrites {
   readonly watchProblem?: string;
 }
 
-export type LateWriteObserver = (server: ExternalServerSession, role: Role) => Promise<LateWrites>;
+export type LateWriteObserver = (
+  server: ExternalServerSession,
+  role: SourceServerRole,
+) => Promise<LateWrites>;
 
-type ResponsiveEndpoint = Role &
-  LateWrites & { readonly name: string; readonly gtids: string; readonly bypassers?: readonly string[] };
+type ResponsiveEndpoint = SourceServerRole &
+  LateWrites & {
+    readonly name: string;
+    readonly gtids: string;
+    readonly readOnlyBypassers?: readonly string[];
+  };
 
-export type ExternalEndpointStatus = { readonly name: string; readonly silent: string } | ResponsiveEndpoint;
+export type ExternalEndpointStatus =
+  | { readonly name: string; readonly probeError: string }
+  | ResponsiveEndpoint;
 
 interface SourceStateOptions {
-  readonly checked: boolean;
+  readonly runsChecks: boolean;
   readonly acceptSourceWrites?: boolean;
-  readonly committed: CommittedGtidReader;
+  readonly readCommittedGtids: CommittedGtidReader;
   readonly observeLateWrites?: LateWriteObserver;
 }
 
@@ -53,13 +62,13 @@ export async function readExternalSourceState(
   { outside, destination }: ExternalLinkSource,
   options: SourceStateOptions,
 ): Promise<ExternalServerState> {
-  const { checked, acceptSourceWrites } = options;
+  const { runsChecks, acceptSourceWrites } = options;
   const probes = outside.endpoints.map((endpoint) => probeEndpoint(outside, endpoint, options));
   const state = summariseExternalEndpoints(await Promise.all(probes), {
     users: destination.users,
     acceptSourceWrites,
   });
-  if (!checked) return state;
+  if (!runsChecks) return state;
   try {
     const server = await ExternalServerSession.connectToAny(outside);
     return {
@@ -75,19 +84,19 @@ async function runCutoverChecks(
   server: ExternalServerSession,
   source: ExternalLinkSource,
 ): Promise<Pick<ExternalServerState, "obstacles" | "notes" | "accounts">> {
-  const { obstacles, notes } = await runMigrationPreflight(server, source);
+  const { blockers, notes } = await runMigrationPreflight(server, source);
   // An obstacle may be the lack of the privilege to read accounts.
-  if (obstacles.length > 0) return { obstacles, notes };
+  if (blockers.length > 0) return { obstacles: blockers, notes };
   const accounts = [];
   for (const name of source.destination.users ?? [])
     accounts.push({ name, fingerprint: computeAccountFingerprint(await readAccount(server, name)) });
-  return { obstacles, notes, accounts };
+  return { obstacles: blockers, notes, accounts };
 }
 
 async function probeEndpoint(
   outside: ExternalServerConfig,
   endpoint: ExternalServerConfig["endpoints"][number],
-  { committed, observeLateWrites }: SourceStateOptions,
+  { readCommittedGtids, observeLateWrites }: SourceStateOptions,
 ): Promise<ExternalEndpointStatus> {
   const name = formatEndpoint(endpoint);
   let server: ExternalServerSession | undefined;
@@ -95,62 +104,68 @@ async function probeEndpoint(
     server = await ExternalServerSession.connect(outside, endpoint, QUERY_TIMEOUT_MS);
     const role = await readSourceRole(server);
     const lateWrites = await observeLateWrites?.(server, role);
-    const bypassers = await listReadOnlyBypassers(server);
+    const readOnlyBypassers = await listReadOnlyBypassers(server);
     // The GTIDs are read last, so that the set is final if the server is read-only.
-    return { name, ...role, ...lateWrites, bypassers, gtids: formatGtidSet(await committed(server)) };
+    return {
+      name,
+      ...role,
+      ...lateWrites,
+      readOnlyBypassers,
+      gtids: formatGtidSet(await readCommittedGtids(server)),
+    };
   } catch (error) {
-    return { name, silent: getErrorMessage(error) };
+    return { name, probeError: getErrorMessage(error) };
   } finally {
     server?.close();
   }
 }
 
-export const readSourceRole = (server: ExternalServerSession): Promise<Role> =>
+export const readSourceRole = (server: ExternalServerSession): Promise<SourceServerRole> =>
   (server.isMariadb ? readMariadbRole : readMysqlRole)(server);
 
-async function readMysqlRole(server: ExternalServerSession): Promise<Role> {
-  const { clients, everybody } = await server.row(
+async function readMysqlRole(server: ExternalServerSession): Promise<SourceServerRole> {
+  const { clients, everybody } = await server.queryRow(
     "SELECT @@GLOBAL.read_only clients, @@GLOBAL.super_read_only everybody",
   );
-  const [channels, member] = [await server.rows(RUNNING_CHANNELS), await server.row(MEMBER)];
+  const [channels, member] = [await server.queryRows(RUNNING_CHANNELS), await server.queryRow(MEMBER)];
   const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
     name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
-  const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
+  const readOnlyFor = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
   return {
-    closedTo,
+    readOnlyFor,
     isReplica: !channels.every(isOwn),
-    closedBy: await describeHowToClose(server, "super_read_only"),
+    readOnlyHint: await describeReadOnlyHint(server, "super_read_only"),
   };
 }
 
-async function describeHowToClose(server: ExternalServerSession, variable: string): Promise<string> {
+async function describeReadOnlyHint(server: ExternalServerSession, variable: string): Promise<string> {
   const provider = detectManagedProvider(
     await server.readVariables(["version", ...PROVIDER_DETECTION_VARIABLES]),
   );
   return provider?.describeHowToSet("read_only=1") ?? `Run on the source: SET GLOBAL ${variable}=ON`;
 }
 
-async function readMariadbRole(server: ExternalServerSession): Promise<Role> {
-  const { clients } = await server.row("SELECT @@GLOBAL.read_only clients");
-  const { Value: channels } = await server.row("SHOW GLOBAL STATUS LIKE 'Slaves_running'");
+async function readMariadbRole(server: ExternalServerSession): Promise<SourceServerRole> {
+  const { clients } = await server.queryRow("SELECT @@GLOBAL.read_only clients");
+  const { Value: channels } = await server.queryRow("SHOW GLOBAL STATUS LIKE 'Slaves_running'");
   return {
-    closedTo: Number(clients) === 1 ? "clients" : "nobody",
+    readOnlyFor: Number(clients) === 1 ? "clients" : "nobody",
     isReplica: Number(channels) !== 0,
-    closedBy: await describeHowToClose(server, "read_only"),
+    readOnlyHint: await describeReadOnlyHint(server, "read_only"),
   };
 }
 
 /** Describes why `read_only` cannot be trusted to have stopped the writes, as a phrase that follows "Waiting for". */
 function describeMissingConsent(endpoint: ResponsiveEndpoint, users: readonly string[]): string[] {
-  const { name, closedTo, lateWrite, watchProblem, bypassers = [] } = endpoint;
-  const migrated = bypassers.filter((account) => users.includes(account));
+  const { name, readOnlyFor, lateWrite, watchProblem, readOnlyBypassers = [] } = endpoint;
+  const migrated = readOnlyBypassers.filter((account) => users.includes(account));
   const risk = [
     lateWrite && `${lateWrite.object ?? "migrated data"} changed on ${name} after read_only was set`,
     migrated.length > 0 &&
       `these migrated accounts can write to ${name} despite read_only: ${formatAccountList(migrated)}`,
     watchProblem !== undefined && `${name} cannot be watched for writes (${watchProblem})`,
   ].find(Boolean);
-  return closedTo === "clients" && risk
+  return readOnlyFor === "clients" && risk
     ? [
         `your consent, because ${risk}. Set super_read_only if the source has it. Otherwise stop the clients that can write, cancel this operation, and promote with --accept-source-writes`,
       ]
@@ -165,13 +180,14 @@ export function summariseExternalEndpoints(
     acceptSourceWrites = false,
   }: { readonly users?: readonly string[]; readonly acceptSourceWrites?: boolean } = {},
 ): ExternalServerState {
-  const responsive = all.flatMap((one) => ("silent" in one ? [] : [one]));
-  const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
-  const writable = responsive.find(({ closedTo }) => closedTo === "nobody");
+  const responsive = all.flatMap((one) => ("probeError" in one ? [] : [one]));
+  const silent = all.flatMap((one) => ("probeError" in one ? [one] : []))[0];
+  const writable = responsive.find(({ readOnlyFor }) => readOnlyFor === "nobody");
   const open = [
-    writable && `source server ${writable.name} to become read-only. ${writable.closedBy}`,
+    writable && `source server ${writable.name} to become read-only. ${writable.readOnlyHint}`,
     // An unresponsive endpoint may have become the primary.
-    silent && `source server ${silent.name} to respond or to be removed from the endpoints: ${silent.silent}`,
+    silent &&
+      `source server ${silent.name} to respond or to be removed from the endpoints: ${silent.probeError}`,
     responsive.every(({ isReplica }) => isReplica)
       ? "a source endpoint that is not a replica: add the source's primary to the endpoints, or stop replication on the source"
       : undefined,
@@ -179,12 +195,12 @@ export function summariseExternalEndpoints(
     ...responsive.flatMap((one) =>
       acceptSourceWrites || one.isReplica ? [] : describeMissingConsent(one, users),
     ),
-  ].find((why) => why !== undefined);
+  ].find((reason) => reason !== undefined);
   return {
     gtids: formatGtidSet(parseGtidSet(responsive.map(({ gtids }) => gtids).join(","))),
     isWritable: writable !== undefined,
-    isSealed: responsive.every(({ closedTo }) => closedTo === "all"),
-    bypassers: [...new Set(responsive.flatMap(({ bypassers = [] }) => bypassers))],
+    isSealed: responsive.every(({ readOnlyFor }) => readOnlyFor === "all"),
+    bypassers: [...new Set(responsive.flatMap(({ readOnlyBypassers = [] }) => readOnlyBypassers))],
     ...(open !== undefined && { open }),
   };
 }

@@ -21,7 +21,7 @@ export interface CopyWorker {
 }
 
 export interface CopyReporter {
-  readonly progress: Pick<JobProgressTracker, "add" | "part">;
+  readonly progress: Pick<JobProgressTracker, "addBytes" | "describeStep">;
   log(text: string): void;
 }
 
@@ -29,7 +29,7 @@ export class TableCopy {
   private readonly name: string;
   private readonly sourceChecksum: TableChecksum;
   private copyChecksum: TableChecksum;
-  private ranges = 0;
+  private rangeCount = 0;
   private copiedRanges = 0;
   private hasAllRanges = false;
 
@@ -54,7 +54,7 @@ export class TableCopy {
       const { source } = await pool.borrow();
       const through = await findRangeEnd(source, this.plan, after).catch(fail);
       const range = buildRangeClauses(this.plan, after, through);
-      this.ranges += 1;
+      this.rangeCount += 1;
       this.hasAllRanges = through === undefined;
       await pool.start((worker) => this.copyRange(worker, range).catch(fail));
       after = through;
@@ -63,24 +63,26 @@ export class TableCopy {
 
   private async copyRange(worker: CopyWorker, range: string): Promise<void> {
     const { source, inserter, target } = worker;
-    const { load } = this.layout;
+    const { loadDataSql } = this.layout;
     for await (const batch of streamRowBatches(source, this.layout, range, this.sourceChecksum)) {
-      await (load === undefined ? inserter.execute(batch.bytes) : loadBatch(target, load, batch));
-      this.reporter.progress.add(batch.bytes.length);
+      await (loadDataSql === undefined
+        ? inserter.execute(batch.bytes)
+        : loadBatch(target, loadDataSql, batch));
+      this.reporter.progress.addBytes(batch.bytes.length);
     }
     await Promise.all([source.query(RELEASE_METADATA_LOCKS), this.readBack(target, range)]);
     this.copiedRanges += 1;
-    if (this.hasAllRanges && this.copiedRanges === this.ranges) await this.verify(worker);
+    if (this.hasAllRanges && this.copiedRanges === this.rangeCount) await this.verify(worker);
   }
 
   private readBack(target: Connection, range: string): Promise<void> {
-    return visitRows(target, this.layout.select + range, (row) => this.copyChecksum.add(row));
+    return visitRows(target, this.layout.selectSql + range, (row) => this.copyChecksum.add(row));
   }
 
   private async verify({ source, target }: CopyWorker): Promise<void> {
     const expected = String(this.sourceChecksum);
-    if (this.ranges > 1) await this.assertRangesComplete(source);
-    if (this.ranges > 1 && String(this.copyChecksum) !== expected) {
+    if (this.rangeCount > 1) await this.assertRangesComplete(source);
+    if (this.rangeCount > 1 && String(this.copyChecksum) !== expected) {
       // If the two servers sort the key differently, a range holds different rows on each of them.
       this.copyChecksum = new TableChecksum(this.layout.uncheckedFields);
       await this.readBack(target, "");
@@ -90,7 +92,7 @@ export class TableCopy {
         `the copy differs from the source: the source has ${expected}, but the copy has ${String(this.copyChecksum)}. Look for values that are invalid for their column's type or character set`,
       );
     this.reporter.log(
-      `copied and verified ${this.name} in ${formatCount(this.ranges, "range")}: ${expected} on both sides`,
+      `copied and verified ${this.name} in ${formatCount(this.rangeCount, "range")}: ${expected} on both sides`,
     );
   }
 

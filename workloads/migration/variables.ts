@@ -84,17 +84,17 @@ export function compareVariables(
   const config: Record<string, string> = {};
   const notes: string[] = [];
   for (const name of Object.keys(BEHAVIOUR_VARIABLE_DEFAULTS)) {
-    const [theirs, ours = ""] = [source[name], cluster[name]];
-    if (theirs === undefined || normaliseValue(theirs) === normaliseValue(ours)) continue;
-    if (UPPER_LIMIT.test(name) && Number(theirs) < Number(normaliseValue(ours))) continue;
+    const [sourceValue, clusterValue = ""] = [source[name], cluster[name]];
+    if (sourceValue === undefined || normaliseValue(sourceValue) === normaliseValue(clusterValue)) continue;
+    if (UPPER_LIMIT.test(name) && Number(sourceValue) < Number(normaliseValue(clusterValue))) continue;
     const remedy =
       REMEDIES[name] ?? (findMysqlOptionInfo(name, destination.series) ? undefined : NO_OPTION_REMEDY);
     // Statements may contain secrets.
     const difference =
       name === "init_connect"
         ? "differs between the source and the cluster"
-        : `is "${theirs}" on the source, but the cluster behaves as with "${ours}"`;
-    if (remedy === undefined) config[name] = theirs;
+        : `is "${sourceValue}" on the source, but the cluster behaves as with "${clusterValue}"`;
+    if (remedy === undefined) config[name] = sourceValue;
     else notes.push(`${name} ${difference}. ${remedy}.`);
   }
   const settings = Object.entries(config).map(([name, value]) => `${name}: "${value}"`);

@@ -11,7 +11,7 @@ export interface ProxyDriver {
    * Set if the proxy can pause clients without errors. `setBackends` then resolves once the change is in
    * effect.
    */
-  readonly holds?: true;
+  readonly canPauseClients?: true;
   /** Returns true while the planned switchover should wait for this proxy. */
   isPreparingSwitchover?(): boolean;
   /** Returns true if the proxy responds and has what it needs to accept clients. */
@@ -20,4 +20,4 @@ export interface ProxyDriver {
   drain(): Promise<void>;
 }
 
-export type ProxyLogger = (message: string, about?: object) => void;
+export type ProxyLogger = (message: string, fields?: object) => void;

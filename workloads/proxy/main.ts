@@ -16,8 +16,8 @@ import {
   selectProxyBackends,
 } from "./routingState";
 
-function log(message: string, about: object = {}): void {
-  console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...about }));
+function log(message: string, fields: object = {}): void {
+  console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...fields }));
 }
 
 /**
@@ -35,17 +35,22 @@ function main([file]: readonly string[]): void {
   new AgentRouteWatcher({
     config,
     log,
-    ...(driver.holds && { holder: randomUUID() }),
-    isPreparing: () => driver.isPreparingSwitchover?.() === true,
+    ...(driver.canPauseClients && { proxyId: randomUUID() }),
+    isPreparingSwitchover: () => driver.isPreparingSwitchover?.() === true,
     onRoute(route) {
       const before = state;
       state = applyAgentRoute(state, route);
-      const { leader, term, isOpen } = state;
-      if (before.term !== term || before.isOpen !== isOpen)
-        log(isOpen ? "routing writes to the primary" : "no primary is accepting writes; queueing clients", {
-          term,
-          ...leader,
-        });
+      const { leader, term, acceptsWrites } = state;
+      if (before.term !== term || before.acceptsWrites !== acceptsWrites)
+        log(
+          acceptsWrites
+            ? "routing writes to the primary"
+            : "no primary is accepting writes; queueing clients",
+          {
+            term,
+            ...leader,
+          },
+        );
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
       return leader === undefined
         ? undefined

@@ -3,7 +3,7 @@ import { createServer, type Connection } from "mysql2";
 
 /** A result set, or undefined for success without one. */
 export type TextResultSet =
-  | { readonly names: readonly string[]; readonly rows: readonly Values[] }
+  | { readonly columnNames: readonly string[]; readonly rows: readonly Values[] }
   | undefined;
 type Values = readonly string[];
 
@@ -84,7 +84,7 @@ function handleCommands(connection: ServerConnection, reply: (statement: string)
 
 function write(connection: ServerConnection, reply: TextResultSet): void {
   if (reply === undefined) return connection.writeOk();
-  connection.writeColumns(reply.names.map((name) => ({ ...COLUMN, name })));
+  connection.writeColumns(reply.columnNames.map((name) => ({ ...COLUMN, name })));
   for (const row of reply.rows) connection.writeTextRow(row);
   connection.writeEof();
 }

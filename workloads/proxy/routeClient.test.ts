@@ -18,11 +18,11 @@ const replica = (instance: string, serves: boolean): AgentRoute => ({
   leads: false,
   others: [],
 });
-const asked = { address: "10.0.0.9", leads: true, serves: false };
+const probes = { address: "10.0.0.9", isPrimary: true, servesReads: false };
 
 test("derives the readers from the other agents when the primary's agent has no /route", () => {
-  const last = [replica("s-1", true), replica("s-2", false)];
-  expect(deriveLegacyRoute(status, { ...asked, last })).toMatchObject({
+  const lastRoutes = [replica("s-1", true), replica("s-2", false)];
+  expect(deriveLegacyRoute(status, { ...probes, lastRoutes })).toMatchObject({
     instance: "s-0",
     ip: "10.0.0.9",
     term: 3,
@@ -32,17 +32,17 @@ test("derives the readers from the other agents when the primary's agent has no 
 });
 
 test("a legacy route sends reads to the primary when no replica is serving", () => {
-  expect(deriveLegacyRoute(status, { ...asked, last: [] }).readers).toEqual([
+  expect(deriveLegacyRoute(status, { ...probes, lastRoutes: [] }).readers).toEqual([
     { instance: "s-0", ip: "10.0.0.9" },
   ]);
 });
 
 test("a replica's legacy route lists no readers", () => {
-  expect(deriveLegacyRoute(status, { ...asked, leads: false, last: [] }).readers).toBeUndefined();
+  expect(deriveLegacyRoute(status, { ...probes, isPrimary: false, lastRoutes: [] }).readers).toBeUndefined();
 });
 
 /** Asks an agent that serves these bodies, by path. */
-async function askAgent(bodies: Record<string, object>): Promise<AgentRoute> {
+async function pollAgent(bodies: Record<string, object>): Promise<AgentRoute> {
   const server = createServer(({ url = "" }, response) => {
     const body = bodies[url.replace(/\?.*/, "")];
     response.writeHead(body ? 200 : 404, { connection: "close" }).end(JSON.stringify(body));
@@ -52,7 +52,7 @@ async function askAgent(bodies: Record<string, object>): Promise<AgentRoute> {
   return pollAgentRoute({
     address: "127.0.0.1",
     port: (server.address() as AddressInfo).port,
-    last: new Map(),
+    lastRoutes: new Map(),
   });
 }
 
@@ -66,11 +66,11 @@ test.each([
   { readers: [{ instance: "s-1", ip: "10.0.0.1\nhelp" }] },
   { others: ["db.example.com"] },
 ])("rejects a route with %j", async (fields) => {
-  await expect(askAgent({ "/route": { ...replica("s-1", true), ...fields } })).rejects.toThrow(/invalid/);
+  await expect(pollAgent({ "/route": { ...replica("s-1", true), ...fields } })).rejects.toThrow(/invalid/);
 });
 
 test("rejects an invalid instance name in the status of an agent without /route", async () => {
-  await expect(askAgent({ "/status": { ...status, name: "s-0;help" } })).rejects.toThrow(/invalid/);
+  await expect(pollAgent({ "/status": { ...status, name: "s-0;help" } })).rejects.toThrow(/invalid/);
 });
 
 test.each([
@@ -78,5 +78,5 @@ test.each([
   ["a fenced member, which has no address", { ip: "", serves: false }],
 ])("accepts the route of %s", async (_, fields) => {
   const route = { ...replica("s-1", true), ...fields };
-  expect(await askAgent({ "/route": route })).toEqual(route);
+  expect(await pollAgent({ "/route": route })).toEqual(route);
 });

@@ -45,11 +45,11 @@ export interface RouteRequest {
   readonly address: string;
   readonly port: number;
   /** The last route from each agent, by address. */
-  readonly last: ReadonlyMap<string, AgentRoute>;
+  readonly lastRoutes: ReadonlyMap<string, AgentRoute>;
   /** The proxy's ID, if it can pause its clients. A switchover then waits until it has done so. */
-  readonly holder?: string;
+  readonly proxyId?: string;
   /** Asks the leader to delay its planned switchover. */
-  readonly isPreparing?: boolean;
+  readonly isPreparingSwitchover?: boolean;
 }
 
 /**
@@ -78,10 +78,17 @@ function hasValidMembers({ instance, ip, leads, readers = [], draining = [], oth
   );
 }
 
-async function fetchRoute({ address, port, last, holder, isPreparing }: RouteRequest): Promise<AgentRoute> {
-  const { tag = "" } = last.get(address) ?? {};
+async function fetchRoute({
+  address,
+  port,
+  lastRoutes,
+  proxyId,
+  isPreparingSwitchover,
+}: RouteRequest): Promise<AgentRoute> {
+  const { tag = "" } = lastRoutes.get(address) ?? {};
   if (tag !== LEGACY_TAG) {
-    const holds = holder === undefined ? "" : `&holds=${holder}${isPreparing ? "&preparing=1" : ""}`;
+    const holds =
+      proxyId === undefined ? "" : `&holds=${proxyId}${isPreparingSwitchover ? "&preparing=1" : ""}`;
     const { status, text } = await httpGet(address, port, `${ROUTE_PATH}?after=${tag}${holds}`);
     if (status === 200) {
       const route = parseWireMessageJson(AGENT_ROUTE_SCHEMA, text);
@@ -95,26 +102,31 @@ async function fetchRoute({ address, port, last, holder, isPreparing }: RouteReq
   );
   if (status?.status !== 200) throw new Error("the agent did not return its status");
   const memberStatus = JSON.parse(status.text) as MemberStatus;
-  const [leads, serves] = [primary?.status === 200, replica?.status === 200];
-  return deriveLegacyRoute(memberStatus, { address, leads, serves, last: [...last.values()] });
+  const [isPrimary, servesReads] = [primary?.status === 200, replica?.status === 200];
+  return deriveLegacyRoute(memberStatus, {
+    address,
+    isPrimary,
+    servesReads,
+    lastRoutes: [...lastRoutes.values()],
+  });
 }
 
 const LEGACY_TAG = "older";
 
 interface LegacyProbes {
   readonly address: string;
-  readonly leads: boolean;
-  readonly serves: boolean;
-  readonly last: readonly AgentRoute[];
+  readonly isPrimary: boolean;
+  readonly servesReads: boolean;
+  readonly lastRoutes: readonly AgentRoute[];
 }
 
 /** Builds a route for an older agent. The readers are the members that report themselves as serving. Pure. */
 export function deriveLegacyRoute(
   status: MemberStatus,
-  { address: ip, leads, serves, last }: LegacyProbes,
+  { address: ip, isPrimary, servesReads, lastRoutes }: LegacyProbes,
 ): AgentRoute {
   const { name: instance, clusterId = "", formerClusterIds = [], term } = status;
-  const replicas = last.filter((one) => one.serves && !one.leads && one.instance !== instance);
+  const replicas = lastRoutes.filter((one) => one.serves && !one.leads && one.instance !== instance);
   const readers: readonly BackendAddress[] = replicas.map((one) => ({ instance: one.instance, ip: one.ip }));
   return {
     tag: LEGACY_TAG,
@@ -122,10 +134,10 @@ export function deriveLegacyRoute(
     clusterId,
     formerClusterIds,
     term,
-    leads,
-    serves,
+    leads: isPrimary,
+    serves: servesReads,
     ip,
     others: [],
-    ...(leads && { readers: readers.length > 0 ? readers : [{ instance, ip }] }),
+    ...(isPrimary && { readers: readers.length > 0 ? readers : [{ instance, ip }] }),
   };
 }

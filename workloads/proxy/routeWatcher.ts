@@ -21,8 +21,8 @@ export interface RouteWatcherDependencies {
   /** The agent is polled again only after this callback has applied the route. */
   readonly onRoute: (route: AgentRoute) => void | Promise<void>;
   /** The proxy's ID, if it can pause its clients. */
-  readonly holder?: string;
-  readonly isPreparing?: () => boolean;
+  readonly proxyId?: string;
+  readonly isPreparingSwitchover?: () => boolean;
   readonly log: (message: string, about?: object) => void;
 }
 
@@ -30,16 +30,16 @@ export class AgentRouteWatcher {
   /** When each address was last listed, in monotonic milliseconds. */
   private readonly lastListedAt = new Map<string, number>();
   /** The last route from each address. */
-  private readonly last = new Map<string, AgentRoute>();
+  private readonly lastRoutes = new Map<string, AgentRoute>();
 
-  constructor(private readonly ports: RouteWatcherDependencies) {
+  constructor(private readonly dependencies: RouteWatcherDependencies) {
     setInterval(() => void this.resolveHosts(), DNS_REFRESH_MS);
     void this.resolveHosts();
   }
 
   private async resolveHosts(): Promise<void> {
     const found = await Promise.all(
-      this.ports.config.hosts.map((host) => lookup(host, { all: true }).catch(() => [])),
+      this.dependencies.config.hosts.map((host) => lookup(host, { all: true }).catch(() => [])),
     );
     this.trackAddresses(found.flat().map(({ address }) => address));
   }
@@ -53,26 +53,27 @@ export class AgentRouteWatcher {
   }
 
   private async watchAgent(address: string): Promise<void> {
-    const { config, onRoute: heard, log, holder } = this.ports;
+    const { config, onRoute, log, proxyId } = this.dependencies;
     const isKnown = (): boolean => performance.now() - (this.lastListedAt.get(address) ?? 0) < FORGET_MS;
     log("watching an agent for routing changes", { address });
     for (let retries = 0; isKnown();) {
       try {
-        const { last } = this;
+        const { lastRoutes } = this;
         const route = await pollAgentRoute({
           address,
           port: config.healthPort,
-          last,
-          isPreparing: last.get(address)?.plansSwitchover === true && this.ports.isPreparing?.(),
-          ...(holder && { holder }),
+          lastRoutes,
+          isPreparingSwitchover:
+            lastRoutes.get(address)?.plansSwitchover === true && this.dependencies.isPreparingSwitchover?.(),
+          ...(proxyId && { proxyId }),
         });
         retries = 0;
-        this.last.set(address, route);
+        this.lastRoutes.set(address, route);
         this.trackAddresses(route.others);
-        await heard(route);
+        await onRoute(route);
       } catch {
         // An unreachable agent does not change the routing state.
-        this.last.delete(address);
+        this.lastRoutes.delete(address);
         await sleep(computeBackoffMs(RETRY_BACKOFF, retries));
         retries += 1;
       }

@@ -11,12 +11,12 @@ export interface ProxyRoutingState {
   readonly term: number;
   readonly leader?: BackendAddress;
   /** Whether the primary accepts writes. Clients wait while it does not. */
-  readonly isOpen: boolean;
+  readonly acceptsWrites: boolean;
   readonly readers: readonly BackendAddress[];
   /**
    * Members that report that they are not serving. They get no reads, even if the leader still lists them.
    */
-  readonly closed: readonly string[];
+  readonly nonServingMembers: readonly string[];
   /** Former readers that still respond. */
   readonly draining?: readonly BackendAddress[];
   /** The primary is about to switch over. */
@@ -34,22 +34,22 @@ export type BackendContext = Pick<
 export const createRoutingState = (clusterId: string): ProxyRoutingState => ({
   clusterId,
   term: 0,
-  isOpen: false,
+  acceptsWrites: false,
   readers: [],
-  closed: [],
+  nonServingMembers: [],
   poolSizes: new Map(),
 });
 
 export function applyAgentRoute(before: ProxyRoutingState, route: AgentRoute): ProxyRoutingState {
   const state = resolveClusterId(before, route);
   if (state === undefined) return before;
-  const closed = [
-    ...state.closed.filter((name) => name !== route.instance),
+  const nonServingMembers = [
+    ...state.nonServingMembers.filter((name) => name !== route.instance),
     ...(route.serves || route.leads ? [] : [route.instance]),
   ];
   const poolSizes = new Map(state.poolSizes);
   if (route.poolSize !== undefined) poolSizes.set(route.instance, route.poolSize);
-  return { ...updateLeader(state, route), closed, poolSizes };
+  return { ...updateLeader(state, route), nonServingMembers, poolSizes };
 }
 
 /**
@@ -62,7 +62,7 @@ function resolveClusterId(
 ): ProxyRoutingState | undefined {
   if (clusterId === state.clusterId) return state;
   const isLater = formerClusterIds.includes(state.clusterId);
-  return isLater ? { ...state, clusterId, term: 0, isOpen: false } : undefined;
+  return isLater ? { ...state, clusterId, term: 0, acceptsWrites: false } : undefined;
 }
 
 function updateLeader(
@@ -71,14 +71,14 @@ function updateLeader(
 ): ProxyRoutingState {
   const isSame = state.leader?.instance === instance;
   if (term < state.term) return state;
-  if (!leads) return isSame ? { ...state, isOpen: false } : state;
+  if (!leads) return isSame ? { ...state, acceptsWrites: false } : state;
   // A term cannot have two leaders, so the first report wins.
   if (term === state.term && !isSame) return state;
   return {
     ...state,
     term,
     leader: { instance, ip },
-    isOpen: true,
+    acceptsWrites: true,
     plansSwitchover,
     ...(readers && { readers, draining }),
   };
@@ -88,12 +88,12 @@ export type DesiredBackends = Readonly<Record<ProxyBackendName, readonly Backend
 
 export const selectProxyBackends = ({
   leader,
-  isOpen,
+  acceptsWrites,
   readers,
-  closed,
+  nonServingMembers,
 }: ProxyRoutingState): DesiredBackends => ({
-  write: leader && isOpen ? [leader] : [],
-  read: readers.filter(({ instance }) => !closed.includes(instance)),
+  write: leader && acceptsWrites ? [leader] : [],
+  read: readers.filter(({ instance }) => !nonServingMembers.includes(instance)),
 });
 
 /** A reader's own report that it no longer serves arrives before the leader's. */
@@ -101,6 +101,6 @@ export const selectBackendContext = (state: ProxyRoutingState): BackendContext =
   ...state,
   draining: [
     ...(state.draining ?? []),
-    ...state.readers.filter(({ instance }) => state.closed.includes(instance)),
+    ...state.readers.filter(({ instance }) => state.nonServingMembers.includes(instance)),
   ],
 });

@@ -47,7 +47,7 @@ export async function adoptSnapshotVolume(
   const datadir = await locateDataDirectory(data);
   if (datadir === undefined)
     throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
-  dependencies.progress.phase("checking");
+  dependencies.progress.startPhase("checking");
   await takeOverSnapshotVolume(data, partial, datadir);
   await runCrashRecovery(program, partial, { options });
   const { gtids, accounts } = await inspectDataDirectory(program, partial, options);

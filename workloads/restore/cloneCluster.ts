@@ -47,15 +47,15 @@ export async function cloneCluster(
   const clear = () => Promise.all([partial, scratch].map((one) => rm(one, { recursive: true, force: true })));
   await clear();
   try {
-    const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+    const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
     const account = await readReplicationCredentials(config.account);
     const progress = await withFreeSpaceCheck(config, dependencies.progress);
     const donor = await connectToCloneDonor(config, account);
-    progress.phase("copying");
-    const input = { program, config: { ...config, scratch }, account, donor, progress };
+    progress.startPhase("copying");
+    const input = { mysqld, config: { ...config, scratch }, account, donor, progress };
     await cloneIntoDirectory(partial, input).finally(() => donor.close());
-    progress.phase("checking");
-    const { gtids, accounts } = await inspectDataDirectory(program, partial, donor.options);
+    progress.startPhase("checking");
+    const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, donor.options);
     await assertCommitted(config, gtids, dependencies.signal);
     await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
     return { path, gtids, accounts };
@@ -75,14 +75,14 @@ async function withFreeSpaceCheck(
   const { bavail, blocks, bsize } = await statfs(data);
   const freeBytes = bsize * (bavail - (beside === true ? RESERVED_VOLUME_FRACTION * blocks : 0));
   return {
-    phase: (phase, totalBytes) => progress.phase(phase, totalBytes),
-    add: (bytes) => progress.add(bytes),
-    at(bytes, totalBytes = 0) {
+    startPhase: (phase, totalBytes) => progress.startPhase(phase, totalBytes),
+    addBytes: (bytes) => progress.addBytes(bytes),
+    setBytes(bytes, totalBytes = 0) {
       if (totalBytes > freeBytes)
         throw new Error(
           `the donor has ${formatQuantity(totalBytes)} of data, but the volume has space for only ${formatQuantity(Math.max(0, freeBytes))}. Use a larger volume`,
         );
-      progress.at(bytes, totalBytes);
+      progress.setBytes(bytes, totalBytes);
     },
   };
 }

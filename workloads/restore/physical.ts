@@ -43,7 +43,7 @@ export interface PhysicalRestoreResult extends StoredPhysicalBackup {
 
 interface RestorePlan extends PhysicalRestoreResult {
   /** The binary logs to replay after the backup. Absent if only the backup is restored. */
-  readonly way?: PlannedBinlogReplay;
+  readonly binlogReplay?: PlannedBinlogReplay;
 }
 
 /**
@@ -60,15 +60,15 @@ export async function restorePhysicalBackup(
   const marker = await readRestoreMarker(target);
   if (marker?.asked !== undefined && marker.asked === serialiseRequest(config))
     return readEarlierResult(marker, dependencies);
-  const plan = await planRestore(config, { around: dependencies, key });
+  const plan = await planRestore(config, { dependencies, key });
   if (marker?.path === plan.path && config.to === undefined) return { ...plan, accounts: marker.accounts };
   const partial = getPartialDatadir(target);
   if (!isSnapshotVolume(config)) await removeLeftovers(partial, config);
-  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
-  await assertSuitable(plan, program, config);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+  await assertSuitable(plan, mysqld, config);
   await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
   try {
-    const accounts = await restoreAndVerify(partial, plan, { config, around: dependencies, key, program });
+    const accounts = await restoreAndVerify(partial, plan, { config, dependencies, key, mysqld });
     const { path, manifest, gtids, restoredTo } = plan;
     const { clusterId } = manifest;
     await commitRestoredDatadir(target, {
@@ -100,13 +100,13 @@ async function removeLeftovers(partial: string, { beside, data }: RestoreJobConf
 }
 
 interface StoreAccess {
-  readonly around: BackupJobDependencies;
+  readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
 }
 
 interface RestoreAttempt extends StoreAccess {
   readonly config: RestoreJobConfig;
-  readonly program: JobMysqldConfig;
+  readonly mysqld: JobMysqldConfig;
 }
 
 /**
@@ -118,7 +118,7 @@ async function restoreAndVerify(
   plan: RestorePlan,
   work: RestoreAttempt,
 ): Promise<readonly string[]> {
-  const { config, around: dependencies, program } = work;
+  const { config, dependencies, mysqld } = work;
   const missing = describeMissingBackupParts(
     plan.path,
     plan.manifest,
@@ -126,10 +126,11 @@ async function restoreAndVerify(
   );
   if (missing.length > 0) throw new Error(`${plan.path} cannot be restored: ${missing.join("; ")}`);
   await restoreBaseData(partial, plan, work);
-  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
-  if (plan.way) await replayBinlogs(partial, { ...plan.way, program, around: dependencies, pace });
-  dependencies.progress.phase("checking");
-  const { gtids, accounts } = await inspectDataDirectory(program, partial, plan.manifest.options);
+  const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  if (plan.binlogReplay)
+    await replayBinlogs(partial, { ...plan.binlogReplay, mysqld, dependencies, throttle });
+  dependencies.progress.startPhase("checking");
+  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.manifest.options);
   if (gtids !== plan.gtids)
     throw new Error(
       `the restored data contains ${gtids || "no transactions"}, but it should contain ${plan.gtids}`,
@@ -138,7 +139,7 @@ async function restoreAndVerify(
 }
 
 async function restoreBaseData(partial: string, plan: RestorePlan, work: RestoreAttempt): Promise<void> {
-  const { config, around: dependencies, program } = work;
+  const { config, dependencies, mysqld } = work;
   const { data, snapshot } = config;
   const { manifest } = plan;
   const { snapshot: snapshotName } = manifest;
@@ -152,11 +153,11 @@ async function restoreBaseData(partial: string, plan: RestorePlan, work: Restore
     return restoreSnapshotData(
       partial,
       { data, snapshot },
-      { program, manifest, progress: dependencies.progress },
+      { mysqld, manifest, progress: dependencies.progress },
     );
   await mkdir(partial, { mode: 0o750 });
-  const pace = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
-  await downloadDataDirectory(partial, plan, { ...dependencies, key: work.key, pace });
+  const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
+  await downloadDataDirectory(partial, plan, { ...dependencies, key: work.key, throttle });
 }
 
 /**
@@ -179,14 +180,14 @@ async function readEarlierResult(
 
 async function planRestore(
   config: RestoreJobConfig,
-  { around: dependencies, key }: StoreAccess,
+  { dependencies, key }: StoreAccess,
 ): Promise<RestorePlan> {
   const { store, signal } = dependencies;
   if (config.to) {
     const serverVersion = await readMysqldBinaryVersion(buildJobMysqldConfig(config, signal));
-    const way = await planBinlogReplay(config, { store, key, signal, serverVersion });
-    const { base, gtids, restoredTo } = way.plan;
-    const restorePlan = { ...base, way, gtids: formatGtidSet(gtids) };
+    const binlogReplay = await planBinlogReplay(config, { store, key, signal, serverVersion });
+    const { base, gtids, restoredTo } = binlogReplay.plan;
+    const restorePlan = { ...base, binlogReplay, gtids: formatGtidSet(gtids) };
     return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };
   }
   const found = await findBackupToRestore(store, config);
@@ -196,19 +197,19 @@ async function planRestore(
 }
 
 async function assertSuitable(
-  { path, manifest, way }: RestorePlan,
-  program: JobMysqldConfig,
+  { path, manifest, binlogReplay }: RestorePlan,
+  mysqld: JobMysqldConfig,
   config: RestoreJobConfig,
 ): Promise<void> {
   const { data, beside = false } = config;
   const { bavail, blocks, bsize } = await statfs(data);
   const problem = findRestoreIncompatibility(path, manifest, {
-    version: await readMysqldBinaryVersion(program),
+    version: await readMysqldBinaryVersion(mysqld),
     freeBytes: isSnapshotVolume(config) ? Infinity : bavail * bsize,
     // A live server on the same volume keeps writing during the restore.
-    spareBytes:
+    reservedBytes:
       (beside ? RESERVED_VOLUME_FRACTION * blocks * bsize : 0) +
-      (way && way.plan.pieces.length > 0 ? 2 * REPLAY_BATCH_BYTES : 0),
+      (binlogReplay && binlogReplay.plan.segments.length > 0 ? 2 * REPLAY_BATCH_BYTES : 0),
   });
   if (problem !== undefined) throw new Error(problem);
 }

@@ -17,7 +17,7 @@ export async function runRestoreTest(
   const { manifest, restoredTo } = await restoreEntireBackup(config, dependencies);
   const recoverySeconds = Math.ceil((performance.now() - startedMs) / 1_000);
   const copy = {
-    program: buildJobMysqldConfig(config, signal, progress),
+    mysqld: buildJobMysqldConfig(config, signal, progress),
     datadir: resolveRestoreDestination(config).datadir,
     options: manifest.options,
   };

@@ -29,7 +29,7 @@ export async function runSqlAssertion(
   let minutes = 0;
   // A query has its own time limit, so the Job must not take it for a stall.
   const heartbeat = setInterval(
-    () => copy.program.progress?.part?.(`the assertion, minute ${++minutes}`),
+    () => copy.mysqld.progress?.describeStep?.(`the assertion, minute ${++minutes}`),
     60_000,
   );
   try {
@@ -94,14 +94,14 @@ function evaluate(
       .on("error", fail)
       .on("result", (row) => {
         if (rows.length > 1) return;
-        if (rows.push(row) > 1) finish(judgeRows(rows));
+        if (rows.push(row) > 1) finish(evaluateRows(rows));
       })
-      .on("end", () => finish(judgeRows(rows)));
+      .on("end", () => finish(evaluateRows(rows)));
   });
 }
 
 /** Only 1 passes, so that a count of faulty rows is not mistaken for TRUE. */
-function judgeRows([row, ...others]: readonly unknown[]): RestoredDataFault | undefined {
+function evaluateRows([row, ...others]: readonly unknown[]): RestoredDataFault | undefined {
   if (row === undefined) return describeFalseResult("no rows");
   if (!Array.isArray(row)) return describeWrongShape("a statement without a result");
   if (others.length > 0) return describeWrongShape("several rows");

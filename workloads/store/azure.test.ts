@@ -53,8 +53,8 @@ test("reports which Azure credential is missing", () => {
 test.each([
   // Azure's messages.
   ["AuthenticationFailed", "Server failed to authenticate the request.", "credentials"],
-  ["AuthorizationFailure", "This request is not authorized to perform this operation.", "rights"],
-  ["AuthorizationPermissionMismatch", "This request is not authorized to …", "rights"],
+  ["AuthorizationFailure", "This request is not authorized to perform this operation.", "permissions"],
+  ["AuthorizationPermissionMismatch", "This request is not authorized to …", "permissions"],
   // Azurite's message.
   ["AuthorizationFailure", "Server failed to authenticate the request. Make sure that …", "credentials"],
 ] as const)("classifies the Azure error %s: %s", (code, message, problem) => {

@@ -33,11 +33,11 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   ContainerBeingDeleted: "missing",
   AuthenticationFailed: "credentials",
   InvalidAuthenticationInfo: "credentials",
-  AuthorizationFailure: "rights",
-  AuthorizationPermissionMismatch: "rights",
-  AccountIsDisabled: "rights",
-  BlobImmutableDueToPolicy: "kept",
-  BlobImmutableDueToLegalHold: "kept",
+  AuthorizationFailure: "permissions",
+  AuthorizationPermissionMismatch: "permissions",
+  AccountIsDisabled: "permissions",
+  BlobImmutableDueToPolicy: "retention",
+  BlobImmutableDueToLegalHold: "retention",
   BlobArchived: "archived",
   ServerBusy: "busy",
 };
@@ -47,8 +47,8 @@ const ALREADY_EXISTS_CODES = ["BlobAlreadyExists", "ConditionNotMet"];
 const AUTHENTICATION_FAILED = /failed to authenticate the request/i;
 
 export class AzureBlobBackend implements ObjectStoreBackend {
-  readonly place: string;
-  readonly secrets: readonly string[];
+  readonly location: string;
+  readonly secretsToRedact: readonly string[];
   private readonly container: ContainerClient;
   private readonly requests: StoreRequestRunner;
   private readonly concurrency: number;
@@ -61,10 +61,10 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     this.container = container;
     // Omits the query string, which may hold a signature.
     const { origin, pathname } = new URL(container.url);
-    this.place = `container ${container.containerName} at ${origin}${pathname.replace(/\/[^/]*$/, "")}`;
-    this.secrets = credentials?.values ?? [];
+    this.location = `container ${container.containerName} at ${origin}${pathname.replace(/\/[^/]*$/, "")}`;
+    this.secretsToRedact = credentials?.values ?? [];
     this.requests = new StoreRequestRunner(limits, this.classifyError);
-    this.concurrency = limits.atOnce ?? 1;
+    this.concurrency = limits.uploadConcurrency ?? 1;
   }
 
   static open(config: AzureStoreConfig, backendOptions: StoreBackendOptions): AzureBlobBackend {
@@ -78,7 +78,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
   }
 
   readonly classifyError = (error: unknown): StoreErrorCategory => {
-    if (error instanceof WorkloadIdentityError) return error.problem;
+    if (error instanceof WorkloadIdentityError) return error.category;
     // For a wrong key, Azurite returns this code with the message that Azure uses for AuthenticationFailed.
     const isBadKey =
       collectErrorCodes(error).includes("AuthorizationFailure") &&
@@ -90,7 +90,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
     const blob = this.container.getBlockBlobClient(key);
     const parts = splitIntoUploadParts(body, UPLOAD_PART_BYTES, this.concurrency);
     const first = await readFirstUploadPart(parts);
-    if (first.last) {
+    if (first.isLast) {
       const { bytes } = first;
       return this.writeOnce(blob, bytes.length, () =>
         this.requests.sendOnce(
@@ -130,7 +130,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
       try {
         await write();
       } catch (error) {
-        if (attempt === 1 || this.classifyError(error) !== "kept") throw error;
+        if (attempt === 1 || this.classifyError(error) !== "retention") throw error;
         const { contentLength } = await this.requests.sendOnce((abortOptions) =>
           blob.getProperties(abortOptions),
         );
@@ -152,7 +152,7 @@ export class AzureBlobBackend implements ObjectStoreBackend {
       // An immutable container may report its policy instead of the conflict.
       if (
         collectErrorCodes(error).some((code) => ALREADY_EXISTS_CODES.includes(code)) ||
-        this.classifyError(error) === "kept"
+        this.classifyError(error) === "retention"
       )
         return false;
       throw error;

@@ -11,9 +11,9 @@ import type { ListOptions, StoredObject } from "./store";
  */
 export interface ObjectStoreBackend {
   /** For messages: `bucket shop at http://minio:9000`. */
-  readonly place: string;
+  readonly location: string;
   /** Values that must be redacted from messages. */
-  readonly secrets: readonly string[];
+  readonly secretsToRedact: readonly string[];
   classifyError(error: unknown): StoreErrorCategory;
   put(key: string, body: Readable): Promise<void>;
   /** Writes once, without retrying. @returns false if the object already exists */

@@ -52,7 +52,7 @@ export class RetryingObjectStore implements BackupObjectStore {
       await this.backend.put(fullKey, Readable.from(chunks()));
     } catch (error) {
       // If the source failed, the store is not at fault and the source's error is more useful.
-      throw failure ? failure.error : this.explain(key, error);
+      throw failure ? failure.error : this.toStoreError(key, error);
     } finally {
       body.destroy();
     }
@@ -69,7 +69,7 @@ export class RetryingObjectStore implements BackupObjectStore {
           (attempt > 1 && (await this.hasContent(key, body))),
       );
     } catch (error) {
-      throw this.explain(key, error);
+      throw this.toStoreError(key, error);
     }
   }
 
@@ -86,7 +86,7 @@ export class RetryingObjectStore implements BackupObjectStore {
       for await (const { key, bytes, storedAt } of this.backend.list(this.prefix + prefix, options))
         yield { key: key.slice(this.prefix.length), bytes, storedAt };
     } catch (error) {
-      throw this.explain(prefix, error);
+      throw this.toStoreError(prefix, error);
     }
   }
 
@@ -106,7 +106,7 @@ export class RetryingObjectStore implements BackupObjectStore {
     try {
       await this.backend.remove(fullKey);
     } catch (error) {
-      if (this.backend.classifyError(error) !== "no object") throw this.explain(fullKey, error);
+      if (this.backend.classifyError(error) !== "no object") throw this.toStoreError(fullKey, error);
     }
   }
 
@@ -129,13 +129,13 @@ export class RetryingObjectStore implements BackupObjectStore {
     try {
       return await this.backend.read(this.resolveKey(key), from, version, end);
     } catch (error) {
-      throw this.explain(key, error);
+      throw this.toStoreError(key, error);
     }
   }
 
   private download(key: string, first: ObjectDownload): AsyncIterable<Buffer> {
     const { bytes } = first;
-    const { downloadsAtOnce: concurrency = 1 } = this.limits;
+    const { downloadConcurrency: concurrency = 1 } = this.limits;
     const readRange = (start: number, end: number) => this.downloadRange(key, first, start, end);
     return concurrency > 1 && bytes > DOWNLOAD_RANGE_BYTES
       ? downloadRanges(readRange, { bytes, concurrency })
@@ -157,7 +157,10 @@ export class RetryingObjectStore implements BackupObjectStore {
     let offset = start;
     for (let stalled = 0; offset < end;) {
       try {
-        for await (const chunk of takeBytes(withIdleTimeout(body, this.limits.requestMs), end - offset)) {
+        for await (const chunk of takeBytes(
+          withIdleTimeout(body, this.limits.requestTimeoutMs),
+          end - offset,
+        )) {
           offset += chunk.length;
           stalled = 0;
           yield chunk;
@@ -165,16 +168,16 @@ export class RetryingObjectStore implements BackupObjectStore {
         if (offset < end) throw new Error(`the download ended at byte ${offset} of ${first.bytes}`);
       } catch (error) {
         if (offset === end) return;
-        if (++stalled > MAX_STALLED_RESUMES) throw this.explain(key, error);
+        if (++stalled > MAX_STALLED_RESUMES) throw this.toStoreError(key, error);
         ({ body } = await openAt(offset));
       }
     }
   }
 
-  private explain(key: string, error: unknown): StoreError {
+  private toStoreError(key: string, error: unknown): StoreError {
     const problem = this.backend.classifyError(error);
     if (problem === "no object") return new ObjectNotFoundError(key);
-    return createStoreError(this.backend.place, problem, error, this.backend.secrets);
+    return createStoreError(this.backend.location, problem, error, this.backend.secretsToRedact);
   }
 }
 

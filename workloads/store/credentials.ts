@@ -39,7 +39,10 @@ export async function readStoreCredentials(folder: string): Promise<StoreCredent
   );
 }
 
-export const createMissingCredentialsError = ({ names }: StoreCredentials, wanted: string): StoreError =>
+export const createMissingCredentialsError = (
+  { names }: StoreCredentials,
+  requiredKeys: string,
+): StoreError =>
   new StoreError(
-    `the store's Secret has no usable credentials (keys found: ${names.join(", ") || "none"}); add ${wanted} to it`,
+    `the store's Secret has no usable credentials (keys found: ${names.join(", ") || "none"}); add ${requiredKeys} to it`,
   );

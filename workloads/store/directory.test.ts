@@ -93,11 +93,11 @@ test("a directory store names the file in a permission error", async () => {
   const store = await open("foreign");
   await store.put("folder/a", createTextStream("a"));
   const error = Object.assign(new Error("x"), { code: "EACCES", path: join(parent, "foreign/folder/a") });
-  const { place, classifyError: problemOf } = new DirectoryStoreBackend({
+  const { location, classifyError } = new DirectoryStoreBackend({
     kind: "directory",
     path: join(parent, "foreign"),
   });
-  expect(createStoreError(place, problemOf(error), error, []).message).toBe(
+  expect(createStoreError(location, classifyError(error), error, []).message).toBe(
     `directory ${parent}/foreign: permission denied (EACCES at ${parent}/foreign/folder/a); make the directory writable for user 999, which backup Jobs run as`,
   );
 });

@@ -41,33 +41,33 @@ const isCode = (error: unknown, ...codes: readonly string[]): boolean =>
 
 /** A directory on a volume that several pods may mount, including NFS. It is created if necessary. */
 export class DirectoryStoreBackend implements ObjectStoreBackend {
-  readonly place: string;
-  readonly secrets: readonly string[] = [];
+  readonly location: string;
+  readonly secretsToRedact: readonly string[] = [];
   private readonly root: string;
-  private cleaned: Promise<void> | undefined;
+  private initialCleanup: Promise<void> | undefined;
 
   constructor({ path }: DirectoryStoreConfig) {
     this.root = path;
-    this.place = `directory ${path}`;
+    this.location = `directory ${path}`;
   }
 
   classifyError(error: unknown): StoreErrorCategory {
     return classifyStoreError(error, {
       ENOENT: "no object",
-      ESTALE: "no answer",
-      EIO: "no answer",
+      ESTALE: "no response",
+      EIO: "no response",
       EACCES: "owner",
       EPERM: "owner",
     });
   }
 
   async put(key: string, body: Readable): Promise<void> {
-    await this.write(body, (file) => this.inFolder(key, (target) => rename(file, target)));
+    await this.write(body, (file) => this.moveIntoFolder(key, (target) => rename(file, target)));
   }
 
   async create(key: string, body: Buffer): Promise<boolean> {
     return this.write(Readable.from([body]), (file) =>
-      this.inFolder(key, async (target) => {
+      this.moveIntoFolder(key, async (target) => {
         try {
           await link(file, target);
           return true;
@@ -138,12 +138,12 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
   private async write<T>(body: Readable, finish: (file: string) => Promise<T>): Promise<T> {
     const folder = join(this.root, UNFINISHED);
     await mkdir(folder, { recursive: true });
-    await (this.cleaned ??= removeAbandoned(folder));
+    await (this.initialCleanup ??= removeAbandoned(folder));
     const path = join(folder, randomUUID());
     try {
       await (
         await writeFileWithBackgroundSync(path, body)
-      ).onDisk;
+      ).whenSynced;
       return await finish(path);
     } finally {
       await rm(path, { force: true });
@@ -151,12 +151,12 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
   }
 
   /** Creates the key's folder, calls `name` to put the file there, and syncs the new directory entries. */
-  private async inFolder<T>(key: string, name: (target: string) => Promise<T>): Promise<T> {
+  private async moveIntoFolder<T>(key: string, name: (target: string) => Promise<T>): Promise<T> {
     const target = join(this.root, key);
     const folder = dirname(target);
     const tryOnce = async () => {
-      const made = await mkdir(folder, { recursive: true });
-      return { made, result: await name(target) };
+      const firstCreated = await mkdir(folder, { recursive: true });
+      return { made: firstCreated, result: await name(target) };
     };
     for (let attempt = 1; ; attempt++) {
       const done = await tryOnce().catch((error: unknown) => {
@@ -172,9 +172,10 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
 }
 
 /** Syncs a folder and any new parents. `made` is the outermost new folder, so its parent is synced too. */
-async function syncFolders(folder: string, made = ""): Promise<void> {
+async function syncFolders(folder: string, firstCreated = ""): Promise<void> {
   await syncFolder(folder);
-  if (folder.length >= made.length && made !== "") await syncFolders(dirname(folder), made);
+  if (folder.length >= firstCreated.length && firstCreated !== "")
+    await syncFolders(dirname(folder), firstCreated);
 }
 
 async function* takeFirst<T>(items: AsyncIterable<T>): AsyncGenerator<T, void, void> {

@@ -29,8 +29,8 @@ const GOOGLE = "https://storage.googleapis.com";
 const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   NoObject: "no object",
   invalid_grant: "credentials",
-  retentionPolicyNotMet: "kept",
-  objectUnderActiveHold: "kept",
+  retentionPolicyNotMet: "retention",
+  objectUnderActiveHold: "retention",
 };
 
 interface ApiRequest extends SdkAbortOptions {
@@ -62,10 +62,10 @@ interface Listing {
  * and memory limits. Only Google's authentication library is used.
  */
 export class GcsBackend implements ObjectStoreBackend {
-  readonly place: string;
-  readonly secrets: readonly string[];
+  readonly location: string;
+  readonly secretsToRedact: readonly string[];
   private readonly endpoint: string;
-  private readonly objects: string;
+  private readonly objectsPath: string;
   private readonly encryption: Pick<GcsStoreConfig, "kmsKeyName">;
   private readonly requests: StoreRequestRunner;
 
@@ -75,10 +75,10 @@ export class GcsBackend implements ObjectStoreBackend {
     { credentials, limits }: StoreBackendOptions,
   ) {
     this.endpoint = endpoint?.replace(/\/+$/, "") ?? GOOGLE;
-    this.objects = `/storage/v1/b/${encodeURIComponent(bucket)}/o`;
+    this.objectsPath = `/storage/v1/b/${encodeURIComponent(bucket)}/o`;
     this.encryption = kmsKeyName === undefined ? {} : { kmsKeyName };
-    this.place = `bucket ${bucket} at ${endpoint ?? "Google Cloud Storage"}`;
-    this.secrets = credentials?.values ?? [];
+    this.location = `bucket ${bucket} at ${endpoint ?? "Google Cloud Storage"}`;
+    this.secretsToRedact = credentials?.values ?? [];
     this.requests = new StoreRequestRunner(limits, this.classifyError);
   }
 
@@ -97,32 +97,32 @@ export class GcsBackend implements ObjectStoreBackend {
 
   readonly classifyError = (error: unknown): StoreErrorCategory =>
     error instanceof WorkloadIdentityError
-      ? error.problem
+      ? error.category
       : (PROBLEMS[getErrorReason(error)] ?? classifyStoreError(error, PROBLEMS));
 
   /** Uploads in parts. The object appears when the last part is stored. */
   async put(name: string, body: Readable): Promise<void> {
-    const begin = { method: "POST", url: `/upload${this.objects}` } as const;
+    const begin = { method: "POST", url: `/upload${this.objectsPath}` } as const;
     const params = { uploadType: "resumable", name, ...this.encryption };
     const { headers } = await this.requests.send((abortOptions) =>
-      this.call({ ...abortOptions, ...begin, params }),
+      this.sendRequest({ ...abortOptions, ...begin, params }),
     );
     const { pathname, search } = new URL(headers.get("location") ?? "", this.endpoint);
     const session = { method: "PUT", url: pathname + search } as const;
     let acceptedBytes = 0;
     try {
-      await sendUploadParts(splitIntoUploadParts(body), async ({ bytes, last }) => {
+      await sendUploadParts(splitIntoUploadParts(body), async ({ bytes, isLast }) => {
         const from = acceptedBytes;
         await this.requests.send(async (abortOptions) => {
           const data = bytes.subarray(acceptedBytes - from);
-          const range = { "content-range": formatContentRange(acceptedBytes, data.length, last) };
-          const result = await this.call({ ...abortOptions, ...session, headers: range, data });
+          const range = { "content-range": formatContentRange(acceptedBytes, data.length, isLast) };
+          const result = await this.sendRequest({ ...abortOptions, ...session, headers: range, data });
           const isComplete = result.status !== UNFINISHED;
           acceptedBytes = isComplete
             ? from + bytes.length
             : parseUploadedByteCount(result.headers.get("range"));
           // Google may accept fewer bytes than were sent. The retry sends the rest.
-          if (acceptedBytes < from + bytes.length || isComplete !== last)
+          if (acceptedBytes < from + bytes.length || isComplete !== isLast)
             throw Object.assign(new Error(`the store accepted only ${acceptedBytes} bytes`), {
               code: "EPIPE",
             });
@@ -131,35 +131,35 @@ export class GcsBackend implements ObjectStoreBackend {
     } catch (error) {
       const abort = { ...session, method: "DELETE" } as const;
       await this.requests
-        .sendOnce((abortOptions) => this.call({ ...abortOptions, ...abort }))
+        .sendOnce((abortOptions) => this.sendRequest({ ...abortOptions, ...abort }))
         .catch(() => undefined);
       throw error;
     }
   }
 
   async create(key: string, body: Buffer): Promise<boolean> {
-    const { data, type } = buildMultipartBody(key, body);
+    const { data, contentType } = buildMultipartBody(key, body);
     const params = { uploadType: "multipart", ifGenerationMatch: "0", ...this.encryption };
-    const call = { method: "POST", url: `/upload${this.objects}`, params, data } as const;
+    const call = { method: "POST", url: `/upload${this.objectsPath}`, params, data } as const;
     try {
-      const headers = { "content-type": type };
+      const headers = { "content-type": contentType };
       await this.requests.sendOnce(
-        (abortOptions) => this.call({ ...abortOptions, ...call, headers }),
+        (abortOptions) => this.sendRequest({ ...abortOptions, ...call, headers }),
         data.length,
       );
       return true;
     } catch (error) {
       // A bucket with a retention policy may report that policy instead of the conflict.
-      if (getErrorHttpStatus(error) === 412 || this.classifyError(error) === "kept") return false;
+      if (getErrorHttpStatus(error) === 412 || this.classifyError(error) === "retention") return false;
       throw error;
     }
   }
 
   async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
     const range = formatByteRange(from, end);
-    const url = `${this.objects}/${encodeURIComponent(key)}`;
+    const url = `${this.objectsPath}/${encodeURIComponent(key)}`;
     const { data, headers } = await this.requestObject(key, (abortOptions) =>
-      this.call<Readable>({
+      this.sendRequest<Readable>({
         ...abortOptions,
         url,
         params: { alt: "media", generation: version },
@@ -181,11 +181,11 @@ export class GcsBackend implements ObjectStoreBackend {
         ...(shallow && { delimiter: "/" }),
       };
       const { data } = await this.requests.send((abortOptions) =>
-        this.call<Listing>({ ...abortOptions, url: this.objects, params }),
+        this.sendRequest<Listing>({ ...abortOptions, url: this.objectsPath, params }),
       );
       // The library returns a body that is not JSON as a string or a Blob.
       if (Object.getPrototypeOf(data ?? "") !== Object.prototype)
-        throw createIncompleteListingError(this.place);
+        throw createIncompleteListingError(this.location);
       for (const { name, size, updated } of data.items ?? [])
         yield { key: name, bytes: Number(size), storedAt: new Date(updated) };
       yield* (data.prefixes ?? []).map(buildFolderEntry);
@@ -194,8 +194,10 @@ export class GcsBackend implements ObjectStoreBackend {
   }
 
   async remove(key: string): Promise<void> {
-    const url = `${this.objects}/${encodeURIComponent(key)}`;
-    await this.requestObject(key, (abortOptions) => this.call({ ...abortOptions, method: "DELETE", url }));
+    const url = `${this.objectsPath}/${encodeURIComponent(key)}`;
+    await this.requestObject(key, (abortOptions) =>
+      this.sendRequest({ ...abortOptions, method: "DELETE", url }),
+    );
   }
 
   /** A 404 can refer to the object or the bucket, so a listing is used to tell them apart. */
@@ -208,7 +210,9 @@ export class GcsBackend implements ObjectStoreBackend {
     } catch (error) {
       if (getErrorHttpStatus(error) !== 404) throw error;
       const params = { prefix: key, fields: "nextPageToken" };
-      await this.requests.send((abortOptions) => this.call({ ...abortOptions, url: this.objects, params }));
+      await this.requests.send((abortOptions) =>
+        this.sendRequest({ ...abortOptions, url: this.objectsPath, params }),
+      );
       throw Object.assign(new Error("no such object"), { code: "NoObject" });
     }
   }
@@ -224,7 +228,7 @@ export class GcsBackend implements ObjectStoreBackend {
       return client;
     } catch (error) {
       if (isProxyFailure(error)) throw error;
-      throw new WorkloadIdentityError(this.place, describeGoogleIdentitySource(process.env), error);
+      throw new WorkloadIdentityError(this.location, describeGoogleIdentitySource(process.env), error);
     }
   }
 
@@ -236,8 +240,8 @@ export class GcsBackend implements ObjectStoreBackend {
     return client;
   }
 
-  private async call<T>({ url, abortSignal, ...call }: ApiRequest): Promise<ApiResponse<T>> {
-    const client = await (this.secrets.length > 0 ? this.getClient() : this.findIdentity());
+  private async sendRequest<T>({ url, abortSignal, ...call }: ApiRequest): Promise<ApiResponse<T>> {
+    const client = await (this.secretsToRedact.length > 0 ? this.getClient() : this.findIdentity());
     return client.request<T>({
       ...call,
       url: this.endpoint + url,
@@ -269,12 +273,15 @@ export function formatContentRange(from: number, length: number, last: boolean):
 }
 
 /** Builds an RFC 2387 body with the object's name and content. */
-function buildMultipartBody(name: string, content: Buffer): { readonly data: Buffer; readonly type: string } {
+function buildMultipartBody(
+  name: string,
+  content: Buffer,
+): { readonly data: Buffer; readonly contentType: string } {
   const boundary = randomUUID();
   const head = (type: string): string => `--${boundary}\r\ncontent-type: ${type}\r\n\r\n`;
   const before = `${head("application/json")}${JSON.stringify({ name })}\r\n${head("application/octet-stream")}`;
   const data = Buffer.concat([Buffer.from(before), content, Buffer.from(`\r\n--${boundary}--\r\n`)]);
-  return { data, type: `multipart/related; boundary=${boundary}` };
+  return { data, contentType: `multipart/related; boundary=${boundary}` };
 }
 
 /** Parses a Range header such as `bytes=0-99`. Without the header, Google has received nothing. */

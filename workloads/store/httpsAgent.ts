@@ -20,7 +20,7 @@ import { StoreError } from "./store";
 /** Returns undefined if the SDK's own agent will do. @throws StoreError if a Secret lacks a key */
 export async function createStoreHttpsAgent(
   { ca, httpsProxy }: Pick<S3StoreConfig, "ca" | "httpsProxy">,
-  { requestMs }: StoreRequestLimits,
+  { requestTimeoutMs }: StoreRequestLimits,
 ): Promise<Agent | undefined> {
   const storeCa = ca && (await readSecretFile(ca, "s3.caSecretName"));
   if (httpsProxy === undefined)
@@ -36,7 +36,7 @@ export async function createStoreHttpsAgent(
     headers: httpsProxy.credentials ? await readAuthorizationHeader(httpsProxy.credentials) : {},
     secureContext: proxyTrust,
     // This expires before the request's timeout, whose error would blame the store.
-    timeoutMs: requestMs / 2,
+    timeoutMs: requestTimeoutMs / 2,
   };
   return new TunnelAgent(proxy, storeCa === undefined ? proxyTrust : trust([storeCa]));
 }

@@ -20,18 +20,18 @@ export class WorkloadIdentityError extends StoreError {
     identity: string,
     readonly reason: unknown,
   ) {
-    const why = getErrorMessage(reason).split(/\s*\n\s*/)[0] ?? "";
+    const detail = getErrorMessage(reason).split(/\s*\n\s*/)[0] ?? "";
     super(
-      `${location}: the pod has no credentials; looked for ${identity} (${why.slice(0, MAX_DETAIL_LENGTH)}); ${REMEDY}`,
+      `${location}: the pod has no credentials; looked for ${identity} (${detail.slice(0, MAX_DETAIL_LENGTH)}); ${REMEDY}`,
     );
   }
 
   /**
    * Connection errors are retried, because a new pod may start before the identity service is ready for it.
    */
-  get problem(): StoreErrorCategory {
+  get category(): StoreErrorCategory {
     const problem = classifyStoreError(this.reason);
-    return problem === "no answer" || problem === "busy" ? problem : "credentials";
+    return problem === "no response" || problem === "busy" ? problem : "credentials";
   }
 }
 

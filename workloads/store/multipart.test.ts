@@ -5,11 +5,11 @@ import { UPLOAD_PART_BYTES, splitIntoUploadParts, sendUploadParts } from "./mult
 
 async function cut(chunks: readonly string[], size: number): Promise<string[]> {
   const parts: string[] = [];
-  for await (const { bytes, last } of splitIntoUploadParts(
+  for await (const { bytes, isLast } of splitIntoUploadParts(
     Readable.from(chunks.map((one) => Buffer.from(one))),
     size,
   ))
-    parts.push(`${bytes}${last ? "." : ""}`);
+    parts.push(`${bytes}${isLast ? "." : ""}`);
   return parts;
 }
 
@@ -51,7 +51,7 @@ describe("multipart upload", () => {
 
   test.each([2, 3, 8])(
     "does not reuse a buffer in flight when %i concurrent parts finish out of order",
-    async (atOnce) => {
+    async (concurrency) => {
       const texts = Array.from({ length: 20 }, (_, number) => String(1000 + number));
       const sent: string[] = [];
       let [sending, most] = [0, 0];
@@ -61,8 +61,8 @@ describe("multipart upload", () => {
         sent[number - 1] = String(bytes);
         sending--;
       };
-      await sendUploadParts(splitIntoUploadParts(Readable.from(texts), 4, atOnce), send, atOnce);
-      expect({ sent, most }).toEqual({ sent: texts, most: atOnce });
+      await sendUploadParts(splitIntoUploadParts(Readable.from(texts), 4, concurrency), send, concurrency);
+      expect({ sent, most }).toEqual({ sent: texts, most: concurrency });
     },
   );
 

@@ -6,7 +6,7 @@ export interface MultipartUploadPart {
    * concurrency.
    */
   readonly bytes: Buffer;
-  readonly last: boolean;
+  readonly isLast: boolean;
 }
 
 /**
@@ -34,7 +34,7 @@ export async function* splitIntoUploadParts(
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk);
     for (let from = 0; from < bytes.length;) {
       if (used === size) {
-        yield { bytes: buffer, last: false };
+        yield { bytes: buffer, isLast: false };
         yielded.push(buffer);
         buffer = (yielded.length > concurrency ? yielded.shift() : undefined) ?? Buffer.allocUnsafe(size);
         used = 0;
@@ -45,7 +45,7 @@ export async function* splitIntoUploadParts(
       from += copied;
     }
   }
-  yield { bytes: buffer.subarray(0, used), last: true };
+  yield { bytes: buffer.subarray(0, used), isLast: true };
 }
 
 /** If the first part is also the last, the object can be uploaded in one request. */

@@ -6,14 +6,14 @@ const coded = (code: string, more: object = {}): Error =>
   Object.assign(new Error("as the library says"), { code, ...more });
 
 test.each([
-  [coded("ECONNREFUSED"), "no answer"],
-  [new TypeError("fetch failed", { cause: coded("ENOTFOUND") }), "no answer"],
+  [coded("ECONNREFUSED"), "no response"],
+  [new TypeError("fetch failed", { cause: coded("ENOTFOUND") }), "no response"],
   [coded("UNABLE_TO_VERIFY_LEAF_SIGNATURE"), "certificate"],
   [coded("ENOSPC"), "full"],
   [coded("EROFS"), "read-only"],
   [Object.assign(new Error(""), { name: "SlowDown", $metadata: { httpStatusCode: 503 } }), "busy"],
   [coded("404"), "missing"],
-  [Object.assign(new Error(""), { status: 403 }), "rights"],
+  [Object.assign(new Error(""), { status: 403 }), "permissions"],
   [coded("Special", { statusCode: 500 }), "full"],
   [new Error("?"), "other"],
   ["a string", "other"],
@@ -29,10 +29,10 @@ test("a store error gives the location, cause, code and remedy", () => {
 });
 
 test("redacts secrets and URL signatures from a store's own message", () => {
-  const words = new Error(
+  const sdkError = new Error(
     "GET https://a.example/b?sig=abc%2F refused for key hunter2hunter2\n  at somewhere",
   );
-  const { message } = createStoreError("bucket shop", "other", Object.assign(words, { status: 400 }), [
+  const { message } = createStoreError("bucket shop", "other", Object.assign(sdkError, { status: 400 }), [
     "hunter2hunter2",
     "a",
   ]);

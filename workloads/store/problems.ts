@@ -4,16 +4,16 @@ import { RetentionPolicyError, StoreError } from "./store";
 /** The cause of a failed store request, which determines the message and whether the request is retried. */
 export type StoreErrorCategory =
   | "credentials"
-  | "rights"
+  | "permissions"
   | "missing"
   | "no object"
-  | "kept"
+  | "retention"
   | "region"
   | "clock"
   | "full"
   | "read-only"
   | "owner"
-  | "no answer"
+  | "no response"
   | "no host"
   | "busy"
   | "certificate"
@@ -30,12 +30,12 @@ const ADVICE: Readonly<
   Record<Exclude<StoreErrorCategory, "no object">, readonly [what: string, remedy: string]>
 > = {
   credentials: ["the credentials were rejected", "correct the store's Secret"],
-  rights: [
+  permissions: [
     "access denied",
     "grant the credentials permission to read, write, list and delete objects, and to use the KMS key if there is one",
   ],
   missing: ["it does not exist", "create it, or correct its name"],
-  kept: [
+  retention: [
     "a retention policy or hold prevents overwriting or deleting objects",
     "wait until the retention period ends, or shorten it",
   ],
@@ -44,7 +44,7 @@ const ADVICE: Readonly<
   full: ["it is full", "free up space or increase its capacity"],
   "read-only": ["it is read-only", "mount it read-write, and check the node's log for disk errors"],
   owner: ["permission denied", "make the directory writable for user 999, which backup Jobs run as"],
-  "no answer": ["it is not responding", "check its address and that pods are allowed to connect to it"],
+  "no response": ["it is not responding", "check its address and that pods are allowed to connect to it"],
   "no host": [
     "its host name cannot be resolved",
     "check the endpoint, and set pathStyle: true, which most S3-compatible servers need",
@@ -80,19 +80,19 @@ const ADVICE: Readonly<
 };
 
 const CATEGORY_BY_CODE: Readonly<Record<string, StoreErrorCategory>> = {
-  ECONNREFUSED: "no answer",
-  ECONNRESET: "no answer",
-  ECONNABORTED: "no answer",
-  EPIPE: "no answer",
-  ETIMEDOUT: "no answer",
-  ESOCKETTIMEDOUT: "no answer",
-  ENOTFOUND: "no answer",
-  EAI_AGAIN: "no answer",
-  EHOSTUNREACH: "no answer",
-  ENETUNREACH: "no answer",
-  TimeoutError: "no answer",
-  AbortError: "no answer",
-  REQUEST_SEND_ERROR: "no answer",
+  ECONNREFUSED: "no response",
+  ECONNRESET: "no response",
+  ECONNABORTED: "no response",
+  EPIPE: "no response",
+  ETIMEDOUT: "no response",
+  ESOCKETTIMEDOUT: "no response",
+  ENOTFOUND: "no response",
+  EAI_AGAIN: "no response",
+  EHOSTUNREACH: "no response",
+  ENETUNREACH: "no response",
+  TimeoutError: "no response",
+  AbortError: "no response",
+  REQUEST_SEND_ERROR: "no response",
   CERT_HAS_EXPIRED: "certificate",
   DEPTH_ZERO_SELF_SIGNED_CERT: "certificate",
   SELF_SIGNED_CERT_IN_CHAIN: "certificate",
@@ -102,14 +102,14 @@ const CATEGORY_BY_CODE: Readonly<Record<string, StoreErrorCategory>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: "certificate",
   ENOSPC: "full",
   EDQUOT: "full",
-  EACCES: "rights",
-  EPERM: "rights",
+  EACCES: "permissions",
+  EPERM: "permissions",
   EROFS: "read-only",
 };
 
 const CATEGORY_BY_STATUS: Readonly<Record<number, StoreErrorCategory>> = {
   401: "credentials",
-  403: "rights",
+  403: "permissions",
   404: "missing",
   408: "busy",
   429: "busy",
@@ -202,7 +202,7 @@ export function createStoreError(
     [collectErrorCodes(error)[0] ?? getErrorHttpStatus(error), ...getErrorPath(error)].join(" at ") ||
     undefined;
   const detail = problem === "other" ? quote(error, secrets) : code;
-  const Kind = problem === "kept" ? RetentionPolicyError : StoreError;
+  const Kind = problem === "retention" ? RetentionPolicyError : StoreError;
   return new Kind(`${location}: ${what}${detail === undefined ? "" : ` (${detail})`}; ${remedy}`);
 }
 

@@ -18,7 +18,7 @@ test.each(["projects/p/locations/eu/keyRings/r/cryptoKeys/k", undefined])(
     server.respond = () => ({ status: 200, headers: { location: "/session" } });
     await store.put("a", Readable.from([Buffer.from("a")]));
     await store.putIfAbsent("b", Buffer.from("b"));
-    const uploads = server.asked.filter(({ method }) => method === "POST");
+    const uploads = server.requests.filter(({ method }) => method === "POST");
     expect(
       uploads.map(({ url }) => new URL(url, server.endpoint).searchParams.get("kmsKeyName") ?? undefined),
     ).toEqual([kmsKeyName, kmsKeyName]);
@@ -33,7 +33,7 @@ test.each(["finance", undefined])(
     await store.put("small", Readable.from([Buffer.from("a")]));
     await store.put("large", Readable.from([Buffer.alloc(UPLOAD_PART_BYTES + 1)]));
     await store.putIfAbsent("once", Buffer.from("b"));
-    expect(server.asked.map(({ headers }) => headers["x-ms-encryption-scope"])).toEqual(
+    expect(server.requests.map(({ headers }) => headers["x-ms-encryption-scope"])).toEqual(
       Array(5).fill(encryptionScope),
     );
   },

@@ -32,7 +32,7 @@ test.each([0, DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE
     writeFileSync(join(path, "object"), content);
     const store = await openBackupStore(
       { kind: "directory", path },
-      { ...DEFAULT_STORE_LIMITS, downloadsAtOnce: 2 },
+      { ...DEFAULT_STORE_LIMITS, downloadConcurrency: 2 },
     );
     expect((await buffer(await store.get("object"))).equals(content)).toBe(true);
   },

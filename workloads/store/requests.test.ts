@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { classifyStoreError } from "./problems";
 import { StoreRequestRunner, type SdkAbortOptions } from "./requests";
 
-const requests = (limits: { requestMs?: number; patienceMs?: number }) =>
-  new StoreRequestRunner({ requestMs: 1_000, patienceMs: 1_000, ...limits }, classifyStoreError);
+const requests = (limits: { requestTimeoutMs?: number; retryTimeoutMs?: number }) =>
+  new StoreRequestRunner({ requestTimeoutMs: 1_000, retryTimeoutMs: 1_000, ...limits }, classifyStoreError);
 const coded = (code: string): Error => Object.assign(new Error(code), { code });
 
 test("retries a store request only after a transient error", async () => {
@@ -28,8 +28,10 @@ test("times out a store request, allowing extra time for its payload", async () 
   const silent = ({ abortSignal }: SdkAbortOptions): Promise<never> =>
     sleep(60_000, undefined as never, { signal: abortSignal });
   const begun = performance.now();
-  await expect(requests({ requestMs: 100 }).sendOnce(silent)).rejects.toMatchObject({ code: "ETIMEDOUT" });
+  await expect(requests({ requestTimeoutMs: 100 }).sendOnce(silent)).rejects.toMatchObject({
+    code: "ETIMEDOUT",
+  });
   expect(performance.now() - begun).toBeGreaterThan(90);
   const late = (): Promise<string> => sleep(200, "late");
-  expect(await requests({ requestMs: 100 }).sendOnce(late, 1_000_000)).toBe("late");
+  expect(await requests({ requestTimeoutMs: 100 }).sendOnce(late, 1_000_000)).toBe("late");
 });

@@ -4,17 +4,17 @@ import type { StoreErrorCategory } from "./problems";
 
 export interface StoreRequestLimits {
   /** The timeout of one request. Requests with data get extra time to transfer it. */
-  readonly requestMs: number;
+  readonly requestTimeoutMs: number;
   /** How long to keep retrying a failing request. */
-  readonly patienceMs: number;
+  readonly retryTimeoutMs: number;
   /** The number of parts uploaded concurrently, if the store accepts them in any order. Defaults to 1. */
-  readonly atOnce?: number;
+  readonly uploadConcurrency?: number;
   /** The number of ranges of a large object that are downloaded concurrently. Defaults to 1. */
-  readonly downloadsAtOnce?: number;
+  readonly downloadConcurrency?: number;
 }
 
 /** An unresponsive store causes a failure after two minutes, or three while a part is being uploaded. */
-export const DEFAULT_STORE_LIMITS: StoreRequestLimits = { requestMs: 30_000, patienceMs: 120_000 };
+export const DEFAULT_STORE_LIMITS: StoreRequestLimits = { requestTimeoutMs: 30_000, retryTimeoutMs: 120_000 };
 
 /** A connection slower than 2 Mbit/s counts as broken. */
 const MIN_BYTES_PER_MS = 256;
@@ -22,7 +22,7 @@ const RETRY_BACKOFF = { initialMs: 500, maxMs: 10_000 };
 
 /** Clock skew is included because the AWS SDK corrects its clock offset from the error response. */
 const TRANSIENT_CATEGORIES: readonly StoreErrorCategory[] = [
-  "no answer",
+  "no response",
   "no host",
   "busy",
   "clock",
@@ -52,7 +52,7 @@ export class StoreRequestRunner {
 
   /** Calls `attempt` with 1, 2, … until it succeeds, fails permanently or runs out of time. */
   async retry<T>(attempt: (number: number) => Promise<T>): Promise<T> {
-    const end = performance.now() + this.limits.patienceMs;
+    const end = performance.now() + this.limits.retryTimeoutMs;
     for (let number = 1; ; number++) {
       try {
         return await attempt(number);
@@ -69,7 +69,7 @@ export class StoreRequestRunner {
 
   /** Sends a request once, with a timeout that does not cover a streamed response body. */
   async sendOnce<T>(request: (abortOptions: SdkAbortOptions) => Promise<T>, bytes = 0): Promise<T> {
-    const ms = Math.round(this.limits.requestMs + bytes / MIN_BYTES_PER_MS);
+    const ms = Math.round(this.limits.requestTimeoutMs + bytes / MIN_BYTES_PER_MS);
     const limit = new AbortController();
     const timer = setTimeout(() => limit.abort(), ms);
     try {

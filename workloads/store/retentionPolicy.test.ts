@@ -75,5 +75,5 @@ test("stops deleting objects after the store rejects a deletion", async () => {
   server.respond = () => buildStoreErrorResponse(409, "BlobImmutableDueToPolicy");
   const keys = Array.from({ length: 1_000 }, (_, at) => `marks/${at}`);
   await expect((await openBackupStore(server.config)).delete(keys)).rejects.toThrow(RetentionPolicyError);
-  expect(server.asked.length).toBeLessThan(50);
+  expect(server.requests.length).toBeLessThan(50);
 });

@@ -46,15 +46,15 @@ function acceptRequest({ method, url, headers }: FakeStoreRequest): FakeStoreRes
 }
 
 test("sends Content-MD5 with every write, as buckets with Object Lock require", async () => {
-  server.respond = (asked) =>
-    isWrite(asked) && asked.headers["content-md5"] !== computeMd5Base64(asked.body)
+  server.respond = (request) =>
+    isWrite(request) && request.headers["content-md5"] !== computeMd5Base64(request.body)
       ? buildStoreErrorResponse(400, "InvalidRequest")
-      : acceptRequest(asked);
+      : acceptRequest(request);
   const store = await openBackupStore(server.config);
   await store.put("small", Readable.from([SMALL]));
   await store.put("large", Readable.from([LARGE]));
   expect(await store.putIfAbsent("manifest", SMALL)).toBe(true);
-  expect(server.asked.filter(isWrite).map(({ body }) => body.length)).toEqual([
+  expect(server.requests.filter(isWrite).map(({ body }) => body.length)).toEqual([
     SMALL.length,
     ...[UPLOAD_PART_BYTES, UPLOAD_PART_BYTES, 5],
     SMALL.length,
@@ -67,7 +67,7 @@ test("sends CRC32 checksums to Amazon S3 at the start, with each part and on com
   const { endpoint: _, ...config } = server.config as { readonly endpoint?: string } & typeof server.config;
   const store = await openBackupStore(config);
   await store.put("large", Readable.from([LARGE]));
-  const [begin, ...rest] = server.asked;
+  const [begin, ...rest] = server.requests;
   expect(begin?.headers["x-amz-checksum-algorithm"]).toBe("CRC32");
   const sums = rest.filter(isWrite).map(({ headers }) => headers["x-amz-checksum-crc32"] ?? "none");
   expect(sums).toHaveLength(3);
@@ -99,8 +99,8 @@ test.each([
   [503, "SlowDown"],
 ])("retries after the S3 error %i %s", async (status, code) => {
   let refused = 0;
-  server.respond = (asked) =>
-    isWrite(asked) && refused++ === 0 ? buildStoreErrorResponse(status, code) : acceptRequest(asked);
+  server.respond = (request) =>
+    isWrite(request) && refused++ === 0 ? buildStoreErrorResponse(status, code) : acceptRequest(request);
   await (await openBackupStore(server.config)).put("small", Readable.from([SMALL]));
   expect(refused).toBe(2);
 });

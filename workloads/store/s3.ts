@@ -47,8 +47,8 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   SignatureDoesNotMatch: "credentials",
   InvalidToken: "credentials",
   ExpiredToken: "credentials",
-  AccessDenied: "rights",
-  AllAccessDisabled: "rights",
+  AccessDenied: "permissions",
+  AllAccessDisabled: "permissions",
   RequestTimeTooSkewed: "clock",
   // Without pathStyle the bucket is a part of the host name.
   ENOTFOUND: "no host",
@@ -73,10 +73,10 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   ThrottlingException: "busy",
   TooManyRequestsException: "busy",
   // Returned by Cloudflare and by Google's S3-compatible API.
-  ObjectLocked: "kept",
-  ObjectLockedByBucketPolicy: "kept",
-  RetentionPolicyNotMet: "kept",
-  ObjectUnderActiveHold: "kept",
+  ObjectLocked: "retention",
+  ObjectLockedByBucketPolicy: "retention",
+  RetentionPolicyNotMet: "retention",
+  ObjectUnderActiveHold: "retention",
   PermanentRedirect: "region",
   AuthorizationHeaderMalformed: "region",
   IllegalLocationConstraintException: "region",
@@ -106,8 +106,8 @@ const AWS_ENDPOINT = /^https?:\/\/([\w.-]+\.)?amazonaws\.com(\.cn)?(:\d+)?(\/|$)
 
 /** Amazon S3 and S3-compatible stores. */
 export class S3Backend implements ObjectStoreBackend {
-  readonly place: string;
-  readonly secrets: readonly string[];
+  readonly location: string;
+  readonly secretsToRedact: readonly string[];
   private readonly bucket: string;
   /** Amazon S3 supports the newer checksums that the SDK adds. */
   private readonly isAws: boolean;
@@ -127,15 +127,15 @@ export class S3Backend implements ObjectStoreBackend {
   ) {
     this.bucket = bucket;
     this.isAws = isAwsEndpoint(endpoint);
-    this.place = `bucket ${bucket} at ${endpoint ?? "Amazon S3"}`;
+    this.location = `bucket ${bucket} at ${endpoint ?? "Amazon S3"}`;
     this.objectSettings = {
       ...(storageClass !== undefined && { StorageClass: storageClass as StorageClass }),
       ...(kmsKeyId !== undefined && { ServerSideEncryption: "aws:kms", SSEKMSKeyId: kmsKeyId }),
     };
     this.client = client;
-    this.secrets = options.credentials?.values ?? [];
+    this.secretsToRedact = options.credentials?.values ?? [];
     this.requests = new StoreRequestRunner(options.limits, this.classifyError);
-    this.concurrency = options.limits.atOnce ?? 1;
+    this.concurrency = options.limits.uploadConcurrency ?? 1;
   }
 
   static open(config: S3StoreConfig, options: StoreBackendOptions): S3Backend {
@@ -152,7 +152,7 @@ export class S3Backend implements ObjectStoreBackend {
       forcePathStyle: pathStyle,
       maxAttempts: 1,
       // The SDK also uses this handler for STS, but not for the identity services on the node.
-      requestHandler: { connectionTimeout: limits.requestMs, httpsAgent },
+      requestHandler: { connectionTimeout: limits.requestTimeoutMs, httpsAgent },
       // Backups have digests of their own.
       responseChecksumValidation: "WHEN_REQUIRED",
       // Other stores often reject the newer checksums, so they get Content-MD5.
@@ -167,7 +167,7 @@ export class S3Backend implements ObjectStoreBackend {
   }
 
   readonly classifyError = (error: unknown): StoreErrorCategory =>
-    error instanceof WorkloadIdentityError ? error.problem : classifyStoreError(error, PROBLEMS);
+    error instanceof WorkloadIdentityError ? error.category : classifyStoreError(error, PROBLEMS);
 
   /**
    * Resolves the identity before each request, so that its errors are not mistaken for store errors. The SDK
@@ -179,7 +179,7 @@ export class S3Backend implements ObjectStoreBackend {
       (next) => async (request) => {
         await config.credentials().catch((error: unknown) => {
           if (isProxyFailure(error)) throw error;
-          throw new WorkloadIdentityError(this.place, describeAwsIdentitySource(process.env), error);
+          throw new WorkloadIdentityError(this.location, describeAwsIdentitySource(process.env), error);
         });
         return next(request);
       },
@@ -190,7 +190,7 @@ export class S3Backend implements ObjectStoreBackend {
   async put(key: string, body: Readable): Promise<void> {
     const parts = splitIntoUploadParts(body, UPLOAD_PART_BYTES, this.concurrency);
     const first = await readFirstUploadPart(parts);
-    if (!first.last) return this.putParts(key, prependUploadPart(first, parts));
+    if (!first.isLast) return this.putParts(key, prependUploadPart(first, parts));
     const command = new PutObjectCommand({
       ...this.locateObject(key),
       ...this.objectSettings,
@@ -259,7 +259,7 @@ export class S3Backend implements ObjectStoreBackend {
   private getNextToken(page: ListObjectsV2Output): string | undefined {
     const { NextContinuationToken: next, IsTruncated: isTruncated, Name: bucket } = page;
     if (next) return next;
-    if (isTruncated ?? bucket === undefined) throw createIncompleteListingError(this.place);
+    if (isTruncated ?? bucket === undefined) throw createIncompleteListingError(this.location);
     return undefined;
   }
 

@@ -45,9 +45,9 @@ export interface StoredObject {
 /** The message gives the cause and remedy, and contains no secrets. */
 export class StoreError extends Error {}
 
-export const createIncompleteListingError = (place: string): StoreError =>
+export const createIncompleteListingError = (location: string): StoreError =>
   new StoreError(
-    `${place} returned an incomplete listing. Check that the endpoint is the store itself, and that no proxy alters its responses`,
+    `${location} returned an incomplete listing. Check that the endpoint is the store itself, and that no proxy alters its responses`,
   );
 
 /** A retention policy or hold prevents an object from being overwritten or deleted. */

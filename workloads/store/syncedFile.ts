@@ -11,21 +11,21 @@ export async function writeFileWithBackgroundSync(
   path: string,
   source: AsyncIterable<Buffer>,
   mode?: number,
-): Promise<{ readonly onDisk: Promise<void> }> {
+): Promise<{ readonly whenSynced: Promise<void> }> {
   const file = await open(path, "wx", mode);
   const flushing = new BackgroundSync(file);
   try {
     for await (const chunk of source) {
       await writeAll(file, chunk);
-      flushing.add(chunk.length);
+      flushing.addBytes(chunk.length);
     }
   } catch (error) {
-    await flushing.end().catch(() => undefined);
+    await flushing.syncAndClose().catch(() => undefined);
     throw error;
   }
-  const onDisk = flushing.end();
-  onDisk.catch(() => undefined);
-  return { onDisk };
+  const whenSynced = flushing.syncAndClose();
+  whenSynced.catch(() => undefined);
+  return { whenSynced };
 }
 
 /** A disk that is filling up first accepts a partial write without an error. */
@@ -34,27 +34,27 @@ async function writeAll(file: FileHandle, chunk: Buffer): Promise<void> {
 }
 
 class BackgroundSync {
-  private unflushed = 0;
-  private pending: Promise<void> | undefined;
+  private unflushedBytes = 0;
+  private pendingSync: Promise<void> | undefined;
   /** The kernel reports a failed write only once, so a later sync would succeed. */
   private failure: { readonly error: unknown } | undefined;
 
   constructor(private readonly file: FileHandle) {}
 
-  add(bytes: number): void {
-    this.unflushed += bytes;
-    if (this.unflushed < SYNC_THRESHOLD_BYTES || this.pending) return;
-    this.unflushed = 0;
-    this.pending = this.file
+  addBytes(bytes: number): void {
+    this.unflushedBytes += bytes;
+    if (this.unflushedBytes < SYNC_THRESHOLD_BYTES || this.pendingSync) return;
+    this.unflushedBytes = 0;
+    this.pendingSync = this.file
       .datasync()
       .catch((error: unknown) => void (this.failure = { error }))
-      .finally(() => (this.pending = undefined));
+      .finally(() => (this.pendingSync = undefined));
   }
 
   /** @throws the error of any failed sync */
-  async end(): Promise<void> {
+  async syncAndClose(): Promise<void> {
     try {
-      await this.pending;
+      await this.pendingSync;
       await this.file.sync();
       if (this.failure) throw this.failure.error;
     } finally {

@@ -37,8 +37,8 @@ export async function checkSchemaForUpgrade(
   { signal, log }: SchemaCheckDependencies,
 ): Promise<SchemaCheckResult> {
   const { series } = config;
-  const program = buildJobMysqldConfig(config, signal);
-  const version = await readMysqldBinaryVersion(program);
+  const mysqld = buildJobMysqldConfig(config, signal);
+  const version = await readMysqldBinaryVersion(mysqld);
   if (getMysqlSeriesName(version) !== series)
     throw new Error(
       `the image contains MySQL ${version}, not ${series}. Specify an image of MySQL ${series}`,
@@ -51,18 +51,18 @@ export async function checkSchemaForUpgrade(
       schema: await readExternalSchema(primary, { series, lowerCaseTableNames, owner: DEFINER }),
     };
   });
-  const { objects } = fixSchema(schema, { owner: DEFINER, isOld: false, systemTimeZone: "SYSTEM" });
+  const { objects } = fixSchema(schema, { owner: DEFINER, isLegacySource: false, systemTimeZone: "SYSTEM" });
   const result = await withEmptyServer(
     join(config.data, "mysql"),
-    { program, options, first: CREATE_DEFINER },
+    { mysqld, options, initStatements: CREATE_DEFINER },
     async (server) => {
       for (const statement of schema.databases) await server.query(statement);
       const { failures } = await withPrimary(config, signal, (primary) =>
-        runSchemaTrial(server, { objects, source: (sql) => primary.rows(sql) }),
+        runSchemaTrial(server, { objects, querySource: (sql) => primary.queryRows(sql) }),
       );
       // A long trial outlasts the wait_timeout of its session.
       const facts = await withPrimary(config, signal, (primary) =>
-        readSourceFacts((sql) => primary.rows(sql), failures),
+        readSourceFacts((sql) => primary.queryRows(sql), failures),
       );
       return buildSchemaCheckResult(failures, { ...facts, series, unreadable: schema.unreadable });
     },

@@ -20,8 +20,8 @@ test.each([
   "calls of $functions block the upgrade only if one is not a loadable function",
   ({ functions, problems, warnings }) => {
     const failure: SchemaTrialFailure = {
-      object: { kind: "PROCEDURE", db: "shop", name: "p", session: [], definition: Buffer.alloc(0) },
-      cause: { is: "missingFunctions", functions },
+      object: { kind: "PROCEDURE", db: "shop", name: "p", sessionSettings: [], definition: Buffer.alloc(0) },
+      cause: { kind: "missingFunctions", functions },
     };
     const result = buildSchemaCheckResult([failure], {
       series: "8.4",

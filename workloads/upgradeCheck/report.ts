@@ -32,8 +32,8 @@ const NOT_INSTALLED: ReadonlySet<number> = new Set([1049, 1128, 1298, 1305, 3121
 function explainInconclusive({ object, cause }: SchemaTrialFailure, facts: SourceFacts): string | undefined {
   if (object.kind === "VIEW" && facts.brokenViews.has(quoteQualifiedName(object)))
     return "the check cannot query it on the current version either";
-  if (cause.is === "dependent") return `it depends on the ${formatSchemaObject(cause.on)}`;
-  if (cause.is === "missingFunctions")
+  if (cause.kind === "dependent") return `it depends on the ${formatSchemaObject(cause.dependency)}`;
+  if (cause.kind === "missingFunctions")
     return cause.functions.every((name) => facts.loadableFunctions.has(name))
       ? `the new image must provide ${cause.functions.join(", ")}`
       : undefined;
@@ -52,9 +52,9 @@ export function buildSchemaCheckResult(
   for (const failure of failures) {
     const { object, cause } = failure;
     const subject = `The ${formatSchemaObject(object)}`;
-    const why = explainInconclusive(failure, facts);
-    if (why !== undefined) warnings.push(`${subject} was not checked (${why}).`);
-    else if (cause.is === "needsOptionOff")
+    const reason = explainInconclusive(failure, facts);
+    if (reason !== undefined) warnings.push(`${subject} was not checked (${reason}).`);
+    else if (cause.kind === "needsOptionOff")
       warnings.push(
         `${subject} keeps working, but MySQL ${series} can create it again only with ${cause.option}: "OFF" (${formatRejection(cause.error)}).`,
       );

@@ -19,10 +19,10 @@ export async function assertReplicasCanAcknowledge(
 }
 
 export async function canReplicasAcknowledge(
-  { armedWith, awaitsLogins }: MysqldServer,
+  { requiredAcks, awaitsLogins }: MysqldServer,
   session: MysqlSession,
 ): Promise<boolean> {
   if (awaitsLogins) return false;
   const row = await session.row("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_clients'", QUERY_TIMEOUT_MS);
-  return Number(row["Value"]) >= armedWith;
+  return Number(row["Value"]) >= requiredAcks;
 }

@@ -9,11 +9,16 @@ import {
 } from "./remoteRoot";
 
 const root = { username: "root", password: "p'w" };
-const found = (user: string, isOurs: boolean, isLocked = false) => ({ user, host: "%", isOurs, isLocked });
+const found = (user: string, isManaged: boolean, isLocked = false) => ({
+  user,
+  host: "%",
+  isManaged,
+  isLocked,
+});
 
 test.each([
   { name: "the account does not exist", accounts: [], place: "free", surplus: [] },
-  { name: "the managed account exists", accounts: [found("root", true)], place: "ours", surplus: [] },
+  { name: "the managed account exists", accounts: [found("root", true)], place: "managed", surplus: [] },
   {
     name: "the managed account is locked",
     accounts: [found("root", true, true)],
@@ -29,13 +34,13 @@ test.each([
   },
 ])("with remote root access, the name is $place when $name", ({ accounts, place, surplus }) => {
   const decided = decideRemoteRoot(root, accounts);
-  expect(decided.place).toBe(place);
-  expect(decided.surplus.map(({ user }) => user)).toEqual(surplus);
+  expect(decided.accountState).toBe(place);
+  expect(decided.obsoleteAccounts.map(({ user }) => user)).toEqual(surplus);
 });
 
 test("local root access removes managed accounts and keeps unmanaged ones", () => {
-  const { surplus } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);
-  expect(surplus.map(({ user }) => user)).toEqual(["root"]);
+  const { obsoleteAccounts } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);
+  expect(obsoleteAccounts.map(({ user }) => user)).toEqual(["root"]);
   expect(buildDropOrLockAccountSql(found("ro'ot", true), false)).toBe("DROP USER IF EXISTS 'ro\\'ot'@'%'");
   expect(buildDropOrLockAccountSql(found("root", true), true)).toBe("ALTER USER 'root'@'%' ACCOUNT LOCK");
 });
@@ -46,7 +51,7 @@ test("the remote root account requires TLS, uses a password hash and never repla
   expect(made).toMatch(/ REQUIRE SSL .* ACCOUNT UNLOCK ATTRIBUTE '{\\"porpoise\\":\\"rootAccess\\"}'$/);
   expect([made, ...more].join()).not.toContain("p\\'w");
   expect(more.join()).not.toMatch(/SUPER|CONNECTION_ADMIN ON|SYSTEM_VARIABLES_ADMIN/);
-  for (const place of ["ours", "locked"] as const)
+  for (const place of ["managed", "locked"] as const)
     expect(buildRemoteRootStatements(root, place)[0]).toMatch(/^ALTER USER 'root'@'%' .* ACCOUNT UNLOCK/);
 });
 
@@ -64,8 +69,8 @@ test.each([
   ["localhost", "127.0.0.1", false],
   // A regular expression would take minutes.
   ["%".repeat(60) + "x", "2001:db8:1234:5678:9abc:def0:1234:5678", false],
-])("account host %s matches address %s: %s", (host, address, isIn) =>
-  expect(matchesAccountHost(host, address)).toBe(isIn),
+])("account host %s matches address %s: %s", (host, address, isMatch) =>
+  expect(matchesAccountHost(host, address)).toBe(isMatch),
 );
 
 test("kills only network connections that no other account can have authenticated", () => {

@@ -20,7 +20,7 @@ const MARK = { porpoise: REMOTE_ROOT_ATTRIBUTE };
 export interface ExistingRootAccount {
   readonly user: string;
   readonly host: string;
-  readonly isOurs: boolean;
+  readonly isManaged: boolean;
   readonly isLocked: boolean;
 }
 
@@ -37,18 +37,18 @@ export const parseRootAccountRows = (rows: readonly SqlRow[]): ExistingRootAccou
   rows.map(({ user, host, ours, locked }) => ({
     user: String(user),
     host: String(host),
-    isOurs: Number(ours) === 1,
+    isManaged: Number(ours) === 1,
     isLocked: locked === "Y",
   }));
 
 export interface RemoteRootDecision {
   /** Managed accounts that are no longer needed. */
-  readonly surplus: readonly ExistingRootAccount[];
+  readonly obsoleteAccounts: readonly ExistingRootAccount[];
   /**
    * The state of the desired name and host: unused, managed, managed but locked, or used by an unmanaged
    * account.
    */
-  readonly place: "free" | "ours" | "locked" | "taken";
+  readonly accountState: "free" | "managed" | "locked" | "taken";
 }
 
 /** @param root the desired account, or undefined if remote access is disabled */
@@ -57,11 +57,11 @@ export function decideRemoteRoot(
   found: readonly ExistingRootAccount[],
 ): RemoteRootDecision {
   const isWanted = ({ user, host }: ExistingRootAccount): boolean => user === root?.username && host === HOST;
-  const surplus = found.filter((one) => one.isOurs && !isWanted(one));
+  const obsoleteAccounts = found.filter((one) => one.isManaged && !isWanted(one));
   const existing = found.find(isWanted);
-  if (existing === undefined) return { surplus, place: "free" };
-  if (!existing.isOurs) return { surplus, place: "taken" };
-  return { surplus, place: existing.isLocked ? "locked" : "ours" };
+  if (existing === undefined) return { obsoleteAccounts, accountState: "free" };
+  if (!existing.isManaged) return { obsoleteAccounts, accountState: "taken" };
+  return { obsoleteAccounts, accountState: existing.isLocked ? "locked" : "managed" };
 }
 
 export const getRemoteRootDigestName = ({ username }: MysqlCredentials): string => `remote:${username}`;
@@ -72,14 +72,14 @@ export const DELETE_REMOTE_ROOT_DIGESTS_SQL =
 /** If the name was free, CREATE USER fails without changes should another account have taken it since. */
 export function buildRemoteRootStatements(
   root: MysqlCredentials,
-  place: RemoteRootDecision["place"],
+  accountState: RemoteRootDecision["accountState"],
 ): string[] {
   const account = `${escape(root.username)}@${escape(HOST)}`;
-  const { first, second } = buildDualPasswordClauses(root.password);
+  const { firstClause, secondClause } = buildDualPasswordClauses(root.password);
   const accountOptions = `REQUIRE SSL ${SECRET_ACCOUNT_POLICIES} ACCOUNT UNLOCK ATTRIBUTE ${escape(JSON.stringify(MARK))}`;
   return [
-    `${place === "free" ? "CREATE" : "ALTER"} USER ${account} ${first} ${accountOptions}`,
-    `ALTER USER ${account} ${second}`,
+    `${accountState === "free" ? "CREATE" : "ALTER"} USER ${account} ${firstClause} ${accountOptions}`,
+    `ALTER USER ${account} ${secondClause}`,
     ...buildAdministratorGrantsSql(account),
   ];
 }

@@ -41,26 +41,28 @@ export async function reconcileRootAccess(
   server: MysqldServer,
   secrets: AccountSecrets,
   run: StatementRunner,
-): Promise<{ readonly accounts: readonly RootItem[]; readonly refused: readonly string[] }> {
-  const nothing = { accounts: [], refused: [] };
-  const { remoteRoot } = server;
-  if (remoteRoot === undefined) return nothing; // No intent has arrived yet.
-  const root = remoteRoot ? secrets.root : undefined;
+): Promise<{ readonly accounts: readonly RootItem[]; readonly problems: readonly string[] }> {
+  const nothing = { accounts: [], problems: [] };
+  const { allowsRemoteRoot } = server;
+  if (allowsRemoteRoot === undefined) return nothing; // No intent has arrived yet.
+  const root = allowsRemoteRoot ? secrets.root : undefined;
   const found = parseRootAccountRows(await run.read(buildFindRemoteRootsSql(root)));
-  const { surplus, place } = decideRemoteRoot(root, found);
-  server.isRootTaken = place === "taken";
-  for (const one of surplus) await remove(server, one, run);
-  if (place !== "ours") await run.read(DELETE_REMOTE_ROOT_DIGESTS_SQL);
+  const { obsoleteAccounts, accountState } = decideRemoteRoot(root, found);
+  server.hasRootConflict = accountState === "taken";
+  for (const one of obsoleteAccounts) await remove(server, one, run);
+  if (accountState !== "managed") await run.read(DELETE_REMOTE_ROOT_DIGESTS_SQL);
   if (root === undefined) return nothing;
-  if (place === "taken")
+  if (accountState === "taken")
     return {
       ...nothing,
-      refused: [`${root.username}@% already exists and is not managed by Porpoise, so it was left unchanged`],
+      problems: [
+        `${root.username}@% already exists and is not managed by Porpoise, so it was left unchanged`,
+      ],
     };
-  const statements = (): readonly string[] => buildRemoteRootStatements(root, place);
+  const statements = (): readonly string[] => buildRemoteRootStatements(root, accountState);
   return {
     accounts: [{ name: getRemoteRootDigestName(root), content: root.password, statements }],
-    refused: [],
+    problems: [],
   };
 }
 
@@ -90,10 +92,10 @@ export function watchRemoteRootSessions(server: MysqldServer): () => Promise<voi
   return syncSecretToMysqld(
     {
       // Runs once per mysqld process, and whenever remote access is disabled.
-      wanted: () => {
-        const { remoteRoot, runningPid } = server;
+      readDesiredDigest: () => {
+        const { allowsRemoteRoot, runningPid } = server;
         return Promise.resolve(
-          remoteRoot === false && runningPid !== undefined ? `${runningPid}` : undefined,
+          allowsRemoteRoot === false && runningPid !== undefined ? `${runningPid}` : undefined,
         );
       },
       apply: () => killOrphanedSessions(server),
@@ -103,7 +105,7 @@ export function watchRemoteRootSessions(server: MysqldServer): () => Promise<voi
           server.options.log("failed to kill root's remote connections", { error: getErrorMessage(error) });
       },
     },
-    server.limits.filesMs,
+    server.limits.secretPollMs,
   );
 }
 

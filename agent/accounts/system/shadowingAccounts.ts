@@ -29,10 +29,13 @@ const pendingReplicatedDrops = new WeakMap<MysqldServer, Set<string>>();
 /** `run` must execute the statements without binary logging. */
 export async function dropShadowingAccountsLocally(
   server: MysqldServer,
-  { username, rivals }: { readonly username: string; readonly rivals: readonly SqlRow[] },
+  {
+    username,
+    shadowingAccounts,
+  }: { readonly username: string; readonly shadowingAccounts: readonly SqlRow[] },
   run: (statements: readonly string[]) => Promise<unknown>,
 ): Promise<void> {
-  const hosts = rivals.map(({ host }) => String(host));
+  const hosts = shadowingAccounts.map(({ host }) => String(host));
   if (hosts.length === 0) return;
   pendingReplicatedDrops.set(server, new Set([...(pendingReplicatedDrops.get(server) ?? []), ...hosts]));
   await run(hosts.map((host) => buildReadmitAddressSql(username, host)));
@@ -55,17 +58,17 @@ export function watchForShadowingAccounts(
     const { username } = getReplicationAccount(await server.options.secrets());
     return {
       username,
-      rivals: await session().query(buildFindShadowingAccountsSql(username), QUERY_TIMEOUT_MS),
+      shadowingAccounts: await session().query(buildFindShadowingAccountsSql(username), QUERY_TIMEOUT_MS),
     };
   };
   syncSecretToMysqld(
     {
-      async wanted() {
+      async readDesiredDigest() {
         const term = openTerm();
         if (term === undefined) return undefined;
-        const { rivals } = await find();
+        const { shadowingAccounts } = await find();
         const hosts = [
-          ...rivals.map(({ host }) => String(host)),
+          ...shadowingAccounts.map(({ host }) => String(host)),
           ...(pendingReplicatedDrops.get(server) ?? []),
         ];
         return hosts.length === 0 ? undefined : JSON.stringify([term, drops, ...new Set(hosts)]);
@@ -91,6 +94,6 @@ export function watchForShadowingAccounts(
           },
         ),
     },
-    server.limits.filesMs,
+    server.limits.secretPollMs,
   );
 }

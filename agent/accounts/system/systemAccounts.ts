@@ -93,7 +93,7 @@ export function startSystemAccountSync(
   let opened = { term: 0, at: 0 };
   let runs = 0;
   const mounted = {
-    async wanted() {
+    async readDesiredDigest() {
       const term = openTerm();
       if (term === undefined) return undefined;
       if (term !== opened.term) opened = { term, at: performance.now() };
@@ -102,11 +102,11 @@ export function startSystemAccountSync(
         content,
       ]);
       // An option may require other grants.
-      const wanted = JSON.stringify([accounts, await server.userConfig(), server.remoteRoot]);
+      const wanted = JSON.stringify([accounts, await server.userConfig(), server.allowsRemoteRoot]);
       return `${term} ${createHash("sha256").update(wanted).digest("hex")}`;
     },
     async apply() {
-      const mayHaveStaleSecret = performance.now() - opened.at < server.limits.mountsMs;
+      const mayHaveStaleSecret = performance.now() - opened.at < server.limits.secretPropagationMs;
       await provision(server, mayHaveStaleSecret).finally(() => {
         runs += 1;
         server.hasProvisioned = true;
@@ -115,7 +115,7 @@ export function startSystemAccountSync(
     onError: (error: unknown) => log("failed to provision accounts", { error: getErrorMessage(error) }),
   };
   const digests = {
-    async wanted() {
+    async readDesiredDigest() {
       const term = openTerm();
       return term === undefined || runs === 0 ? undefined : `${term} ${runs}`;
     },
@@ -125,9 +125,9 @@ export function startSystemAccountSync(
         log("failed to upgrade the account digests", { error: getErrorMessage(error) });
     },
   };
-  syncSecretToMysqld(digests, server.limits.filesMs);
+  syncSecretToMysqld(digests, server.limits.secretPollMs);
   watchForShadowingAccounts(server, openTerm);
-  return syncSecretToMysqld(mounted, server.limits.filesMs);
+  return syncSecretToMysqld(mounted, server.limits.secretPollMs);
 }
 
 type ProvisioningStep = () => Promise<void>;
@@ -159,9 +159,9 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
     await assertReplicasCanAcknowledge(server, session);
     await read(statement);
   };
-  const { secrets, reserved } = await withoutReservedNames(session, await options.secrets());
-  server.reservedNames = reserved;
-  failures.push(...reserved.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
+  const { secrets, reservedNames } = await withoutReservedNames(session, await options.secrets());
+  server.reservedNames = reservedNames;
+  failures.push(...reservedNames.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
   const { revokes } = await session.row("SELECT @@global.partial_revokes revokes", QUERY_TIMEOUT_MS);
   const partialRevokes = Number(revokes) === 1;
   await attempt("time zones", () => loadTimeZones(server, session));
@@ -172,20 +172,20 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
   await attempt("remote root access", async () => {
     const remote = await reconcileRootAccess(server, secrets, { read, change });
     accounts.push(...remote.accounts);
-    failures.push(...remote.refused);
+    failures.push(...remote.problems);
   });
-  const slow = await canUseScrypt(server, session);
-  for (const wanted of [...listSystemProcedures(secrets), ...accounts]) {
+  const useScrypt = await canUseScrypt(server, session);
+  for (const item of [...listSystemProcedures(secrets), ...accounts]) {
     const known = await compareAccountDigests(
-      await session.query(buildAccountDigestsQuery(wanted), QUERY_TIMEOUT_MS),
-      wanted,
+      await session.query(buildAccountDigestsQuery(item), QUERY_TIMEOUT_MS),
+      item,
     );
     if (known === "outdated" && mayHaveStaleSecret)
       failures.push(
-        `${wanted.name}: this pod may have an older version of the Secret than the previous primary had`,
+        `${item.name}: this pod may have an older version of the Secret than the previous primary had`,
       );
-    else if (known !== "made" || wanted.isInactive)
-      await attempt(wanted.name, () => provisionItem(server, session, { wanted, slow }));
+    else if (known !== "made" || item.isInactive)
+      await attempt(item.name, () => provisionItem(server, session, { item, useScrypt }));
   }
   if (failures.length > 0) throw new Error(failures.join("; "));
 }
@@ -214,8 +214,8 @@ async function cleanUpForeignAccounts(
 async function withoutReservedNames(
   session: MysqlSession,
   secrets: AccountSecrets,
-): Promise<{ readonly secrets: AccountSecrets; readonly reserved: readonly ReservedNameInSecret[] }> {
-  const reserved: ReservedNameInSecret[] = [];
+): Promise<{ readonly secrets: AccountSecrets; readonly reservedNames: readonly ReservedNameInSecret[] }> {
+  const reservedNames: ReservedNameInSecret[] = [];
   for (const one of findReservedNamesInSecrets(secrets))
     if (
       !mayKeepReservedName(
@@ -224,8 +224,8 @@ async function withoutReservedNames(
         await session.query(buildReservedNameExistsQuery(one), QUERY_TIMEOUT_MS),
       )
     )
-      reserved.push(one);
-  return { secrets: omitSecretsWithReservedNames(secrets, reserved), reserved };
+      reservedNames.push(one);
+  return { secrets: omitSecretsWithReservedNames(secrets, reservedNames), reservedNames };
 }
 
 /** Newly initialised data already has the time zones (boot.ts). */
@@ -271,14 +271,14 @@ async function upgradeAccountOptions(
 async function provisionItem(
   server: MysqldServer,
   session: MysqlSession,
-  { wanted, slow }: { readonly wanted: SystemItem; readonly slow: boolean },
+  { item, useScrypt }: { readonly item: SystemItem; readonly useScrypt: boolean },
 ): Promise<void> {
   await assertReplicasCanAcknowledge(server, session);
-  await restorePreviousPassword(server, wanted);
-  const statements = await withoutKnownPassword(session, wanted);
-  for (const statement of [...statements, await buildWriteAccountDigestSql(wanted, { slow })])
+  await restorePreviousPassword(server, item);
+  const statements = await withoutKnownPassword(session, item);
+  for (const statement of [...statements, await buildWriteAccountDigestSql(item, { useScrypt })])
     await session.query(statement, QUERY_TIMEOUT_MS);
-  const { kind = "account", name } = wanted;
+  const { kind = "account", name } = item;
   server.options.log(`provisioned the ${kind}`, { [kind]: name });
 }
 
@@ -364,7 +364,7 @@ export async function acceptNewReplicationPassword(
   run: (statement: string) => Promise<unknown>,
 ): Promise<void> {
   const own = getReplicationAccount(await server.options.secrets());
-  if (own.previousPassword === undefined || server.admitted === own.password) return;
+  if (own.previousPassword === undefined || server.localReplicationPassword === own.password) return;
   const wanted = buildAgentAccountItem(own, "%");
   if (
     (await compareAccountDigests(
@@ -374,7 +374,7 @@ export async function acceptNewReplicationPassword(
   )
     return;
   await runIgnoringSqlErrors(server, () => run(buildAddPasswordSql(own, "%")));
-  server.admitted = own.password;
+  server.localReplicationPassword = own.password;
 }
 
 /**
@@ -385,13 +385,13 @@ async function restorePreviousPassword(server: MysqldServer, { name, content }: 
   const own = getReplicationAccount(await server.options.secrets());
   if (
     own.previousPassword === undefined ||
-    server.admitted !== content ||
+    server.localReplicationPassword !== content ||
     name !== buildAgentAccountItem(own, "%").name
   )
     return;
   const former = { ...own, password: own.previousPassword };
   await runIgnoringSqlErrors(server, () => runUnlogged(server, buildSetPasswordSql(former, "%")));
-  server.admitted = undefined;
+  server.localReplicationPassword = undefined;
 }
 
 /**
@@ -416,7 +416,7 @@ class OutdatedAgentsError extends Error {}
 
 async function canUseScrypt({ options }: MysqldServer, session: MysqlSession): Promise<boolean> {
   if ((await session.query(ANY_SCRYPT_DIGEST_QUERY, QUERY_TIMEOUT_MS)).length > 0) return true;
-  return (await options.othersReadScrypt?.()) ?? true;
+  return (await options.peersSupportScrypt?.()) ?? true;
 }
 
 /** @throws OutdatedAgentsError while older agents may be running, so that the caller retries. */

@@ -2,7 +2,7 @@
 export interface DeclaredStateChange {
   readonly sql: string;
   /** A description such as "INSERT on `shop`.* granted". */
-  readonly what: string;
+  readonly description: string;
   /** The user name, if the statement drops an account. */
-  readonly dropped?: string;
+  readonly droppedUser?: string;
 }

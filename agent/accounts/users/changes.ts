@@ -21,7 +21,7 @@ const buildIdentifiedClause = (hash: string): string =>
 
 /** Covers every property except the password, privileges and roles. */
 function buildOptionClauses(
-  { tls, limits, locked, terms, sealedLogin }: MysqlAccountState,
+  { tls, limits, locked, passwordOptions, sealedLogin }: MysqlAccountState,
   owner: string,
 ): string {
   const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${escape(tls)}`;
@@ -29,7 +29,7 @@ function buildOptionClauses(
     `REQUIRE ${require}`,
     `WITH MAX_QUERIES_PER_HOUR ${limits.queriesPerHour} MAX_UPDATES_PER_HOUR ${limits.updatesPerHour}`,
     `MAX_CONNECTIONS_PER_HOUR ${limits.connectionsPerHour} MAX_USER_CONNECTIONS ${limits.connections}`,
-    buildPasswordOptionsClause(terms),
+    buildPasswordOptionsClause(passwordOptions),
     `ACCOUNT ${locked ? "LOCK" : "UNLOCK"}`,
     `ATTRIBUTE ${escape(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner, [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }))}`,
   ].join(" ");
@@ -44,7 +44,10 @@ export function planAccountCreation(
   const created = `CREATE USER ${account} ${buildIdentifiedClause(second ?? first)} ${buildOptionClauses(desired, owner)}`;
   const both = `ALTER USER ${account} ${buildIdentifiedClause(first)} RETAIN CURRENT PASSWORD`;
   return [
-    ...[created, ...(second === undefined ? [] : [both])].map((sql) => ({ sql, what: `${account} created` })),
+    ...[created, ...(second === undefined ? [] : [both])].map((sql) => ({
+      sql,
+      description: `${account} created`,
+    })),
     ...planGrants(account, desired, NO_GRANTS),
     ...planRoleChanges(account, desired, NO_GRANTS),
   ];
@@ -63,7 +66,7 @@ export function planAccountUpdate(
       : [
           {
             sql: `ALTER USER ${account} ${buildOptionClauses(desired, owner)}`,
-            what: `account options of ${account} updated`,
+            description: `account options of ${account} updated`,
           },
         ]),
     ...planSealedLogin(account, desired, actual),
@@ -84,16 +87,16 @@ function planSealedLogin(
   return [
     {
       sql: `ALTER USER ${account} ATTRIBUTE ${attribute}`,
-      what: `login of ${account} stored for replica clusters`,
+      description: `login of ${account} stored for replica clusters`,
     },
   ];
 }
 
-type AccountGrants = Pick<MysqlAccountState, "privileges" | "dynamic" | "roles" | "defaultRoles">;
+type AccountGrants = Pick<MysqlAccountState, "privileges" | "dynamicPrivileges" | "roles" | "defaultRoles">;
 
 const NO_GRANTS: AccountGrants = {
   privileges: new Map(),
-  dynamic: new Map(),
+  dynamicPrivileges: new Map(),
   roles: new Set(),
   defaultRoles: new Set(),
 };
@@ -104,7 +107,9 @@ function hasSameOptions(desired: MysqlAccountState, actual: MysqlAccountState): 
     const each = [connections, queriesPerHour, updatesPerHour, connectionsPerHour];
     return JSON.stringify([tls, each, locked]);
   };
-  return own(desired) === own(actual) && arePasswordOptionsEqual(desired.terms, actual.terms);
+  return (
+    own(desired) === own(actual) && arePasswordOptionsEqual(desired.passwordOptions, actual.passwordOptions)
+  );
 }
 
 /**
@@ -127,7 +132,7 @@ export function planPasswordChanges(
     if (second === current) return [add(first)];
     return first === current ? [add(second), add(first)] : [set(second), add(first)];
   };
-  return statements().map((sql) => ({ sql, what: `password of ${account} set` }));
+  return statements().map((sql) => ({ sql, description: `password of ${account} set` }));
 }
 
 function planGrants(
@@ -135,13 +140,15 @@ function planGrants(
   desired: MysqlAccountState,
   actual: AccountGrants,
 ): DeclaredStateChange[] {
-  const missing = subtractPrivileges(desired.privileges, actual.privileges).map(([place, names]) => {
+  const missing = subtractPrivileges(desired.privileges, actual.privileges).map(([scope, names]) => {
     const own = names.filter((name) => name !== GRANT_OPTION);
     const option = own.length < names.length ? " WITH GRANT OPTION" : "";
-    const sql = `GRANT ${own.join(", ") || "USAGE"} ON ${place} TO ${account}${option}`;
-    return { sql, what: `${names.join(", ")} on ${place} granted to ${account}` };
+    const sql = `GRANT ${own.join(", ") || "USAGE"} ON ${scope} TO ${account}${option}`;
+    return { sql, description: `${names.join(", ")} on ${scope} granted to ${account}` };
   });
-  const dynamic = [...desired.dynamic].filter(([name, option]) => actual.dynamic.get(name) !== option);
+  const dynamic = [...desired.dynamicPrivileges].filter(
+    ([name, option]) => actual.dynamicPrivileges.get(name) !== option,
+  );
   return [...missing, ...[true, false].flatMap((option) => planDynamicGrants(account, dynamic, option))];
 }
 
@@ -153,7 +160,7 @@ function planDynamicGrants(
   const names = missing.flatMap(([name, wants]) => (wants === option ? [name] : [])).join(", ");
   if (names === "") return [];
   const sql = `GRANT ${names} ON ${GLOBAL_SCOPE} TO ${account}${option ? " WITH GRANT OPTION" : ""}`;
-  return [{ sql, what: `${names} granted to ${account}` }];
+  return [{ sql, description: `${names} granted to ${account}` }];
 }
 
 function planRevocations(
@@ -164,22 +171,24 @@ function planRevocations(
   const surplus = subtractPrivileges(actual.privileges, desired.privileges);
   // A privilege that must lose its grant option is revoked and granted again, because GRANT alone keeps the
   // option.
-  const dynamic = [...actual.dynamic].filter(([name, option]) => {
-    const wants = desired.dynamic.get(name);
+  const dynamic = [...actual.dynamicPrivileges].filter(([name, option]) => {
+    const wants = desired.dynamicPrivileges.get(name);
     return wants === undefined || (option && !wants);
   });
-  const regranted = dynamic.flatMap(([name]) => (desired.dynamic.has(name) ? [[name, false] as const] : []));
+  const regranted = dynamic.flatMap(([name]) =>
+    desired.dynamicPrivileges.has(name) ? [[name, false] as const] : [],
+  );
   return [
     // These must precede REVOKE GRANT OPTION. MySQL 9.7.4 removes the option from dynamic privileges only in
     // its tables, and privileges that are revoked afterwards stay in effect.
     ...dynamic.map(([name]) => ({
       sql: `REVOKE ${name} ON ${GLOBAL_SCOPE} FROM ${account}`,
-      what: `${name} revoked from ${account}`,
+      description: `${name} revoked from ${account}`,
     })),
     ...planDynamicGrants(account, regranted, false),
-    ...[...surplus, ...findSurplusRoutineGrants(desired, actual)].map(([place, names]) => ({
-      sql: `REVOKE ${names.join(", ")} ON ${place} FROM ${account}`,
-      what: `${names.join(", ")} on ${place} revoked from ${account}`,
+    ...[...surplus, ...findSurplusRoutineGrants(desired, actual)].map(([scope, names]) => ({
+      sql: `REVOKE ${names.join(", ")} ON ${scope} FROM ${account}`,
+      description: `${names.join(", ")} on ${scope} revoked from ${account}`,
     })),
   ];
 }
@@ -191,18 +200,18 @@ function findSurplusRoutineGrants(
 ): [string, string[]][] {
   const canCreateRoutines = (database: string): boolean =>
     [...desired.privileges].some(
-      ([place, names]) => names.has("CREATE ROUTINE") && scopeCoversDatabase(place, database),
+      ([scope, names]) => names.has("CREATE ROUTINE") && scopeCoversDatabase(scope, database),
     );
   return routines
     .filter(({ database }) => !canCreateRoutines(database))
-    .map(({ place, privileges }) => [place, [...privileges]]);
+    .map(({ scope, privileges }) => [scope, [...privileges]]);
 }
 
 /** Returns the privileges in `a` that are not in `b`, by scope. */
 function subtractPrivileges(a: PrivilegesByScope, b: PrivilegesByScope): [string, string[]][] {
-  return [...a].flatMap(([place, names]) => {
-    const more = [...names].filter((name) => b.get(place)?.has(name) !== true);
-    return more.length === 0 ? [] : [[place, more]];
+  return [...a].flatMap(([scope, names]) => {
+    const more = [...names].filter((name) => b.get(scope)?.has(name) !== true);
+    return more.length === 0 ? [] : [[scope, more]];
   });
 }
 
@@ -220,14 +229,19 @@ function planRoleChanges(
   return [
     ...missing.map((role) => ({
       sql: `GRANT ${role} TO ${account}`,
-      what: `role ${role} granted to ${account}`,
+      description: `role ${role} granted to ${account}`,
     })),
     ...surplus.map((role) => ({
       sql: `REVOKE ${role} FROM ${account}`,
-      what: `role ${role} revoked from ${account}`,
+      description: `role ${role} revoked from ${account}`,
     })),
     ...(isActive
       ? []
-      : [{ sql: `ALTER USER ${account} DEFAULT ROLE ${active}`, what: `default roles of ${account} set` }]),
+      : [
+          {
+            sql: `ALTER USER ${account} DEFAULT ROLE ${active}`,
+            description: `default roles of ${account} set`,
+          },
+        ]),
   ];
 }

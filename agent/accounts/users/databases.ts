@@ -67,29 +67,36 @@ export function planDatabaseChanges(
   handover?: AccountHandover,
 ): DeclaredResourcePlan {
   const { owner, name, present, adopt } = desired;
-  const decision = { owner, isAbsent: !present };
+  const decision = { owner, shouldBeAbsent: !present };
   if (isReservedDatabase(name))
-    return { ...decision, changes: [], why: `The database name ${name} is reserved. Choose another name.` };
+    return {
+      ...decision,
+      changes: [],
+      problem: `The database name ${name} is reserved. Choose another name.`,
+    };
   const database = found.databases.get(name);
   const recordedOwner = found.owners.get(name);
   const hasOtherOwner = recordedOwner !== undefined && recordedOwner !== owner && owners.has(recordedOwner);
   const isOwn = isOwnedBy(recordedOwner, desired, handover) || (adopt && !hasOtherOwner);
   if (database !== undefined && !isOwn) {
-    const why = hasOtherOwner
+    const problem = hasOtherOwner
       ? `Database ${name} belongs to MySQLDatabase ${recordedOwner}.`
       : `Database ${name} already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.`;
-    return { ...decision, changes: [], why };
+    return { ...decision, changes: [], problem };
   }
   if (!present)
     return {
       ...decision,
-      changes: planRemoval(name, { isThere: database !== undefined, isNoted: recordedOwner === owner }),
+      changes: planRemoval(name, {
+        exists: database !== undefined,
+        isOwnerRecorded: recordedOwner === owner,
+      }),
     };
   // Record the owner first, so that a failure cannot leave a database without one.
   const ownerChanges =
     recordedOwner === owner
       ? []
-      : [{ sql: buildRecordOwnerSql(name, owner), what: `database ${name} adopted` }];
+      : [{ sql: buildRecordOwnerSql(name, owner), description: `database ${name} adopted` }];
   return {
     ...decision,
     changes: [...ownerChanges, ...(database ? planUpdate(desired, database) : planCreation(desired))],
@@ -101,16 +108,16 @@ const buildRecordOwnerSql = (name: string, owner: string): string =>
 
 function planRemoval(
   name: string,
-  { isThere, isNoted }: { readonly isThere: boolean; readonly isNoted: boolean },
+  { exists, isOwnerRecorded }: { readonly exists: boolean; readonly isOwnerRecorded: boolean },
 ): DeclaredStateChange[] {
   const forget = `DELETE FROM porpoise.declared_database WHERE name = ${escape(name)}`;
   return [
     // A read-only database cannot be dropped.
-    ...(isThere
+    ...(exists
       ? [`ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = 0`, `DROP DATABASE ${quoteIdentifier(name)}`]
       : []),
-    ...(isThere || isNoted ? [forget] : []),
-  ].map((sql) => ({ sql, what: `database ${name} dropped` }));
+    ...(exists || isOwnerRecorded ? [forget] : []),
+  ].map((sql) => ({ sql, description: `database ${name} dropped` }));
 }
 
 const ENCRYPTED = "ENCRYPTION 'Y'";
@@ -122,11 +129,11 @@ function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
     ...(collation === undefined ? [] : [`COLLATE ${escape(collation)}`]),
     ...(encrypted ? [ENCRYPTED] : []),
   ];
-  const make = {
+  const create = {
     sql: [`CREATE DATABASE ${quoteIdentifier(name)}`, ...more].join(" "),
-    what: `database ${name} created`,
+    description: `database ${name} created`,
   };
-  return [make, ...(readOnly ? [setReadOnly(name, true)] : [])];
+  return [create, ...(readOnly ? [setReadOnly(name, true)] : [])];
 }
 
 /** A read-only database must be made writable before any other change. */
@@ -140,10 +147,10 @@ function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): Declared
     ...(encrypted && !found.encrypted ? [ENCRYPTED] : []),
   ];
   if (defaults.length === 0) return readOnly === found.readOnly ? [] : [setReadOnly(name, readOnly)];
-  const what = `defaults of database ${name} set`;
+  const description = `defaults of database ${name} set`;
   return [
     ...(found.readOnly ? [setReadOnly(name, false)] : []),
-    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${defaults.join(" ")}`, what },
+    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${defaults.join(" ")}`, description },
     ...(readOnly ? [setReadOnly(name, true)] : []),
   ];
 }
@@ -153,5 +160,5 @@ const normaliseCharsetName = (name: string): string => name.replace(/^utf8(?=_|$
 
 const setReadOnly = (name: string, on: boolean): DeclaredStateChange => ({
   sql: `ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = ${Number(on)}`,
-  what: `database ${name} made ${on ? "read-only" : "writable"}`,
+  description: `database ${name} made ${on ? "read-only" : "writable"}`,
 });

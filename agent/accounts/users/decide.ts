@@ -14,9 +14,9 @@ export interface DeclaredResourcePlan {
   /** The statements to run, in order. */
   readonly changes: readonly DeclaredStateChange[];
   /** A message about anything that cannot be applied. */
-  readonly why?: string;
+  readonly problem?: string;
   /** True if the account or database should not exist. */
-  readonly isAbsent: boolean;
+  readonly shouldBeAbsent: boolean;
   readonly hosts?: readonly string[];
   /** For a user: true if all its accounts exist with the desired passwords. */
   readonly hasPasswords?: boolean;
@@ -28,38 +28,40 @@ export interface UserPlanContext extends DesiredAccountContext {
   readonly owners: ReadonlySet<string>;
   readonly handover?: AccountHandover;
   /** Returns a message if the name is reserved. */
-  readonly reserved: (name: string) => string | undefined;
+  readonly checkReservedName: (name: string) => string | undefined;
 }
 
 export function planUserChanges(user: DesiredUser, context: UserPlanContext): DeclaredResourcePlan {
   const { owner, name } = user;
-  const reserved = [name, ...user.roles].flatMap((one) => context.reserved(one) ?? []);
+  const reserved = [name, ...user.roles].flatMap((one) => context.checkReservedName(one) ?? []);
   if (reserved.length > 0)
-    return { owner, changes: [], why: reserved[0], isAbsent: !user.present, hosts: [] };
-  const own = [...context.accounts.values()].filter(
+    return { owner, changes: [], problem: reserved[0], shouldBeAbsent: !user.present, hosts: [] };
+  const ownedAccounts = [...context.accounts.values()].filter(
     (one) => one.user === name && isOwnedBy(one.owner, user, context.handover),
   );
-  return user.present ? planPresentUser(user, own, context) : planAbsentUser(user, own, context);
+  return user.present
+    ? planPresentUser(user, ownedAccounts, context)
+    : planAbsentUser(user, ownedAccounts, context);
 }
 
 function planPresentUser(
   user: DesiredUser,
-  own: readonly ExistingMysqlAccount[],
+  ownedAccounts: readonly ExistingMysqlAccount[],
   context: UserPlanContext,
 ): DeclaredResourcePlan {
   const { owner } = user;
   const desired = buildDesiredAccounts(user, context);
-  const each = desired.map((account) => planAccount(account, user, context));
-  const why = each.flatMap((one) => one.why ?? []);
+  const plans = desired.map((account) => planAccount(account, user, context));
+  const why = plans.flatMap((one) => one.problem ?? []);
   return {
     owner,
     changes: [
-      ...each.flatMap((one) => one.changes),
-      ...planDrops(findSurplusAccounts(own, normaliseAccountHosts(user))),
+      ...plans.flatMap((one) => one.changes),
+      ...planDrops(findSurplusAccounts(ownedAccounts, normaliseAccountHosts(user))),
     ],
-    ...(why.length > 0 && { why: why.join(" ") }),
-    isAbsent: false,
-    hosts: own.map(({ host }) => host),
+    ...(why.length > 0 && { problem: why.join(" ") }),
+    shouldBeAbsent: false,
+    hosts: ownedAccounts.map(({ host }) => host),
     hasPasswords: desired.every((one) => hasPasswords(one, context)),
   };
 }
@@ -73,14 +75,14 @@ function planAccount(
   desired: MysqlAccountState,
   user: DesiredUser,
   context: UserPlanContext,
-): Pick<DeclaredResourcePlan, "changes" | "why"> {
+): Pick<DeclaredResourcePlan, "changes" | "problem"> {
   const { owner, adopt } = user;
   const found = context.accounts.get(quoteAccountName(desired.user, desired.host));
   if (found === undefined) return { changes: planAccountCreation(desired, owner) };
   const foreign = findOwnershipConflict(found, user, context);
-  if (foreign === undefined || (adopt && foreign.isFree))
+  if (foreign === undefined || (adopt && foreign.isAdoptable))
     return { changes: planAccountUpdate(desired, found, owner) };
-  return { changes: [], why: foreign.text };
+  return { changes: [], problem: foreign.message };
 }
 
 /** Plans only password changes. `account` comes from the Secret as it is mounted in this pod. */
@@ -96,13 +98,13 @@ export function planSecretAccountPasswords(
   const isDone = found.length > 0 && changes.length === 0;
   // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
   const isOld = !isDone && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
-  return { owner, changes: isOld ? [] : changes, isAbsent: false, hasPasswords: isDone };
+  return { owner, changes: isOld ? [] : changes, shouldBeAbsent: false, hasPasswords: isDone };
 }
 
 /** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
 function planAbsentUser(
   user: DesiredUser,
-  own: readonly ExistingMysqlAccount[],
+  ownedAccounts: readonly ExistingMysqlAccount[],
   context: UserPlanContext,
 ): DeclaredResourcePlan {
   const { owner, name, adopt } = user;
@@ -111,14 +113,14 @@ function planAbsentUser(
     const foreign = found && findOwnershipConflict(found, user, context);
     return foreign ? [{ found, foreign }] : [];
   });
-  const adopted = others.filter(({ foreign }) => adopt && foreign.isFree).map(({ found }) => found);
-  const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.text);
-  const toDrop = [...own, ...adopted];
+  const adopted = others.filter(({ foreign }) => adopt && foreign.isAdoptable).map(({ found }) => found);
+  const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.message);
+  const toDrop = [...ownedAccounts, ...adopted];
   return {
     owner,
     changes: planDrops(toDrop),
-    ...(left.length > 0 && { why: left.join(" ") }),
-    isAbsent: true,
+    ...(left.length > 0 && { problem: left.join(" ") }),
+    shouldBeAbsent: true,
     hosts: toDrop.map(({ host }) => host),
   };
 }
@@ -128,22 +130,26 @@ function findOwnershipConflict(
   { user, host, owner: other }: ExistingMysqlAccount,
   declared: DesiredUser,
   { owners, handover }: UserPlanContext,
-): { readonly isFree: boolean; readonly text: string } | undefined {
+): { readonly isAdoptable: boolean; readonly message: string } | undefined {
   if (isOwnedBy(other, declared, handover)) return undefined;
-  const who = `${user}@${host}`;
+  const accountName = `${user}@${host}`;
   if (other !== undefined && owners.has(other))
-    return { isFree: false, text: `Account ${who} belongs to MySQLUser ${other}.` };
-  const text = `Account ${who} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
-  return { isFree: true, text };
+    return { isAdoptable: false, message: `Account ${accountName} belongs to MySQLUser ${other}.` };
+  const message = `Account ${accountName} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
+  return { isAdoptable: true, message };
 }
 
 const findSurplusAccounts = (
-  own: readonly ExistingMysqlAccount[],
+  ownedAccounts: readonly ExistingMysqlAccount[],
   hosts: readonly string[],
-): ExistingMysqlAccount[] => own.filter(({ host }) => !hosts.includes(host));
+): ExistingMysqlAccount[] => ownedAccounts.filter(({ host }) => !hosts.includes(host));
 
 const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
   accounts.map(({ user, host }) => {
-    const who = quoteAccountName(user, host);
-    return { sql: `DROP USER IF EXISTS ${who}`, what: `${who} dropped`, dropped: user };
+    const accountName = quoteAccountName(user, host);
+    return {
+      sql: `DROP USER IF EXISTS ${accountName}`,
+      description: `${accountName} dropped`,
+      droppedUser: user,
+    };
   });

@@ -51,22 +51,22 @@ test.each([
   ["`a_b`.*", "aXb", true],
   ["`t%`.*", "tenant", true],
   ["`shop`.`t`", "shop", false],
-])("grant scope %s covers database %s: %s", (place, database, expected) => {
-  expect(scopeCoversDatabase(place, database)).toBe(expected);
+])("grant scope %s covers database %s: %s", (scope, database, expected) => {
+  expect(scopeCoversDatabase(scope, database)).toBe(expected);
 });
 
 test("accepts privilege names in any case, with spaces or underscores", () => {
   const scope = "shop.*";
   const privileges = ["select", "CREATE_VIEW", "lock  tables", "USAGE"];
-  const { privileges: found, dynamic } = resolvePrivileges([
+  const { privileges: found, dynamicPrivileges } = resolvePrivileges([
     { scope, privileges },
     { scope: "*.*", privileges: ["xa recover admin"], grantOption: true },
   ]);
-  expect([...found].map(([place, names]) => [place, [...names]])).toEqual([
+  expect([...found].map(([scope, names]) => [scope, [...names]])).toEqual([
     ["`shop`.*", ["SELECT", "CREATE VIEW", "LOCK TABLES"]],
     ["*.*", ["GRANT OPTION"]],
   ]);
-  expect([...dynamic]).toEqual([["XA_RECOVER_ADMIN", true]]);
+  expect([...dynamicPrivileges]).toEqual([["XA_RECOVER_ADMIN", true]]);
 });
 
 describe("drift detection", () => {
@@ -85,8 +85,8 @@ describe("drift detection", () => {
     batches.length = 0;
     const users = Array.from({ length: count }, (_, at) => user(`u${at}`));
     const wanted: DesiredAccounts = { clusterId: "c", revision: "1", users, databases: [database] };
-    const { all } = await detectAccountDrift(server, session, wanted);
-    expect(all).toHaveLength(count + 1);
+    const { orderedPlans } = await detectAccountDrift(server, session, wanted);
+    expect(orderedPlans).toHaveLength(count + 1);
     expect(batches.map((statements) => statements.length)).toEqual([9, 2]);
   });
 
@@ -141,39 +141,39 @@ const shop: DesiredDatabase = {
 const existing = { charset: "utf8mb4", collation: "utf8mb4_0900_ai_ci", readOnly: false, encrypted: false };
 
 test.each<{
-  what: string;
-  wanted?: Partial<DesiredDatabase>;
-  found?: Partial<ExistingDatabases>;
+  name: string;
+  desired?: Partial<DesiredDatabase>;
+  existing?: Partial<ExistingDatabases>;
   sql: string[];
 }>([
   {
-    what: "records the owner before creating a database",
+    name: "records the owner before creating a database",
     sql: [
       "REPLACE INTO porpoise.declared_database (name, owner) VALUES ('shop', 'retail/shop')",
       "CREATE DATABASE `shop`",
     ],
   },
   {
-    what: "leaves a matching database unchanged",
-    wanted: { charset: "utf8mb4" },
-    found: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
+    name: "leaves a matching database unchanged",
+    desired: { charset: "utf8mb4" },
+    existing: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
     sql: [],
   },
   {
-    what: "leaves an unmanaged database unchanged",
-    found: { databases: new Map([["shop", existing]]) },
+    name: "leaves an unmanaged database unchanged",
+    existing: { databases: new Map([["shop", existing]]) },
     sql: [],
   },
   {
-    what: "does not drop an unmanaged database",
-    wanted: { present: false },
-    found: { databases: new Map([["shop", existing]]) },
+    name: "does not drop an unmanaged database",
+    desired: { present: false },
+    existing: { databases: new Map([["shop", existing]]) },
     sql: [],
   },
   {
-    what: "makes a read-only database writable while its defaults change",
-    wanted: { collation: "utf8mb4_bin", readOnly: true },
-    found: {
+    name: "makes a read-only database writable while its defaults change",
+    desired: { collation: "utf8mb4_bin", readOnly: true },
+    existing: {
       databases: new Map([["shop", { ...existing, readOnly: true }]]),
       owners: new Map([["shop", "retail/shop"]]),
     },
@@ -184,21 +184,21 @@ test.each<{
     ],
   },
   {
-    what: "enables default encryption",
-    wanted: { encrypted: true },
-    found: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
+    name: "enables default encryption",
+    desired: { encrypted: true },
+    existing: { databases: new Map([["shop", existing]]), owners: new Map([["shop", "retail/shop"]]) },
     sql: ["ALTER DATABASE `shop` ENCRYPTION 'Y'"],
   },
   {
-    what: "keeps encryption if the resource does not specify it",
-    found: {
+    name: "keeps encryption if the resource does not specify it",
+    existing: {
       databases: new Map([["shop", { ...existing, encrypted: true }]]),
       owners: new Map([["shop", "retail/shop"]]),
     },
     sql: [],
   },
-  { what: "does not drop a database that does not exist", wanted: { present: false }, sql: [] },
-])("the database plan $what", ({ wanted, found, sql }) => {
-  const { changes } = planDatabaseChanges({ ...shop, ...wanted }, { ...NOTHING, ...found }, new Set());
+  { name: "does not drop a database that does not exist", desired: { present: false }, sql: [] },
+])("the database plan $name", ({ desired, existing, sql }) => {
+  const { changes } = planDatabaseChanges({ ...shop, ...desired }, { ...NOTHING, ...existing }, new Set());
   expect(changes.map((change) => change.sql)).toEqual(sql);
 });

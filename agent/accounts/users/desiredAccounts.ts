@@ -10,7 +10,7 @@ const TLS: Readonly<Record<DesiredUser["require"], string>> = { none: "", ssl: "
 /** The server state that determines how accounts and grants are written. */
 export interface DesiredAccountContext {
   /** True if partial_revokes is on, which disables wildcards in database names. */
-  readonly literal: boolean;
+  readonly partialRevokes: boolean;
   /** The existing databases. They are needed only if a user's grant patterns overlap. */
   readonly databases?: readonly string[];
   /** The names of accounts that are granted to others as roles. */
@@ -20,10 +20,10 @@ export interface DesiredAccountContext {
 
 export function buildDesiredAccounts(
   user: DesiredUser,
-  { literal, databases = [], roles: granted, policy }: DesiredAccountContext,
+  { partialRevokes, databases = [], roles: granted, policy }: DesiredAccountContext,
 ): readonly MysqlAccountState[] {
-  const withRoles = user.roles.length > 0 || user.locked || granted?.has(user.name) === true;
-  const grants = resolvePrivileges(user.grants, { literal, databases, withRoles });
+  const usesRoles = user.roles.length > 0 || user.locked || granted?.has(user.name) === true;
+  const grants = resolvePrivileges(user.grants, { partialRevokes, databases, usesRoles });
   const roles = new Set(user.roles.map((role) => quoteAccountName(role, "%")));
   return normaliseAccountHosts(user).map((host) => ({
     ...grants,
@@ -33,7 +33,7 @@ export function buildDesiredAccounts(
     tls: (user.require === "x509" ? user.subject : undefined) ?? TLS[user.require],
     limits: user.limits,
     locked: user.locked,
-    terms: buildUserPasswordOptions(user, policy),
+    passwordOptions: buildUserPasswordOptions(user, policy),
     roles,
     defaultRoles: roles,
     sealedLogin: user.sealedLogin,

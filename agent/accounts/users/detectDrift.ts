@@ -38,7 +38,7 @@ export interface AccountDrift {
   readonly users: readonly KeyedPlan[];
   readonly databases: readonly KeyedPlan[];
   /** Databases come first because grants may refer to them. Changes that belong to no resource come last. */
-  readonly all: readonly KeyedPlan[];
+  readonly orderedPlans: readonly KeyedPlan[];
   /** The digest of each resource's desired state. */
   readonly digests: ReadonlyMap<string, string>;
 }
@@ -60,9 +60,9 @@ export async function detectAccountDrift(
     ...users.policyChanges,
     ...(desired.behindRouter ? await compareRouterRequire(server, session) : []),
   ];
-  const others = changes.length === 0 ? [] : [{ owner: "", isAbsent: false, changes, key: POLICY }];
+  const others = changes.length === 0 ? [] : [{ owner: "", shouldBeAbsent: false, changes, key: POLICY }];
   digests.set(POLICY, digest(desired.policy ?? {}));
-  return { users: users.all, databases, all: [...databases, ...users.all, ...others], digests };
+  return { users: users.plans, databases, orderedPlans: [...databases, ...users.plans, ...others], digests };
 }
 
 async function compareRouterRequire(
@@ -79,7 +79,7 @@ const digest = (value: object): string => createHash("sha1").update(JSON.stringi
 const POLICY = "policy";
 
 interface UserDrift {
-  readonly all: readonly KeyedPlan[];
+  readonly plans: readonly KeyedPlan[];
   /** Changes to undeclared accounts. */
   readonly policyChanges: readonly DeclaredStateChange[];
 }
@@ -97,9 +97,15 @@ async function detectUserDrift(
 ): Promise<UserDrift> {
   const { users, policy, handover, logins = [] } = desired;
   const secrets = await server.options.secrets();
-  const reserved = createReservedNameCheck(secrets);
+  const checkReservedName = createReservedNameCheck(secrets);
   const owners = new Set(users.map(({ owner }) => owner));
-  const shared = { owners, roles: new Set(users.flatMap((user) => user.roles)), reserved, policy, handover };
+  const shared = {
+    owners,
+    roles: new Set(users.flatMap((user) => user.roles)),
+    checkReservedName,
+    policy,
+    handover,
+  };
   const all: KeyedPlan[] = [];
   const [first, ...more] = splitIntoBatches(users, READ_BATCH_SIZE);
   const found = await readUsers(session, [...(first ?? []), ...logins], policy !== undefined);
@@ -111,10 +117,10 @@ async function detectUserDrift(
   for (const batch of more)
     all.push(...(await planUsers(session, batch, { ...shared, ...(await readUsers(session, batch)) })));
   const declared = new Set([...users, ...logins].map(({ name }) => name));
-  const isExempt = (name: string): boolean => reserved(name) !== undefined || declared.has(name);
+  const isExempt = (name: string): boolean => checkReservedName(name) !== undefined || declared.has(name);
   return {
-    all: [...all, ...secretAccountPlans],
-    policyChanges: planPasswordPolicyChanges(found.others, policy, isExempt),
+    plans: [...all, ...secretAccountPlans],
+    policyChanges: planPasswordPolicyChanges(found.undeclaredAccounts, policy, isExempt),
   };
 }
 
@@ -123,9 +129,9 @@ function splitIntoBatches<T>(all: readonly T[], size: number): readonly (readonl
   return Array.from({ length: count }, (_, at) => all.slice(at * size, (at + 1) * size));
 }
 
-interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "literal"> {
+interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "partialRevokes"> {
   /** Undeclared accounts, if they were requested. */
-  readonly others: readonly SqlRow[];
+  readonly undeclaredAccounts: readonly SqlRow[];
 }
 
 export async function readUsers(
@@ -142,8 +148,12 @@ export async function readUsers(
     ],
     QUERY_TIMEOUT_MS,
   );
-  const [rows, [others = []]] = withOthers ? [found.slice(0, -1), found.slice(-1)] : [found, []];
-  return { accounts: parseGrantTableRows(rows), literal: Number(option["literal"]) === 1, others };
+  const [rows, [undeclaredAccounts = []]] = withOthers ? [found.slice(0, -1), found.slice(-1)] : [found, []];
+  return {
+    accounts: parseGrantTableRows(rows),
+    partialRevokes: Number(option["literal"]) === 1,
+    undeclaredAccounts,
+  };
 }
 
 async function planUsers(

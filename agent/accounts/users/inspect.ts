@@ -32,7 +32,7 @@ export async function inspectDeclaredAccounts(
     databases: await readDatabaseNames(session),
     owners: new Set(),
     roles: new Set(roles),
-    reserved: createReservedNameCheck(secrets),
+    checkReservedName: createReservedNameCheck(secrets),
     policy,
   };
   return {
@@ -48,7 +48,7 @@ function inspectUser(user: DesiredUser, context: UserPlanContext): InspectedObje
   const found =
     namesakes.find(({ host }) => hosts.includes(host)) ?? namesakes.find(({ owner }) => owner !== undefined);
   if (!found) return undefined;
-  const reserved = context.reserved(user.name);
+  const reserved = context.checkReservedName(user.name);
   if (reserved !== undefined) return { owner: user.owner, changes: reserved };
   const { hashes, sealedLogin } = found;
   const subject = found.tls.startsWith("/") ? found.tls : undefined;
@@ -87,8 +87,9 @@ async function inspectDatabases(
     });
 }
 
-const describePlan = ({ changes, why }: DeclaredResourcePlan): string | undefined =>
-  why ?? ([...new Set(changes.map(({ what }) => what))].join("; ").slice(0, 1_000) || undefined);
+const describePlan = ({ changes, problem }: DeclaredResourcePlan): string | undefined =>
+  problem ??
+  ([...new Set(changes.map(({ description }) => description))].join("; ").slice(0, 1_000) || undefined);
 
 /** The table does not exist until the writer has declared a database. */
 const queryOwnerTable = (session: MysqlSession, sql: string): Promise<readonly SqlRow[]> =>

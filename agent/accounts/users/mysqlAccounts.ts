@@ -19,7 +19,7 @@ export interface MysqlAccountState extends ResolvedPrivileges {
   readonly tls: string;
   readonly limits: AccountLimits;
   readonly locked: boolean;
-  readonly terms: AccountPasswordOptions;
+  readonly passwordOptions: AccountPasswordOptions;
   /** Formatted by quoteAccountName. */
   readonly roles: ReadonlySet<string>;
   /** The roles that are activated at login. */
@@ -38,7 +38,7 @@ export interface ExistingMysqlAccount extends MysqlAccountState {
 export interface RoutineGrant {
   readonly database: string;
   /** The routine, in the syntax of REVOKE's ON clause. */
-  readonly place: string;
+  readonly scope: string;
   readonly privileges: ReadonlySet<string>;
 }
 
@@ -81,7 +81,9 @@ export function parseGrantTableRows(
         ...selectRows(tables).map((one) => [parseTableScope(one), parsePrivilegeSet(one["priv"])] as const),
         ...selectRows(columns).map((one) => [parseTableScope(one), parseColumnPrivileges(one)] as const),
       ]),
-      dynamic: new Map(selectRows(dynamic).map((one) => [text(one, "priv"), one["grantable"] === "Y"])),
+      dynamicPrivileges: new Map(
+        selectRows(dynamic).map((one) => [text(one, "priv"), one["grantable"] === "Y"]),
+      ),
       roles: new Set(selectRows(roles).map(parseRole)),
       defaultRoles: new Set(selectRows(defaults).map(parseRole)),
       routines: selectRows(routines).map(parseRoutineGrant),
@@ -111,17 +113,17 @@ const parseColumnPrivileges = (row: SqlRow): string[] =>
 
 const parseRoutineGrant = (row: SqlRow): RoutineGrant => ({
   database: text(row, "db"),
-  place: `${text(row, "type")} ${quoteIdentifier(text(row, "db"))}.${quoteIdentifier(text(row, "name"))}`,
+  scope: `${text(row, "type")} ${quoteIdentifier(text(row, "db"))}.${quoteIdentifier(text(row, "name"))}`,
   privileges: new Set(parsePrivilegeSet(row["priv"])),
 });
 
 /** Merges a table's own row and the rows of its columns into one scope. */
 function mergePrivileges(scopes: readonly (readonly [string, Iterable<string>])[]): Map<string, Set<string>> {
   const all = new Map<string, Set<string>>();
-  for (const [place, names] of scopes) {
-    const own = all.get(place) ?? new Set<string>();
+  for (const [scope, names] of scopes) {
+    const own = all.get(scope) ?? new Set<string>();
     for (const name of names) own.add(name);
-    if (own.size > 0) all.set(place, own);
+    if (own.size > 0) all.set(scope, own);
   }
   return all;
 }
@@ -148,7 +150,7 @@ function parseUserRow(
       connectionsPerHour: Number(row["max_connections"]),
     },
     locked: row["account_locked"] === "Y",
-    terms: parsePasswordOptions(row),
+    passwordOptions: parsePasswordOptions(row),
     ...(typeof owner === "string" && { owner }),
     ...(typeof sealedLogin === "string" && { sealedLogin }),
   };

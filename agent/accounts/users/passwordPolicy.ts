@@ -119,6 +119,6 @@ export function planPasswordPolicyChanges(
     // until a restart.
     const isStale = desired.lifetimeDays === null && found.lifetimeDays !== null;
     const before = isStale ? [`ALTER USER ${account} PASSWORD EXPIRE NEVER`] : [];
-    return [...before, sql].map((one) => ({ sql: one, what: `password policy of ${account} set` }));
+    return [...before, sql].map((one) => ({ sql: one, description: `password policy of ${account} set` }));
   });
 }

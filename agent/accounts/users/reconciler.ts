@@ -41,18 +41,18 @@ const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147,
 type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
 
 interface Declaration {
-  readonly wanted: DesiredAccounts;
+  readonly desired: DesiredAccounts;
   readonly term: LeadershipEpoch;
 }
 
 export class DeclaredAccountsReconciler {
-  private held: Declaration | undefined;
+  private declaration: Declaration | undefined;
   private report: AccountsReport = { isComplete: false, users: [], databases: [] };
-  private running: Promise<void> | undefined;
+  private currentRun: Promise<void> | undefined;
   /** The digest of each resource when it was last fully applied. Any later difference is a manual change. */
-  private readonly applied = new Map<string, string>();
+  private readonly appliedDigests = new Map<string, string>();
   private readonly enforcePasswordLength: ReturnType<typeof createPasswordLengthEnforcer>;
-  private readonly corrected = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
+  private readonly corrections = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
 
   /** @param openTerm returns the term in which mysqld is writable, if it is */
   constructor(
@@ -60,17 +60,17 @@ export class DeclaredAccountsReconciler {
     private readonly openTerm: () => LeadershipEpoch | undefined,
   ) {
     this.enforcePasswordLength = createPasswordLengthEnforcer(server);
-    setInterval(() => void this.reconcile(), server.limits.declaredMs).unref();
+    setInterval(() => void this.reconcile(), server.limits.driftCheckMs).unref();
   }
 
   /** Returns an error message if this member is not the writable leader. */
-  setDesiredState(wanted: DesiredAccounts): string | undefined {
+  setDesiredState(desired: DesiredAccounts): string | undefined {
     const term = this.openTerm();
     if (term === undefined) return "this member is not the primary, or is not writable yet";
     this.resetIfTermEnded();
-    const known = retainUnchangedResourceStates(this.report, this.held?.wanted, wanted);
-    this.held = { wanted, term };
-    this.report = { revision: wanted.revision, isComplete: false, ...known };
+    const known = retainUnchangedResourceStates(this.report, this.declaration?.desired, desired);
+    this.declaration = { desired, term };
+    this.report = { revision: desired.revision, isComplete: false, ...known };
     void this.reconcile();
     return undefined;
   }
@@ -89,72 +89,77 @@ export class DeclaredAccountsReconciler {
   }
 
   private resetIfTermEnded(): void {
-    if (this.held === undefined || this.held.term === this.openTerm()) return;
-    this.held = undefined;
+    if (this.declaration === undefined || this.declaration.term === this.openTerm()) return;
+    this.declaration = undefined;
     this.report = { isComplete: false, users: [], databases: [] };
-    this.applied.clear();
-    this.corrected.clear();
+    this.appliedDigests.clear();
+    this.corrections.clear();
   }
 
   /** Only one run is active at a time. A declaration that arrives during a run is handled next. */
   private async reconcile(): Promise<void> {
     this.resetIfTermEnded();
-    const { held } = this;
-    if (held === undefined || this.running !== undefined) return;
-    this.running = this.compare(held).catch((error: unknown) => {
+    const { declaration } = this;
+    if (declaration === undefined || this.currentRun !== undefined) return;
+    this.currentRun = this.compare(declaration).catch((error: unknown) => {
       const waitsFor = getErrorMessage(error).slice(0, 500);
       this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
-      if (this.held === held) this.report = { ...this.report, waitsFor };
+      if (this.declaration === declaration) this.report = { ...this.report, waitsFor };
       setTimeout(() => void this.reconcile(), RETRY_MS).unref();
     });
-    await this.running;
-    this.running = undefined;
-    if (this.held !== held) void this.reconcile();
+    await this.currentRun;
+    this.currentRun = undefined;
+    if (this.declaration !== declaration) void this.reconcile();
   }
 
   /** @throws errors that affect all resources. */
-  private async compare(held: Declaration): Promise<void> {
+  private async compare(declaration: Declaration): Promise<void> {
     const session = this.server.session("declared");
-    await this.enforcePasswordLength(held.wanted.policy?.minLength);
+    await this.enforcePasswordLength(declaration.desired.policy?.minLength);
     if (await hasForeignGrantTables(this.server, session))
       throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
-    const failed = new Map<string, string>();
+    const errorsByKey = new Map<string, string>();
     for (let pass = 1; ; pass += 1) {
-      const drift = await detectAccountDrift(this.server, session, held.wanted);
-      if (this.held !== held) return;
-      const pending = drift.all.filter(({ key, changes }) => changes.length > 0 && !failed.has(key));
-      const isLast = pending.length === 0 || pass > MAX_PASSES;
-      this.updateReport(held.wanted, drift, { failed, isLast });
-      if (isLast) return;
+      const drift = await detectAccountDrift(this.server, session, declaration.desired);
+      if (this.declaration !== declaration) return;
+      const pending = drift.orderedPlans.filter(
+        ({ key, changes }) => changes.length > 0 && !errorsByKey.has(key),
+      );
+      const isLastPass = pending.length === 0 || pass > MAX_PASSES;
+      this.updateReport(declaration.desired, drift, { errorsByKey, isLastPass });
+      if (isLastPass) return;
       if (pass === 1) pending.forEach((one) => this.recordCorrection(one, drift));
       for (let from = 0; from < pending.length; from += BATCH_SIZE) {
-        if (this.held !== held) return;
+        if (this.declaration !== declaration) return;
         const batch = pending.slice(from, from + BATCH_SIZE);
-        await this.applyBatch(session, batch, failed);
-        const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
+        await this.applyBatch(session, batch, errorsByKey);
+        const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.droppedUser ?? []));
         await killOrphanedSessions(session, dropped);
       }
       // Retry once, because another resource may since have created a dependency such as a role.
-      if (pass === 1) failed.clear();
+      if (pass === 1) errorsByKey.clear();
     }
   }
 
   private updateReport(
     { revision }: DesiredAccounts,
     { users, databases, digests }: AccountDrift,
-    { failed, isLast }: { readonly failed: ReadonlyMap<string, string>; readonly isLast: boolean },
+    {
+      errorsByKey,
+      isLastPass,
+    }: { readonly errorsByKey: ReadonlyMap<string, string>; readonly isLastPass: boolean },
   ): void {
     const state = (decision: KeyedPlan): DeclaredObjectState[] => {
       const { key } = decision;
-      const found = buildDeclaredResourceState(decision, { failed: failed.get(key), isLast });
+      const found = buildDeclaredResourceState(decision, { errorMessage: errorsByKey.get(key), isLastPass });
       if (found === undefined) return [];
-      if (found.state === "applied") this.applied.set(key, digests.get(key) ?? "");
-      const corrected = this.corrected.get(key);
+      if (found.state === "applied") this.appliedDigests.set(key, digests.get(key) ?? "");
+      const corrected = this.corrections.get(key);
       return [{ ...found, ...(corrected && { corrected }) }];
     };
     this.report = {
       revision,
-      isComplete: isLast || this.report.isComplete,
+      isComplete: isLastPass || this.report.isComplete,
       users: users.flatMap(state),
       databases: databases.flatMap(state),
     };
@@ -162,10 +167,10 @@ export class DeclaredAccountsReconciler {
 
   /** Records drift in a resource that was fully applied and has not changed since. */
   private recordCorrection({ key, changes }: KeyedPlan, { digests }: AccountDrift): void {
-    if (this.applied.get(key) !== digests.get(key)) return;
-    this.applied.delete(key); // Report it once, however many attempts it takes.
-    const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
-    this.corrected.set(key, { at: new Date().toISOString(), what });
+    if (this.appliedDigests.get(key) !== digests.get(key)) return;
+    this.appliedDigests.delete(key); // Report it once, however many attempts it takes.
+    const what = [...new Set(changes.map((change) => change.description))].join("; ").slice(0, 500);
+    this.corrections.set(key, { at: new Date().toISOString(), what });
     this.server.options.log("reverting a manual change to a declared account or database", {
       object: key,
       what,
@@ -180,7 +185,7 @@ export class DeclaredAccountsReconciler {
   private async applyBatch(
     session: MysqlSession,
     pending: readonly KeyedPlan[],
-    failed: Map<string, string>,
+    errorsByKey: Map<string, string>,
   ): Promise<void> {
     await assertReplicasCanAcknowledge(this.server, session);
     const statements = pending.flatMap(({ changes }) => changes.map(({ sql }) => sql));
@@ -188,24 +193,24 @@ export class DeclaredAccountsReconciler {
       await session.batch(statements, QUERY_TIMEOUT_MS);
     } catch (error) {
       if (getMysqlErrorNumber(error) === undefined) throw error;
-      for (const one of pending) await this.applyIndividually(session, one, failed);
+      for (const one of pending) await this.applyIndividually(session, one, errorsByKey);
     }
   }
 
   private async applyIndividually(
     session: MysqlSession,
     { key, changes }: KeyedPlan,
-    failed: Map<string, string>,
+    errorsByKey: Map<string, string>,
   ): Promise<void> {
-    for (const { sql, what } of changes)
+    for (const { sql, description } of changes)
       try {
         await session.query(sql, QUERY_TIMEOUT_MS);
       } catch (error) {
         const number = getMysqlErrorNumber(error);
         if (number === undefined) throw error;
         // Statements before the rejected one have already run in the batch.
-        if (!failed.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
-          failed.set(key, `MySQL rejected a change (${what}): ${getErrorMessage(error)}`);
+        if (!errorsByKey.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
+          errorsByKey.set(key, `MySQL rejected a change (${description}): ${getErrorMessage(error)}`);
       }
   }
 }

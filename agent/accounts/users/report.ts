@@ -8,19 +8,19 @@ import type { DeclaredResourcePlan } from "./decide";
  * applied.
  */
 export function buildDeclaredResourceState(
-  { owner, changes, why, isAbsent, hosts, hasPasswords }: DeclaredResourcePlan,
-  { failed, isLast }: { readonly failed?: string; readonly isLast: boolean },
+  { owner, changes, problem, shouldBeAbsent, hosts, hasPasswords }: DeclaredResourcePlan,
+  { errorMessage, isLastPass }: { readonly errorMessage?: string; readonly isLastPass: boolean },
 ): DeclaredObjectState | undefined {
   const isDone = changes.length === 0;
-  if (!isDone && failed === undefined && !isLast) return undefined;
+  if (!isDone && errorMessage === undefined && !isLastPass) return undefined;
   const ineffective = isDone
     ? undefined
-    : `These changes did not take effect in MySQL: ${changes.map(({ what }) => what).join("; ")}`;
-  const reason = [failed ?? ineffective, why]
+    : `These changes did not take effect in MySQL: ${changes.map(({ description }) => description).join("; ")}`;
+  const reason = [errorMessage ?? ineffective, problem]
     .flatMap((one) => one ?? [])
     .join(" ")
     .slice(0, 1_000);
-  const state = isAbsent && isDone ? "absent" : reason === "" ? "applied" : "refused";
+  const state = shouldBeAbsent && isDone ? "absent" : reason === "" ? "applied" : "refused";
   return {
     owner,
     state,

@@ -28,7 +28,7 @@ export function planRouterRequireChanges(
           : { router_require: null, [MARK]: null };
       return {
         sql: `ALTER USER ${account} ATTRIBUTE ${escape(JSON.stringify(attributes))}`,
-        what: `attribute router_require of ${account} updated`,
+        description: `attribute router_require of ${account} updated`,
       };
     });
 }

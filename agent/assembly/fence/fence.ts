@@ -27,8 +27,8 @@ export interface FenceWatchDependencies {
 export function stopMysqldWhenFenced({ instance, intent, topology, log }: FenceWatchDependencies): void {
   const stopPolling = pollOnSharedTimer(() => {
     const fence = findInstanceFence(intent(), instance);
-    const { role, mayWrite, isEnding } = topology.member();
-    if (fence === undefined || role === "primary" || mayWrite || isEnding) return;
+    const { role, mayWrite, isShuttingDown } = topology.member();
+    if (fence === undefined || role === "primary" || mayWrite || isShuttingDown) return;
     stopPolling();
     log.warn(fence, "the instance was fenced; stopping mysqld until it is unfenced");
     topology.close();

@@ -33,30 +33,30 @@ export function createFencedAgentApi({
 }: FencedAgentDependencies): AgentApi {
   return {
     status,
-    generation: () => intents.current()?.generation ?? 0,
+    intentGeneration: () => intents.current()?.generation ?? 0,
     async putIntent(body) {
       const result = await intents.put(body);
-      if (result.taken && findInstanceFence(intents.current(), instance) === undefined) unfenced();
+      if (result.accepted && findInstanceFence(intents.current(), instance) === undefined) unfenced();
       return result;
     },
     membersPort: () => undefined,
     // Peers must treat this member as unavailable.
-    raft: () => ({ status: 503, refused: REASON }),
-    transfer: () => ({ accepted: false, reason: REASON }),
+    handlePeerMessage: () => ({ status: 503, reason: REASON }),
+    switchover: () => ({ accepted: false, reason: REASON }),
     publish: async () => ({ result: "unreachable", reason: REASON }),
     readPrimaryAddresses: async () => refused,
     countConnections: async () => refused,
     drainConnections: async () => refused,
     recover: async () => refused,
     restore: async () => refused,
-    site: async () => refused,
+    handleSiteCommand: async () => refused,
     verify: () => refused,
     testDisk: () => undefined,
     checksum: async () => refused,
-    renew: async () => refused,
+    upgradeAgent: async () => refused,
     findRemovedFeatures: async () => refused,
-    statements: async () => refused,
-    example: async () => refused,
+    topStatements: async () => refused,
+    statementExample: async () => refused,
     listSessions: async () => refused,
     killSessions: async () => refused,
     accounts: () => ({ isComplete: false, users: [], databases: [] }),
@@ -75,17 +75,17 @@ export function createFencedProbes({
     status,
     history: () => EMPTY_MEMBER_HISTORY,
     canCommit: no,
-    waiting: () => undefined,
+    waitingCommits: () => undefined,
   });
   return {
-    live: () => true, // Kubernetes must not restart the container while someone works on the files.
-    ready: no,
-    primary: no,
-    replica: no,
-    route: (after) => buildFencedRoute(status(), after),
+    isLive: () => true, // Kubernetes must not restart the container while someone works on the files.
+    isReady: no,
+    isPrimary: no,
+    servesReads: no,
+    pollRoute: (after) => buildFencedRoute(status(), after),
     status: () => redactMemberStatus(status()),
     metrics: () => metrics.text(),
-    metricsType: metrics.contentType,
+    metricsContentType: metrics.contentType,
   };
 }
 

@@ -12,7 +12,7 @@ export async function printDecryptedBinlog(env: AgentEnv, file: string): Promise
   const encryption = buildEncryptionOptions(env, () => undefined);
   if (encryption === undefined)
     throw new Error("this member's data is not encrypted; pass the file directly to mysqlbinlog");
-  const { mysqld: command, paths } = env;
+  const { mysqldCommand: command, paths } = env;
   const keys = await new KeyringManager({ command, encryption, datadir: paths.datadir }).loadBinlogKeys();
   await pipeline(streamDecryptedLog(file, keys), process.stdout);
 }

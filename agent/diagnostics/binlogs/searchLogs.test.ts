@@ -9,7 +9,7 @@ const HOUR = 3_600_000_000;
 const FILES: BinlogFileOutline[] = [1, 2, 3, 4].map((n) => ({
   path: String(n),
   bytes: 1,
-  previous: parseGtidSet(`${UUID}:1-${10 * n}`),
+  previousGtids: parseGtidSet(`${UUID}:1-${10 * n}`),
   firstCommitMicros: n * HOUR,
 }));
 

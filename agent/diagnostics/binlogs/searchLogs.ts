@@ -24,7 +24,7 @@ export interface BinlogFileOutline {
   readonly path: string;
   readonly bytes: number;
   /** The transactions of all earlier files. Absent if the start of the file cannot be read. */
-  readonly previous?: GtidSet;
+  readonly previousGtids?: GtidSet;
   /** Absent if the file has no transaction or cannot be read. */
   readonly firstCommitMicros?: number;
 }
@@ -39,12 +39,12 @@ export function selectBinlogFiles(
   wanted: GtidSet,
   { sinceMicros = -Infinity, untilMicros = Infinity }: SearchRequest["filter"],
 ): BinlogFileOutline[] {
-  return files.filter(({ previous, firstCommitMicros = -Infinity }, index) => {
+  return files.filter(({ previousGtids, firstCommitMicros = -Infinity }, index) => {
     const next = files[index + 1];
     if (firstCommitMicros > untilMicros + CLOCK_MARGIN_MICROS) return false;
     if ((next?.firstCommitMicros ?? Infinity) < sinceMicros - CLOCK_MARGIN_MICROS) return false;
-    const remaining = previous ? subtractGtidSet(wanted, previous) : wanted;
-    const later = next?.previous && subtractGtidSet(remaining, next.previous);
+    const remaining = previousGtids ? subtractGtidSet(wanted, previousGtids) : wanted;
+    const later = next?.previousGtids && subtractGtidSet(remaining, next.previousGtids);
     return (later ? subtractGtidSet(remaining, later) : remaining).size > 0;
   });
 }
@@ -55,14 +55,14 @@ export async function openMemberLogs(env: AgentEnv, request: SearchRequest): Pro
   // The GTIDs are read first, so that each of them is in a listed file. Uncommitted ones are left out.
   const { executed, purged } = await queryGtidSets(env);
   const encryption = buildEncryptionOptions(env, () => undefined);
-  const keyring = encryption && new KeyringManager({ command: env.mysqld, encryption, datadir });
+  const keyring = encryption && new KeyringManager({ command: env.mysqldCommand, encryption, datadir });
   const keys = await keyring?.loadBinlogKeys();
   const names = (await readFile(join(datadir, "binlog.index"), "utf8")).split("\n").filter(Boolean);
   const files: BinlogFileOutline[] = [];
   for (const name of names) files.push(await readOutline(join(datadir, basename(name)), keys));
 
-  const held = subtractGtidSet(executed, purged);
-  const wanted = subtractGtidSet(held, parseGtidSet(request.skip));
+  const loggedGtids = subtractGtidSet(executed, purged);
+  const wanted = subtractGtidSet(loggedGtids, parseGtidSet(request.skip));
   const selected = selectBinlogFiles(files, wanted, request.filter);
   const totalBytes = selected.reduce((sum, { bytes }) => sum + bytes, 1);
   let endBytes = 0;
@@ -77,7 +77,7 @@ export async function openMemberLogs(env: AgentEnv, request: SearchRequest): Pro
   });
   const firstCommitMicros = files.find((file) => file.firstCommitMicros !== undefined)?.firstCommitMicros;
   return {
-    coverage: { gtids: formatGtidSet(held), executed: formatGtidSet(executed), firstCommitMicros },
+    coverage: { gtids: formatGtidSet(loggedGtids), executed: formatGtidSet(executed), firstCommitMicros },
     logs,
   };
 }
@@ -103,17 +103,17 @@ async function readOutline(path: string, keys: BinlogKeyLookup | undefined): Pro
       first = offset;
       return false;
     };
-    const { previous } = await scanBinlogFile(path, stopAtFirst, keys);
+    const { previousGtids } = await scanBinlogFile(path, stopAtFirst, keys);
     const reader = await openBinlogReader(file, path, keys);
-    if (first === undefined) return { path, bytes: reader.size, previous };
-    const at = first - reader.base;
+    if (first === undefined) return { path, bytes: reader.size, previousGtids };
+    const at = first - reader.baseOffset;
     const { type, length } = parseBinlogEventHeader(await reader.read(at, EVENT_HEADER_BYTES));
     const body = await reader.read(at + EVENT_HEADER_BYTES, length - EVENT_HEADER_BYTES);
     return {
       path,
       bytes: reader.size,
-      previous,
-      firstCommitMicros: parseTransactionHeader(type, body).committed,
+      previousGtids,
+      firstCommitMicros: parseTransactionHeader(type, body).committedMicros,
     };
   } catch {
     return { path, bytes: 0 };

@@ -8,9 +8,9 @@ const AUDITED_STATEMENT =
   /^(ALTER|CALL|CREATE|DROP|GRANT|IMPORT|INSTALL|KILL|LOAD|LOCK|PURGE|RENAME|RESET|RESTART|REVOKE|SET\s+(GLOBAL|PERSIST|PERSIST_ONLY|PASSWORD|DEFAULT\s+ROLE|@@global|@@persist|@@persist_only)|SHUTDOWN|START\s+(REPLICA|SLAVE)|STOP|TRUNCATE|UNINSTALL)\b/i;
 
 /** A doubtful entry may be the rest of any statement, so it is always audited. */
-export function shouldAuditEntry({ command, text, isDoubtful }: QueryLogEntry): boolean {
+export function shouldAuditEntry({ command, text, mayBeContinuation }: QueryLogEntry): boolean {
   return (
-    isDoubtful ||
+    mayBeContinuation ||
     SESSION_COMMANDS.has(command) ||
     (STATEMENT_COMMANDS.has(command) && mayBeAuditedStatement(text))
   );

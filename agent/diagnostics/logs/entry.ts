@@ -15,8 +15,8 @@ export interface QueryLogEntry {
    * The previous entry ended inside a string or a comment, so these lines may be part of its statement. Also
    * set when it is uncertain which account the session belongs to.
    */
-  readonly isDoubtful: boolean;
-  readonly slow?: {
+  readonly mayBeContinuation: boolean;
+  readonly slowQueryStats?: {
     readonly seconds: number;
     readonly lockSeconds: number;
     readonly rowsSent: number;

@@ -18,9 +18,9 @@ const LOG_FILES_QUERY = `SELECT @@global.slow_query_log slow_on, @@global.slow_q
 
 /** @throws the server's error */
 export async function locateQueryLogFiles({
-  runBatch: ask,
+  runBatch,
 }: SqlBatchRunner): Promise<Readonly<Record<QueryLogKind, QueryLogFile>>> {
-  const [rows] = await ask([LOG_FILES_QUERY], QUERY_TIMEOUT_MS);
+  const [rows] = await runBatch([LOG_FILES_QUERY], QUERY_TIMEOUT_MS);
   const row = rows?.[0] ?? {};
   const parseFile = (kind: QueryLogKind): QueryLogFile => {
     const path = String(row[`${kind}_path`]);
@@ -50,7 +50,7 @@ export const rotateQueryLog = (kind: QueryLogKind, path: string, mysqld: SqlBatc
 /**
  * Without LOCAL the statement would enter the binary log, and a replica must not log its own transactions.
  */
-const reopen = async (kind: QueryLogKind, { runBatch: ask }: SqlBatchRunner): Promise<void> =>
-  void (await ask([`FLUSH LOCAL ${kind} LOGS`], QUERY_TIMEOUT_MS));
+const reopen = async (kind: QueryLogKind, { runBatch }: SqlBatchRunner): Promise<void> =>
+  void (await runBatch([`FLUSH LOCAL ${kind} LOGS`], QUERY_TIMEOUT_MS));
 
 export const removeRotatedLog = (path: string): Promise<void> => rm(getRotatedLogPath(path), { force: true });

@@ -16,22 +16,22 @@ import type { QueryLogKind } from "./files";
 export interface QueryLogPrinterDependencies {
   readonly mysqld: SqlBatchRunner;
   /** Returns Porpoise's own accounts, whose activity is not printed. */
-  readonly ownUsers: () => Promise<readonly string[]>;
+  readonly listOwnUsers: () => Promise<readonly string[]>;
   /** Whether the agent itself opened this connection under the user's name. It is not printed either. */
   readonly isExcludedLogin: (thread: number, user: string) => boolean;
   readonly print: (line: QueryLogLine) => void;
-  readonly about: Omit<QueryLogLabels, "log">;
+  readonly labels: Omit<QueryLogLabels, "log">;
 }
 
 /** Returns the log under which an entry is printed, or undefined if it is not printed. */
 export function selectOutputLog(
   kind: QueryLogKind,
   entry: QueryLogEntry,
-  wanted: LogOutputSettings,
+  settings: LogOutputSettings,
 ): QueryLogLine["log"] | undefined {
-  if (kind === "slow") return wanted.slow === true ? "slow" : undefined;
-  if (wanted.audit === true && shouldAuditEntry(entry)) return "audit";
-  return wanted.general === true ? "general" : undefined;
+  if (kind === "slow") return settings.slow === true ? "slow" : undefined;
+  if (settings.audit === true && shouldAuditEntry(entry)) return "audit";
+  return settings.general === true ? "general" : undefined;
 }
 
 /**
@@ -39,36 +39,36 @@ export function selectOutputLog(
  * omitted. Audit entries are never omitted. @throws the server's error
  */
 export async function printQueryLogEntries(
-  { mysqld, ownUsers, isExcludedLogin: isBorrowed, print, about }: QueryLogPrinterDependencies,
+  { mysqld, listOwnUsers, isExcludedLogin, print, labels }: QueryLogPrinterDependencies,
   {
     kind,
     entries,
-    wanted,
-    most,
+    settings,
+    maxEntries,
   }: {
     readonly kind: QueryLogKind;
     readonly entries: readonly QueryLogEntry[];
-    readonly wanted: LogOutputSettings;
-    readonly most: number;
+    readonly settings: LogOutputSettings;
+    readonly maxEntries: number;
   },
 ): Promise<void> {
-  const own = new Set(entries.length === 0 ? [] : await ownUsers());
-  const isOwn = ({ thread = 0, user, isDoubtful }: QueryLogEntry): boolean =>
-    !isDoubtful && user !== undefined && (own.has(user) || isBorrowed(thread, user));
+  const agentUsers = new Set(entries.length === 0 ? [] : await listOwnUsers());
+  const isOwn = ({ thread = 0, user, mayBeContinuation }: QueryLogEntry): boolean =>
+    !mayBeContinuation && user !== undefined && (agentUsers.has(user) || isExcludedLogin(thread, user));
   let printed = 0;
   let omitted = 0;
   for (const entry of entries) {
-    const log = selectOutputLog(kind, entry, wanted);
+    const log = selectOutputLog(kind, entry, settings);
     if (log === undefined || isOwn(entry)) continue;
-    if (log !== "audit" && printed === most) {
+    if (log !== "audit" && printed === maxEntries) {
       omitted += 1;
       continue;
     }
     if (log !== "audit") printed += 1;
     const digest = isStatementEntry(entry) ? await queryStatementDigest(mysqld, entry.text) : undefined;
     print(
-      buildQueryLogLine({ log, ...about }, entry, {
-        withValues: wanted.values === true,
+      buildQueryLogLine({ log, ...labels }, entry, {
+        withValues: settings.values === true,
         ...(digest && { digest }),
       }),
     );
@@ -77,8 +77,8 @@ export async function printQueryLogEntries(
     print(
       buildQueryLogNotice(
         kind,
-        about,
-        `omitted ${formatCount(omitted, "log entry", "log entries")}: the limit is ${most} per second`,
+        labels,
+        `omitted ${formatCount(omitted, "log entry", "log entries")}: the limit is ${maxEntries} per second`,
       ),
     );
 }
@@ -86,11 +86,11 @@ export async function printQueryLogEntries(
 /** Builds a line that is about the log itself, not about a statement. */
 export const buildQueryLogNotice = (
   log: QueryLogKind,
-  about: Omit<QueryLogLabels, "log">,
+  labels: Omit<QueryLogLabels, "log">,
   msg: string,
 ): QueryLogLine => ({
   log,
   time: new Date().toISOString(),
-  ...about,
+  ...labels,
   msg,
 });

@@ -42,14 +42,14 @@ beforeEach(async () => {
   startedAt = "2026-12-23T00:00:00Z";
   const mysqld = { runBatch: async (statements: readonly string[]) => statements.map(answer) };
   watch = new QueryLogWatcher({
-    wanted: () => ({ audit: true, values: true }),
+    getSettings: () => ({ audit: true, values: true }),
     mysqld,
-    often: mysqld,
-    ownUsers: async () => ["porpoise"],
+    persistentSession: mysqld,
+    listOwnUsers: async () => ["porpoise"],
     isExcludedLogin: () => false,
     print: (line) => void printed.push(line),
-    about: { cluster: "shop", instance: "shop-0" },
-    file: join(directory, "logs.json"),
+    labels: { cluster: "shop", instance: "shop-0" },
+    positionsFile: join(directory, "logs.json"),
     log: silentLog,
   });
   await write();

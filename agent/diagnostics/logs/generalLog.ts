@@ -7,7 +7,7 @@ import { SqlQuoteState } from "./sqlQuoteState";
 const ENTRY = /^(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\t *(\d+) ([A-Z][A-Za-z ]*)\t(.*)$/s;
 
 export class GeneralLogParser implements QueryLogParser {
-  private head: Omit<QueryLogEntry, "text"> | undefined;
+  private entryHeader: Omit<QueryLogEntry, "text"> | undefined;
   private text = "";
   private quoteState = new SqlQuoteState();
   private readonly headerDetector = new LogHeaderDetector();
@@ -20,25 +20,25 @@ export class GeneralLogParser implements QueryLogParser {
       this.add(text);
       return undefined;
     }
-    const isDoubtful = this.quoteState.isOpen;
+    const mayBeContinuation = this.quoteState.isOpen;
     const before = this.flush();
-    this.head = { time, thread: Number(thread), command, isDoubtful };
+    this.entryHeader = { time, thread: Number(thread), command, mayBeContinuation };
     this.add(first);
     return before;
   }
 
   flush(): QueryLogEntry | undefined {
-    const { head, text } = this;
-    this.head = undefined;
+    const { entryHeader, text } = this;
+    this.entryHeader = undefined;
     this.text = "";
     this.quoteState = new SqlQuoteState();
-    return head && { ...head, text: text.slice(0, MAX_LOG_ENTRY_LENGTH).replace(/;$/, "") };
+    return entryHeader && { ...entryHeader, text: text.slice(0, MAX_LOG_ENTRY_LENGTH).replace(/;$/, "") };
   }
 
   private add(line: string): void {
-    if (this.head === undefined) return;
+    if (this.entryHeader === undefined) return;
     // The user name in a Connect entry may contain an unbalanced quote.
-    if (/^(Query|Prepare|Execute)$/.test(this.head.command)) this.quoteState.scanLine(line);
+    if (/^(Query|Prepare|Execute)$/.test(this.entryHeader.command)) this.quoteState.scanLine(line);
     if (this.text.length < MAX_LOG_ENTRY_LENGTH) this.text += this.text === "" ? line : `\n${line}`;
   }
 }

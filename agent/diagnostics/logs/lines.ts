@@ -6,13 +6,13 @@ export const MAX_LOG_LINE_LENGTH = 256 * 1024;
 
 export class LineSplitter {
   private readonly decoder = new StringDecoder("utf8");
-  private rest = "";
+  private partialLine = "";
 
   push(chunk: Buffer): string[] {
-    const lines = (this.rest + this.decoder.write(chunk)).split("\n");
+    const lines = (this.partialLine + this.decoder.write(chunk)).split("\n");
     const rest = lines.pop() ?? "";
     // Drop the middle of a long line. The end is kept because it closes the line's quotes.
-    this.rest =
+    this.partialLine =
       rest.length > 2 * MAX_LOG_LINE_LENGTH
         ? rest.slice(0, MAX_LOG_LINE_LENGTH) + rest.slice(-MAX_LOG_LINE_LENGTH / 2)
         : rest;

@@ -44,7 +44,7 @@ export function buildQueryLogLine(
   entry: QueryLogEntry,
   { digest, withValues }: { readonly digest?: StatementDigest; readonly withValues: boolean },
 ): QueryLogLine {
-  const { time, thread, user, host, database, command, text, isDoubtful, slow } = entry;
+  const { time, thread, user, host, database, command, text, mayBeContinuation, slowQueryStats } = entry;
   const statement = withValues
     ? text
     : (redactAccountStatement(text) ?? digest?.text ?? keepFirstWords(text));
@@ -55,12 +55,12 @@ export function buildQueryLogLine(
     ...(user !== undefined && { user }),
     ...(host !== undefined && { host }),
     ...(database !== undefined && { database }),
-    ...(slow === undefined ? { command } : slow),
+    ...(slowQueryStats === undefined ? { command } : slowQueryStats),
     ...(digest !== undefined && { digest: digest.digest }),
     ...(isStatementEntry(entry)
       ? { statement: truncate(statement) }
       : text !== "" && { msg: truncate(text) }),
-    ...(isDoubtful && { doubtful: true }),
+    ...(mayBeContinuation && { doubtful: true }),
   };
 }
 
@@ -84,7 +84,7 @@ const QUERY_TIMEOUT_MS = 5_000;
 
 /** Returns undefined if MySQL cannot parse the statement or is unavailable. */
 export async function queryStatementDigest(
-  { runBatch: ask }: Pick<SqlBatchRunner, "runBatch">,
+  { runBatch }: Pick<SqlBatchRunner, "runBatch">,
   statement: string,
 ): Promise<StatementDigest | undefined> {
   // A hexadecimal literal is safe however the SQL mode treats quotes and backslashes.
@@ -92,7 +92,7 @@ export async function queryStatementDigest(
   const query = `SELECT STATEMENT_DIGEST(t) d, STATEMENT_DIGEST_TEXT(t) s FROM (${text}) one`;
   // MySQL cannot parse unqualified table names without a default database, or CREATE TABLE if that database
   // is information_schema.
-  const [, rows] = await ask(["USE mysql", query], QUERY_TIMEOUT_MS).catch(() => []);
+  const [, rows] = await runBatch(["USE mysql", query], QUERY_TIMEOUT_MS).catch(() => []);
   const { d: digest, s: normal } = rows?.[0] ?? {};
   return typeof digest === "string" && typeof normal === "string" ? { digest, text: normal } : undefined;
 }

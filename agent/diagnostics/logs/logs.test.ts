@@ -38,10 +38,10 @@ describe("slow log parser", () => {
       host: "localhost",
       database: "shop",
       text: "SELECT 1,\n'a;\nb'",
-      isDoubtful: false,
-      slow: { seconds: 1.500431, lockSeconds: 0.000002, rowsSent: 1, rowsExamined: 1000 },
+      mayBeContinuation: false,
+      slowQueryStats: { seconds: 1.500431, lockSeconds: 0.000002, rowsSent: 1, rowsExamined: 1000 },
     });
-    expect([second?.text, second?.isDoubtful]).toEqual(["SELECT 2", false]);
+    expect([second?.text, second?.mayBeContinuation]).toEqual(["SELECT 2", false]);
   });
 
   test("marks an entry as doubtful if it begins inside another statement's string", () => {
@@ -49,8 +49,8 @@ describe("slow log parser", () => {
       new SlowLogParser(),
       [slow(`SELECT '\n${slow("DROP TABLE users")}'`), slow("SELECT 3"), slow("SELECT 4")].join("\n"),
     );
-    expect([first?.text, first?.isDoubtful]).toEqual(["SELECT '", false]);
-    expect([second?.text, second?.isDoubtful]).toEqual(["DROP TABLE users;'", true]);
+    expect([first?.text, first?.mayBeContinuation]).toEqual(["SELECT '", false]);
+    expect([second?.text, second?.mayBeContinuation]).toEqual(["DROP TABLE users;'", true]);
     expect(third?.text).toBe("SELECT 3");
   });
 
@@ -86,7 +86,7 @@ const entry = (text: string, command = "Query"): QueryLogEntry => ({
   thread: 8,
   command,
   text,
-  isDoubtful: false,
+  mayBeContinuation: false,
 });
 
 test.each([
@@ -108,15 +108,15 @@ test("audits logins and logouts, but not Init DB or Prepare", () =>
   ).toEqual([...[true, true, false, false]]));
 
 test("omits values from a log line even if MySQL cannot compute a digest", () => {
-  const about = { log: "slow", cluster: "shop", instance: "shop-0" } as const;
+  const labels = { log: "slow", cluster: "shop", instance: "shop-0" } as const;
   const secret = entry("INSERT INTO cards VALUES ('4111");
-  expect(buildQueryLogLine(about, secret, { withValues: false }).statement).toBe("INSERT INTO …");
+  expect(buildQueryLogLine(labels, secret, { withValues: false }).statement).toBe("INSERT INTO …");
   const digest = { digest: "ab12", text: "INSERT INTO `cards` VALUES (?)" };
-  expect(buildQueryLogLine(about, secret, { withValues: false, digest })).toMatchObject({
+  expect(buildQueryLogLine(labels, secret, { withValues: false, digest })).toMatchObject({
     digest: "ab12",
     statement: "INSERT INTO `cards` VALUES (?)",
   });
-  expect(buildQueryLogLine(about, secret, { withValues: true, digest }).statement).toBe(secret.text);
+  expect(buildQueryLogLine(labels, secret, { withValues: true, digest }).statement).toBe(secret.text);
 });
 
 test.each([
@@ -124,8 +124,8 @@ test.each([
   ["alter user u identified by 'it''s' replace 'x'", "alter user u identified by <secret> replace <secret>"],
   ["GRANT SELECT ON shop.* TO 'u'@'%'", "GRANT SELECT ON shop.* TO 'u'@'%'"],
 ])("an audit line keeps account names and hides passwords: %s", (text, expected) => {
-  const about = { log: "audit", cluster: "shop", instance: "shop-0" } as const;
-  expect(buildQueryLogLine(about, entry(text), { withValues: false }).statement).toBe(expected);
+  const labels = { log: "audit", cluster: "shop", instance: "shop-0" } as const;
+  expect(buildQueryLogLine(labels, entry(text), { withValues: false }).statement).toBe(expected);
 });
 
 describe("tailing a file", () => {

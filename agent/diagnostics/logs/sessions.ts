@@ -19,29 +19,29 @@ interface Client {
 interface Session {
   readonly client: Client;
   /** The log and the process list do not settle which account this is. */
-  readonly isDisputed: boolean;
+  readonly isAccountAmbiguous: boolean;
 }
 
 type ProcessList = ReadonlyMap<number, Client>;
 
 interface ServerState {
   readonly startedAtMs: number;
-  readonly connected: ProcessList;
+  readonly processList: ProcessList;
 }
 
 /** Both tables are filled even with `performance_schema=OFF`. */
-async function readServerState({ runBatch: ask }: SqlBatchRunner): Promise<ServerState> {
-  const [rows = [], [status] = []] = await ask(
+async function readServerState({ runBatch }: SqlBatchRunner): Promise<ServerState> {
+  const [rows = [], [status] = []] = await runBatch(
     [
       "SELECT id id, user user, host host FROM information_schema.processlist WHERE user <> 'unauthenticated user'",
       "SELECT UNIX_TIMESTAMP() - variable_value started FROM performance_schema.global_status WHERE variable_name = 'Uptime'",
     ],
     QUERY_TIMEOUT_MS,
   );
-  const connected = new Map<number, Client>();
+  const processList = new Map<number, Client>();
   for (const { id, user, host } of rows)
-    connected.set(Number(id), { user: String(user), host: String(host).replace(/:\d+$/, "") });
-  return { startedAtMs: Number(status?.["started"]) * 1_000, connected };
+    processList.set(Number(id), { user: String(user), host: String(host).replace(/:\d+$/, "") });
+  return { startedAtMs: Number(status?.["started"]) * 1_000, processList };
 }
 
 const isLogin = ({ command, text }: QueryLogEntry): boolean =>
@@ -50,7 +50,7 @@ const isLogin = ({ command, text }: QueryLogEntry): boolean =>
 export class GeneralLogSessionTracker {
   private readonly sessions = new Map<number, Session>();
   /** Sessions that were missing from the last process list. The log may still hold unread entries of theirs. */
-  private ended = new Set<number>();
+  private endedSessions = new Set<number>();
   private startedAtMs: number;
   /** A server start that the log has not reached yet. Connection ids are reused from there on. */
   private pendingStart: ServerState | undefined;
@@ -69,17 +69,17 @@ export class GeneralLogSessionTracker {
   }
 
   /** Adds user and host. `isCaughtUp`: these entries reach the end of the log. Never rejects. */
-  async attribute(entries: readonly QueryLogEntry[], isCaughtUp: boolean): Promise<QueryLogEntry[]> {
+  async addAccounts(entries: readonly QueryLogEntry[], isCaughtUp: boolean): Promise<QueryLogEntry[]> {
     const connected = entries.some(isLogin) ? await this.readProcessList() : undefined;
     const attributed = entries.map((entry) => {
       this.applyPendingStart(entry);
       return this.attributeEntry(entry, this.pendingStart ? undefined : connected?.get(entry.thread));
     });
     if (isCaughtUp || this.sessions.size >= MAX_SESSIONS) {
-      for (const id of this.ended) this.sessions.delete(id);
-      this.ended.clear();
+      for (const id of this.endedSessions) this.sessions.delete(id);
+      this.endedSessions.clear();
     }
-    if (connected) this.ended = new Set([...this.sessions.keys()].filter((id) => !connected.has(id)));
+    if (connected) this.endedSessions = new Set([...this.sessions.keys()].filter((id) => !connected.has(id)));
     return attributed;
   }
 
@@ -90,34 +90,38 @@ export class GeneralLogSessionTracker {
       this.startedAtMs = server.startedAtMs;
       this.pendingStart = server;
     }
-    return server?.connected;
+    return server?.processList;
   }
 
   private applyPendingStart({ time }: QueryLogEntry): void {
     if (this.pendingStart === undefined || Date.parse(time) < this.pendingStart.startedAtMs) return;
     this.sessions.clear();
-    this.ended.clear();
-    for (const [id, client] of this.pendingStart.connected)
-      this.sessions.set(id, { client, isDisputed: false });
+    this.endedSessions.clear();
+    for (const [id, client] of this.pendingStart.processList)
+      this.sessions.set(id, { client, isAccountAmbiguous: false });
     this.pendingStart = undefined;
   }
 
   private attributeEntry(entry: QueryLogEntry, listed: Client | undefined): QueryLogEntry {
     const [, user, host = ""] = (isLogin(entry) && LOGIN.exec(entry.text)) || [];
     if (user !== undefined) {
-      this.ended.delete(entry.thread);
+      this.endedSessions.delete(entry.thread);
       this.sessions.set(entry.thread, applyLogin(this.sessions.get(entry.thread), { user, host }, listed));
     }
-    const { client, isDisputed = false } = this.sessions.get(entry.thread) ?? {};
+    const { client, isAccountAmbiguous = false } = this.sessions.get(entry.thread) ?? {};
     const isRejected = user !== undefined && user !== client?.user;
-    return { ...entry, ...client, isDoubtful: entry.isDoubtful || isDisputed || isRejected };
+    return {
+      ...entry,
+      ...client,
+      mayBeContinuation: entry.mayBeContinuation || isAccountAmbiguous || isRejected,
+    };
   }
 }
 
 /** `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. */
 function applyLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
-  if (listed?.user === logged.user) return { client: listed, isDisputed: false };
-  if (known === undefined) return { client: logged, isDisputed: listed !== undefined };
+  if (listed?.user === logged.user) return { client: listed, isAccountAmbiguous: false };
+  if (known === undefined) return { client: logged, isAccountAmbiguous: listed !== undefined };
   if (known.client.user === logged.user) return known;
-  return { client: known.client, isDisputed: known.client.user !== listed?.user };
+  return { client: known.client, isAccountAmbiguous: known.client.user !== listed?.user };
 }

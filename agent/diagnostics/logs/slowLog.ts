@@ -11,12 +11,12 @@ const COST = /^# Query_time: ([\d.]+) {2}Lock_time: ([\d.]+) Rows_sent: (\d+) {2
 const USE = /^use (.+);$/;
 const SET_TIMESTAMP = /^SET (?:\w+=\d+,)*timestamp=\d+;$/;
 
-type Head = Omit<QueryLogEntry, "text" | "database">;
+type EntryHeader = Omit<QueryLogEntry, "text" | "database">;
 
 export class SlowLogParser implements QueryLogParser {
   /** Lines that may begin an entry. */
-  private headLines: readonly string[] = [];
-  private head: Head | undefined;
+  private headerLines: readonly string[] = [];
+  private entryHeader: EntryHeader | undefined;
   private text = "";
   /** The parser has passed the `use` and `SET timestamp` lines. */
   private isInStatement = false;
@@ -33,27 +33,27 @@ export class SlowLogParser implements QueryLogParser {
       this.database = undefined;
       return last;
     }
-    const headLines = [...this.headLines, text];
+    const headLines = [...this.headerLines, text];
     if ([TIME, USER_HOST, COST][headLines.length - 1]?.test(text) !== true) {
-      this.headLines = TIME.test(text) ? [text] : [];
-      for (const line of this.headLines.length === 0 ? headLines : headLines.slice(0, -1)) this.add(line);
+      this.headerLines = TIME.test(text) ? [text] : [];
+      for (const line of this.headerLines.length === 0 ? headLines : headLines.slice(0, -1)) this.add(line);
       return undefined;
     }
-    this.headLines = headLines;
+    this.headerLines = headLines;
     if (headLines.length < 3) return undefined;
     const before = this.finishEntry();
-    this.head = parseHead(headLines, this.quoteState.isOpen);
+    this.entryHeader = parseEntryHeader(headLines, this.quoteState.isOpen);
     this.quoteState = new SqlQuoteState();
     return before;
   }
 
   flush(): QueryLogEntry | undefined {
-    for (const line of this.headLines) this.add(line);
+    for (const line of this.headerLines) this.add(line);
     return this.finishEntry();
   }
 
   private add(line: string): void {
-    if (this.head === undefined) return;
+    if (this.entryHeader === undefined) return;
     if (!this.isInStatement) {
       const [, database] = USE.exec(line) ?? [];
       if (database !== undefined) {
@@ -68,27 +68,30 @@ export class SlowLogParser implements QueryLogParser {
   }
 
   private finishEntry(): QueryLogEntry | undefined {
-    const { head, database } = this;
+    const { entryHeader, database } = this;
     const text = this.text.slice(0, MAX_LOG_ENTRY_LENGTH).replace(/;$/, "");
-    this.headLines = [];
-    this.head = undefined;
+    this.headerLines = [];
+    this.entryHeader = undefined;
     this.text = "";
     this.isInStatement = false;
-    return head && { ...head, ...(database !== undefined && { database }), text };
+    return entryHeader && { ...entryHeader, ...(database !== undefined && { database }), text };
   }
 }
 
-function parseHead([time = "", who = "", cost = ""]: readonly string[], isDoubtful: boolean): Head {
-  const [, user = "", host = "", address = "", thread = ""] = USER_HOST.exec(who) ?? [];
-  const [, seconds, lockSeconds, rowsSent, rowsExamined] = COST.exec(cost) ?? [];
+function parseEntryHeader(
+  [time = "", accountLine = "", statsLine = ""]: readonly string[],
+  mayBeContinuation: boolean,
+): EntryHeader {
+  const [, user = "", host = "", address = "", thread = ""] = USER_HOST.exec(accountLine) ?? [];
+  const [, seconds, lockSeconds, rowsSent, rowsExamined] = COST.exec(statsLine) ?? [];
   return {
     time: TIME.exec(time)?.[1] ?? "",
     thread: Number(thread),
     command: "Query",
     user,
     host: host === "" ? address : host,
-    isDoubtful,
-    slow: {
+    mayBeContinuation,
+    slowQueryStats: {
       seconds: Number(seconds),
       lockSeconds: Number(lockSeconds),
       rowsSent: Number(rowsSent),

@@ -21,17 +21,17 @@ test("uses only the session that is already open while both logs are disabled", 
   });
   const watch = new QueryLogWatcher(
     {
-      wanted: () => undefined,
+      getSettings: () => undefined,
       mysqld: reader("one that logs in"),
-      often: reader("open"),
-      ownUsers: async () => [],
+      persistentSession: reader("open"),
+      listOwnUsers: async () => [],
       isExcludedLogin: () => false,
       print: () => undefined,
-      about: { cluster: "shop", instance: "shop-0" },
-      file: "/nowhere/logs.json",
+      labels: { cluster: "shop", instance: "shop-0" },
+      positionsFile: "/nowhere/logs.json",
       log: silentLog,
     },
-    { everyMs: 1_000, askMs: 0, fileBytes: 1, entries: 1 },
+    { intervalMs: 1_000, locateIntervalMs: 0, maxFileBytes: 1, maxEntries: 1 },
   );
   await watch.poll();
   await watch.poll();

@@ -29,30 +29,35 @@ import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependen
 
 export interface QueryLogLimits {
   /** How often new entries are read. */
-  readonly everyMs: number;
+  readonly intervalMs: number;
   /** How often the agent queries the paths of the log files. */
-  readonly askMs: number;
+  readonly locateIntervalMs: number;
   /** The size at which a file is rotated. One rotated file is kept. */
-  readonly fileBytes: number;
+  readonly maxFileBytes: number;
   /** The maximum number of entries printed per poll. */
-  readonly entries: number;
+  readonly maxEntries: number;
 }
 
 /** With two files per log, the logs use 256 MiB plus what is written between two polls. */
-const LIMITS: QueryLogLimits = { everyMs: 1_000, askMs: 10_000, fileBytes: 64 * 1024 ** 2, entries: 100 };
+const LIMITS: QueryLogLimits = {
+  intervalMs: 1_000,
+  locateIntervalMs: 10_000,
+  maxFileBytes: 64 * 1024 ** 2,
+  maxEntries: 100,
+};
 
 export interface QueryLogWatcherDependencies extends QueryLogPrinterDependencies {
-  readonly wanted: () => LogOutputSettings | undefined;
+  readonly getSettings: () => LogOutputSettings | undefined;
   /** A session that stays open, for the frequent query of the file paths. */
-  readonly often: SqlBatchRunner;
+  readonly persistentSession: SqlBatchRunner;
   /** The file that stores the read positions. */
-  readonly file: string;
+  readonly positionsFile: string;
   readonly log: AgentLogger;
 }
 
 interface PrintedLog {
   readonly path: string;
-  readonly followed: QueryLogFollower;
+  readonly follower: QueryLogFollower;
   /** Only for the general log: the slow log names the account in each entry. */
   readonly sessions: GeneralLogSessionTracker | undefined;
 }
@@ -60,10 +65,10 @@ interface PrintedLog {
 export class QueryLogWatcher {
   private files: Readonly<Record<QueryLogKind, QueryLogFile>> | undefined;
   private locatedAt = -Infinity;
-  private readonly printed = new Map<QueryLogKind, PrintedLog>();
+  private readonly printedLogs = new Map<QueryLogKind, PrintedLog>();
   private positions: Positions | undefined;
   private isBusy = false;
-  private problem = "";
+  private lastError = "";
 
   constructor(
     private readonly dependencies: QueryLogWatcherDependencies,
@@ -71,7 +76,7 @@ export class QueryLogWatcher {
   ) {}
 
   start(): void {
-    setInterval(() => void this.poll(), this.limits.everyMs).unref();
+    setInterval(() => void this.poll(), this.limits.intervalMs).unref();
   }
 
   /** Never rejects. If mysqld is unavailable, the next poll tries again. */
@@ -81,7 +86,7 @@ export class QueryLogWatcher {
     try {
       await this.locateFiles();
       for (const kind of QUERY_LOG_KINDS) await this.pollLog(kind);
-      this.problem = "";
+      this.lastError = "";
     } catch (error) {
       this.locatedAt = -Infinity;
       this.warnOnce(getErrorMessage(error));
@@ -92,72 +97,77 @@ export class QueryLogWatcher {
 
   /** Logs an error unless it repeats the last one. An unavailable mysqld is reported elsewhere. */
   private warnOnce(problem: string): void {
-    if (this.files === undefined || problem === this.problem) return;
-    this.problem = problem;
+    if (this.files === undefined || problem === this.lastError) return;
+    this.lastError = problem;
     this.dependencies.log.warn({ error: problem }, "failed to read the MySQL slow log or general log");
   }
 
   private async locateFiles(): Promise<void> {
     const now = performance.now();
-    if (now - this.locatedAt < this.limits.askMs) return;
+    if (now - this.locatedAt < this.limits.locateIntervalMs) return;
     this.files = undefined;
-    this.files = await locateQueryLogFiles(this.dependencies.often);
+    this.files = await locateQueryLogFiles(this.dependencies.persistentSession);
     this.locatedAt = now;
   }
 
   private async pollLog(kind: QueryLogKind): Promise<void> {
     const file = this.files?.[kind];
     if (file === undefined) return;
-    const wanted = this.dependencies.wanted() ?? {};
-    const isPrinted = kind === "slow" ? wanted.slow : (wanted.general ?? wanted.audit);
-    if (isPrinted === true) await this.print(kind, file.path, wanted);
-    else this.printed.delete(kind);
+    const settings = this.dependencies.getSettings() ?? {};
+    const isPrinted = kind === "slow" ? settings.slow : (settings.general ?? settings.audit);
+    if (isPrinted === true) await this.print(kind, file.path, settings);
+    else this.printedLogs.delete(kind);
     if (file.isOn) await this.rotateIfLarge(kind, file.path);
   }
 
   private async rotateIfLarge(kind: QueryLogKind, path: string): Promise<void> {
-    const { mysqld, about, print, log } = this.dependencies;
+    const { mysqld, labels, print, log } = this.dependencies;
     const size = await readLogSizeOrReopen(kind, path, mysqld);
-    if (size < this.limits.fileBytes) return;
-    const missed = (await this.printed.get(kind)?.followed.countBytesLostByRotation()) ?? 0;
+    if (size < this.limits.maxFileBytes) return;
+    const missed = (await this.printedLogs.get(kind)?.follower.countBytesLostByRotation()) ?? 0;
     await rotateQueryLog(kind, path, mysqld);
     log.info({ path, size }, "rotated a MySQL log file");
     if (missed > 0)
       print(
         buildQueryLogNotice(
           kind,
-          about,
+          labels,
           `skipped ${formatCount(missed, "byte")} of the log: MySQL writes it faster than the agent can print it`,
         ),
       );
   }
 
-  private async print(kind: QueryLogKind, path: string, wanted: LogOutputSettings): Promise<void> {
-    const { followed, sessions } = await this.follow(kind, path);
-    const before = followed.position;
-    const found = await followed.read();
-    const entries = (await sessions?.attribute(found, followed.isCaughtUp)) ?? found;
-    await printQueryLogEntries(this.dependencies, { kind, entries, wanted, most: this.limits.entries });
-    const { position } = followed;
+  private async print(kind: QueryLogKind, path: string, settings: LogOutputSettings): Promise<void> {
+    const { follower, sessions } = await this.follow(kind, path);
+    const before = follower.position;
+    const found = await follower.read();
+    const entries = (await sessions?.addAccounts(found, follower.isCaughtUp)) ?? found;
+    await printQueryLogEntries(this.dependencies, {
+      kind,
+      entries,
+      settings,
+      maxEntries: this.limits.maxEntries,
+    });
+    const { position } = follower;
     if (position === undefined || (position.inode === before?.inode && position.offset === before.offset))
       return;
     this.positions = { ...this.positions, [path]: position };
-    await replaceFileAtomically(this.dependencies.file, JSON.stringify(this.positions), {
-      synced: "nothing",
+    await replaceFileAtomically(this.dependencies.positionsFile, JSON.stringify(this.positions), {
+      durability: "nothing",
     });
     if (before !== undefined && position.inode !== before.inode) await removeRotatedLog(path);
   }
 
   private async follow(kind: QueryLogKind, path: string): Promise<PrintedLog> {
-    const existing = this.printed.get(kind);
+    const existing = this.printedLogs.get(kind);
     if (existing?.path === path) return existing;
-    this.positions ??= await loadPositions(this.dependencies.file);
+    this.positions ??= await loadPositions(this.dependencies.positionsFile);
     const reader = kind === "slow" ? new SlowLogParser() : new GeneralLogParser();
-    const followed = new QueryLogFollower(new FileTailer(path, this.positions[path]), reader);
+    const follower = new QueryLogFollower(new FileTailer(path, this.positions[path]), reader);
     const sessions =
       kind === "general" ? await GeneralLogSessionTracker.open(this.dependencies.mysqld) : undefined;
-    const created = { path, followed, sessions };
-    this.printed.set(kind, created);
+    const created = { path, follower, sessions };
+    this.printedLogs.set(kind, created);
     return created;
   }
 }

@@ -37,7 +37,9 @@ test.each([
 test("the monitor reports a blocker at the second check, and forgets it when a check fails", async () => {
   let isDown = false;
   const monitor = new RootBlockerMonitor({
-    often: { runBatch: () => (isDown ? Promise.reject(new Error("down")) : Promise.resolve([[{}]])) },
+    persistentSession: {
+      runBatch: () => (isDown ? Promise.reject(new Error("down")) : Promise.resolve([[{}]])),
+    },
     sessions: { list: () => Promise.resolve(BLOCKED_ALTER) },
     isWritable: () => true,
     log: { info: () => undefined },

@@ -57,7 +57,7 @@ function describeActivity({ isProtected, command, waitsFor }: Session): string {
 }
 
 export interface RootBlockerMonitorDependencies {
-  readonly often: SqlBatchRunner;
+  readonly persistentSession: SqlBatchRunner;
   readonly sessions: Pick<SessionManager, "list">;
   /** On a replica, a lock that matters blocks the applier, which replication/lagCause.ts reports. */
   readonly isWritable: () => boolean;
@@ -92,9 +92,9 @@ export class RootBlockerMonitor {
   }
 
   private async find(): Promise<RootBlocker | undefined> {
-    const { often, sessions, isWritable } = this.dependencies;
+    const { persistentSession, sessions, isWritable } = this.dependencies;
     if (!isWritable()) return undefined;
-    const [suspects = []] = await often.runBatch([SUSPECTED_WAIT], QUERY_TIMEOUT_MS);
+    const [suspects = []] = await persistentSession.runBatch([SUSPECTED_WAIT], QUERY_TIMEOUT_MS);
     return suspects.length === 0 ? undefined : findRootBlocker((await sessions.list()).sessions);
   }
 }

@@ -62,7 +62,11 @@ export async function readSessions(
     .map((row) => {
       const id = Number(row["Id"]);
       const details = { transaction: transactionById.get(id), statement: statementById.get(id) };
-      return parseSession(row, { ...details, now: Number(now), isOwn: isOwn(id, String(row["User"])) });
+      return parseSession(row, {
+        ...details,
+        nowSeconds: Number(now),
+        isAgentSession: isOwn(id, String(row["User"])),
+      });
     })
     .sort((a, b) => (b.ageSeconds ?? b.seconds) - (a.ageSeconds ?? a.seconds) || a.id - b.id);
   const waits = new Map([
@@ -80,15 +84,18 @@ interface SessionDetails {
   readonly transaction: SqlRow | undefined;
   readonly statement: SqlRow | undefined;
   /** Unix seconds. */
-  readonly now: number;
-  readonly isOwn: boolean;
+  readonly nowSeconds: number;
+  readonly isAgentSession: boolean;
 }
 
 const toText = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
 
-function parseSession(row: SqlRow, { transaction, statement = {}, now, isOwn }: SessionDetails): Session {
+function parseSession(
+  row: SqlRow,
+  { transaction, statement = {}, nowSeconds, isAgentSession }: SessionDetails,
+): Session {
   const session = parseProcesslistRow(row);
-  const isProtected = isOwn || selectClientSessions([session], []).length === 0;
+  const isProtected = isAgentSession || selectClientSessions([session], []).length === 0;
   const isRunning = session.command !== "Sleep";
   // An applier's time is that of its source's clock, and can be negative.
   const seconds = Math.max(0, Number(row["Time"]));
@@ -99,7 +106,7 @@ function parseSession(row: SqlRow, { transaction, statement = {}, now, isOwn }: 
     ...session,
     seconds,
     transactionStartedAt,
-    ageSeconds: isActive ? Math.max(seconds, now - (transactionStartedAt ?? now)) : undefined,
+    ageSeconds: isActive ? Math.max(seconds, nowSeconds - (transactionStartedAt ?? nowSeconds)) : undefined,
     digest: isRunning ? toText(statement["digest"]) : undefined,
     // Porpoise's own statements can contain password hashes.
     statement: isActive && !isProtected ? text : undefined,

@@ -21,7 +21,7 @@ const ER_CON_COUNT_ERROR = 1040;
 
 export type SessionSource = Pick<
   MysqldDiagnosticsPort,
-  "about" | "often" | "listOwnUsers" | "isExcludedLogin"
+  "diagnosticsSession" | "persistentSession" | "listOwnUsers" | "isExcludedLogin"
 >;
 
 export class SessionManager {
@@ -49,8 +49,11 @@ export class SessionManager {
   }
 
   private async read(run: RunStatements): Promise<SessionList> {
-    const own = await this.mysqld.listOwnUsers();
-    return readSessions(run, (id, user) => own.includes(user) || this.mysqld.isExcludedLogin(id, user));
+    const agentUsers = await this.mysqld.listOwnUsers();
+    return readSessions(
+      run,
+      (id, user) => agentUsers.includes(user) || this.mysqld.isExcludedLogin(id, user),
+    );
   }
 
   /**
@@ -58,15 +61,17 @@ export class SessionManager {
    * open is used.
    */
   private async connect(): Promise<RunStatements> {
-    const { about, often } = this.mysqld;
+    const { diagnosticsSession, persistentSession } = this.mysqld;
     // Otherwise, every statement on a new primary of a group would wait for the backlog.
-    const session: SqlBatchRunner = await about.runBatch([EVENTUAL_CONSISTENCY_SQL], QUERY_TIMEOUT_MS).then(
-      () => about,
-      (error: unknown) => {
-        if (getMysqlErrorNumber(error) !== ER_CON_COUNT_ERROR) throw error;
-        return often;
-      },
-    );
+    const session: SqlBatchRunner = await diagnosticsSession
+      .runBatch([EVENTUAL_CONSISTENCY_SQL], QUERY_TIMEOUT_MS)
+      .then(
+        () => diagnosticsSession,
+        (error: unknown) => {
+          if (getMysqlErrorNumber(error) !== ER_CON_COUNT_ERROR) throw error;
+          return persistentSession;
+        },
+      );
     return (statements) => session.runBatch(statements, QUERY_TIMEOUT_MS);
   }
 }

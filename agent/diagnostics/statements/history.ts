@@ -16,9 +16,9 @@ import {
 
 interface Bucket {
   /** The start of the bucket, in Unix milliseconds. */
-  readonly from: number;
+  readonly startedAt: number;
   readonly seconds: number;
-  readonly costs: ReadonlyMap<string, StatementTotals>;
+  readonly totalsByDigest: ReadonlyMap<string, StatementTotals>;
 }
 
 const BUCKET_MS = 300_000;
@@ -34,7 +34,7 @@ const MAX_TRACKED_DIGESTS = 20_000;
 
 export interface StatementStatisticsSource {
   /** @throws the server's error */
-  now(): Promise<TopStatementsReport>;
+  topStatements(): Promise<TopStatementsReport>;
   example(digest: string): Promise<StatementExample>;
 }
 
@@ -63,14 +63,17 @@ export class StatementCostHistory implements StatementStatisticsSource {
     void this.sample().catch(() => void setTimeout(() => this.takeFirstSample(), RETRY_MS).unref());
   }
 
-  async now(): Promise<TopStatementsReport> {
+  async topStatements(): Promise<TopStatementsReport> {
     await this.sample();
-    const total = sumDigestTotals(this.buckets.map(({ costs }) => costs));
-    const from = this.buckets[0]?.from ?? this.sampledAt;
+    const total = sumDigestTotals(this.buckets.map(({ totalsByDigest }) => totalsByDigest));
+    const from = this.buckets[0]?.startedAt ?? this.sampledAt;
     return {
       since: new Date(from).toISOString(),
       seconds: this.buckets.reduce((all, { seconds }) => all + seconds, 0),
-      statements: await queryStatementTexts(this.mysqld.about, selectTopDigests(total, MAX_REPORTED_DIGESTS)),
+      statements: await queryStatementTexts(
+        this.mysqld.diagnosticsSession,
+        selectTopDigests(total, MAX_REPORTED_DIGESTS),
+      ),
       ...(this.lastTotals === undefined && { isOff: true }),
     };
   }
@@ -91,31 +94,39 @@ export class StatementCostHistory implements StatementStatisticsSource {
     const before = this.lastTotals;
     const isGrown = (before?.size ?? 0) > MAX_TRACKED_DIGESTS;
     const lastSeconds = before && !isGrown ? (at - this.sampledAt) / 1_000 + OVERLAP_S : undefined;
-    const now = await queryDigestTotals(this.mysqld.about, lastSeconds);
+    const now = await queryDigestTotals(this.mysqld.diagnosticsSession, lastSeconds);
     if (now === undefined) {
       this.lastTotals = undefined;
       return;
     }
     if (before !== undefined)
-      this.addToBuckets({ from: this.sampledAt, costs: diffDigestTotals(before, now) }, at);
+      this.addToBuckets({ startedAt: this.sampledAt, totalsByDigest: diffDigestTotals(before, now) }, at);
     this.lastTotals = isGrown ? now : new Map([...(before ?? []), ...now]);
     this.sampledAt = at;
   }
 
-  private addToBuckets({ from, costs }: Pick<Bucket, "from" | "costs">, now: number): void {
+  private addToBuckets(
+    { startedAt, totalsByDigest }: Pick<Bucket, "startedAt" | "totalsByDigest">,
+    now: number,
+  ): void {
     const last = this.buckets.at(-1);
     const bucket = {
-      from,
-      seconds: sumStatementSeconds(costs),
-      costs: selectTopDigests(costs, MAX_STORED_DIGESTS),
+      startedAt,
+      seconds: sumStatementSeconds(totalsByDigest),
+      totalsByDigest: selectTopDigests(totalsByDigest, MAX_STORED_DIGESTS),
     };
-    const joins = last !== undefined && now - last.from <= BUCKET_MS;
+    const joins = last !== undefined && now - last.startedAt <= BUCKET_MS;
     const joined = joins && {
-      from: last.from,
+      startedAt: last.startedAt,
       seconds: last.seconds + bucket.seconds,
-      costs: selectTopDigests(sumDigestTotals([last.costs, bucket.costs]), MAX_STORED_DIGESTS),
+      totalsByDigest: selectTopDigests(
+        sumDigestTotals([last.totalsByDigest, bucket.totalsByDigest]),
+        MAX_STORED_DIGESTS,
+      ),
     };
     const buckets = joined ? [...this.buckets.slice(0, -1), joined] : [...this.buckets, bucket];
-    this.buckets = buckets.filter((one) => now - one.from <= MAX_BUCKETS * BUCKET_MS).slice(-MAX_BUCKETS);
+    this.buckets = buckets
+      .filter((one) => now - one.startedAt <= MAX_BUCKETS * BUCKET_MS)
+      .slice(-MAX_BUCKETS);
   }
 }

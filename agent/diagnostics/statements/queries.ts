@@ -22,12 +22,12 @@ const parseDigestKey = (key: string): [digest: string, database: string | undefi
  * about the server itself, which are mostly the agent's, are omitted. @throws the server's error
  */
 export async function queryDigestTotals(
-  { runBatch: ask }: SqlBatchRunner,
+  { runBatch }: SqlBatchRunner,
   lastSeconds: number | undefined,
 ): Promise<Map<string, StatementTotals> | undefined> {
   const recentFilter =
     lastSeconds === undefined ? "" : `AND LAST_SEEN > NOW() - INTERVAL ${Math.ceil(lastSeconds)} SECOND`;
-  const [on, rows] = await ask(
+  const [on, rows] = await runBatch(
     [
       "SELECT @@performance_schema p",
       `SELECT SCHEMA_NAME db, DIGEST d, COUNT_STAR c, SUM_TIMER_WAIT t, SUM_ROWS_EXAMINED e, SUM_ROWS_SENT s,
@@ -60,12 +60,12 @@ const quoteDigest = (digest: string): string => `'${digest.replace(/[^0-9a-f]/g,
 
 /** Adds each digest's text and longest run time to its totals. @throws the server's error */
 export async function queryStatementTexts(
-  { runBatch: ask }: SqlBatchRunner,
-  costs: ReadonlyMap<string, StatementTotals>,
+  { runBatch }: SqlBatchRunner,
+  totalsByDigest: ReadonlyMap<string, StatementTotals>,
 ): Promise<StatementCost[]> {
-  if (costs.size === 0) return [];
-  const digests = [...new Set([...costs.keys()].map((key) => quoteDigest(parseDigestKey(key)[0])))];
-  const [rows = []] = await ask(
+  if (totalsByDigest.size === 0) return [];
+  const digests = [...new Set([...totalsByDigest.keys()].map((key) => quoteDigest(parseDigestKey(key)[0])))];
+  const [rows = []] = await runBatch(
     [
       `SELECT SCHEMA_NAME db, DIGEST d, LEFT(DIGEST_TEXT, 1000) x, MAX_TIMER_WAIT m FROM ${TABLE}
         WHERE DIGEST IN (${digests.join(", ")})`,
@@ -73,7 +73,7 @@ export async function queryStatementTexts(
     QUERY_TIMEOUT_MS,
   );
   const known = new Map(rows.map((row) => [buildDigestKey(getText(row, "db"), String(row["d"])), row]));
-  return [...costs].flatMap(([key, totals]) => {
+  return [...totalsByDigest].flatMap(([key, totals]) => {
     const row = known.get(key);
     const [digest, database] = parseDigestKey(key);
     if (row === undefined) return []; // The table was truncated in the meantime.
@@ -90,7 +90,7 @@ export async function queryStatementTexts(
   });
 }
 
-export type StatementInspector = Pick<MysqldDiagnosticsPort, "about" | "explain">;
+export type StatementInspector = Pick<MysqldDiagnosticsPort, "diagnosticsSession" | "explain">;
 
 const EXPLAINABLE_STATEMENT = /^\s*(\(\s*)*(SELECT|WITH|INSERT|REPLACE|UPDATE|DELETE|TABLE|VALUES)\b/i;
 
@@ -99,7 +99,7 @@ export async function queryStatementExample(
   mysqld: StatementInspector,
   digest: string,
 ): Promise<StatementExample> {
-  const [rows] = await mysqld.about.runBatch(
+  const [rows] = await mysqld.diagnosticsSession.runBatch(
     [
       `SELECT SCHEMA_NAME db, QUERY_SAMPLE_TEXT x FROM ${TABLE} WHERE DIGEST = ${quoteDigest(digest)}
         ORDER BY QUERY_SAMPLE_TIMER_WAIT DESC LIMIT 1`,

@@ -39,7 +39,7 @@ test.each([
   ["no primary key", shape(column("id", "int"))],
   ["an ENUM key, which does not sort by its text", shape(column("e", "enum", 1))],
   ["a prefix key", shape(column("t", "varchar", 1, 10))],
-])("a table cannot be split into chunks if it has %s", (_, { key }) => expect(key).toEqual([]));
+])("a table cannot be split into chunks if it has %s", (_, { primaryKey }) => expect(primaryKey).toEqual([]));
 
 test("describes a chunk without revealing text from its rows", () => {
   expect(describeTableChunk(BY_ID, { after: ["5"], upTo: ["9"] }, 0, 4)).toBe("id above 5 up to 9");
@@ -55,9 +55,9 @@ test.each([
   [{ shape: "another", rows: "2", sum: "7" }, "different", "shop-1 has different columns"],
   [{}, "different", "the table is missing on shop-1"],
   [{ late: true }, "unknown", "shop-1 did not catch up in time"],
-])("evaluates the checksum response %j as %s", (answer, is, what) => {
-  const verdict = evaluateChunkChecksums(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", answer }]);
-  expect(verdict).toEqual({ is, rows: 2, ...(what !== undefined && { what }) });
+])("evaluates the checksum response %j as %s", (response, kind, description) => {
+  const verdict = evaluateChunkChecksums(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", response }]);
+  expect(verdict).toEqual({ kind, rows: 2, ...(description !== undefined && { description }) });
 });
 
 test.each([

@@ -16,22 +16,22 @@ const quoteTableName = ({ database, table }: TableShape): string =>
 
 /** Row hashes are summed, because duplicate rows in a table without a key would cancel out in an XOR. */
 export function buildChunkChecksumQuery(shape: TableShape, chunk: TableChunk, locks = false): string {
-  const hash = `CAST(CONV(LEFT(SHA2(${shape.rowText}, 256), 15), 16, 10) AS UNSIGNED)`;
-  const order = shape.key.length > 0 ? " FORCE INDEX (PRIMARY)" : "";
+  const hash = `CAST(CONV(LEFT(SHA2(${shape.rowExpression}, 256), 15), 16, 10) AS UNSIGNED)`;
+  const order = shape.primaryKey.length > 0 ? " FORCE INDEX (PRIMARY)" : "";
   const sums = `SELECT COUNT(*) \`rows\`, COALESCE(SUM(${hash}), 0) \`sum\` FROM ${quoteTableName(shape)}${order}`;
-  return `${sums} WHERE ${buildRangeCondition(shape.key, chunk)}${locks ? " FOR SHARE" : ""}`;
+  return `${sums} WHERE ${buildRangeCondition(shape.primaryKey, chunk)}${locks ? " FOR SHARE" : ""}`;
 }
 
 /** Selects the key of row number `rows` in the range. The result is empty if the range has fewer rows. */
 export function buildChunkEndQuery(shape: TableShape, chunk: TableChunk, rows: number): string {
-  const columns = shape.key.map(({ name }) => quoteIdentifier(name)).join(", ");
-  const where = buildRangeCondition(shape.key, chunk);
-  return `SELECT ${buildKeyColumns(shape.key)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) WHERE ${where} ORDER BY ${columns} LIMIT ${rows - 1}, 1`;
+  const columns = shape.primaryKey.map(({ name }) => quoteIdentifier(name)).join(", ");
+  const where = buildRangeCondition(shape.primaryKey, chunk);
+  return `SELECT ${buildKeyColumns(shape.primaryKey)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) WHERE ${where} ORDER BY ${columns} LIMIT ${rows - 1}, 1`;
 }
 
 export function buildLastKeyQuery(shape: TableShape): string {
-  const columns = shape.key.map(({ name }) => `${quoteIdentifier(name)} DESC`).join(", ");
-  return `SELECT ${buildKeyColumns(shape.key)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) ORDER BY ${columns} LIMIT 1`;
+  const columns = shape.primaryKey.map(({ name }) => `${quoteIdentifier(name)} DESC`).join(", ");
+  return `SELECT ${buildKeyColumns(shape.primaryKey)} FROM ${quoteTableName(shape)} FORCE INDEX (PRIMARY) ORDER BY ${columns} LIMIT 1`;
 }
 
 /** Key values are read as text so that none is rounded. */
@@ -76,12 +76,12 @@ function formatKeyLiteral({ kind }: PrimaryKeyColumn, value: string): string {
 
 /** Only integer keys are shown, because a text key could contain personal data. */
 export function describeTableChunk(
-  { key }: TableShape,
+  { primaryKey }: TableShape,
   { after, upTo }: TableChunk,
   rowsBefore: number,
   rows: number,
 ): string {
-  const [column, ...others] = key;
+  const [column, ...others] = primaryKey;
   if (!column) return "the whole table";
   if (column.kind === "integer" && others.length === 0) {
     const from = after?.[0] === undefined ? "" : ` above ${after[0]}`;

@@ -16,17 +16,17 @@ import type { TableShape } from "./shape";
 export interface ChecksumPeers {
   readonly names: readonly string[];
   /** @throws if the member does not respond; ChecksumUnsupportedError */
-  ask(instance: string, request: ChecksumRequest): Promise<ChecksumResponse>;
+  requestChecksum(instance: string, request: ChecksumRequest): Promise<ChecksumResponse>;
 }
 
 /** The member's agent is too old to compute checksums. */
 export class ChecksumUnsupportedError extends Error {}
 
 export type ChunkComparisonResult =
-  | { readonly is: "equal"; readonly rows: number }
+  | { readonly kind: "equal"; readonly rows: number }
   /** `what` describes the problem in a complete clause. */
-  | { readonly is: "different"; readonly rows: number; readonly what: string }
-  | { readonly is: "unknown"; readonly rows: number; readonly what: string };
+  | { readonly kind: "different"; readonly rows: number; readonly description: string }
+  | { readonly kind: "unknown"; readonly rows: number; readonly description: string };
 
 const MAX_ATTEMPTS = 8;
 /** The number of attempts before the first one that takes a lock. */
@@ -45,23 +45,23 @@ const QUERY_TIMEOUT_MS = 5_000;
 export async function compareTableChunk(
   reader: SqlBatchRunner,
   peers: ChecksumPeers,
-  { shape, part }: { readonly shape: TableShape; readonly part: TableChunk },
+  { shape, chunk }: { readonly shape: TableShape; readonly chunk: TableChunk },
 ): Promise<ChunkComparisonResult> {
-  let last = await compareUnlocked(reader, peers, { shape, part });
-  for (let attempt = 1; attempt < MAX_ATTEMPTS && last.is !== "equal"; attempt += 1) {
+  let last = await compareUnlocked(reader, peers, { shape, chunk });
+  for (let attempt = 1; attempt < MAX_ATTEMPTS && last.kind !== "equal"; attempt += 1) {
     await sleep(PAUSE_MS);
-    const isLocked = last.is === "different" && attempt >= MIN_UNLOCKED_ATTEMPTS;
-    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { shape, part });
-    if (isLocked && last.is === "different") return last;
+    const isLocked = last.kind === "different" && attempt >= MIN_UNLOCKED_ATTEMPTS;
+    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { shape, chunk });
+    if (isLocked && last.kind === "different") return last;
   }
-  return last.is === "different"
-    ? { ...last, is: "unknown", what: "the rows kept changing during the comparison" }
+  return last.kind === "different"
+    ? { ...last, kind: "unknown", description: "the rows kept changing during the comparison" }
     : last;
 }
 
 interface ChunkTarget {
   readonly shape: TableShape;
-  readonly part: TableChunk;
+  readonly chunk: TableChunk;
 }
 
 /**
@@ -76,12 +76,12 @@ async function compareUnlocked(
   target: ChunkTarget,
 ): Promise<ChunkComparisonResult> {
   const [sums, executed] = await reader.runBatch(
-    [buildChunkChecksumQuery(target.shape, target.part), SELECT_GTID_EXECUTED],
+    [buildChunkChecksumQuery(target.shape, target.chunk), SELECT_GTID_EXECUTED],
     CHUNK_READ_TIMEOUT_MS,
   );
   return compareWithPeers(peers, {
     ...target,
-    own: parseChunkChecksum(sums?.[0]),
+    localChecksum: parseChunkChecksum(sums?.[0]),
     gtids: parseExecutedGtids(executed),
     waitMs: UNLOCKED_WAIT_MS,
   });
@@ -95,25 +95,25 @@ async function compareLocked(
   try {
     const begin = ["SET SESSION innodb_lock_wait_timeout=1", "START TRANSACTION"];
     const answers = await reader.runBatch(
-      [...begin, buildChunkChecksumQuery(target.shape, target.part, true)],
+      [...begin, buildChunkChecksumQuery(target.shape, target.chunk, true)],
       CHUNK_READ_TIMEOUT_MS,
     );
-    const own = parseChunkChecksum(answers.at(-1)?.[0]);
+    const localChecksum = parseChunkChecksum(answers.at(-1)?.[0]);
     const compareNow = async (): Promise<ChunkComparisonResult> => {
       const [executed] = await reader.runBatch([SELECT_GTID_EXECUTED], QUERY_TIMEOUT_MS);
       return compareWithPeers(peers, {
         ...target,
-        own,
+        localChecksum,
         gtids: parseExecutedGtids(executed),
         waitMs: LOCKED_WAIT_MS,
       });
     };
     const first = await compareNow();
     // The last commit before the lock may have entered gtid_executed slightly later.
-    return first.is === "different" ? await compareNow() : first;
+    return first.kind === "different" ? await compareNow() : first;
   } catch (error) {
     if (!isLockTimeout(error)) throw error;
-    return { is: "unknown", rows: 0, what: "the rows are locked by a client transaction" };
+    return { kind: "unknown", rows: 0, description: "the rows are locked by a client transaction" };
   } finally {
     await reader.runBatch(["ROLLBACK"], QUERY_TIMEOUT_MS);
   }
@@ -126,18 +126,21 @@ async function compareWithPeers(
   peers: ChecksumPeers,
   {
     shape,
-    part,
-    own,
+    chunk,
+    localChecksum,
     gtids,
     waitMs,
-  }: ChunkTarget & { readonly own: ChunkChecksum; readonly gtids: string; readonly waitMs: number },
+  }: ChunkTarget & { readonly localChecksum: ChunkChecksum; readonly gtids: string; readonly waitMs: number },
 ): Promise<ChunkComparisonResult> {
   const { database, table } = shape;
-  const request = { database, table, ...part, gtids, waitMs };
+  const request = { database, table, ...chunk, gtids, waitMs };
   const answers = await Promise.all(
-    peers.names.map(async (name) => ({ name, answer: await peers.ask(name, request).catch(treatAsLate) })),
+    peers.names.map(async (name) => ({
+      name,
+      response: await peers.requestChecksum(name, request).catch(treatAsLate),
+    })),
   );
-  return evaluateChunkChecksums(shape, own, answers);
+  return evaluateChunkChecksums(shape, localChecksum, answers);
 }
 
 /** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */
@@ -148,20 +151,20 @@ function treatAsLate(error: unknown): ChecksumResponse {
 
 export function evaluateChunkChecksums(
   { digest }: Pick<TableShape, "digest">,
-  own: ChunkChecksum,
-  answers: readonly { readonly name: string; readonly answer: ChecksumResponse }[],
+  localChecksum: ChunkChecksum,
+  answers: readonly { readonly name: string; readonly response: ChecksumResponse }[],
 ): ChunkComparisonResult {
-  const rows = Number(own.rows);
-  const wrong = answers.flatMap(({ name, answer }) => {
-    if (answer.late) return [];
-    if (answer.shape === undefined) return [`the table is missing on ${name}`];
-    if (answer.shape !== digest) return [`${name} has different columns`];
-    if (answer.rows !== own.rows)
-      return [`${name} has ${formatCount(Number(answer.rows), "row")} instead of ${own.rows}`];
-    return answer.sum === own.sum ? [] : [`${name} has different values`];
+  const rows = Number(localChecksum.rows);
+  const wrong = answers.flatMap(({ name, response }) => {
+    if (response.late) return [];
+    if (response.shape === undefined) return [`the table is missing on ${name}`];
+    if (response.shape !== digest) return [`${name} has different columns`];
+    if (response.rows !== localChecksum.rows)
+      return [`${name} has ${formatCount(Number(response.rows), "row")} instead of ${localChecksum.rows}`];
+    return response.sum === localChecksum.sum ? [] : [`${name} has different values`];
   });
-  if (wrong.length > 0) return { is: "different", rows, what: wrong.join("; ") };
-  const late = answers.filter(({ answer }) => answer.late).map(({ name }) => name);
-  if (late.length === 0) return { is: "equal", rows };
-  return { is: "unknown", rows, what: `${late.join(", ")} did not catch up in time` };
+  if (wrong.length > 0) return { kind: "different", rows, description: wrong.join("; ") };
+  const late = answers.filter(({ response }) => response.late).map(({ name }) => name);
+  if (late.length === 0) return { kind: "equal", rows };
+  return { kind: "unknown", rows, description: `${late.join(", ")} did not catch up in time` };
 }

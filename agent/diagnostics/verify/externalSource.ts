@@ -12,30 +12,30 @@ export interface DataComparisonSides {
   readonly name: string;
   /** The reference side, which reads each chunk first. */
   readonly reader: TableChunkReader;
-  readonly others: () => ChecksumPeers;
+  readonly getPeers: () => ChecksumPeers;
   close(): void;
 }
 
 export async function openExternalComparison(
   link: ReplicationLinkSession,
   self: string,
-  own: SqlBatchRunner,
+  localRunner: SqlBatchRunner,
 ): Promise<DataComparisonSides> {
-  const ask: SqlBatchRunner["runBatch"] = async (requested, limitMs) => {
+  const runBatch: SqlBatchRunner["runBatch"] = async (requested, limitMs) => {
     // MySQL 5.7 and MariaDB do not support FOR SHARE.
     const statements = requested.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
     return (await link.query({ about: "rows", statements }, EXTERNAL_ROWS_SCHEMA, limitMs)).answers;
   };
   try {
-    const [[{ version = "" } = {}] = []] = await ask(["SELECT VERSION() version"], VERSION_TIMEOUT_MS);
-    const across = { withoutJson: String(version).startsWith("5.") };
+    const [[{ version = "" } = {}] = []] = await runBatch(["SELECT VERSION() version"], VERSION_TIMEOUT_MS);
+    const crossVersion = { withoutJson: String(version).startsWith("5.") };
     const localReader: TableChunkReader = {
-      runBatch: (statements, limitMs) => own.runBatch(statements, limitMs),
-      across,
+      runBatch: (statements, limitMs) => localRunner.runBatch(statements, limitMs),
+      crossVersion,
     };
-    const others: ChecksumPeers = {
+    const peers: ChecksumPeers = {
       names: [self],
-      async ask(_, request) {
+      async requestChecksum(_, request) {
         const answer = await handleChecksumRequest(localReader, request);
         if (typeof answer === "string") throw new Error(answer);
         return answer;
@@ -43,8 +43,8 @@ export async function openExternalComparison(
     };
     return {
       name: "the source server",
-      reader: { runBatch: ask, across },
-      others: () => others,
+      reader: { runBatch, crossVersion },
+      getPeers: () => peers,
       close: () => link.close(),
     };
   } catch (error) {

@@ -26,10 +26,10 @@ test("finishes verifying a table into which clients keep inserting", async () =>
     return nth > upTo ? [] : [{ k0: nth }];
   };
   const verification = createDataVerifier({
-    self: "shop-0",
+    instance: "shop-0",
     reader: { runBatch: async (statements) => statements.map(answer) },
-    others: () => ({ names: [], ask: async () => ({}) }),
-    leads: () => true,
+    getPeers: () => ({ names: [], requestChecksum: async () => ({}) }),
+    isPrimary: () => true,
     now: () => Date.now(),
   });
   const pollReport = (): DataVerificationReport =>
@@ -43,10 +43,10 @@ test("finishes verifying a table into which clients keep inserting", async () =>
 test("fails if one of the named databases does not exist", async () => {
   const answer = (sql: string): SqlRow[] => (sql.endsWith("SCHEMA_NAME = 'app'") ? [{ 1: 1 }] : []);
   const verification = createDataVerifier({
-    self: "shop-0",
+    instance: "shop-0",
     reader: { runBatch: async (statements) => statements.map(answer) },
-    others: () => ({ names: [], ask: async () => ({}) }),
-    leads: () => true,
+    getPeers: () => ({ names: [], requestChecksum: async () => ({}) }),
+    isPrimary: () => true,
     now: () => Date.now(),
   });
   const request = { id: "same", databases: ["app", "typo"] };
@@ -66,10 +66,10 @@ test.each([
   async ({ lowerCase, excluded, tables }) => {
     const listed = ["links", "orders"].map((name) => ({ db: "app", name, lower_case: lowerCase }));
     const verification = createDataVerifier({
-      self: "shop-0",
+      instance: "shop-0",
       reader: { runBatch: async (all) => all.map((sql) => (sql.includes("lower_case") ? listed : [])) },
-      others: () => ({ names: [], ask: async () => ({}) }),
-      leads: () => true,
+      getPeers: () => ({ names: [], requestChecksum: async () => ({}) }),
+      isPrimary: () => true,
       now: () => Date.now(),
     });
     const request = { id: "same", excludedTables: [excluded] };
@@ -86,13 +86,13 @@ test("waits for a list of tables that takes minutes to read", async () => {
     return [{ db: "app", name: "t" }];
   };
   const verification = createDataVerifier({
-    self: "shop-0",
+    instance: "shop-0",
     reader: {
       runBatch: (all, limitMs) =>
         withTimeout(Promise.all(all.map(read)), limitMs, () => new Error("timed out")),
     },
-    others: () => ({ names: [], ask: async () => ({}) }),
-    leads: () => true,
+    getPeers: () => ({ names: [], requestChecksum: async () => ({}) }),
+    isPrimary: () => true,
     now: () => Date.now(),
   });
   verification.handle({ id: "same" });

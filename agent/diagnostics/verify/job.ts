@@ -22,13 +22,13 @@ import type { TableShape } from "./shape";
 import { getMysqlErrorNumber } from "../../mysqld/connections/session";
 
 export interface DataVerifierDependencies {
-  readonly self: string;
+  readonly instance: string;
   readonly reader: SqlBatchRunner;
   /** Returns the members that are expected to have all of the primary's data. */
-  readonly others: () => ChecksumPeers;
+  readonly getPeers: () => ChecksumPeers;
   /** Connects to the replication link, through which an external server is read. */
-  readonly link?: () => Promise<ReplicationLinkSession>;
-  readonly leads: () => boolean;
+  readonly openLink?: () => Promise<ReplicationLinkSession>;
+  readonly isPrimary: () => boolean;
   /** Returns monotonic milliseconds. */
   readonly now: () => number;
 }
@@ -69,10 +69,12 @@ const LIST_TIMEOUT_MS = 3_600_000;
 const SYSTEM_DATABASES = ["mysql", "sys", "performance_schema", "information_schema", "porpoise"];
 
 const buildTablesQuery = (databases: readonly string[] | undefined): string => {
-  const some = databases ? ` AND TABLE_SCHEMA IN (${databases.map((one) => escape(one)).join(", ")})` : "";
+  const databaseFilter = databases
+    ? ` AND TABLE_SCHEMA IN (${databases.map((one) => escape(one)).join(", ")})`
+    : "";
   return `SELECT TABLE_SCHEMA db, TABLE_NAME name, @@lower_case_table_names lower_case
     FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE'
-    AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN (${SYSTEM_DATABASES.map((one) => escape(one)).join(", ")})${some}
+    AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN (${SYSTEM_DATABASES.map((one) => escape(one)).join(", ")})${databaseFilter}
     ORDER BY TABLE_SCHEMA, TABLE_NAME`;
 };
 
@@ -82,7 +84,8 @@ export function createDataVerifier(dependencies: DataVerifierDependencies): Data
     handle(body) {
       const request = parseWireMessage(VERIFICATION_REQUEST_SCHEMA, body);
       if (typeof request === "string") return { status: 400, reason: request };
-      if (!dependencies.leads()) return { status: 409, reason: `${dependencies.self} is not the primary` };
+      if (!dependencies.isPrimary())
+        return { status: 409, reason: `${dependencies.instance} is not the primary` };
       if (job?.id !== request.id || job.isInterrupted) {
         job?.cancel();
         job = new VerificationJob(dependencies, request);
@@ -111,10 +114,15 @@ class VerificationJob {
 
   constructor(
     private readonly ports: DataVerifierDependencies,
-    private readonly wanted: DataVerificationRequest,
+    private readonly request: DataVerificationRequest,
   ) {
-    this.sides = { name: ports.self, reader: ports.reader, others: ports.others, close: () => undefined };
-    const instances = [ports.self, ...ports.others().names];
+    this.sides = {
+      name: ports.instance,
+      reader: ports.reader,
+      getPeers: ports.getPeers,
+      close: () => undefined,
+    };
+    const instances = [ports.instance, ...ports.getPeers().names];
     this.state = { instances, tables: 0, tablesDone: 0, rows: 0, different: [], skipped: [], done: false };
     this.polledAt = ports.now();
     void this.run()
@@ -126,7 +134,7 @@ class VerificationJob {
   }
 
   get id(): string {
-    return this.wanted.id;
+    return this.request.id;
   }
 
   cancel(): void {
@@ -143,15 +151,15 @@ class VerificationJob {
   }
 
   private async connectToExternalSource(): Promise<void> {
-    const { link, self, reader } = this.ports;
-    if (link === undefined) throw new Error(`${self} has no replication link to an external server`);
-    this.sides = await openExternalComparison(await link(), self, reader);
-    this.reader = { ...this.reader, across: this.sides.reader.across };
-    this.updateReport({ instances: [self, this.sides.name] });
+    const { openLink, instance, reader } = this.ports;
+    if (openLink === undefined) throw new Error(`${instance} has no replication link to an external server`);
+    this.sides = await openExternalComparison(await openLink(), instance, reader);
+    this.reader = { ...this.reader, crossVersion: this.sides.reader.crossVersion };
+    this.updateReport({ instances: [instance, this.sides.name] });
   }
 
   private async run(): Promise<void> {
-    if (this.wanted.outside === true) await this.connectToExternalSource();
+    if (this.request.outside === true) await this.connectToExternalSource();
     await this.assertDatabasesExist();
     const tables = await this.listTables();
     this.updateReport({ tables: tables.length });
@@ -164,7 +172,7 @@ class VerificationJob {
   }
 
   private async listTables(): Promise<readonly { readonly db: string; readonly name: string }[]> {
-    const { databases, excludedTables } = this.wanted;
+    const { databases, excludedTables } = this.request;
     const [rows = []] = await this.reader.runBatch([buildTablesQuery(databases)], LIST_TIMEOUT_MS);
     const scope = {
       exclude: { tables: excludedTables },
@@ -177,7 +185,7 @@ class VerificationJob {
 
   /** A mistyped name would otherwise count as a database without differences. */
   private async assertDatabasesExist(): Promise<void> {
-    for (const name of this.wanted.databases ?? []) {
+    for (const name of this.request.databases ?? []) {
       const query = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${escape(name)}`;
       const [found = []] = await this.reader.runBatch([query], QUERY_TIMEOUT_MS);
       if (found.length === 0) throw new Error(`database ${name} does not exist. Check spec.verify.databases`);
@@ -189,7 +197,7 @@ class VerificationJob {
     try {
       const shape = await readTableShape(this.reader, database, table);
       if (!shape) return;
-      await (shape.key.length === 0 ? this.compareWholeTable(shape) : this.compareChunks(shape));
+      await (shape.primaryKey.length === 0 ? this.compareWholeTable(shape) : this.compareChunks(shape));
     } catch (error) {
       const number = getMysqlErrorNumber(error);
       if (number === undefined || number === SERVER_LOST) throw error;
@@ -228,9 +236,9 @@ class VerificationJob {
     }
   }
 
-  private async readKey({ key }: TableShape, statement: string): Promise<TableChunk["upTo"]> {
+  private async readKey({ primaryKey }: TableShape, statement: string): Promise<TableChunk["upTo"]> {
     const [[row] = []] = await this.reader.runBatch([statement], QUERY_TIMEOUT_MS);
-    return row && key.map((_, at) => String(row[`k${at}`]));
+    return row && primaryKey.map((_, at) => String(row[`k${at}`]));
   }
 
   private async compareWholeTable(shape: TableShape): Promise<void> {
@@ -244,18 +252,18 @@ class VerificationJob {
 
   private async compareChunk(
     shape: TableShape,
-    part: TableChunk,
+    chunk: TableChunk,
     rowsBefore: number,
   ): Promise<ChunkComparisonResult> {
     this.throwIfStopped();
-    const [{ now }, { others }] = [this.ports, this.sides];
+    const [{ now }, { getPeers }] = [this.ports, this.sides];
     const [startedAt, readBefore] = [now(), this.readMs];
-    const verdict = await compareTableChunk(this.reader, others(), { shape, part });
+    const verdict = await compareTableChunk(this.reader, getPeers(), { shape, chunk });
     this.updateReport({ rows: this.state.rows + verdict.rows });
-    if (verdict.is !== "equal") {
-      const where = describeTableChunk(shape, part, rowsBefore, verdict.rows);
-      const finding = { table: formatTableName(shape), part: where, what: verdict.what };
-      const list = verdict.is === "different" ? "different" : "skipped";
+    if (verdict.kind !== "equal") {
+      const where = describeTableChunk(shape, chunk, rowsBefore, verdict.rows);
+      const finding = { table: formatTableName(shape), part: where, what: verdict.description };
+      const list = verdict.kind === "different" ? "different" : "skipped";
       this.updateReport({ [list]: [...this.state[list], finding] });
     }
     // The time in which the replicas were reading counts towards the pause.
@@ -269,9 +277,9 @@ class VerificationJob {
   }
 
   private throwIfStopped(): void {
-    const { leads, now, self } = this.ports;
-    this.isInterrupted ||= !leads();
-    if (this.isInterrupted) throw new Error(`${self} is no longer the primary`);
+    const { isPrimary, now, instance } = this.ports;
+    this.isInterrupted ||= !isPrimary();
+    if (this.isInterrupted) throw new Error(`${instance} is no longer the primary`);
     if (this.isCancelled || now() - this.polledAt > ABANDONED_AFTER_MS)
       throw new Error("the verification was cancelled, or its progress was no longer being polled");
   }
@@ -279,8 +287,8 @@ class VerificationJob {
 
 /** Returns the row count of the next chunk, given that `rows` rows took `readMs` to read. */
 export function computeNextChunkSize(rows: number, readMs: number): number {
-  const fit = (rows * TARGET_READ_MS) / Math.max(1, readMs);
-  return Math.round(Math.min(CHUNK_ROWS.most, Math.max(CHUNK_ROWS.least, fit)));
+  const targetRows = (rows * TARGET_READ_MS) / Math.max(1, readMs);
+  return Math.round(Math.min(CHUNK_ROWS.most, Math.max(CHUNK_ROWS.least, targetRows)));
 }
 
 const formatTableName = ({ database, table }: TableShape): string => `${database}.${table}`;

@@ -20,7 +20,9 @@ import {
 export const CHUNK_READ_TIMEOUT_MS = 20_000;
 const QUERY_TIMEOUT_MS = 10_000;
 
-export type TableChunkReader = SqlBatchRunner & { readonly across?: CrossVersionComparison | undefined };
+export type TableChunkReader = SqlBatchRunner & {
+  readonly crossVersion?: CrossVersionComparison | undefined;
+};
 
 export async function readTableShape(
   reader: TableChunkReader,
@@ -28,7 +30,7 @@ export async function readTableShape(
   table: string,
 ): Promise<TableShape | undefined> {
   const [columns = []] = await reader.runBatch([buildTableColumnsQuery(database, table)], QUERY_TIMEOUT_MS);
-  return parseTableShape(database, table, columns, reader.across);
+  return parseTableShape(database, table, columns, reader.crossVersion);
 }
 
 export interface ChunkChecksum {
@@ -72,7 +74,7 @@ export async function handleChecksumRequest(
   if (Number(waited?.[0]?.["late"]) !== 0) return { late: true };
   const shape = await getCachedShape(reader, request);
   if (!shape) return {};
-  const part: TableChunk = { ...(after && { after }), ...(upTo && { upTo }) };
-  const [sums] = await reader.runBatch([buildChunkChecksumQuery(shape, part)], CHUNK_READ_TIMEOUT_MS);
+  const chunk: TableChunk = { ...(after && { after }), ...(upTo && { upTo }) };
+  const [sums] = await reader.runBatch([buildChunkChecksumQuery(shape, chunk)], CHUNK_READ_TIMEOUT_MS);
   return { shape: shape.digest, ...parseChunkChecksum(sums?.[0]) };
 }

@@ -9,9 +9,9 @@ export interface TableShape {
   readonly database: string;
   readonly table: string;
   /** An SQL expression that serialises a row. */
-  readonly rowText: string;
+  readonly rowExpression: string;
   /** The primary key columns. Empty if the table has no key by which it can be split into chunks. */
-  readonly key: readonly PrimaryKeyColumn[];
+  readonly primaryKey: readonly PrimaryKeyColumn[];
   /** A hash of the column definitions, which should be equal on all members. */
   readonly digest: string;
   /** InnoDB's estimate of the data size. */
@@ -44,25 +44,25 @@ export function parseTableShape(
   database: string,
   table: string,
   columns: readonly SqlRow[],
-  across?: CrossVersionComparison,
+  crossVersion?: CrossVersionComparison,
 ): TableShape | undefined {
   const [first] = columns;
   if (!first) return undefined;
   // Each server computes virtual columns itself.
   const stored = columns.filter((column) => !String(column["extra"]).includes("VIRTUAL"));
-  const compared = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
+  const compared = crossVersion?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
   const texts = compared.map((column) =>
     buildColumnExpression(quoteIdentifier(String(column["name"])), String(column["type"])),
   );
   const nulls = stored.map((column) => `ISNULL(${quoteIdentifier(String(column["name"]))})`);
   const shape = columns.map(
-    across ? normaliseAcrossVersions : ({ name, whole, position }) => [name, whole, position],
+    crossVersion ? normaliseAcrossVersions : ({ name, whole, position }) => [name, whole, position],
   );
   return {
     database,
     table,
-    rowText: `CONCAT_WS('#', ${[...texts, `CONCAT(${nulls.join(", ")})`].join(", ")})`,
-    key: findChunkKey(columns),
+    rowExpression: `CONCAT_WS('#', ${[...texts, `CONCAT(${nulls.join(", ")})`].join(", ")})`,
+    primaryKey: findChunkKey(columns),
     digest: createHash("sha256").update(JSON.stringify(shape)).digest("hex").slice(0, 16),
     bytes: Number(first["bytes"] ?? 0),
   };

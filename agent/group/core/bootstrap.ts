@@ -27,10 +27,10 @@ const MIN_STABLE_MS = 1_000;
 type StableReport = GroupPeerReport & { readonly has: GtidText };
 
 export interface GroupBootstrapInput {
-  readonly self: GroupPeerReport;
+  readonly ownReport: GroupPeerReport;
   /** Recent reports only. */
-  readonly others: readonly ReceivedGroupReport[];
-  readonly wanted: DesiredGroupState;
+  readonly peerReports: readonly ReceivedGroupReport[];
+  readonly desired: DesiredGroupState;
   /** Monotonic time in milliseconds. */
   readonly now: number;
 }
@@ -38,40 +38,46 @@ export interface GroupBootstrapInput {
 export const buildWaitAction = (reason: string): GroupAction => ({ do: "wait", reason });
 
 export function decideGroupBootstrap(input: GroupBootstrapInput): GroupAction {
-  const { self, others, wanted, now } = input;
-  const all = [self, ...others];
+  const { ownReport, peerReports, desired, now } = input;
+  const all = [ownReport, ...peerReports];
   const group = findNewestGroup(all);
-  const needed = group?.members ?? findInitialMembers(input);
-  if (typeof needed === "string") return buildWaitAction(needed);
-  const unsettled = describeUnsettledMembers(all, needed);
+  const requiredVoters = group?.members ?? findInitialMembers(input);
+  if (typeof requiredVoters === "string") return buildWaitAction(requiredVoters);
+  const unsettled = describeUnsettledMembers(all, requiredVoters);
   if (unsettled !== undefined) return buildWaitAction(unsettled);
-  const heard = all.filter(hasKnownData).map(({ from }) => from);
-  if (!isMajorityOfDesiredMembers(heard, wanted))
+  const reportingMembers = all.filter(hasKnownData).map(({ from }) => from);
+  if (!isMajorityOfDesiredMembers(reportingMembers, desired))
     return buildWaitAction(
-      `waiting for a majority of members; so far only ${formatInstanceNames(heard)} reported a GTID set`,
+      `waiting for a majority of members; so far only ${formatInstanceNames(reportingMembers)} reported a GTID set`,
     );
-  const stable = all.filter((account): account is StableReport => account.has !== undefined);
-  const best = selectBootstrapMember(stable, needed, wanted);
+  const stable = all.filter((report): report is StableReport => report.has !== undefined);
+  const best = selectBootstrapMember(stable, requiredVoters, desired);
   if ("reason" in best) return buildWaitAction(best.reason);
-  if (best.from !== self.from)
+  if (best.from !== ownReport.from)
     return buildWaitAction(
       `waiting for ${getInstanceName(best.from)}, which has the most transactions, to bootstrap the group`,
     );
-  if (group === undefined && wanted.lacksBackup)
+  if (group === undefined && desired.awaitsRestore)
     return buildWaitAction("waiting for the cluster's initial backup to be restored onto this volume");
-  if (others.some(({ since }) => now - since < MIN_STABLE_MS))
+  if (peerReports.some(({ changedAt }) => now - changedAt < MIN_STABLE_MS))
     return buildWaitAction("waiting for the state of the other members to stabilise");
-  return requestVotesOrBootstrap(input, { group, needed });
+  return requestVotesOrBootstrap(input, { group, requiredVoters });
 }
 
 /** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */
-function findInitialMembers({ self, others, wanted }: GroupBootstrapInput): readonly MemberId[] | string {
-  if (wanted.initialised)
+function findInitialMembers({
+  ownReport,
+  peerReports,
+  desired,
+}: GroupBootstrapInput): readonly MemberId[] | string {
+  if (desired.initialised)
     return "all reachable members have empty volumes; waiting for a member that has the cluster's data";
-  const heard = [self, ...others].map(({ from }) => from);
-  const missing = wanted.members.filter((name) => !heard.some((id) => getInstanceName(id) === name));
+  const reportingMembers = [ownReport, ...peerReports].map(({ from }) => from);
+  const missing = desired.members.filter(
+    (name) => !reportingMembers.some((id) => getInstanceName(id) === name),
+  );
   if (missing.length > 0) return `waiting for ${missing.join(", ")} to form the new cluster`;
-  return heard.filter((id) => wanted.members.includes(getInstanceName(id)));
+  return reportingMembers.filter((id) => desired.members.includes(getInstanceName(id)));
 }
 
 function describeUnsettledMembers(
@@ -95,16 +101,16 @@ function selectBootstrapMember(
   wanted: DesiredGroupState,
 ): StableReport | { readonly reason: string } {
   const order = (id: MemberId): number => wanted.members.indexOf(getInstanceName(id));
-  const able = stable.filter(
+  const candidates = stable.filter(
     ({ from, has }) => needed.includes(from) && stable.every((other) => containsAllGtids(has, other.has)),
   );
-  const [best] = able.sort((a, b) => order(a.from) - order(b.from));
+  const [best] = candidates.sort((a, b) => order(a.from) - order(b.from));
   if (best === undefined)
     return {
       reason: `cannot bootstrap the group because no member has all transactions: ${describeGtidDifferences(stable)}`,
     };
-  if (containsAllGtids(best.has, wanted.published)) return best;
-  const missing = formatMissingGtids(best.has, wanted.published);
+  if (containsAllGtids(best.has, wanted.lastObservedGtids)) return best;
+  const missing = formatMissingGtids(best.has, wanted.lastObservedGtids);
   return {
     reason: `cannot bootstrap the group because all members are missing transactions that the cluster had: ${missing}`,
   };
@@ -125,39 +131,39 @@ function describeGtidDifferences(stable: readonly StableReport[]): string {
  * only in this process and is never persisted.
  */
 function requestVotesOrBootstrap(input: GroupBootstrapInput, known: KnownGroup): GroupAction {
-  const { self, others, wanted } = input;
-  const { asks } = self;
+  const { ownReport, peerReports, desired } = input;
+  const { asks } = ownReport;
   if (asks === undefined || isOutdated(asks, input))
-    return { do: "ask", request: buildBootstrapRequest(input, known) };
-  const agreeing = [self, ...others].filter(
-    ({ agreedTo, term }) => agreedTo === self.from && term === asks.term,
+    return { do: "requestVotes", request: buildBootstrapRequest(input, known) };
+  const agreeing = [ownReport, ...peerReports].filter(
+    ({ agreedTo, term }) => agreedTo === ownReport.from && term === asks.term,
   );
   const ids = agreeing.map(({ from }) => from);
-  if (!isMajorityOfDesiredMembers(ids, wanted) || asks.needed.some((id) => !ids.includes(id)))
+  if (!isMajorityOfDesiredMembers(ids, desired) || asks.needed.some((id) => !ids.includes(id)))
     return buildWaitAction("has the most transactions; requesting votes to bootstrap the group");
   return { do: "found", term: asks.term };
 }
 
 interface KnownGroup {
   readonly group: LastKnownGroup | undefined;
-  readonly needed: readonly MemberId[];
+  readonly requiredVoters: readonly MemberId[];
 }
 
 function buildBootstrapRequest(
-  { self, others }: GroupBootstrapInput,
-  { group, needed }: KnownGroup,
+  { ownReport, peerReports }: GroupBootstrapInput,
+  { group, requiredVoters }: KnownGroup,
 ): GroupBootstrapRequest {
-  const term = Math.max(self.term, ...others.map((other) => other.term)) + 1;
-  return { term, needed, ...(group && { since: { term: group.term, view: group.view } }) };
+  const term = Math.max(ownReport.term, ...peerReports.map((other) => other.term)) + 1;
+  return { term, needed: requiredVoters, ...(group && { since: { term: group.term, view: group.view } }) };
 }
 
 /**
  * A request is outdated if a member has since voted for another, or remembers a group that is newer than the
  * one in the request.
  */
-function isOutdated(asks: GroupBootstrapRequest, { self, others }: GroupBootstrapInput): boolean {
-  if (self.term !== asks.term || others.some(({ term }) => term > asks.term)) return true;
-  const unconvinced = others.filter(({ agreedTo }) => agreedTo !== self.from);
-  const theirs = findNewestGroup(unconvinced);
-  return theirs !== undefined && isNewerGroup(theirs, asks.since);
+function isOutdated(asks: GroupBootstrapRequest, { ownReport, peerReports }: GroupBootstrapInput): boolean {
+  if (ownReport.term !== asks.term || peerReports.some(({ term }) => term > asks.term)) return true;
+  const unconvinced = peerReports.filter(({ agreedTo }) => agreedTo !== ownReport.from);
+  const peerGroup = findNewestGroup(unconvinced);
+  return peerGroup !== undefined && isNewerGroup(peerGroup, asks.since);
 }

@@ -14,15 +14,15 @@ import type { GroupPeerReport, ReceivedGroupReport, LastKnownGroup, MemberId, Gr
 
 export interface GroupBootstrapVote {
   readonly term: GroupTerm;
-  readonly to: MemberId;
+  readonly candidate: MemberId;
   /** Replaces the last group that the voter remembers. */
   readonly group: LastKnownGroup;
 }
 
-export const buildBootstrapVote = (to: MemberId, term: GroupTerm): GroupBootstrapVote => ({
+export const buildBootstrapVote = (candidate: MemberId, term: GroupTerm): GroupBootstrapVote => ({
   term,
-  to,
-  group: { term, view: 0, members: [to] },
+  candidate,
+  group: { term, view: 0, members: [candidate] },
 });
 
 /**

@@ -10,11 +10,11 @@ import { decideGroupBootstrap, buildWaitAction } from "./bootstrap";
 import type { GroupPeerReport, ReceivedGroupReport, GroupAction, DesiredGroupState } from "./types";
 
 export interface GroupDecisionInput {
-  readonly self: GroupPeerReport;
+  readonly ownReport: GroupPeerReport;
   /** The latest report from every peer since this agent started. */
-  readonly others: readonly ReceivedGroupReport[];
+  readonly peerReports: readonly ReceivedGroupReport[];
   /** Absent until the controller has sent an intent. */
-  readonly wanted?: DesiredGroupState;
+  readonly desired?: DesiredGroupState;
   /** Monotonic time in milliseconds. */
   readonly now: number;
   /** MySQL has expelled this member or stopped waiting for the others, and will not rejoin automatically. */
@@ -28,29 +28,29 @@ const explainExclusion = ({ members }: DesiredGroupState): string =>
     : "the instance was removed from the cluster";
 
 export function decideGroupAction(input: GroupDecisionInput): GroupAction {
-  const { self, wanted } = input;
-  if (wanted === undefined)
+  const { ownReport, desired } = input;
+  if (desired === undefined)
     return buildWaitAction("waiting for the initial configuration from the controller");
-  switch (self.standing) {
+  switch (ownReport.standing) {
     case "down":
       return buildWaitAction("waiting for mysqld to report its GTIDs");
     case "joins":
       return buildWaitAction("joining the group");
     case "in":
-      if (!isDesiredMember(self, wanted))
-        return { do: "leave", reason: `leaving the group because ${explainExclusion(wanted)}` };
-      if (wanted.stopped) return { do: "close", reason: "the cluster is stopped" };
-      return isNextToRejoin(input, wanted)
+      if (!isDesiredMember(ownReport, desired))
+        return { do: "leave", reason: `leaving the group because ${explainExclusion(desired)}` };
+      if (desired.stopped) return { do: "close", reason: "the cluster is stopped" };
+      return isNextToRejoin(input, desired)
         ? { do: "leave", reason: "leaving the group to rejoin with the new replication password" }
         : { do: "open" };
     case "lost":
-      return leaveOrWait(input, wanted);
+      return leaveOrWait(input, desired);
     case "out":
-      if (!isDesiredMember(self, wanted))
-        return buildWaitAction(`not in a group because ${explainExclusion(wanted)}`);
-      return wanted.stopped
+      if (!isDesiredMember(ownReport, desired))
+        return buildWaitAction(`not in a group because ${explainExclusion(desired)}`);
+      return desired.stopped
         ? buildWaitAction("not bootstrapping the group because the cluster is stopped")
-        : joinOrBootstrap(input, wanted);
+        : joinOrBootstrap(input, desired);
   }
 }
 
@@ -63,8 +63,8 @@ const GROUP_DISSOLVED_AFTER_MS = 2_000;
  */
 export function hasGroupDissolved(others: readonly ReceivedGroupReport[], now: number): boolean {
   const present = filterRecentReports(others, now);
-  const isOutside = ({ standing, since }: ReceivedGroupReport): boolean =>
-    (standing === "out" || standing === "lost") && now - since > GROUP_DISSOLVED_AFTER_MS;
+  const isOutside = ({ standing, changedAt }: ReceivedGroupReport): boolean =>
+    (standing === "out" || standing === "lost") && now - changedAt > GROUP_DISSOLVED_AFTER_MS;
   return present.some(isOutside) && !present.some(({ standing }) => standing === "in");
 }
 
@@ -72,12 +72,17 @@ export function hasGroupDissolved(others: readonly ReceivedGroupReport[], now: n
  * Members with an outdated password rejoin one at a time, and only while all members are in the group. The
  * primary goes last, after a switchover.
  */
-function isNextToRejoin({ self, others, now }: GroupDecisionInput, { members }: DesiredGroupState): boolean {
-  const inside = [self, ...filterRecentReports(others, now)].filter(({ standing }) => standing === "in");
-  if (self.isOutdated !== true || members.length < 2 || inside.length < members.length) return false;
+function isNextToRejoin(
+  { ownReport, peerReports, now }: GroupDecisionInput,
+  { members }: DesiredGroupState,
+): boolean {
+  const inside = [ownReport, ...filterRecentReports(peerReports, now)].filter(
+    ({ standing }) => standing === "in",
+  );
+  if (ownReport.isOutdated !== true || members.length < 2 || inside.length < members.length) return false;
   const outdated = inside.filter(({ isOutdated }) => isOutdated === true).map(({ from }) => from);
-  const replicas = outdated.filter((id) => id !== self.primary).sort();
-  return (replicas[0] ?? self.primary) === self.from;
+  const replicas = outdated.filter((id) => id !== ownReport.primary).sort();
+  return (replicas[0] ?? ownReport.primary) === ownReport.from;
 }
 
 const isDesiredMember = ({ from }: GroupPeerReport, { members }: DesiredGroupState): boolean =>
@@ -88,31 +93,35 @@ const isDesiredMember = ({ from }: GroupPeerReport, { members }: DesiredGroupSta
  * It leaves if they are known to be in no group, because it would otherwise wait forever.
  */
 function leaveOrWait(
-  { self, others, now, expelled }: GroupDecisionInput,
+  { ownReport, peerReports, now, expelled }: GroupDecisionInput,
   wanted: DesiredGroupState,
 ): GroupAction {
   if (expelled)
     return { do: "leave", reason: "leaving the group because this member was expelled or cannot reach it" };
-  const outside = filterRecentReports(others, now).filter(
+  const outside = filterRecentReports(peerReports, now).filter(
     ({ standing }) => standing === "out" || standing === "lost",
   );
-  const heard = [self, ...outside].map(({ from }) => from);
+  const reportingMembers = [ownReport, ...outside].map(({ from }) => from);
   const isOver =
-    outside.some(({ standing }) => standing === "out") && isMajorityOfDesiredMembers(heard, wanted);
-  if (isOver && !filterRecentReports(others, now).some(({ standing }) => standing === "in"))
+    outside.some(({ standing }) => standing === "out") &&
+    isMajorityOfDesiredMembers(reportingMembers, wanted);
+  if (isOver && !filterRecentReports(peerReports, now).some(({ standing }) => standing === "in"))
     return { do: "leave", reason: "leaving the group because a majority of members is no longer in it" };
   return { do: "close", reason: "rejecting clients because a majority of the group is unreachable" };
 }
 
-function joinOrBootstrap({ self, others, now }: GroupDecisionInput, wanted: DesiredGroupState): GroupAction {
-  const present = filterRecentReports(others, now);
+function joinOrBootstrap(
+  { ownReport, peerReports, now }: GroupDecisionInput,
+  desired: DesiredGroupState,
+): GroupAction {
+  const present = filterRecentReports(peerReports, now);
   const inside = present.filter(({ standing }) => standing === "in");
-  if (inside.length > 0) return joinOrWait(self, inside);
+  if (inside.length > 0) return joinOrWait(ownReport, inside);
   if (present.some(({ standing }) => standing === "joins"))
     return buildWaitAction("waiting for the group to start");
-  if (self.has === undefined)
+  if (ownReport.has === undefined)
     return buildWaitAction("the data is incomplete; waiting for a group to clone from");
-  return decideGroupBootstrap({ self, others: present, wanted, now });
+  return decideGroupBootstrap({ ownReport, peerReports: present, desired, now });
 }
 
 /**

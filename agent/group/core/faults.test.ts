@@ -20,12 +20,12 @@ const rows = (n: number): string => `${UUID}:1-${n}`;
 const NOW = 100_000;
 
 const ALL: LastKnownGroup = { term: 3, view: 7, members: [A, B, C] };
-const WANTED: DesiredGroupState = {
+const DESIRED_STATE: DesiredGroupState = {
   members: ["shop-0", "shop-1", "shop-2"],
   initialised: true,
   stopped: false,
-  lacksBackup: false,
-  published: "",
+  awaitsRestore: false,
+  lastObservedGtids: "",
 };
 
 /** The report of a member with `n` transactions that has been outside any group since a complete outage. */
@@ -41,25 +41,28 @@ const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): 
   out(from, n, { standing: "in", lists, primary: lists[0] });
 
 /** A report that was received recently and has been stable for a while. */
-const heard = (account: GroupPeerReport, more: Partial<ReceivedGroupReport> = {}): ReceivedGroupReport => ({
+const asReceived = (
+  account: GroupPeerReport,
+  more: Partial<ReceivedGroupReport> = {},
+): ReceivedGroupReport => ({
   ...account,
-  at: NOW - 200,
-  since: NOW - 10_000,
+  receivedAt: NOW - 200,
+  changedAt: NOW - 10_000,
   ...more,
 });
 
 const next = (
-  self: GroupPeerReport,
+  ownReport: GroupPeerReport,
   others: readonly GroupPeerReport[],
   wanted: Partial<DesiredGroupState> = {},
 ): GroupAction =>
   decideGroupAction({
-    self,
-    others: others.map((one) => heard(one)),
-    wanted: { ...WANTED, ...wanted },
+    ownReport,
+    peerReports: others.map((one) => asReceived(one)),
+    desired: { ...DESIRED_STATE, ...wanted },
     now: NOW,
   });
-const reasonOf = (order: GroupAction): string => ("reason" in order ? order.reason : order.do);
+const getReason = (order: GroupAction): string => ("reason" in order ? order.reason : order.do);
 
 test("a partitioned member closes itself while the group continues", () => {
   expect(next(out(C, 9, { standing: "lost" }), [])).toEqual({
@@ -68,7 +71,7 @@ test("a partitioned member closes itself while the group continues", () => {
   });
   expect(next(inside(A, 9), [inside(B, 9)])).toEqual({ do: "open" });
   // After leaving the group, the member still assumes that others may have later commits.
-  expect(reasonOf(next(out(C, 9), []))).toMatch(
+  expect(getReason(next(out(C, 9), []))).toMatch(
     /^waiting for shop-0, shop-1, which may have the only copy of the last commits/,
   );
 });
@@ -77,21 +80,21 @@ test("a slow recovery keeps its bootstrap member, and no member joins a group wi
   const chosen = buildBootstrapVote(A, 4);
   const agreed = { term: 4, agreedTo: A, group: chosen.group };
   // B and C have voted for A, which is unresponsive while it bootstraps.
-  expect(reasonOf(next(out(B, 9, agreed), [out(C, 9, agreed)]))).toMatch(/^waiting for shop-0/);
+  expect(getReason(next(out(B, 9, agreed), [out(C, 9, agreed)]))).toMatch(/^waiting for shop-0/);
   const asking = out(C, 9, { asks: { term: 5, since: { term: 3, view: 7 }, needed: [B, C] } });
-  expect(decideBootstrapVote(out(B, 9, agreed), [heard(asking)], NOW)).toBeUndefined();
+  expect(decideBootstrapVote(out(B, 9, agreed), [asReceived(asking)], NOW)).toBeUndefined();
   // A member never joins a group that has fewer transactions.
-  expect(reasonOf(next(out(B, 9), [inside(A, 2, [A])]))).toBe(
+  expect(getReason(next(out(B, 9), [inside(A, 2, [A])]))).toBe(
     `diverged: has errant transactions ${UUID}:3-9; staying out of the group to preserve them`,
   );
 });
 
 test("a group is not bootstrapped with fewer transactions than the cluster last reported", () => {
   const others = [out(B, 5), out(C, 5)];
-  expect(reasonOf(next(out(A, 5), others, { published: rows(9) }))).toBe(
+  expect(getReason(next(out(A, 5), others, { lastObservedGtids: rows(9) }))).toBe(
     `cannot bootstrap the group because all members are missing transactions that the cluster had: ${UUID}:6-9`,
   );
-  expect(next(out(A, 5), others, { published: rows(5) }).do).toBe("ask");
+  expect(next(out(A, 5), others, { lastObservedGtids: rows(5) }).do).toBe("requestVotes");
 });
 
 test("a restarted member must request permission to bootstrap the group again", () => {
@@ -99,24 +102,24 @@ test("a restarted member must request permission to bootstrap the group again", 
   const others = [out(B, 9, agreed), out(C, 9, agreed)];
   const asks = { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] };
   expect(next(out(A, 9, { ...agreed, asks }), others)).toEqual({ do: "found", term: 4 });
-  expect(next(out(A, 9, agreed), others)).toMatchObject({ do: "ask", request: { term: 5 } });
+  expect(next(out(A, 9, agreed), others)).toMatchObject({ do: "requestVotes", request: { term: 5 } });
   // A request from an old term gets no vote.
   expect(
-    decideBootstrapVote(out(B, 9, { ...agreed, term: 5 }), [heard(out(A, 9, { asks }))], NOW),
+    decideBootstrapVote(out(B, 9, { ...agreed, term: 5 }), [asReceived(out(A, 9, { asks }))], NOW),
   ).toBeUndefined();
 });
 
 test("after a complete outage, the GTID sets determine the bootstrap member", () => {
   expect(next(out(B, 9), [out(A, 7), out(C, 8)])).toMatchObject({
-    do: "ask",
+    do: "requestVotes",
     request: { needed: [A, B, C] },
   });
-  expect(reasonOf(next(out(A, 7), [out(B, 9), out(C, 8)]))).toMatch(
+  expect(getReason(next(out(A, 7), [out(B, 9), out(C, 8)]))).toMatch(
     /^waiting for shop-1, which has the most transactions/,
   );
   // If no member has all transactions, an administrator must decide.
   const [odd, even] = [`${UUID}:1-5:7`, `${UUID}:1-6`];
-  expect(reasonOf(next(out(A, 0, { has: odd }), [out(B, 0, { has: even }), out(C, 5)]))).toMatch(
+  expect(getReason(next(out(A, 0, { has: odd }), [out(B, 0, { has: even }), out(C, 5)]))).toMatch(
     /^cannot bootstrap the group because no member has all transactions: shop-1 has .*:6, which shop-0 is missing/,
   );
 });
@@ -127,8 +130,10 @@ test("a minority leaves its group before the most advanced member bootstraps a n
     do: "leave",
     reason: "leaving the group because a majority of members is no longer in it",
   });
-  expect(reasonOf(next(out(B, 8), [rest, out(C, 8)]))).toBe("waiting for shop-0 to leave the previous group");
-  expect(next(out(A, 9), [out(B, 8), out(C, 8)]).do).toBe("ask");
+  expect(getReason(next(out(B, 8), [rest, out(C, 8)]))).toBe(
+    "waiting for shop-0 to leave the previous group",
+  );
+  expect(next(out(A, 9), [out(B, 8), out(C, 8)]).do).toBe("requestVotes");
 });
 
 test("a group continues with a majority, but no member continues without one", () => {
@@ -138,19 +143,22 @@ test("a group continues with a majority, but no member continues without one", (
 });
 
 test("a member abandons joining a group that has lost its majority", () => {
-  const lost = heard(out(B, 9, { standing: "lost" }));
+  const lost = asReceived(out(B, 9, { standing: "lost" }));
   expect(hasGroupDissolved([lost], NOW)).toBe(true);
-  expect(hasGroupDissolved([{ ...lost, since: NOW - 500 }], NOW)).toBe(false);
-  expect(hasGroupDissolved([lost, heard(inside(C, 9))], NOW)).toBe(false);
+  expect(hasGroupDissolved([{ ...lost, changedAt: NOW - 500 }], NOW)).toBe(false);
+  expect(hasGroupDissolved([lost, asReceived(inside(C, 9))], NOW)).toBe(false);
   expect(hasGroupDissolved([], NOW)).toBe(false);
 });
 
 test("bootstrap waits for a member with unknown data, but not for one that is cloning", () => {
   const [copying, lost] = [out(C, 0, { has: undefined, isCopying: true }), out(C, 0, { has: undefined })];
-  expect(next(out(A, 9), [out(B, 9), copying])).toMatchObject({ do: "ask", request: { needed: [A, B, C] } });
-  const asking = heard(out(A, 9, { asks: { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] } }));
-  expect(decideBootstrapVote(copying, [asking], NOW)).toMatchObject({ to: A });
-  expect(reasonOf(next(out(A, 9), [out(B, 9), lost]))).toMatch(
+  expect(next(out(A, 9), [out(B, 9), copying])).toMatchObject({
+    do: "requestVotes",
+    request: { needed: [A, B, C] },
+  });
+  const asking = asReceived(out(A, 9, { asks: { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] } }));
+  expect(decideBootstrapVote(copying, [asking], NOW)).toMatchObject({ candidate: A });
+  expect(getReason(next(out(A, 9), [out(B, 9), lost]))).toMatch(
     /^waiting for shop-2, which may have the only copy of the last commits/,
   );
   expect(decideBootstrapVote(lost, [asking], NOW)).toBeUndefined();
@@ -158,10 +166,10 @@ test("bootstrap waits for a member with unknown data, but not for one that is cl
 
 test("a stopped group cluster starts in the same way as after an outage", () => {
   const others = [out(B, 9), out(C, 9)];
-  expect(reasonOf(next(out(A, 9), others, { stopped: true }))).toBe(
+  expect(getReason(next(out(A, 9), others, { stopped: true }))).toBe(
     "not bootstrapping the group because the cluster is stopped",
   );
-  expect(next(out(A, 9), others).do).toBe("ask");
+  expect(next(out(A, 9), others).do).toBe("requestVotes");
 });
 
 test("a restarted member joins the existing group", () => {
@@ -169,20 +177,22 @@ test("a restarted member joins the existing group", () => {
   const there = [inside(B, 9, [B, C]), inside(C, 9, [B, C])].map((one) => ({ ...one, group }));
   expect(next(out(A, 9), there)).toEqual({ do: "join" });
   // The member waits while the group still lists its previous process.
-  expect(reasonOf(next(out(A, 9), [inside(B, 9)]))).toBe(
+  expect(getReason(next(out(A, 9), [inside(B, 9)]))).toBe(
     "waiting for the group to expel this member's previous mysqld",
   );
 });
 
 test("a member does not act on changing or outdated reports", () => {
-  const others = [heard(out(B, 9), { since: NOW - 100 }), heard(out(C, 9))];
-  const order = decideGroupAction({ self: out(A, 9), others, wanted: WANTED, now: NOW });
-  expect(reasonOf(order)).toBe("waiting for the state of the other members to stabilise");
+  const peerReports = [asReceived(out(B, 9), { changedAt: NOW - 100 }), asReceived(out(C, 9))];
+  const order = decideGroupAction({ ownReport: out(A, 9), peerReports, desired: DESIRED_STATE, now: NOW });
+  expect(getReason(order)).toBe("waiting for the state of the other members to stabilise");
   // Outdated reports are ignored.
-  const old = others.map((one) => ({ ...one, at: NOW - 60_000 }));
-  expect(reasonOf(decideGroupAction({ self: out(A, 9), others: old, wanted: WANTED, now: NOW }))).toMatch(
-    /^waiting for shop-1/,
-  );
+  const old = peerReports.map((one) => ({ ...one, receivedAt: NOW - 60_000 }));
+  expect(
+    getReason(
+      decideGroupAction({ ownReport: out(A, 9), peerReports: old, desired: DESIRED_STATE, now: NOW }),
+    ),
+  ).toMatch(/^waiting for shop-1/);
 });
 
 test("the startup probe of a group member does not depend on the group", () => {
@@ -201,5 +211,5 @@ test("a multi-primary group routes clients to one writer by default", () => {
 });
 
 test("a member from before a restore is not described as removed", () => {
-  expect(reasonOf(next(out(A, 9), [], { members: [] }))).toContain("has to clone the new data");
+  expect(getReason(next(out(A, 9), [], { members: [] }))).toContain("has to clone the new data");
 });

@@ -6,9 +6,9 @@ import type { ReceivedGroupReport, LastKnownGroup, MemberId, GroupTerm, DesiredG
 export interface ObservedGroup {
   /** The term in which the group was bootstrapped, according to its members. */
   readonly term: GroupTerm;
-  readonly view: number;
+  readonly viewNumber: number;
   /** The members that the group lists. An entry is undefined if that member's agent has never reported. */
-  readonly lists: readonly (MemberId | undefined)[];
+  readonly listedMembers: readonly (MemberId | undefined)[];
 }
 
 /**
@@ -17,20 +17,24 @@ export interface ObservedGroup {
  */
 export function computeLastGroup(
   before: LastKnownGroup | undefined,
-  seen: ObservedGroup,
+  observed: ObservedGroup,
   {
-    others,
-    wanted,
+    peerReports,
+    desired,
     now,
-  }: { others: readonly ReceivedGroupReport[]; wanted: Pick<DesiredGroupState, "members">; now: number },
+  }: {
+    peerReports: readonly ReceivedGroupReport[];
+    desired: Pick<DesiredGroupState, "members">;
+    now: number;
+  },
 ): LastKnownGroup {
-  const listed = seen.lists.filter((id) => id !== undefined);
-  const coming = filterRecentReports(others, now)
-    .filter(({ standing, from }) => standing === "out" && wanted.members.includes(getInstanceName(from)))
+  const listed = observed.listedMembers.filter((id) => id !== undefined);
+  const joining = filterRecentReports(peerReports, now)
+    .filter(({ standing, from }) => standing === "out" && desired.members.includes(getInstanceName(from)))
     .map(({ from }) => from);
-  const unknown = listed.length < seen.lists.length ? (before?.members ?? []) : [];
-  const members = [...new Set([...listed, ...coming, ...unknown])].sort();
-  return { term: seen.term, view: seen.view, members };
+  const unknown = listed.length < observed.listedMembers.length ? (before?.members ?? []) : [];
+  const members = [...new Set([...listed, ...joining, ...unknown])].sort();
+  return { term: observed.term, view: observed.viewNumber, members };
 }
 
 export const isSameGroup = (a: LastKnownGroup | undefined, b: LastKnownGroup): boolean =>

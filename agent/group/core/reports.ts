@@ -25,7 +25,7 @@ export const MAX_GROUP_REPORT_AGE_MS = 3_000;
 export const filterRecentReports = <T extends ReceivedGroupReport>(
   others: readonly T[],
   now: number,
-): readonly T[] => others.filter(({ at }) => now - at <= MAX_GROUP_REPORT_AGE_MS);
+): readonly T[] => others.filter(({ receivedAt }) => now - receivedAt <= MAX_GROUP_REPORT_AGE_MS);
 
 export const isNewerGroup = (
   a: Pick<LastKnownGroup, "term" | "view">,

@@ -84,9 +84,9 @@ export interface GroupPeerReport {
 /** The latest report received from a peer. */
 export interface ReceivedGroupReport extends GroupPeerReport {
   /** The arrival time on this member's monotonic clock, in milliseconds. */
-  readonly at: number;
+  readonly receivedAt: number;
   /** When the peer's `standing` or GTID set last changed. */
-  readonly since: number;
+  readonly changedAt: number;
 }
 
 /** The state that the controller requests for the group. */
@@ -98,15 +98,15 @@ export interface DesiredGroupState {
   /** The cluster is stopped, so no member may be the leader. */
   readonly stopped: boolean;
   /** The cluster is bootstrapped from a backup that has not been restored onto this member's volume. */
-  readonly lacksBackup: boolean;
+  readonly awaitsRestore: boolean;
   /** The last GTID set that was observed on the cluster, or "" if none was. */
-  readonly published: GtidText;
+  readonly lastObservedGtids: GtidText;
 }
 
 export type GroupAction =
   /** Each `reason` is shown to users as the member's phase. */
   | { readonly do: "wait"; readonly reason: string }
-  | { readonly do: "ask"; readonly request: GroupBootstrapRequest }
+  | { readonly do: "requestVotes"; readonly request: GroupBootstrapRequest }
   | { readonly do: "found"; readonly term: GroupTerm }
   | { readonly do: "join" }
   | { readonly do: "leave"; readonly reason: string }

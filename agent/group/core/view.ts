@@ -11,7 +11,7 @@ export interface GroupMemberRow {
 }
 
 export interface GroupView {
-  readonly standing: GroupMembershipState;
+  readonly memberState: GroupMembershipState;
   /** The member will not rejoin automatically. */
   readonly isExpelled: boolean;
   /** Empty unless the member is in a group. */
@@ -20,19 +20,19 @@ export interface GroupView {
   readonly primary?: GroupMemberRow;
 }
 
-const OUTSIDE_GROUP: GroupView = { standing: "out", isExpelled: false, members: [] };
+const OUTSIDE_GROUP: GroupView = { memberState: "out", isExpelled: false, members: [] };
 
 export function buildGroupView(listed: readonly GroupMemberRow[], self: string): GroupView {
   const own = listed.find(({ uuid }) => uuid === self);
   if (own === undefined || own.state === "OFFLINE") return OUTSIDE_GROUP;
-  if (own.state === "ERROR") return { standing: "lost", isExpelled: true, members: [] };
-  if (own.state === "RECOVERING") return { standing: "joins", isExpelled: false, members: listed };
+  if (own.state === "ERROR") return { memberState: "lost", isExpelled: true, members: [] };
+  if (own.state === "RECOVERING") return { memberState: "joins", isExpelled: false, members: listed };
   const reachable = listed.filter(({ state }) => state !== "UNREACHABLE");
   // MySQL takes a few seconds to mark members as unreachable. Until then, this member's commits block.
   const hasMajority = 2 * reachable.length > listed.length;
   const [primary, second] = reachable.filter(({ isPrimary }) => isPrimary);
   return {
-    standing: hasMajority ? "in" : "lost",
+    memberState: hasMajority ? "in" : "lost",
     isExpelled: false,
     members: listed,
     ...(primary && !second && { primary }),

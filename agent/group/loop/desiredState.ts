@@ -16,17 +16,17 @@ export function deriveDesiredGroupCluster(
     initialised,
     clusterId,
     formerClusterIds,
-    published: intent.published ?? "",
+    lastObservedGtids: intent.published ?? "",
     stopped: intent.stopped === true,
-    lacksBackup: intent.restored === true && !isRestored,
-    isMulti: intent.writers !== undefined,
+    awaitsRestore: intent.restored === true && !isRestored,
+    isMultiPrimary: intent.writers !== undefined,
     routesWritersToAll: intent.writers === "all",
     readOnly: intent.readOnly === true,
   };
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
   // primary.
   if (durable.former.includes(clusterId)) {
-    const alone = { members: [getInstanceName(durable.memberId)], stopped: false, published: "" };
+    const alone = { members: [getInstanceName(durable.memberId)], stopped: false, lastObservedGtids: "" };
     return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
   }
   // The members of the old cluster may still form a group, which must never open again.

@@ -38,10 +38,10 @@ export function buildGroupChangeEvent(
 }
 
 function buildNewPrimaryEvent(
-  { durable: { term }, cause }: GroupMemberState,
+  { durable: { term }, promotionCause }: GroupMemberState,
   instance: string,
 ): KubernetesEventText | undefined {
-  switch (cause) {
+  switch (promotionCause) {
     case undefined: // Only the agent was restarted.
       return undefined;
     case "transfer":
@@ -61,6 +61,6 @@ function buildNewPrimaryEvent(
 }
 
 const listOnlineMembers = (state: GroupMemberState): readonly string[] =>
-  (state.look?.members ?? [])
+  (state.observation?.members ?? [])
     .filter((listed) => listed.state === "ONLINE")
     .flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []);

@@ -20,9 +20,9 @@ const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
 const SWITCHOVER_WINDOW_MS = 15_000;
 
 export class GroupActionExecutor {
-  private working: Promise<void> | undefined;
+  private runningStep: Promise<void> | undefined;
   /** The last step that failed, its number of consecutive failures, and the earliest time for a retry. */
-  private failed = { doing: "", times: 0, until: -Infinity };
+  private lastFailure = { doing: "", times: 0, until: -Infinity };
   /** Why this member bootstrapped its current group. */
   private bootstrapCause: "bootstrap" | "restart" | undefined;
   /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
@@ -31,42 +31,46 @@ export class GroupActionExecutor {
   constructor(private readonly store: GroupStateStore) {}
 
   get isIdle(): boolean {
-    return this.working === undefined;
+    return this.runningStep === undefined;
   }
 
   /** Starts the step unless it is backing off after a failure. The backoff does not delay other steps. */
   private attempt(doing: string, work: () => Promise<void>): void {
-    const { failed } = this;
-    if (failed.doing !== doing || this.store.ports.clock.now() >= failed.until) this.startStep(doing, work);
+    const { lastFailure } = this;
+    if (lastFailure.doing !== doing || this.store.ports.clock.now() >= lastFailure.until)
+      this.startStep(doing, work);
   }
 
   /** Resolves when no step is in progress. */
   async waitUntilIdle(): Promise<void> {
-    while (this.working !== undefined) await this.working;
+    while (this.runningStep !== undefined) await this.runningStep;
   }
 
   /**
    * Starts a step without awaiting it. A failure is reported and followed by a backoff, so that repairs do
    * not thrash.
    */
-  startStep(doing: string, work: () => Promise<void>): void {
+  startStep(runningStep: string, work: () => Promise<void>): void {
     const { clock, log } = this.store.ports;
-    this.store.set({ doing });
-    const ended = (failure?: string): void => {
-      this.working = undefined;
-      this.store.set({ doing: undefined, failure });
+    this.store.set({ runningStep });
+    const ended = (stepError?: string): void => {
+      this.runningStep = undefined;
+      this.store.set({ runningStep: undefined, stepError });
     };
-    this.working = work().then(
+    this.runningStep = work().then(
       () => {
-        this.failed = { ...this.failed, times: 0 };
+        this.lastFailure = { ...this.lastFailure, times: 0 };
         ended();
       },
       (error: unknown) => {
-        const times = this.failed.doing === doing ? this.failed.times : 0;
+        const times = this.lastFailure.doing === runningStep ? this.lastFailure.times : 0;
         const pauseMs = computeBackoffMs(RETRY_BACKOFF, times);
-        this.failed = { doing, times: times + 1, until: clock.now() + pauseMs };
-        log.warn({ doing, error: getErrorMessage(error), pauseMs }, "a Group Replication step failed");
-        ended(`${doing}: ${getErrorMessage(error)}`);
+        this.lastFailure = { doing: runningStep, times: times + 1, until: clock.now() + pauseMs };
+        log.warn(
+          { doing: runningStep, error: getErrorMessage(error), pauseMs },
+          "a Group Replication step failed",
+        );
+        ended(`${runningStep}: ${getErrorMessage(error)}`);
       },
     );
   }
@@ -89,8 +93,8 @@ export class GroupActionExecutor {
     this.attempt("start mysqld", async () => {
       this.store.set({ mysqld: "starting" });
       try {
-        const { copied } = await mysqld.start({ isGivenUp: this.store.state.durable.cloning });
-        if (copied) await this.store.save({ cloning: false });
+        const { wasCloned } = await mysqld.start({ mayStartEmpty: this.store.state.durable.cloning });
+        if (wasCloned) await this.store.save({ cloning: false });
         this.store.set({ mysqld: "running", startError: undefined });
       } catch (error) {
         this.store.set({ mysqld: "down", startError: getErrorMessage(error) });
@@ -102,18 +106,18 @@ export class GroupActionExecutor {
   }
 
   async execute(action: GroupAction, desired: DesiredGroupCluster): Promise<void> {
-    const { store: desk } = this;
+    const { store } = this;
     switch (action.do) {
       case "wait":
         return;
-      case "ask":
-        await desk.saveBootstrapVote(buildBootstrapVote(desk.state.durable.memberId, action.request.term));
-        return desk.set({ asks: action.request });
+      case "requestVotes":
+        await store.saveBootstrapVote(buildBootstrapVote(store.state.durable.memberId, action.request.term));
+        return store.set({ bootstrapRequest: action.request });
       case "found":
         return this.attempt("found", () => this.bootstrapGroup(desired));
       case "join":
         return this.hasObsoleteData
-          ? this.attempt("empty", () => desk.ports.mysqld.deleteData())
+          ? this.attempt("empty", () => store.ports.mysqld.deleteData())
           : this.attempt("join", () => this.join());
       case "leave":
         return this.attempt("leave", () => this.leave());
@@ -125,8 +129,8 @@ export class GroupActionExecutor {
   }
 
   private get isClosed(): boolean {
-    const { look, leadership } = this.store.state;
-    return look?.offline === true && leadership === "none";
+    const { observation, leadership } = this.store.state;
+    return observation?.offline === true && leadership === "none";
   }
 
   /**
@@ -134,34 +138,36 @@ export class GroupActionExecutor {
    * correct data.
    */
   private get hasObsoleteData(): boolean {
-    const { durable, look } = this.store.state;
-    return durable.cloning && look?.received !== "";
+    const { durable, observation } = this.store.state;
+    return durable.cloning && observation?.received !== "";
   }
 
   /** The votes are valid for one attempt only, whether or not it succeeds. */
-  private async bootstrapGroup({ isMulti }: DesiredGroupCluster): Promise<void> {
+  private async bootstrapGroup({ isMultiPrimary }: DesiredGroupCluster): Promise<void> {
     const { state, ports } = this.store;
-    this.bootstrapCause = state.asks?.since === undefined ? "bootstrap" : "restart";
-    this.store.set({ asks: undefined });
-    await ports.mysqld.bootstrapGroup(this.buildJoinSettings({ copies: false, isMulti }));
+    this.bootstrapCause = state.bootstrapRequest?.since === undefined ? "bootstrap" : "restart";
+    this.store.set({ bootstrapRequest: undefined });
+    await ports.mysqld.bootstrapGroup(this.buildJoinSettings({ forceClone: false, isMultiPrimary }));
   }
 
   private async join(): Promise<void> {
     const { state, ports } = this.store;
-    const inside = filterRecentReports(state.others, ports.clock.now()).filter(
+    const inside = filterRecentReports(state.peerReports, ports.clock.now()).filter(
       ({ standing }) => standing === "in",
     );
-    const copies = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
+    const forceClone = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
     this.bootstrapCause = undefined;
-    const donor = copies ? selectIntactDonor(inside) : undefined;
-    await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: copies, abstain: false });
+    const donor = forceClone ? selectIntactDonor(inside) : undefined;
+    await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: forceClone, abstain: false });
     if (donor !== undefined) return ports.mysqld.cloneFrom(donor); // The member joins after the restart.
     await ports.mysqld.join(
-      this.buildJoinSettings({ copies, isMulti: inside.some(({ isMulti }) => isMulti) }),
+      this.buildJoinSettings({ forceClone, isMultiPrimary: inside.some(({ isMulti }) => isMulti) }),
     );
   }
 
-  private buildJoinSettings(options: Pick<GroupJoinSettings, "copies" | "isMulti">): GroupJoinSettings {
+  private buildJoinSettings(
+    options: Pick<GroupJoinSettings, "forceClone" | "isMultiPrimary">,
+  ): GroupJoinSettings {
     const { state, ports } = this.store;
     return { ...ports.getJoinSettings(), clusterId: state.durable.clusterId, ...options };
   }
@@ -169,15 +175,15 @@ export class GroupActionExecutor {
   /** Leaves the group cleanly. A leader switches over first if it can. */
   async leave(): Promise<void> {
     const { mysqld, log } = this.store.ports;
-    const { look, leadership } = this.store.state;
-    if (leadership === "open" && isGroupLeader(this.store.state) && (look?.members.length ?? 0) > 1)
+    const { observation, leadership } = this.store.state;
+    if (leadership === "open" && isGroupLeader(this.store.state) && (observation?.members.length ?? 0) > 1)
       await this.switchOver().catch((error: unknown) => {
         log.warn({ error: getErrorMessage(error) }, "failed to switch over before leaving the group");
         // The group elects a primary as soon as this member leaves, which is still a planned change.
         return this.announceSwitchover();
       });
     await mysqld.leave();
-    this.store.set({ leadership: "none", cause: undefined });
+    this.store.set({ leadership: "none", promotionCause: undefined });
   }
 
   /**
@@ -190,7 +196,7 @@ export class GroupActionExecutor {
     if (next?.serverUuid === undefined)
       throw new Error("no other member of the group can become the primary now");
     await this.announceSwitchover();
-    const named = state.look?.named;
+    const named = state.observation?.leaderRow;
     if (named !== undefined) {
       // Close first so that the clients' commits precede the row. If the row is not updated, this member
       // reopens.
@@ -210,66 +216,78 @@ export class GroupActionExecutor {
     const { ports } = this.store;
     this.store.set({ leadership: "ending" });
     ports.broadcastReport(buildGroupPeerReport(this.store.state));
-    await ports.mysqld.holdClients();
+    await ports.mysqld.pauseClients();
   }
 
   private async close(past?: { readonly tookWrites: boolean }): Promise<void> {
     await this.store.ports.mysqld.close(past);
-    this.store.set({ leadership: "none", cause: undefined });
+    this.store.set({ leadership: "none", promotionCause: undefined });
   }
 
   /** Accepts writes where the group allows them, and reads on the other members. */
   private open(desired: DesiredGroupCluster): void {
     const { state } = this.store;
-    const { leadership, look, durable } = state;
-    const slot = computeAutoIncrementOffset(durable.memberId, desired);
-    const terms = look?.isMulti ? { slot, refusesWrites: desired.readOnly } : undefined;
+    const { leadership, observation, durable } = state;
+    const autoIncrementOffset = computeAutoIncrementOffset(durable.memberId, desired);
+    const writerSettings = observation?.isMultiPrimary
+      ? { autoIncrementOffset, readOnly: desired.readOnly }
+      : undefined;
     // The previous agent opened mysqld.
-    if (state.admitted === undefined && look?.offline === false) this.store.set({ admitted: { terms } });
-    if (!isGroupLeader(state) || leadership === "ending") return this.serve(terms, desired);
-    if (leadership === "open") return this.keepLeading(terms, desired);
-    if (look?.readOnly === false) this.attempt("open", () => this.becomeLeader(terms));
-    else this.attempt("unseal", () => this.store.ports.mysqld.unseal());
+    if (state.clientAdmission === undefined && observation?.offline === false)
+      this.store.set({ clientAdmission: { writerSettings } });
+    if (!isGroupLeader(state) || leadership === "ending") return this.serve(writerSettings, desired);
+    if (leadership === "open") return this.keepLeading(writerSettings, desired);
+    if (observation?.readOnly === false) this.attempt("open", () => this.becomeLeader(writerSettings));
+    else this.attempt("unseal", () => this.store.ports.mysqld.allowAgentWrites());
   }
 
-  private serve(terms: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
+  private serve(writerSettings: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
     const { state, ports } = this.store;
     if (state.leadership !== "none") return this.attempt("close", () => this.close());
-    if (state.look?.offline === true)
+    if (state.observation?.offline === true)
       return this.attempt("serve", async () => {
         if (state.isCorrupt === true) return;
         // Writers that are still routed here must be rejected, so that they reconnect to the leader.
-        const welcomesWriters = terms !== undefined && desired.routesWritersToAll;
+        const welcomesWriters = writerSettings !== undefined && desired.routesWritersToAll;
         if (!welcomesWriters && (await ports.mysqld.lateWriters.poll()) !== "admit") return;
-        await ports.mysqld.serve(terms);
-        this.store.set({ admitted: { terms } });
+        await ports.mysqld.acceptClients(writerSettings);
+        this.store.set({ clientAdmission: { writerSettings } });
       });
     // Clients must reconnect: a session keeps its initial AUTO_INCREMENT settings, and a writer would stay on
     // a member that rejects its writes. Wait for a mode change to finish, because closing would kill MySQL's
     // thread for that change and so remove the member from the group.
     if (!isGroupModeSettled(state)) return;
-    if (!isDeepStrictEqual(state.admitted?.terms, terms))
-      this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
+    if (!isDeepStrictEqual(state.clientAdmission?.writerSettings, writerSettings))
+      this.attempt("close", () => this.close({ tookWrites: writerSettings === undefined }));
     else if (
       state.isCorrupt === true ||
-      (terms === undefined && ports.mysqld.lateWriters.decide() === "reject")
+      (writerSettings === undefined && ports.mysqld.lateWriters.decide() === "reject")
     )
       this.attempt("close", () => this.close());
   }
 
-  private keepLeading(terms: MultiPrimarySettings | undefined, { isMulti }: DesiredGroupCluster): void {
-    const { look, admitted } = this.store.state;
+  private keepLeading(
+    writerSettings: MultiPrimarySettings | undefined,
+    { isMultiPrimary }: DesiredGroupCluster,
+  ): void {
+    const { observation, clientAdmission } = this.store.state;
     const { mysqld } = this.store.ports;
-    if (admitted?.terms?.slot !== terms?.slot || look?.offline === true)
+    if (
+      clientAdmission?.writerSettings?.autoIncrementOffset !== writerSettings?.autoIncrementOffset ||
+      observation?.offline === true
+    )
       return this.attempt("reopen", async () => {
-        await mysqld.reopen(terms);
-        this.store.set({ admitted: { terms } });
+        await mysqld.reopen(writerSettings);
+        this.store.set({ clientAdmission: { writerSettings } });
       });
     // Only a single primary can be kept read-only for another site.
-    if (isMulti && this.isClosedForOtherSite()) return;
+    if (isMultiPrimary && this.isClosedForOtherSite()) return;
     // MySQL rejects a mode change while a member is joining or unreachable.
-    if (look?.isMulti !== isMulti && look?.members.every(({ state }) => state === "ONLINE"))
-      this.attempt("switch mode", () => mysqld.switchMode(isMulti));
+    if (
+      observation?.isMultiPrimary !== isMultiPrimary &&
+      observation?.members.every(({ state }) => state === "ONLINE")
+    )
+      this.attempt("switch mode", () => mysqld.switchMode(isMultiPrimary));
   }
 
   private isClosedForOtherSite(): boolean {
@@ -277,26 +295,26 @@ export class GroupActionExecutor {
     return site !== undefined && site.phase !== "writes";
   }
 
-  private async becomeLeader(terms: MultiPrimarySettings | undefined): Promise<void> {
-    const { mysqld, onElected: elected } = this.store.ports;
-    const { durable, others, look } = this.store.state;
-    const above = Math.max(durable.term, ...others.map(({ term }) => term));
-    const epoch = await mysqld.claimLeadership(durable.memberId, above, look?.named);
+  private async becomeLeader(writerSettings: MultiPrimarySettings | undefined): Promise<void> {
+    const { mysqld, onElected } = this.store.ports;
+    const { durable, peerReports, observation } = this.store.state;
+    const above = Math.max(durable.term, ...peerReports.map(({ term }) => term));
+    const epoch = await mysqld.claimLeadership(durable.memberId, above, observation?.leaderRow);
     await this.store.save({ term: epoch, ledTerm: epoch, vote: undefined });
-    this.store.set({ leadership: "won", cause: this.takeElectionCause(above) });
-    elected(epoch);
-    await mysqld.open(epoch, terms);
-    this.store.set({ leadership: "open", admitted: { terms } });
-    elected(epoch);
+    this.store.set({ leadership: "won", promotionCause: this.takeElectionCause(above) });
+    onElected(epoch);
+    await mysqld.open(epoch, writerSettings);
+    this.store.set({ leadership: "open", clientAdmission: { writerSettings } });
+    onElected(epoch);
   }
 
   private takeElectionCause(before: number): "bootstrap" | "restart" | "transfer" | "leader-silent" {
     // The time that it took to apply the backlog does not count.
-    const { handedOver, electedAt = this.store.ports.clock.now() } = this.store.state;
+    const { lastSwitchover, electedAt = this.store.ports.clock.now() } = this.store.state;
     const since = electedAt - SWITCHOVER_WINDOW_MS;
-    const { bootstrapCause: began } = this;
+    const { bootstrapCause } = this;
     this.bootstrapCause = undefined;
-    if (began !== undefined) return began;
-    return handedOver?.term === before && handedOver.at > since ? "transfer" : "leader-silent";
+    if (bootstrapCause !== undefined) return bootstrapCause;
+    return lastSwitchover?.term === before && lastSwitchover.at > since ? "transfer" : "leader-silent";
   }
 }

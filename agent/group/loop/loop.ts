@@ -53,37 +53,44 @@ export class GroupMemberLoop {
   /** `onShutdown` is called when the pod is terminating. */
   async start(onShutdown: () => void): Promise<void> {
     const { mysqld } = this.ports;
-    mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
+    mysqld.listen({ onExit: () => this.onExit(), onShutdown });
     if (await mysqld.inspect()) await this.adoptRunningMysqld();
     this.scheduleTick();
   }
 
   /** Only the agent was restarted, so connected clients keep writing. */
   private async adoptRunningMysqld(): Promise<void> {
-    const { mysqld, onElected: elected } = this.ports;
+    const { mysqld, onElected } = this.ports;
     this.store.set({ mysqld: "running" });
     await this.pollMysqld();
-    if (!isGroupLeader(this.state) || this.state.look?.offline !== false) return;
+    if (!isGroupLeader(this.state) || this.state.observation?.offline !== false) return;
     // In multi-primary mode, mysqld is also open if the row has just named this member and it has not claimed
     // leadership yet.
     const { memberId, ledTerm: epoch } = this.state.durable;
-    if (!(await mysqld.resume({ epoch, holder: memberId }))) return;
+    if (!(await mysqld.resumeLeadership({ epoch, holder: memberId }))) return;
     this.store.set({ leadership: "open" });
-    elected(epoch);
+    onElected(epoch);
   }
 
   receiveReport(report: GroupMemberReport): void {
-    const at = this.ports.clock.now();
-    const before = this.state.others.find(({ from }) => from === report.from);
+    const receivedAt = this.ports.clock.now();
+    const before = this.state.peerReports.find(({ from }) => from === report.from);
     const hasChanged = before?.standing !== report.standing || before.has !== report.has;
-    if (report.handsOver) this.store.set({ handedOver: { term: report.term, at } });
+    if (report.handsOver) this.store.set({ lastSwitchover: { term: report.term, at: receivedAt } });
     // The local mysqld may have been paused and not yet know that the group continued without it.
     if (this.state.leadership === "open" && report.standing === "in" && report.term > this.state.durable.term)
       this.store.set({ leadership: "ending" });
     // The group lists an exited mysqld for a few seconds, and would reject its replacement during that time.
     const serverUuid = report.serverUuid ?? before?.serverUuid;
-    const heard: ReceivedGroupMessage = { ...report, serverUuid, at, since: hasChanged ? at : before.since };
-    this.store.set({ others: [...this.state.others.filter(({ from }) => from !== report.from), heard] });
+    const received: ReceivedGroupMessage = {
+      ...report,
+      serverUuid,
+      receivedAt,
+      changedAt: hasChanged ? receivedAt : before.changedAt,
+    };
+    this.store.set({
+      peerReports: [...this.state.peerReports.filter(({ from }) => from !== report.from), received],
+    });
   }
 
   /** `to` is a member ID. @throws Error if a switchover is not possible now. */
@@ -97,23 +104,26 @@ export class GroupMemberLoop {
     });
   }
 
-  continueAs(clusterId: string): void {
-    this.store.set({ others: [], asks: undefined });
+  becomeSoleMember(clusterId: string): void {
+    this.store.set({ peerReports: [], bootstrapRequest: undefined });
     const { memberId, term, former, clusterId: before } = this.state.durable;
     const ids = { clusterId, former: [...former, before] };
-    void this.store.saveBootstrapVote(buildBootstrapVote(memberId, term + 1), ids).catch(this.ports.fatal);
+    void this.store
+      .saveBootstrapVote(buildBootstrapVote(memberId, term + 1), ids)
+      .catch(this.ports.onFatalError);
   }
 
   /** Leaves the group cleanly. A leader switches over first, unless the whole cluster is stopping. */
   async shutDown(drain?: () => Promise<void>): Promise<void> {
-    this.store.set({ isEnding: true });
-    if (this.state.look?.standing === "in" && !this.ports.getDesiredState()?.stopped) await drain?.();
+    this.store.set({ isShuttingDown: true });
+    if (this.state.observation?.memberState === "in" && !this.ports.getDesiredState()?.stopped)
+      await drain?.();
     const { clock, mysqld } = this.ports;
     await Promise.race([
       this.executor.waitUntilIdle(),
-      new Promise<void>((done) => clock.after(SHUTDOWN_WAIT_MS, done)),
+      new Promise<void>((done) => clock.runAfter(SHUTDOWN_WAIT_MS, done)),
     ]);
-    if (this.state.look === undefined || this.state.look.standing === "out") return;
+    if (this.state.observation === undefined || this.state.observation.memberState === "out") return;
     if (this.ports.getDesiredState()?.stopped) await mysqld.leave();
     else await this.executor.leave();
   }
@@ -126,25 +136,30 @@ export class GroupMemberLoop {
     while (shouldWait() && (await mayWait())) {
       if (this.state.awaitsSuccessor !== true) log.info({}, "serving until another member has caught up");
       this.store.set({ awaitsSuccessor: true });
-      await new Promise<void>((done) => clock.after(SUCCESSOR_POLL_INTERVAL_MS, done));
+      await new Promise<void>((done) => clock.runAfter(SUCCESSOR_POLL_INTERVAL_MS, done));
     }
     this.store.set({ awaitsSuccessor: undefined });
   }
 
   private onExit(): void {
-    const gone = { look: undefined, cause: undefined, asks: undefined, admitted: undefined };
-    this.store.set({ mysqld: "down", leadership: "none", electedAt: undefined, ...gone });
+    const cleared = {
+      observation: undefined,
+      promotionCause: undefined,
+      bootstrapRequest: undefined,
+      clientAdmission: undefined,
+    };
+    this.store.set({ mysqld: "down", leadership: "none", electedAt: undefined, ...cleared });
   }
 
   private scheduleTick(): void {
-    this.ports.clock.after(POLL_INTERVAL_MS, () => {
+    this.ports.clock.runAfter(POLL_INTERVAL_MS, () => {
       this.tickStartedAt = this.ports.clock.now();
       this.tick()
         .then(() => {
           this.tickStartedAt = undefined;
           this.scheduleTick();
         })
-        .catch(this.ports.fatal);
+        .catch(this.ports.onFatalError);
     });
   }
 
@@ -157,24 +172,27 @@ export class GroupMemberLoop {
     if (desired !== undefined) await this.persistState(desired);
     this.sendReportIfDue();
     this.executor.unblockPromotion();
-    if (this.state.doing === "join" && hasGroupDissolved(this.state.others, this.ports.clock.now()))
+    if (
+      this.state.runningStep === "join" &&
+      hasGroupDissolved(this.state.peerReports, this.ports.clock.now())
+    )
       await this.ports.mysqld.abortJoin();
-    if (this.state.isEnding || desired === undefined || !isIdle || !this.executor.isIdle) return;
+    if (this.state.isShuttingDown || desired === undefined || !isIdle || !this.executor.isIdle) return;
     if (this.state.mysqld === "down") return this.executor.startMysqld();
-    const order = this.decide(desired);
-    if (JSON.stringify(order) !== JSON.stringify(this.state.order)) this.store.set({ order });
-    await this.executor.execute(order, desired);
+    const lastAction = this.decide(desired);
+    if (JSON.stringify(lastAction) !== JSON.stringify(this.state.lastAction)) this.store.set({ lastAction });
+    await this.executor.execute(lastAction, desired);
   }
 
   private decide(desired: DesiredGroupCluster): GroupAction {
-    const { others, look } = this.state;
+    const { peerReports, observation } = this.state;
     const now = this.ports.clock.now();
     return decideGroupAction({
-      self: buildGroupPeerReport(this.state),
-      others,
-      wanted: desired,
+      ownReport: buildGroupPeerReport(this.state),
+      peerReports,
+      desired,
       now,
-      expelled: look?.isExpelled,
+      expelled: observation?.isExpelled,
     });
   }
 
@@ -182,30 +200,37 @@ export class GroupMemberLoop {
   private async pollMysqld(): Promise<void> {
     const { mysqld, clock } = this.ports;
     if (this.state.mysqld !== "running") return;
-    const look = await mysqld.observeGroup().catch(() => undefined);
+    const observation = await mysqld.observeGroup().catch(() => undefined);
     const isOutdated = await mysqld.isPasswordOutdated().catch(() => false);
-    if (look === undefined || this.state.mysqld !== "running") return;
-    const { lagMs = 0, lagsFor, accountsDue, corruption } = mysqld.snapshot();
-    const isElected = isAwaitingPromotion({ ...this.state, look, lagMs }, clock.now());
+    if (observation === undefined || this.state.mysqld !== "running") return;
+    const { lagMs = 0, lagCause, needsAccountProvisioning, corruption } = mysqld.snapshot();
+    const isElected = isAwaitingPromotion({ ...this.state, observation, lagMs }, clock.now());
     const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
-    this.store.set({ look, isOutdated, lagMs, lagsFor, electedAt, isCorrupt: corruption !== undefined });
+    this.store.set({
+      observation,
+      isOutdated,
+      lagMs,
+      lagCause,
+      electedAt,
+      isCorrupt: corruption !== undefined,
+    });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
-    const isReady = this.state.leadership === "open" && accountsDue !== true;
-    this.store.set({ isBusy: isGroupLeader(this.state) && look.members.length === 1 && !isReady });
+    const isReady = this.state.leadership === "open" && needsAccountProvisioning !== true;
+    this.store.set({ isBusy: isGroupLeader(this.state) && observation.members.length === 1 && !isReady });
   }
 
   /** The state must be on disk before it is reported and before clients are accepted. */
   private async persistState(desired: DesiredGroupCluster): Promise<void> {
-    const { look, others, durable } = this.state;
+    const { observation, peerReports, durable } = this.state;
     const now = this.ports.clock.now();
-    if (look?.standing === "in") return this.persistGroup(desired);
+    if (observation?.memberState === "in") return this.persistGroup(desired);
     if (desired.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(desired);
-    const vote = decideBootstrapVote(buildGroupPeerReport(this.state), others, now);
+    const vote = decideBootstrapVote(buildGroupPeerReport(this.state), peerReports, now);
     if (vote === undefined) return;
-    this.store.set({ asks: undefined });
+    this.store.set({ bootstrapRequest: undefined });
     this.ports.log.info(
-      { ...vote, before: durable.term },
+      { term: vote.term, to: vote.candidate, group: vote.group, before: durable.term },
       "voting for another member to bootstrap the group",
     );
     await this.store.saveBootstrapVote(vote);
@@ -217,19 +242,21 @@ export class GroupMemberLoop {
    */
   private async followRecovery({ clusterId, formerClusterIds: former }: DesiredGroupCluster): Promise<void> {
     if (buildGroupPeerReport(this.state).standing !== "out") return;
-    this.store.set({ others: [], asks: undefined });
+    this.store.set({ peerReports: [], bootstrapRequest: undefined });
     const forgotten = { config: undefined, vote: undefined, cloning: true, abstain: false };
     await this.store.save({ clusterId, former, ...forgotten });
   }
 
   private async persistGroup(desired: DesiredGroupCluster): Promise<void> {
-    const { look, others, durable } = this.state;
-    const inside = others.filter(({ standing }) => standing === "in");
+    const { observation, peerReports, durable } = this.state;
+    const inside = peerReports.filter(({ standing }) => standing === "in");
     const before = getLastKnownGroup(durable);
     const term = Math.max(before?.term ?? 0, ...inside.map(({ group }) => group?.term ?? 0));
-    const lists = (look?.members ?? []).map(({ uuid }) => findMemberByServerUuid(this.state, uuid));
-    const seen = { term, view: look?.viewNumber ?? 0, lists };
-    const group = computeLastGroup(before, seen, { others, wanted: desired, now: this.ports.clock.now() });
+    const listedMembers = (observation?.members ?? []).map(({ uuid }) =>
+      findMemberByServerUuid(this.state, uuid),
+    );
+    const observed = { term, viewNumber: observation?.viewNumber ?? 0, listedMembers };
+    const group = computeLastGroup(before, observed, { peerReports, desired, now: this.ports.clock.now() });
     if (!isSameGroup(before, group)) await this.store.saveLastGroup(group);
     // The leader determines the epoch. A former leader that has not closed must not adopt it, or it would
     // publish itself in its successor's epoch.

@@ -9,7 +9,7 @@ export function summariseGroupMember(
   state: GroupMemberState,
   desiredMembers?: readonly string[],
 ): MemberSummary {
-  const { durable, leadership, isEnding, lagMs } = state;
+  const { durable, leadership, isShuttingDown, lagMs } = state;
   const writer = findGroupLeader(state);
   return {
     id: durable.memberId,
@@ -19,10 +19,10 @@ export function summariseGroupMember(
     epoch: durable.term,
     leadership,
     stage: leadership === "none" ? "secondary" : leadership,
-    writers: writer === undefined ? [] : [writer],
-    cause: state.cause,
+    knownLeaders: writer === undefined ? [] : [writer],
+    promotionCause: state.promotionCause,
     mayWrite: leadership !== "none" || isGroupLeader(state),
-    isEnding,
+    isShuttingDown,
     configuration: buildConfiguration(state, desiredMembers),
     servesReads: isGroupSecondaryReadable(state),
     lagMs,
@@ -44,7 +44,8 @@ function buildConfiguration(
 ): MemberSummary["configuration"] {
   const { config } = state.durable;
   if (config === undefined) return undefined;
-  const listed = state.look?.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []) ?? [];
+  const listed =
+    state.observation?.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []) ?? [];
   // A member that has left permanently must report that, because the controller does not remove it until
   // then.
   const remembered = config.voters.filter((id) => desiredMembers?.includes(getInstanceName(id)) !== false);
@@ -52,17 +53,17 @@ function buildConfiguration(
   return { ...config, voters, k: Math.floor(voters.length / 2) };
 }
 
-export const isGroupSecondaryReadable = ({ look, leadership }: GroupMemberState): boolean =>
-  leadership === "none" && look?.standing === "in" && !look.offline;
+export const isGroupSecondaryReadable = ({ observation, leadership }: GroupMemberState): boolean =>
+  leadership === "none" && observation?.memberState === "in" && !observation.offline;
 
 /**
  * The local member list may be stale, so a majority of the listed members must have reported recently without
  * having dropped this member.
  */
 export function isMembershipConfirmed(state: GroupMemberState, now: number): boolean {
-  const { look, others, durable } = state;
-  const listed = look?.members.map(({ uuid }) => uuid) ?? [];
-  const agreeing = filterRecentReports(others, now).filter(
+  const { observation, peerReports, durable } = state;
+  const listed = observation?.members.map(({ uuid }) => uuid) ?? [];
+  const agreeing = filterRecentReports(peerReports, now).filter(
     ({ serverUuid = "", lists }) =>
       listed.includes(serverUuid) && lists?.includes(durable.memberId) !== false,
   );
@@ -70,12 +71,14 @@ export function isMembershipConfirmed(state: GroupMemberState, now: number): boo
 }
 
 export const listGroupReaders = (state: GroupMemberState, now: number): readonly ReadEndpointCandidate[] =>
-  filterRecentReports(state.others, now).map(({ from, address, node, serving, lagMs, standing, writes }) => ({
-    instance: getInstanceName(from),
-    ip: address,
-    node,
-    serving,
-    lagMs,
-    follows: standing === "in",
-    writes,
-  }));
+  filterRecentReports(state.peerReports, now).map(
+    ({ from, address, node, serving, lagMs, standing, writes: acceptsWrites }) => ({
+      instance: getInstanceName(from),
+      ip: address,
+      node,
+      serving,
+      lagMs,
+      isReplicating: standing === "in",
+      acceptsWrites,
+    }),
+  );

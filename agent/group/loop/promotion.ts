@@ -12,12 +12,12 @@ const DISCONNECT_INTERVAL_MS = 1_000;
  * the row that names it may be part of its own backlog, so it also believes a peer that has applied more.
  */
 export function isAwaitingPromotion(state: GroupMemberState, now: number): boolean {
-  const { look, leadership, others, durable } = state;
-  if (leadership !== "none" || look?.standing !== "in") return false;
+  const { observation, leadership, peerReports, durable } = state;
+  if (leadership !== "none" || observation?.memberState !== "in") return false;
   if (isGroupLeader(state)) return true;
   return (
-    look.isMulti &&
-    filterRecentReports(others, now).some(
+    observation.isMultiPrimary &&
+    filterRecentReports(peerReports, now).some(
       ({ primary, lagMs }) => primary === durable.memberId && lagMs + MAX_UNDISTURBED_LAG_MS <= state.lagMs,
     )
   );

@@ -15,24 +15,26 @@ import {
 
 export interface GroupStatusInput {
   readonly state: GroupMemberState;
-  readonly wanted?: DesiredGroupCluster;
+  readonly desired?: DesiredGroupCluster;
   /** Monotonic time in milliseconds. */
   readonly now: number;
 }
 
-export function buildGroupStatusReport({ state, wanted, now }: GroupStatusInput): TopologyStatusReport {
-  const others = filterRecentReports(state.others, now);
-  const leads = isGroupLeader(state);
-  const isWanted = ({ from }: ReceivedGroupMessage): boolean =>
-    wanted?.members.includes(getInstanceName(from)) !== false;
+export function buildGroupStatusReport({ state, desired, now }: GroupStatusInput): TopologyStatusReport {
+  const others = filterRecentReports(state.peerReports, now);
+  const isLeader = isGroupLeader(state);
+  const isDesired = ({ from }: ReceivedGroupMessage): boolean =>
+    desired?.members.includes(getInstanceName(from)) !== false;
   return {
-    closed: wanted?.stopped === true && state.leadership === "none" && !acceptsClientWrites(state),
+    closed: desired?.stopped === true && state.leadership === "none" && !acceptsClientWrites(state),
     group: buildGroupSummary(state, others),
-    waitsFor: leads && wanted ? describeMissingMembers(state, wanted, others) : undefined,
-    peers: leads ? state.others.filter(isWanted).map((other) => buildPeerStatus(other, now)) : undefined,
+    waitsFor: isLeader && desired ? describeMissingMembers(state, desired, others) : undefined,
+    peers: isLeader
+      ? state.peerReports.filter(isDesired).map((other) => buildPeerStatus(other, now))
+      : undefined,
     phase: describeGroupPhase(state),
     cause: state.startError,
-    mysqld: state.durable.cloning && state.look?.standing === "joins" ? "cloning" : state.mysqld,
+    mysqld: state.durable.cloning && state.observation?.memberState === "joins" ? "cloning" : state.mysqld,
     errant: findErrantGtids(state, others),
     quorum: buildQuorumStatus(state),
   };
@@ -42,20 +44,20 @@ function buildGroupSummary(
   state: GroupMemberState,
   others: readonly ReceivedGroupMessage[],
 ): TopologyStatusReport["group"] {
-  const { look, durable } = state;
-  if (look?.standing !== "in") return undefined;
+  const { observation, durable } = state;
+  if (observation?.memberState !== "in") return undefined;
   const writers = others.filter(({ writes }) => writes).map(({ from }) => from);
   if (acceptsClientWrites(state)) writers.push(durable.memberId);
   return {
     writers: writers.map(getInstanceName).sort(),
-    certifying: look.certifying,
-    conflicts: look.conflicts,
+    certifying: observation.certificationQueueSize,
+    conflicts: observation.conflicts,
   };
 }
 
 /** Only a member of the group can count the others, so a member outside it reports nothing. */
-function buildQuorumStatus({ look }: GroupMemberState): TopologyStatusReport["quorum"] {
-  const members = look?.members ?? [];
+function buildQuorumStatus({ observation }: GroupMemberState): TopologyStatusReport["quorum"] {
+  const members = observation?.members ?? [];
   if (members.length === 0) return undefined;
   const alive = members.filter(({ state }) => state === "ONLINE").length;
   return { voters: members.length, needed: Math.floor(members.length / 2) + 1, alive };
@@ -66,14 +68,14 @@ function buildQuorumStatus({ look }: GroupMemberState): TopologyStatusReport["qu
  * data.
  */
 function findErrantGtids(
-  { look, durable }: GroupMemberState,
+  { observation, durable }: GroupMemberState,
   others: readonly ReceivedGroupMessage[],
 ): string {
   const inside = others.filter(({ standing }) => standing === "in");
   const [one] = inside;
-  if (look?.standing !== "out" || one === undefined || durable.cloning) return "";
-  if (inside.some(({ has = "" }) => containsAllGtids(has, look.received))) return "";
-  return formatMissingGtids(one.has ?? "", look.received);
+  if (observation?.memberState !== "out" || one === undefined || durable.cloning) return "";
+  if (inside.some(({ has = "" }) => containsAllGtids(has, observation.received))) return "";
+  return formatMissingGtids(one.has ?? "", observation.received);
 }
 
 function describeMissingMembers(
@@ -81,7 +83,7 @@ function describeMissingMembers(
   { members }: DesiredGroupCluster,
   others: readonly ReceivedGroupMessage[],
 ): string | undefined {
-  const online = (state.look?.members ?? []).filter((listed) => listed.state === "ONLINE");
+  const online = (state.observation?.members ?? []).filter((listed) => listed.state === "ONLINE");
   const inside = online.map(({ uuid }) => getInstanceName(findMemberByServerUuid(state, uuid) ?? "?.?"));
   const missing = members.filter((name) => !inside.includes(name));
   if (missing.length === 0) return undefined;
@@ -90,31 +92,34 @@ function describeMissingMembers(
   return `${labels.join(", ")} to join the group`;
 }
 
-const buildPeerStatus = ({ from, at, standing, lagMs }: ReceivedGroupMessage, now: number): PeerStatus => ({
+const buildPeerStatus = (
+  { from, receivedAt, standing, lagMs }: ReceivedGroupMessage,
+  now: number,
+): PeerStatus => ({
   memberId: from,
   name: getInstanceName(from),
   role: "voter",
-  answeredMsAgo: Math.max(0, Math.round(now - at)),
+  answeredMsAgo: Math.max(0, Math.round(now - receivedAt)),
   receiving: standing === "in",
   lagMs,
 });
 
 /** Describes what the member is doing or waiting for. */
 export function describeGroupPhase(state: GroupMemberState): string {
-  const { doing, failure, isEnding, mysqld, startError } = state;
+  const { runningStep, stepError, isShuttingDown, mysqld, startError } = state;
   if (state.awaitsSuccessor) return "the pod is terminating; serving until another member has caught up";
-  if (isEnding) return "leaving the group and shutting down";
+  if (isShuttingDown) return "leaving the group and shutting down";
   if (mysqld !== "running") return startError === undefined ? "starting mysqld" : `${startError}; retrying`;
-  if (failure !== undefined) return `${describeMembership(state)}; retrying a failed step: ${failure}`;
+  if (stepError !== undefined) return `${describeMembership(state)}; retrying a failed step: ${stepError}`;
   const lag = describeLag(state);
   if (state.electedAt !== undefined && lag !== "")
     return `elected by the group; applying its backlog before it accepts writes${lag}`;
-  return STEP_DESCRIPTIONS[doing ?? ""] ?? describeMembership(state);
+  return STEP_DESCRIPTIONS[runningStep ?? ""] ?? describeMembership(state);
 }
 
-function describeLag({ lagMs, lagsFor }: GroupMemberState): string {
+function describeLag({ lagMs, lagCause }: GroupMemberState): string {
   if (lagMs < 1_000) return "";
-  return `, ${(lagMs / 1_000).toFixed(1)} s behind${lagsFor === undefined ? "" : `; ${lagsFor}`}`;
+  return `, ${(lagMs / 1_000).toFixed(1)} s behind${lagCause === undefined ? "" : `; ${lagCause}`}`;
 }
 
 const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -128,16 +133,19 @@ const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 function describeMembership(state: GroupMemberState): string {
-  const { look, order, durable, leadership } = state;
-  if (order.do === "wait" || order.do === "leave" || order.do === "close") return order.reason;
+  const { observation, lastAction, durable, leadership } = state;
+  if (lastAction.do === "wait" || lastAction.do === "leave" || lastAction.do === "close")
+    return lastAction.reason;
   if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
   const primary = findGroupLeader(state);
-  if (look?.standing === "in" && primary !== undefined) {
+  if (observation?.memberState === "in" && primary !== undefined) {
     if (state.isCorrupt === true)
       return `its data is corrupt; in the group with primary ${getInstanceName(primary)}, but rejecting clients`;
-    const offline = look.offline ? "; will be ready once writers are no longer routed here" : "";
+    const offline = observation.offline ? "; will be ready once writers are no longer routed here" : "";
     const writes = acceptsClientWrites(state) ? ", accepting writes" : "";
     return `in the group with primary ${getInstanceName(primary)}${writes}${describeLag(state)}${offline}`;
   }
-  return order.do === "ask" ? "requesting votes to bootstrap the group" : "in a group without a primary";
+  return lastAction.do === "requestVotes"
+    ? "requesting votes to bootstrap the group"
+    : "in a group without a primary";
 }

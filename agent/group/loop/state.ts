@@ -17,24 +17,24 @@ export interface GroupMemberState {
   /** Why mysqld fails to start. */
   readonly startError?: string;
   /** The latest poll of the running mysqld. */
-  readonly look?: GroupObservation;
-  readonly others: readonly ReceivedGroupMessage[];
+  readonly observation?: GroupObservation;
+  readonly peerReports: readonly ReceivedGroupMessage[];
   /** When and in which term a primary last announced a switchover. */
-  readonly handedOver?: { readonly term: number; readonly at: number };
+  readonly lastSwitchover?: { readonly term: number; readonly at: number };
   /** When this member learnt that it is to become the leader. Absent once it has claimed the role. */
   readonly electedAt?: number;
-  readonly asks?: GroupBootstrapRequest;
-  readonly order: GroupAction;
+  readonly bootstrapRequest?: GroupBootstrapRequest;
+  readonly lastAction: GroupAction;
   /** The step that is in progress. */
-  readonly doing?: string;
+  readonly runningStep?: string;
   /** Why the last step failed. */
-  readonly failure?: string;
+  readonly stepError?: string;
   readonly leadership: LeadershipStage;
   /** Why this member became the primary, if it is one. */
-  readonly cause?: FailoverRecord["reason"];
+  readonly promotionCause?: FailoverRecord["reason"];
   /** The settings with which clients were last accepted. Absent if this agent has not accepted any yet. */
-  readonly admitted?: { readonly terms: MultiPrimarySettings | undefined };
-  readonly isEnding: boolean;
+  readonly clientAdmission?: { readonly writerSettings: MultiPrimarySettings | undefined };
+  readonly isShuttingDown: boolean;
   /** The pod is terminating, but the leader keeps serving until another member has caught up. */
   readonly awaitsSuccessor?: boolean;
   readonly isOutdated?: boolean;
@@ -42,7 +42,7 @@ export interface GroupMemberState {
   readonly isCorrupt?: boolean;
   readonly lagMs: number;
   /** The cause of the lag, as text that follows the member's name. */
-  readonly lagsFor?: string;
+  readonly lagCause?: string;
   readonly address: string;
   readonly node?: string;
 }
@@ -61,11 +61,11 @@ export const withLastKnownGroup = (
 
 /** Maps a server UUID to a member ID. Returns undefined if that member's agent has never reported. */
 export function findMemberByServerUuid(
-  { durable, look, others }: GroupMemberState,
+  { durable, observation, peerReports }: GroupMemberState,
   uuid: string,
 ): string | undefined {
-  if (uuid === look?.uuid) return durable.memberId;
-  return others.find(({ serverUuid }) => serverUuid === uuid)?.from;
+  if (uuid === observation?.uuid) return durable.memberId;
+  return peerReports.find(({ serverUuid }) => serverUuid === uuid)?.from;
 }
 
 /**
@@ -73,50 +73,65 @@ export function findMemberByServerUuid(
  * reported.
  */
 export function findGroupLeader(state: GroupMemberState): string | undefined {
-  const { look } = state;
-  if (look?.isMulti !== true) return look?.primary && findMemberByServerUuid(state, look.primary.uuid);
-  const seats = look.members.map((listed) => ({
+  const { observation } = state;
+  if (observation?.isMultiPrimary !== true)
+    return observation?.primary && findMemberByServerUuid(state, observation.primary.uuid);
+  const entries = observation.members.map((listed) => ({
     id: findMemberByServerUuid(state, listed.uuid),
     state: listed.state,
   }));
-  return look.named && selectMultiPrimaryLeader(seats, look.named.holder);
+  return observation.leaderRow && selectMultiPrimaryLeader(entries, observation.leaderRow.holder);
 }
 
 export const isGroupLeader = (state: GroupMemberState): boolean =>
-  state.look?.standing === "in" && findGroupLeader(state) === state.durable.memberId;
+  state.observation?.memberState === "in" && findGroupLeader(state) === state.durable.memberId;
 
 /**
  * Checks that the leader reports the same mode as the local mysqld, and that no mode change is in progress.
  */
 export function isGroupModeSettled(state: GroupMemberState): boolean {
-  const leader = state.others.find(({ from }) => from === findGroupLeader(state));
-  return leader?.standing === "in" && !leader.isBusy && (leader.isMulti ?? false) === state.look?.isMulti;
+  const leader = state.peerReports.find(({ from }) => from === findGroupLeader(state));
+  return (
+    leader?.standing === "in" &&
+    !leader.isBusy &&
+    (leader.isMulti ?? false) === state.observation?.isMultiPrimary
+  );
 }
 
 /** Checks whether clients may write to this member, whether or not it is the leader. */
-export function acceptsClientWrites({ look, admitted, isEnding }: GroupMemberState): boolean {
-  if (look?.standing !== "in" || look.offline || look.readOnly) return false;
-  return !isEnding && admitted?.terms?.refusesWrites !== true;
+export function acceptsClientWrites({
+  observation,
+  clientAdmission,
+  isShuttingDown,
+}: GroupMemberState): boolean {
+  if (observation?.memberState !== "in" || observation.offline || observation.readOnly) return false;
+  return !isShuttingDown && clientAdmission?.writerSettings?.readOnly !== true;
 }
 
 /** A member counts as joining even before MySQL lists it. */
-function getMembershipState({ mysqld, look, doing }: GroupMemberState): GroupMemberReport["standing"] {
-  if (mysqld !== "running" || look === undefined) return "down";
-  return look.standing === "out" && (doing === "found" || doing === "join") ? "joins" : look.standing;
+function getMembershipState({
+  mysqld,
+  observation,
+  runningStep,
+}: GroupMemberState): GroupMemberReport["standing"] {
+  if (mysqld !== "running" || observation === undefined) return "down";
+  return observation.memberState === "out" && (runningStep === "found" || runningStep === "join")
+    ? "joins"
+    : observation.memberState;
 }
 
 /** Returns the report fields that describe the current group, or none if the member is in no group. */
 function buildGroupFields(
   state: GroupMemberState,
 ): Pick<GroupMemberReport, "lists" | "primary" | "isMulti" | "writes" | "waitsForLock"> {
-  const { look } = state;
-  if (look === undefined || getMembershipState(state) !== "in") return {};
+  const { observation } = state;
+  if (observation === undefined || getMembershipState(state) !== "in") return {};
   return {
-    lists: look.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []),
+    lists: observation.members.flatMap(({ uuid }) => findMemberByServerUuid(state, uuid) ?? []),
     primary: findGroupLeader(state),
-    ...(look.isMulti && { isMulti: true }),
+    ...(observation.isMultiPrimary && { isMulti: true }),
     ...(acceptsClientWrites(state) && { writes: true }),
-    ...(look.waitsForLock && { waitsForLock: true }),
+    ...(observation.waitsForLock && { waitsForLock: true }),
   };
 }
 
@@ -131,16 +146,16 @@ const buildReportFlags = ({
   isBusy,
   isCorrupt,
   durable,
-  doing,
+  runningStep,
 }: GroupMemberState): ReportFlags => ({
   ...(isOutdated && { isOutdated }),
   ...(isCorrupt && { isCorrupt }),
-  ...((isBusy || doing === "switch mode") && { isBusy: true }),
+  ...((isBusy || runningStep === "switch mode") && { isBusy: true }),
   ...(durable.cloning && !durable.abstain && { isCopying: true }),
 });
 
 export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport {
-  const { durable, look, asks, leadership, doing, isEnding } = state;
+  const { durable, observation, bootstrapRequest, leadership, runningStep, isShuttingDown } = state;
   const standing = getMembershipState(state);
   // A partial clone counts as no data, whichever GTID sets it reports.
   const hasCompleteData = standing !== "down" && !durable.cloning;
@@ -150,17 +165,19 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
     from: durable.memberId,
     term: durable.term,
     standing,
-    has: hasCompleteData ? look?.received : undefined,
-    purged: look?.purged,
+    has: hasCompleteData ? observation?.received : undefined,
+    purged: observation?.purged,
     group: getLastKnownGroup(durable),
     ...buildGroupFields(state),
-    asks,
+    asks: bootstrapRequest,
     agreedTo: durable.vote,
-    serverUuid: look?.uuid,
+    serverUuid: observation?.uuid,
     ...buildReportFlags(state),
     handsOver:
-      (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
-    serving: standing === "in" && look?.offline === false && !isEnding,
+      (leadership === "ending" &&
+        (runningStep === "hand over" || runningStep === "leave" || isShuttingDown)) ||
+      undefined,
+    serving: standing === "in" && observation?.offline === false && !isShuttingDown,
     lagMs: state.lagMs,
     address: state.address,
     node: state.node,

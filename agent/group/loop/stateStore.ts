@@ -17,21 +17,21 @@ export interface GroupLoopDependencies {
   readonly node?: string;
   /** Returns the desired state, or undefined if the controller has not sent an intent yet. */
   readonly getDesiredState: () => DesiredGroupCluster | undefined;
-  readonly getJoinSettings: () => Omit<GroupJoinSettings, "copies" | "clusterId" | "isMulti">;
+  readonly getJoinSettings: () => Omit<GroupJoinSettings, "forceClone" | "clusterId" | "isMultiPrimary">;
   readonly broadcastReport: (report: GroupMemberReport) => void;
   readonly onStateChange: (before: GroupMemberState, after: GroupMemberState) => void;
   /** Called when the group has elected this member, so clients of the primary may be routed here. */
   readonly onElected: (epoch: number) => void;
   readonly clock: ClockPort;
   readonly log: AgentLogger;
-  readonly fatal: (error: unknown) => void;
+  readonly onFatalError: (error: unknown) => void;
 }
 
 export interface DesiredGroupCluster extends DesiredGroupState {
   readonly clusterId: string;
   readonly formerClusterIds: readonly string[];
   /** The group should be in multi-primary mode. */
-  readonly isMulti: boolean;
+  readonly isMultiPrimary: boolean;
   /** In multi-primary mode, the primary Service is meant to route to every member. */
   readonly routesWritersToAll: boolean;
   readonly readOnly: boolean;
@@ -46,10 +46,10 @@ export class GroupStateStore {
     this.current = {
       durable: ports.store.durable,
       mysqld: "down",
-      others: [],
+      peerReports: [],
       leadership: "none",
-      order: { do: "wait", reason: "starting" },
-      isEnding: false,
+      lastAction: { do: "wait", reason: "starting" },
+      isShuttingDown: false,
       lagMs: 0,
       address: ports.address,
       node: ports.node,
@@ -78,10 +78,10 @@ export class GroupStateStore {
 
   /** From this point, the member remembers only the group that it voted for. */
   saveBootstrapVote(
-    { term, to, group }: GroupBootstrapVote,
+    { term, candidate, group }: GroupBootstrapVote,
     ids = this.getClusterIdToAdopt(),
   ): Promise<void> {
-    return this.save({ ...withLastKnownGroup(this.current.durable, group), term, vote: to, ...ids });
+    return this.save({ ...withLastKnownGroup(this.current.durable, group), term, vote: candidate, ...ids });
   }
 
   /** An empty volume belongs to the cluster from its first vote. */

@@ -7,14 +7,19 @@ import type { SwitchoverTargetResult } from "../../topology/topology";
 import { isGroupLeader, type GroupMemberState, type ReceivedGroupMessage } from "./state";
 
 /** Lists the other members that are in the group by their lag, with the corrupt ones last. */
-const listPeersByLag = ({ others }: GroupMemberState, now: number): readonly ReceivedGroupMessage[] =>
-  filterRecentReports(others, now)
+const listPeersByLag = ({ peerReports }: GroupMemberState, now: number): readonly ReceivedGroupMessage[] =>
+  filterRecentReports(peerReports, now)
     .filter(({ standing }) => standing === "in")
     .sort((a, b) => Number(a.isCorrupt ?? false) - Number(b.isCorrupt ?? false) || a.lagMs - b.lagMs);
 
 /** In multi-primary mode a switchover only updates the leader row, which MySQL does not restrict. */
-const findObstacle = ({ look }: GroupMemberState, { serverUuid }: ReceivedGroupMessage): string | undefined =>
-  look?.isMulti === false ? findPrimaryChangeObstacle(look.members, serverUuid) : undefined;
+const findObstacle = (
+  { observation }: GroupMemberState,
+  { serverUuid }: ReceivedGroupMessage,
+): string | undefined =>
+  observation?.isMultiPrimary === false
+    ? findPrimaryChangeObstacle(observation.members, serverUuid)
+    : undefined;
 
 const describeExcessLag = ({ from, lagMs }: ReceivedGroupMessage): string | undefined =>
   findLagBlocker(getInstanceName(from), lagMs);

@@ -24,7 +24,7 @@ const LIMIT_MS = 20_000;
 let intent: ClusterIntent;
 const all = new Map<string, FakeGroupMember>();
 afterEach(() => {
-  for (const played of all.values()) played.isGone = true;
+  for (const played of all.values()) played.hasAgentExited = true;
   all.clear();
 });
 
@@ -52,7 +52,7 @@ async function start(): Promise<FakeGroupMember[]> {
 /** Each member's persistent state, which survives an agent restart. */
 const records = new Map<FakeGroupMember, ReturnType<typeof createAgentStateRecord>["durable"]>();
 async function startAgent(played: FakeGroupMember): Promise<void> {
-  const { name, port, events, published } = played;
+  const { name, port, events, publishedTerms } = played;
   const store = {
     durable: records.get(played) ?? createAgentStateRecord(name, "00000001").durable,
     restored: false,
@@ -74,24 +74,24 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
       sendByName: (to, message) => {
         const other = all.get(to);
         const body: unknown = JSON.parse(JSON.stringify(message));
-        if (to === name || played.isGone || other?.isGone !== false) return;
+        if (to === name || played.hasAgentExited || other?.hasAgentExited !== false) return;
         // Only messages from another cluster are rejected.
         expect(other.topology.receiveMessage(body, { address: name })?.status ?? 409).toBe(409);
       },
       recordSender: () => undefined,
     },
-    publications: {
-      publishPrimary: (epoch) => void published.push(epoch),
+    topologyPublisher: {
+      publishPrimary: (epoch) => void publishedTerms.push(epoch),
       announce: (event) => void events.push(event),
-      busyMs: () => 0,
-      follow: () => undefined,
+      getProxyDelayMs: () => 0,
+      onMemberChange: () => undefined,
     },
-    traffic: { message: () => undefined, verb: () => undefined },
-    addressOf: (instance: string) => `${instance}:3306`,
+    metricsRecorder: { recordMessage: () => undefined, recordAction: () => undefined },
+    getMysqldAddress: (instance: string) => `${instance}:3306`,
     ip: name,
     node: `node-of-${name}`,
-    exit: () => Promise.resolve(void (played.isGone = true)),
-    fatal: (error) => {
+    exit: () => Promise.resolve(void (played.hasAgentExited = true)),
+    onFatalError: (error) => {
       throw error;
     },
   });
@@ -100,17 +100,17 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
 }
 
 const findLeader = (members: readonly FakeGroupMember[]): FakeGroupMember | undefined =>
-  members.find(({ topology, isGone }) => !isGone && topology.canCommit());
+  members.find(({ topology, hasAgentExited }) => !hasAgentExited && topology.canCommit());
 const isHealthy = (members: readonly FakeGroupMember[]) => () =>
   findLeader(members) !== undefined && members.every(({ topology }) => topology.isReady());
 
 test("empty members bootstrap one group with one leader", async () => {
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
-  expect(members.flatMap(({ orders }) => orders).sort()).toEqual(["found", "join", "join"]);
+  expect(members.flatMap(({ commands }) => commands).sort()).toEqual(["found", "join", "join"]);
   const [first] = members;
   expect(first?.topology.member()).toMatchObject({ role: "primary", leadership: "open", epoch: 2 });
-  expect(first?.published.at(-1)).toBe(2);
+  expect(first?.publishedTerms.at(-1)).toBe(2);
   expect(first?.events[0]).toMatchObject({ reason: "PrimaryElected" });
   expect(first?.topology.history().lastFailover).toMatchObject({
     to: "shop-0.00000001",
@@ -126,15 +126,15 @@ test("a crashed group primary is replaced, rejoins, and becomes primary again on
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, second] = members;
-  first?.die();
+  first?.crash();
   await waitUntil("another member is the leader", () => findLeader(members) === second);
   expect(second?.topology.history().lastFailover).toMatchObject({ reason: "leader-silent", term: 3 });
   await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
   expect(second?.topology.selectSwitchoverTarget("shop-0")).toEqual({ to: "shop-0" });
-  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  second?.topology.startSwitchover({ to: "shop-0", reason: "requested by a test" });
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
-  expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
+  expect(first?.commands.filter((order) => order === "found")).toHaveLength(1);
 });
 
 test("a primary reopens in the same epoch if MySQL rejects the switchover after it has closed", async () => {
@@ -147,7 +147,7 @@ test("a primary reopens in the same epoch if MySQL rejects the switchover after 
       closed();
       return Promise.reject(new Error("a member is joining"));
     };
-    primary.topology.transfer({ reason: "requested by a test" });
+    primary.topology.startSwitchover({ reason: "requested by a test" });
   });
   await waitUntil("the primary has reopened", () => !primary.offline);
   expect(primary.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
@@ -169,11 +169,11 @@ test("after all members crash, the one with the most transactions bootstraps the
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [, , third] = members;
-  for (const member of members) member.die();
-  if (third) third.rows += 1;
+  for (const member of members) member.crash();
+  if (third) third.transactionCount += 1;
   await waitUntil("shop-2 is the leader", () => findLeader(members) === third);
   await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
-  expect(third?.orders).toEqual(["join", "found"]);
+  expect(third?.commands).toEqual(["join", "found"]);
 });
 
 test("a terminating primary switches over before it leaves the group", async () => {
@@ -181,7 +181,7 @@ test("a terminating primary switches over before it leaves the group", async () 
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, ...others] = members;
   first?.topology.close();
-  await waitUntil("the agent has exited", () => first?.isGone === true);
+  await waitUntil("the agent has exited", () => first?.hasAgentExited === true);
   await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
   expect(findLeader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
 });
@@ -208,14 +208,14 @@ test("restarting the agent leaves the group primary open in the same epoch", asy
 test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
-  for (const member of members) member.isOutdated = true;
+  for (const member of members) member.isPasswordOutdated = true;
   await waitUntil(
     "all members have the new password",
-    () => members.every(({ isOutdated }) => !isOutdated),
+    () => members.every(({ isPasswordOutdated }) => !isPasswordOutdated),
     LIMIT_MS,
   );
   await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
-  expect(members.map(({ orders }) => orders)).toEqual([
+  expect(members.map(({ commands }) => commands)).toEqual([
     ["found", "join"],
     ["join", "join"],
     ["join", "join"],
@@ -227,42 +227,51 @@ test("after quorum loss recovery, returning members discard their data and join 
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [first, second, third] = members;
-  for (const member of members) member.die();
-  for (const member of [second, third]) if (member) member.isGone = true;
+  for (const member of members) member.crash();
+  for (const member of [second, third]) if (member) member.hasAgentExited = true;
   const { recovery } = first?.topology ?? {};
   await waitUntil(
     "shop-0 can be recovered",
-    () => recovery?.getSurvivorState().obstacle === undefined,
+    () => recovery?.getSurvivorState().blocker === undefined,
     LIMIT_MS,
   );
   const clusterId = NEXT;
-  recovery?.continueAs(clusterId);
+  recovery?.becomeSoleMember(clusterId);
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first, LIMIT_MS);
   intent = { ...intent, clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   for (const member of [second, third])
     if (member) {
-      member.isGone = false;
+      member.hasAgentExited = false;
       await startAgent(member);
     }
   await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
   expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] });
-  expect(second?.orders).toEqual(["join", "empty", "copy"]);
+  expect(second?.commands).toEqual(["join", "empty", "copy"]);
 });
 
 test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
   const [first, ...others] = members as [FakeGroupMember, ...FakeGroupMember[]];
-  expect(first.topology.getSwapReadiness().whyOpen).toMatch(/has not closed to clients yet/);
+  expect(first.topology.getSwapReadiness().blockedReason).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
   await waitUntil("all members are closed", () => members.every(({ topology }) => topology.report().closed));
-  await waitUntil("shop-0 has stepped down", () => first.topology.getSwapReadiness().whyOpen === undefined);
-  expect(members.map(({ topology }) => topology.getSwapReadiness().ledLast)).toEqual([true, false, false]);
+  await waitUntil(
+    "shop-0 has stepped down",
+    () => first.topology.getSwapReadiness().blockedReason === undefined,
+  );
+  expect(members.map(({ topology }) => topology.getSwapReadiness().wasLastLeader)).toEqual([
+    true,
+    false,
+    false,
+  ]);
 
   first.topology.close();
-  await waitUntil("the agent has exited", () => first.isGone);
+  await waitUntil("the agent has exited", () => first.hasAgentExited);
   const durable = records.get(first) ?? createAgentStateRecord("", "").durable;
-  const restored = Object.assign(new FakeGroupMember(first.name, new FakeReplicationGroup()), { rows: 1 });
+  const restored = Object.assign(new FakeGroupMember(first.name, new FakeReplicationGroup()), {
+    transactionCount: 1,
+  });
   records.set(
     restored,
     buildRecordAfterDataSwap({ format: 1, durable, host: INITIAL_HOST_BOOT_RECORD }, NEXT).durable,
@@ -275,8 +284,8 @@ test("after an in-place restore, the old group never reopens and its members clo
   await waitUntil("the old group has dissolved", () => first.group.members.length === 0);
   for (const other of others) other.group = restored.group;
   await waitUntil("all members have rejoined", isHealthy([restored, ...others]), LIMIT_MS);
-  for (const { orders, published } of others)
-    expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
+  for (const { commands, publishedTerms } of others)
+    expect([commands, publishedTerms]).toEqual([["join", "empty", "copy"], []]);
 });
 
 test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
@@ -285,13 +294,18 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   const [first, second] = members;
   const writers = (): readonly string[] => findLeader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil("three writers", () => writers().length === 3 && members.every(({ terms }) => terms));
-  expect(members.flatMap(({ orders }) => orders)).toEqual(["found", "join", "join"]);
-  expect(members.map(({ terms }) => terms?.slot)).toEqual([1, 2, 3]);
+  await waitUntil(
+    "three writers",
+    () => writers().length === 3 && members.every(({ multiPrimarySettings }) => multiPrimarySettings),
+  );
+  expect(members.flatMap(({ commands }) => commands)).toEqual(["found", "join", "join"]);
+  expect(members.map(({ multiPrimarySettings }) => multiPrimarySettings?.autoIncrementOffset)).toEqual([
+    1, 2, 3,
+  ]);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
   expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
 
-  first?.die();
+  first?.crash();
   await waitUntil("shop-1 is the leader", () => findLeader(members) === second);
   await waitUntil(
     "all members have rejoined",
@@ -299,16 +313,19 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
     LIMIT_MS,
   );
   expect(findLeader(members)).toBe(second);
-  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  second?.topology.startSwitchover({ to: "shop-0", reason: "requested by a test" });
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
 
   intent = { ...intent, readOnly: true };
   await waitUntil("the others refuse writes", () =>
-    members.slice(1).every(({ terms }) => terms?.refusesWrites),
+    members.slice(1).every(({ multiPrimarySettings }) => multiPrimarySettings?.readOnly),
   );
   intent = { ...intent, readOnly: false, writers: undefined };
-  await waitUntil("one writer", () => members.every(({ terms }) => !terms) && writers().join() === "shop-0");
+  await waitUntil(
+    "one writer",
+    () => members.every(({ multiPrimarySettings }) => !multiPrimarySettings) && writers().join() === "shop-0",
+  );
 });
 
 test("a group keeps a single primary for as long as it replicates from another site", async () => {
@@ -327,9 +344,13 @@ test("a group keeps a single primary for as long as it replicates from another s
   });
   intent = { ...intent, initialised: true, writers: "all" };
   await waitUntil("twenty polls", () => polls >= 20, LIMIT_MS);
-  expect(members.filter(({ terms }) => terms).length).toBe(0);
+  expect(members.filter(({ multiPrimarySettings }) => multiPrimarySettings).length).toBe(0);
   site.phase = "writes";
-  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+  await waitUntil(
+    "three writers",
+    () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
+    LIMIT_MS,
+  );
 });
 
 /** Returns the primary and the two secondaries of a healthy group. */
@@ -342,7 +363,7 @@ async function startHealthyGroup(): Promise<FakeGroupMember[]> {
 async function setLag(
   primary: FakeGroupMember,
   members: readonly FakeGroupMember[],
-  lag: { readonly lagMs: number; readonly isLocked?: boolean },
+  lag: { readonly lagMs: number; readonly isApplierBlocked?: boolean },
 ): Promise<void> {
   for (const member of members) Object.assign(member, lag);
   const isKnown = ({ name }: FakeGroupMember): boolean =>
@@ -351,22 +372,22 @@ async function setLag(
 }
 
 const waitForGroupTime = (member: FakeGroupMember, ms: number): Promise<void> =>
-  new Promise((done) => createFakeMemberClock(member).after(ms, done));
+  new Promise((done) => createFakeMemberClock(member).runAfter(ms, done));
 
 test("after a crash, only the elected member disconnects the reader that blocks its applier", async () => {
   const [first, second, third] = await startHealthyGroup();
-  await setLag(first, [second, third], { lagMs: 6_000, isLocked: true });
+  await setLag(first, [second, third], { lagMs: 6_000, isApplierBlocked: true });
   expect(second.topology.report().phase).toBe(
     "in the group with primary shop-0, 6.0 s behind; is waiting for a lock",
   );
-  first.die();
+  first.crash();
   await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
   expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
 });
 
 test("a member that has caught up is promoted without disconnecting its readers", async () => {
   const [first, second] = await startHealthyGroup();
-  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  first.topology.startSwitchover({ to: "shop-1", reason: "requested by a test" });
   await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
   expect(second.disconnections).toBe(0);
 });
@@ -418,15 +439,15 @@ test("a terminating primary keeps serving until a secondary has caught up, and s
 test.each([
   { name: "it needs the rest of its grace period to shut down", graceMs: 63_000 },
   { name: "failover.drainDelay is zero", drainDelayMs: 0 },
-  { name: "a client's lock prevents them from catching up", isLocked: true },
+  { name: "a client's lock prevents them from catching up", isApplierBlocked: true },
 ])(
   "a terminating primary stops waiting for its secondaries if $name",
-  async ({ graceMs = 3_600_000, isLocked = false, drainDelayMs }) => {
+  async ({ graceMs = 3_600_000, isApplierBlocked = false, drainDelayMs }) => {
     const [first, ...others] = await startHealthyGroup();
-    await setLag(first, others, { lagMs: 30_000, isLocked });
+    await setLag(first, others, { lagMs: 30_000, isApplierBlocked });
     intent = { ...intent, drainDelayMs };
     first.terminate(graceMs);
-    await waitUntil("the agent has exited", () => first.isGone);
+    await waitUntil("the agent has exited", () => first.hasAgentExited);
   },
 );
 
@@ -434,12 +455,19 @@ test("in multi-primary mode, a member whose backlog contains the row that names 
   const members = await startHealthyGroup();
   const [first, second, third] = members;
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
-  const { named } = first.group;
+  await waitUntil(
+    "three writers",
+    () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
+    LIMIT_MS,
+  );
+  const { leaderRow } = first.group;
   const { observeGroup } = second.port as GroupMysqldPort;
-  second.port.observeGroup = async () => ({ ...(await observeGroup()), ...(second.isLocked && { named }) });
-  await setLag(first, [second], { lagMs: 1_500, isLocked: true });
-  first.topology.transfer({ to: "shop-1", reason: "requested by a test" });
+  second.port.observeGroup = async () => ({
+    ...(await observeGroup()),
+    ...(second.isApplierBlocked && { leaderRow }),
+  });
+  await setLag(first, [second], { lagMs: 1_500, isApplierBlocked: true });
+  first.topology.startSwitchover({ to: "shop-1", reason: "requested by a test" });
   await waitUntil("shop-1 is the leader", () => second.topology.canCommit());
   expect([second.disconnections, third.disconnections]).toEqual([1, 0]);
 });
@@ -448,7 +476,7 @@ test("a former primary rejoins the group but rejects clients while writers are r
   const members = await startHealthyGroup();
   const [first, second] = members;
   first.admission = "reject";
-  first.die();
+  first.crash();
   await waitUntil("shop-0 has rejoined", () => first.topology.report().phase.includes("primary shop-1"));
   await waitForGroupTime(second, 2_000);
   expect(first.offline).toBe(true);
@@ -474,9 +502,13 @@ test.each([
     const members = await startHealthyGroup();
     const [, second] = members;
     intent = { ...intent, initialised: true, writers };
-    await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+    await waitUntil(
+      "three writers",
+      () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
+      LIMIT_MS,
+    );
     second.admission = "reject";
-    second.die();
+    second.crash();
     await waitUntil("shop-1 has rejoined", () => second.topology.report().phase.includes("primary shop-0"));
     await waitForGroupTime(second, 2_000);
     await expect.poll(() => second.offline).toBe(offline);

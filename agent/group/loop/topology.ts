@@ -47,15 +47,15 @@ import { deriveDesiredGroupCluster } from "./desiredState";
 
 export interface GroupTopologyOptions extends Omit<TerminationLimits, "now"> {
   readonly instance: string;
-  readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
+  readonly store: Pick<AgentStateStore, "durable" | "isRestored" | "save">;
   readonly mysqld: GroupMysqldPort;
   readonly peers: Pick<PeerNetwork, "sendByName" | "recordSender">;
-  readonly publications: TopologyPublisher;
+  readonly topologyPublisher: TopologyPublisher;
   readonly clientDrain?: TopologyClientDrain;
-  readonly traffic: TopologyMetricsRecorder;
+  readonly metricsRecorder: TopologyMetricsRecorder;
   readonly intent: () => ClusterIntent | undefined;
   /** Returns the `host:port` of an instance's mysqld. */
-  readonly addressOf: (instance: string) => string;
+  readonly getMysqldAddress: (instance: string) => string;
   readonly tls?: string;
   /** This pod's IP address. */
   readonly ip: string;
@@ -65,7 +65,7 @@ export interface GroupTopologyOptions extends Omit<TerminationLimits, "now"> {
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
-  readonly fatal: (error: unknown) => void;
+  readonly onFatalError: (error: unknown) => void;
 }
 
 /** An older poll of mysqld says nothing about its current state. */
@@ -80,14 +80,14 @@ class GroupTopology implements ReplicationTopology {
   private readonly loop: GroupMemberLoop;
   private electionHistory: MemberHistory = EMPTY_MEMBER_HISTORY;
   private observedAt = -Infinity;
-  private readonly handOverIfPossible = createCorruptionHandOver({
+  private readonly switchOverIfPossible = createCorruptionHandOver({
     topology: this,
     isAutomatic: () => this.options.intent()?.autoFailover === true,
     now: () => this.options.clock.now(),
   });
 
   constructor(private readonly options: GroupTopologyOptions) {
-    const { mysqld, store, ip, node, clock, log, fatal, publications } = options;
+    const { mysqld, store, ip, node, clock, log, onFatalError, topologyPublisher } = options;
     this.loop = new GroupMemberLoop({
       mysqld,
       store,
@@ -95,16 +95,16 @@ class GroupTopology implements ReplicationTopology {
       node,
       clock,
       log,
-      fatal,
+      onFatalError,
       getDesiredState: () => this.getDesiredState(),
       getJoinSettings: () => this.getJoinSettings(),
       broadcastReport: (report) => {
         for (const { name } of options.intent()?.members ?? [])
           options.peers.sendByName(name, report, report.type);
-        options.traffic.message(report.type, "out");
+        options.metricsRecorder.recordMessage(report.type, "out");
       },
       onStateChange: (before, after) => this.onChange(before, after),
-      onElected: (epoch) => publications.publishPrimary(epoch),
+      onElected: (epoch) => topologyPublisher.publishPrimary(epoch),
     });
   }
 
@@ -132,7 +132,7 @@ class GroupTopology implements ReplicationTopology {
   report(): TopologyStatusReport {
     return buildGroupStatusReport({
       state: this.loop.state,
-      wanted: this.getDesiredState(),
+      desired: this.getDesiredState(),
       now: this.options.clock.now(),
     });
   }
@@ -149,7 +149,7 @@ class GroupTopology implements ReplicationTopology {
   canCommit(): boolean {
     const { state } = this.loop;
     const now = this.options.clock.now();
-    const isFresh = state.look?.standing === "in" && now - this.observedAt < MAX_OBSERVATION_AGE_MS;
+    const isFresh = state.observation?.memberState === "in" && now - this.observedAt < MAX_OBSERVATION_AGE_MS;
     return state.leadership === "open" && isFresh && isMembershipConfirmed(state, now);
   }
 
@@ -163,7 +163,9 @@ class GroupTopology implements ReplicationTopology {
     const wanted = this.getDesiredState();
     mysqld.setConsistency(consistency);
     mysqld.setAutoIncrementOffset(
-      wanted?.isMulti ? computeAutoIncrementOffset(this.loop.state.durable.memberId, wanted) : undefined,
+      wanted?.isMultiPrimary
+        ? computeAutoIncrementOffset(this.loop.state.durable.memberId, wanted)
+        : undefined,
     );
   }
 
@@ -172,15 +174,15 @@ class GroupTopology implements ReplicationTopology {
     { address, membersPort }: PeerMessageSender,
   ): PeerMessageRejection | undefined {
     const report = parseWireMessage(GROUP_MEMBER_REPORT_SCHEMA, body);
-    if (typeof report === "string") return { status: 400, refused: `groupAccount: ${report}` };
+    if (typeof report === "string") return { status: 400, reason: `groupAccount: ${report}` };
     const clusterId = this.loop.state.durable.clusterId || (this.options.intent()?.clusterId ?? "");
     if (clusterId !== "" && report.clusterId !== "" && report.clusterId !== clusterId)
       return {
         status: 409,
-        refused: `the message is from cluster ${report.clusterId}, but this is cluster ${clusterId}`,
+        reason: `the message is from cluster ${report.clusterId}, but this is cluster ${clusterId}`,
       };
     this.options.peers.recordSender(report.from, address, membersPort);
-    this.options.traffic.message(report.type, "in");
+    this.options.metricsRecorder.recordMessage(report.type, "in");
     this.loop.receiveReport(report);
     return undefined;
   }
@@ -191,11 +193,11 @@ class GroupTopology implements ReplicationTopology {
     return selectGroupSwitchoverTarget(this.loop.state, to, this.options.clock.now());
   }
 
-  transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
-    const { log, publications, clock, clientDrain } = this.options;
+  startSwitchover({ to, reason }: { readonly to?: string; readonly reason: string }): void {
+    const { log, topologyPublisher, clock, clientDrain } = this.options;
     const successor = selectGroupSwitchoverTarget(this.loop.state, to, clock.now());
     if ("reason" in successor) return log.info({ to, reason, why: successor.reason }, "cannot switch over");
-    const id = this.loop.state.others.find(({ from }) => getInstanceName(from) === successor.to)?.from;
+    const id = this.loop.state.peerReports.find(({ from }) => getInstanceName(from) === successor.to)?.from;
     log.info({ to: successor.to, reason }, "switching over");
     const begin = (): void =>
       void this.loop
@@ -206,7 +208,7 @@ class GroupTopology implements ReplicationTopology {
             "the switchover failed; this member remains the primary",
           ),
         );
-    const schedule = (): void => void clock.after(publications.busyMs(), begin);
+    const schedule = (): void => void clock.runAfter(topologyPublisher.getProxyDelayMs(), begin);
     if (to === undefined || clientDrain === undefined || this.member().leadership !== "open")
       return schedule();
     // A member that has caught up is promoted without disconnecting its readers.
@@ -216,10 +218,10 @@ class GroupTopology implements ReplicationTopology {
   getSwapReadiness(): DataSwapReadiness {
     const { state } = this.loop;
     const isClosed = this.options.intent()?.stopped === true && state.leadership === "none";
-    const whyOpen = isClosed
+    const blockedReason = isClosed
       ? undefined
       : "has not closed to clients yet, so the cluster may still accept writes";
-    return { whyOpen, ledLast: isGroupLeader(state) };
+    return { blockedReason, wasLastLeader: isGroupLeader(state) };
   }
 
   close(): void {
@@ -227,7 +229,7 @@ class GroupTopology implements ReplicationTopology {
   }
 
   private shutDown(drain?: () => Promise<void>): void {
-    if (this.loop.state.isEnding) return;
+    if (this.loop.state.isShuttingDown) return;
     const { log, exit } = this.options;
     void this.loop
       .shutDown(drain)
@@ -239,19 +241,19 @@ class GroupTopology implements ReplicationTopology {
 
   readonly recovery: QuorumLossRecovery = {
     getSurvivorState: () => {
-      const { look, durable } = this.loop.state;
-      const obstacle = findRecoveryBlocker(this.loop.state);
+      const { observation, durable } = this.loop.state;
+      const blocker = findRecoveryBlocker(this.loop.state);
       return {
-        obstacle,
+        blocker,
         waitsForOthers: false,
-        isStuck: true,
-        received: look?.received ?? "",
+        needsAllMembers: true,
+        received: observation?.received ?? "",
         lastEpoch: durable.term,
         receivedEpoch: durable.term,
       };
     },
-    begin: () => undefined, // mysqld runs regardless of the group's state.
-    continueAs: (clusterId) => this.loop.continueAs(clusterId),
+    startDeferredMysqld: () => undefined, // mysqld runs regardless of the group's state.
+    becomeSoleMember: (clusterId) => this.loop.becomeSoleMember(clusterId),
   };
 
   busySince(): number | undefined {
@@ -261,44 +263,44 @@ class GroupTopology implements ReplicationTopology {
   private getDesiredState(): DesiredGroupCluster | undefined {
     const { intent, store } = this.options;
     const wanted = intent();
-    return wanted && deriveDesiredGroupCluster(wanted, this.loop.state.durable, store.restored);
+    return wanted && deriveDesiredGroupCluster(wanted, this.loop.state.durable, store.isRestored);
   }
 
   private getJoinSettings(): ReturnType<GroupLoopDependencies["getJoinSettings"]> {
-    const { intent, instance, addressOf, tls } = this.options;
-    const seeds = (intent()?.members ?? []).map(({ name }) => addressOf(name));
-    return { address: addressOf(instance), seeds, tls, consistency: intent()?.consistency };
+    const { intent, instance, getMysqldAddress, tls } = this.options;
+    const seeds = (intent()?.members ?? []).map(({ name }) => getMysqldAddress(name));
+    return { address: getMysqldAddress(instance), seeds, tls, consistency: intent()?.consistency };
   }
 
   private onChange(before: GroupMemberState, after: GroupMemberState): void {
-    const { clock, publications, instance } = this.options;
-    if (after.look !== before.look) this.observedAt = clock.now();
+    const { clock, topologyPublisher, instance } = this.options;
+    if (after.observation !== before.observation) this.observedAt = clock.now();
     const now = clock.now();
-    const wall = new Date().toISOString();
+    const wallClockTime = new Date().toISOString();
     this.electionHistory = recordLeadershipTransition(this.electionHistory, {
       before: summariseGroupMember(before),
       after: summariseGroupMember(after),
       now,
-      wall,
+      wallClockTime,
     });
     const event = buildGroupChangeEvent(before, after, instance);
-    if (event !== undefined) publications.announce(event);
-    publications.follow();
-    if (after.isCorrupt === true) this.handOverIfPossible();
+    if (event !== undefined) topologyPublisher.announce(event);
+    topologyPublisher.onMemberChange();
+    if (after.isCorrupt === true) this.switchOverIfPossible();
   }
 }
 
 /** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
-function findRecoveryBlocker({ mysqld, look, durable }: GroupMemberState): SurvivorState["obstacle"] {
+function findRecoveryBlocker({ mysqld, observation, durable }: GroupMemberState): SurvivorState["blocker"] {
   const name = getInstanceName(durable.memberId);
-  if (mysqld !== "running" || look === undefined)
+  if (mysqld !== "running" || observation === undefined)
     return {
       code: mysqld === "starting" ? "MysqldStarting" : "NotPossible",
       reason: `mysqld is not running on ${name}`,
     };
   if (durable.cloning || durable.config === undefined)
     return { reason: `${name} does not have a complete copy of the data` };
-  if (look.standing === "in")
+  if (observation.memberState === "in")
     return { code: "HasQuorum", reason: `${name} is in a group that still has a majority` };
-  return look.standing === "joins" ? { reason: `${name} is joining a group` } : undefined;
+  return observation.memberState === "joins" ? { reason: `${name} is joining a group` } : undefined;
 }

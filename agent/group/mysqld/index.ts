@@ -97,7 +97,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   private readonly lagCause = new LagCauseDetector(this.server, [EVENTUAL_CONSISTENCY_SQL]);
   private leaderRow: GroupLeaderRow | undefined;
   private lastSnapshot: MysqldSnapshot = {};
-  private readonly counts = new MysqldUsageSampler(this.server);
+  private readonly usageSampler = new MysqldUsageSampler(this.server);
   private readonly tableScanner = new UnwritableTableScanner({
     session: this.server.session("tableScan"),
     log: this.options.log,
@@ -110,18 +110,18 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     super(options, {
       onExit: () => {
         this.resetObservedState();
-        this.listener?.exited();
+        this.listener?.onExit();
       },
-      onShutdown: () => this.listener?.shutdown(),
+      onShutdown: () => this.listener?.onShutdown(),
     });
     pollOnSharedTimer(() => {
       if (this.takesWrites && !this.writeProbe.isPending) void this.writeProbe.run();
-    }, this.server.limits.probeMs);
+    }, this.server.limits.probeIntervalMs);
   }
 
   /** The primary of a standby group is read-only even for the agent. */
   private get takesWrites(): boolean {
-    return this.epoch !== undefined && !this.server.handsOver && !this.site.isClosed;
+    return this.epoch !== undefined && !this.server.isSwitchingOver && !this.site.blocksWrites;
   }
 
   override snapshot(): MysqldSnapshot {
@@ -143,25 +143,29 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     return true;
   }
 
-  async start({ isGivenUp }: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }> {
+  async start({
+    mayStartEmpty,
+  }: {
+    readonly mayStartEmpty: boolean;
+  }): Promise<{ readonly wasCloned: boolean }> {
     if ((await this.server.readProcessState()).kind === "serve") {
       await this.server.withoutExitReports(() => resumeMysqldStartup(this.server, () => this.stopGroup()));
       this.optionManager.set();
-      return { copied: false };
+      return { wasCloned: false };
     }
     await this.server.waitUntilExited();
-    const copied = (await this.server.readProcessState()).lastExit?.code === MYSQLD_RESTART_EXIT_CODE;
+    const wasCloned = (await this.server.readProcessState()).lastExit?.code === MYSQLD_RESTART_EXIT_CODE;
     await this.server.withoutExitReports(async () => {
-      if (copied) await removeDoublewriteFiles(this.options.paths.datadir);
-      if (copied) await this.server.corruption.clear();
-      await (isGivenUp ? bootMysqldForClone(this.server) : bootMysqld(this.server));
+      if (wasCloned) await removeDoublewriteFiles(this.options.paths.datadir);
+      if (wasCloned) await this.server.corruption.clear();
+      await (mayStartEmpty ? bootMysqldForClone(this.server) : bootMysqld(this.server));
     });
     this.optionManager.set();
-    return { copied };
+    return { wasCloned };
   }
 
   private async stopGroup(): Promise<void> {
-    await this.leaveSite();
+    await this.stopRemoteChannel();
     await this.server.session("group").query(STOP_GROUP_SQL, START_TIMEOUT_MS);
   }
 
@@ -170,7 +174,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     await this.server.withoutExitReports(() => this.server.kill());
     this.resetObservedState();
     await rm(this.options.paths.datadir, { recursive: true, force: true }).finally(() =>
-      this.listener?.exited(),
+      this.listener?.onExit(),
     );
   }
 
@@ -181,17 +185,17 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     this.recordObservation(polled);
     const observation = { ...polled, waitsForLock: this.lagCause.waitsForLock };
     await this.watchClones(observation).catch(() => undefined);
-    await this.counts.sampleIfDue().catch(() => undefined); // The next poll tries again.
-    if (!observation.isMulti || observation.standing !== "in") return observation;
+    await this.usageSampler.sampleIfDue().catch(() => undefined); // The next poll tries again.
+    if (!observation.isMultiPrimary || observation.memberState !== "in") return observation;
     this.leaderRow = await this.readLeaderRow("named", LEADER_ROW_TIMEOUT_MS).catch(() => this.leaderRow);
-    return { ...observation, named: this.leaderRow };
+    return { ...observation, leaderRow: this.leaderRow };
   }
 
   /** Measures the clone that a joining member receives, and ends one that delays an elected member. */
-  private async watchClones({ standing, primary, uuid }: GroupObservation): Promise<void> {
+  private async watchClones({ memberState, primary, uuid }: GroupObservation): Promise<void> {
     const { server } = this;
     const session = server.session("observe");
-    const sample = standing === "joins" ? await readCloneSample(session, server.runningPid) : undefined;
+    const sample = memberState === "joins" ? await readCloneSample(session, server.runningPid) : undefined;
     server.cloneProgress =
       sample?.stage === undefined ? undefined : updateCloneProgress(server.cloneProgress, sample);
     if (primary?.uuid === uuid && this.epoch === undefined)
@@ -269,10 +273,10 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   async isPasswordOutdated(): Promise<boolean> {
     const { password } = getReplicationAccount(await this.options.secrets());
     // If a previous agent joined the group, it most likely used the current password.
-    const entered = (this.joinPassword ??= { password });
-    if (entered.password === password) return false;
-    entered.replacedAt ??= performance.now();
-    return performance.now() - entered.replacedAt > this.server.limits.mountsMs;
+    const joined = (this.joinPassword ??= { password });
+    if (joined.password === password) return false;
+    joined.replacedAt ??= performance.now();
+    return performance.now() - joined.replacedAt > this.server.limits.secretPropagationMs;
   }
 
   async leave(): Promise<void> {
@@ -291,14 +295,14 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   async claimLeadership(
     self: MemberId,
     above: LeadershipEpoch,
-    seen?: GroupLeaderRow,
+    expectedRow?: GroupLeaderRow,
   ): Promise<LeadershipEpoch> {
     const session = this.server.session("open");
     // Clients are accepted only after this member has applied all earlier commits.
     const now = parseLeaderRow(
       (await session.batch([BEFORE_CONSISTENCY_SQL, READ_LEADER_ROW_SQL], START_TIMEOUT_MS))[1],
     );
-    const from = seen ?? now;
+    const from = expectedRow ?? now;
     const epoch = Math.max(above, from.epoch) + 1;
     await this.updateLeaderRow(from, { epoch, holder: self });
     return epoch;
@@ -315,17 +319,17 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
 
   async open(epoch: LeadershipEpoch, writerSettings?: MultiPrimarySettings): Promise<void> {
     const { isReadOnly } = this.server;
-    const follows = await this.readSite();
+    const follows = await this.loadSiteRole();
     // Readers may be connected already.
     if (follows) await this.server.session("open").query(buildSetReadOnlySql(true), QUERY_TIMEOUT_MS);
     await this.prepareSite(this.server.session("open"), !follows);
-    await this.admit(writerSettings, [buildSetReadOnlySql(isReadOnly || follows)]);
+    await this.admitClients(writerSettings, [buildSetReadOnlySql(isReadOnly || follows)]);
     this.server.openedReadOnly = isReadOnly;
     this.startLeadership(epoch);
   }
 
   /** @returns whether another cluster is the active one. */
-  private async readSite(): Promise<boolean> {
+  private async loadSiteRole(): Promise<boolean> {
     const { server } = this;
     await loadSiteDemotion(server);
     server.siteRows = await readSiteWriterRows(server.session("open"), START_TIMEOUT_MS);
@@ -338,7 +342,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     if (isSealed === writes) await session.query(buildSealGroupSql(!writes), START_TIMEOUT_MS);
   }
 
-  async unseal(): Promise<void> {
+  async allowAgentWrites(): Promise<void> {
     const session = this.server.session("open");
     const [, sealed = []] = await session.batch(
       [EVENTUAL_CONSISTENCY_SQL, IS_GROUP_SEALED_SQL],
@@ -352,52 +356,52 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async reopen(writerSettings?: MultiPrimarySettings): Promise<void> {
-    await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyMs);
-    await this.admit(
+    await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyTimeoutMs);
+    await this.admitClients(
       writerSettings,
-      this.site.isClosed ? [] : [buildSetReadOnlySql(this.server.openedReadOnly)],
+      this.site.blocksWrites ? [] : [buildSetReadOnlySql(this.server.openedReadOnly)],
     );
   }
 
-  private async admit(
+  private async admitClients(
     writerSettings: MultiPrimarySettings | undefined,
     before: readonly string[],
   ): Promise<void> {
     const statements = [
-      ...buildSetGlobalSql(buildAutoIncrementOptions(writerSettings?.slot)),
+      ...buildSetGlobalSql(buildAutoIncrementOptions(writerSettings?.autoIncrementOffset)),
       ...before,
       "SET GLOBAL offline_mode=OFF",
     ];
     await this.server.session("open").batch(statements, QUERY_TIMEOUT_MS);
   }
 
-  async resume(own: GroupLeaderRow): Promise<boolean> {
+  async resumeLeadership(own: GroupLeaderRow): Promise<boolean> {
     const { epoch, holder } = await this.readLeaderRow("open", QUERY_TIMEOUT_MS);
     if (epoch !== own.epoch || holder !== own.holder) return false;
-    await this.readSite();
+    await this.loadSiteRole();
     this.startLeadership(epoch);
     return true;
   }
 
   private startLeadership(epoch: LeadershipEpoch): void {
     this.epoch = epoch;
-    this.server.handsOver = false;
+    this.server.isSwitchingOver = false;
     this.server.keepSessions("primary");
-    this.opened();
+    this.onPrimaryOpened();
   }
 
-  async serve(writerSettings?: MultiPrimarySettings): Promise<void> {
+  async acceptClients(writerSettings?: MultiPrimarySettings): Promise<void> {
     await this.endLeadership();
-    await this.admit(
+    await this.admitClients(
       writerSettings,
-      writerSettings ? [buildSetReadOnlySql(writerSettings.refusesWrites)] : [],
+      writerSettings ? [buildSetReadOnlySql(writerSettings.readOnly)] : [],
     );
   }
 
   async close({ tookWrites = false } = {}): Promise<void> {
     await this.endLeadership();
-    if (tookWrites) this.server.ledUntil = performance.now();
-    await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyMs);
+    if (tookWrites) this.server.writableUntil = performance.now();
+    await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyTimeoutMs);
     this.updateDirtyPageFlushing();
   }
 
@@ -405,15 +409,15 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     if (this.epoch === undefined) return;
     this.epoch = undefined;
     this.writeProbe.stop();
-    this.server.ledUntil = performance.now();
+    this.server.writableUntil = performance.now();
     this.server.keepSessions("replica");
     void this.scheduler.stop();
-    await this.leaveSite();
+    await this.stopRemoteChannel();
   }
 
   /** MySQL cannot change the primary while the primary has its own replication channel. */
-  private leaveSite(): Promise<void> {
-    return stopRemoteChannelForSwitchover({ server: this.server, check: () => undefined }).catch(
+  private stopRemoteChannel(): Promise<void> {
+    return stopRemoteChannelForSwitchover({ server: this.server, throwIfSuperseded: () => undefined }).catch(
       () => undefined,
     );
   }
@@ -435,21 +439,21 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     for (const { id } of clients) if (this.epoch === undefined) await killMysqlConnection(run, id);
   }
 
-  async holdClients(): Promise<void> {
-    await drainPrimary({ server: this.server, check: () => undefined });
+  async pauseClients(): Promise<void> {
+    await drainPrimary({ server: this.server, throwIfSuperseded: () => undefined });
   }
 
   async switchPrimary(uuid: string): Promise<void> {
     this.tableScanner.postpone();
-    await this.leaveSite();
+    await this.stopRemoteChannel();
     try {
       // MySQL would wait for every open transaction, and meanwhile fail all other statements with error 4094.
-      await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyMs);
+      await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyTimeoutMs);
       await this.server
         .session("group")
         .query(buildSetPrimarySql(uuid, SWITCHOVER_GRACE_SECONDS), SWITCHOVER_TIMEOUT_MS);
     } catch (error) {
-      this.server.handsOver = false;
+      this.server.isSwitchingOver = false;
       throw error;
     }
   }
@@ -466,8 +470,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     return this.lastSnapshot;
   }
 
-  protected runSerialised(what: string, work: (session: MysqlSession) => Promise<void>): void {
-    const log = (error: unknown): void => this.options.log(what, { error: getErrorMessage(error) });
+  protected runSerialised(failureMessage: string, work: (session: MysqlSession) => Promise<void>): void {
+    const log = (error: unknown): void => this.options.log(failureMessage, { error: getErrorMessage(error) });
     this.backgroundQueue = this.backgroundQueue.then(() => work(this.server.session("aside"))).catch(log);
   }
 
@@ -480,39 +484,39 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     this.leaderRow = undefined;
     this.lastSnapshot = {};
     this.lag = UNKNOWN_REPLICATION_LAG;
-    this.counts.reset();
+    this.usageSampler.reset();
     this.server.cloneProgress = undefined;
   }
 
   private recordObservation(observation: GroupObservation): void {
-    const { executed, received, readOnly, standing, uuid } = observation;
+    const { executed: executedGtids, received: receivedGtids, readOnly, memberState, uuid } = observation;
     // Until it opens as the leader, even a writable member has lag like a replica.
     const writable = !readOnly && this.epoch !== undefined;
     this.lag = updateReplicationLag(this.lag, {
       at: performance.now(),
-      connected: standing === "in",
+      connected: memberState === "in",
       writable,
-      received: parseGtidSet(received),
-      executed: parseGtidSet(executed),
+      received: parseGtidSet(receivedGtids),
+      executed: parseGtidSet(executedGtids),
       behindSeconds: 0,
     });
     this.server.awaitsLogins = observation.members.some(({ state }) => state !== "ONLINE");
-    const { ms, caughtUp } = this.lag;
+    const { lagMs: ms, caughtUp } = this.lag;
     const lagMs = writable ? undefined : ms;
-    const { version, purged, offline } = observation;
+    const { version, purged: purgedGtids, offline } = observation;
     this.lastSnapshot = {
       version,
-      executed,
-      received,
-      purged,
+      executedGtids,
+      receivedGtids,
+      purgedGtids,
       readOnly,
       offline,
       caughtUp,
       serverUuid: uuid,
       lagMs,
-      lagsFor: this.lagCause.getCause(standing === "in" ? lagMs : undefined, 0),
-      unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMulti),
-      ...this.counts.last,
+      lagCause: this.lagCause.getCause(memberState === "in" ? lagMs : undefined, 0),
+      unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMultiPrimary),
+      ...this.usageSampler.lastSample,
     };
   }
 }

@@ -13,12 +13,12 @@ export interface GroupLeaderRow {
 
 export interface GroupObservation extends GroupView {
   /** The group is in multi-primary mode. */
-  readonly isMulti: boolean;
+  readonly isMultiPrimary: boolean;
   /** The leader row. It is read only in multi-primary mode, where it determines the leader. */
-  readonly named?: GroupLeaderRow;
+  readonly leaderRow?: GroupLeaderRow;
   /** The applier has been waiting for a client's lock for several seconds. */
   readonly waitsForLock?: boolean;
-  readonly certifying: number;
+  readonly certificationQueueSize: number;
   readonly conflicts: number;
   /** MySQL's count of the group's membership changes. */
   readonly viewNumber: number;
@@ -47,8 +47,8 @@ export function parseGroupObservation([
   return {
     ...buildGroupView(members.map(parseMemberRow), uuid),
     viewNumber: parseViewNumber(stats[0]?.["view"]),
-    isMulti: Number(own["single"]) === 0,
-    certifying: Number(stats[0]?.["certifying"] ?? 0),
+    isMultiPrimary: Number(own["single"]) === 0,
+    certificationQueueSize: Number(stats[0]?.["certifying"] ?? 0),
     conflicts: Number(stats[0]?.["conflicts"] ?? 0),
     uuid,
     version: String(own["version"]),

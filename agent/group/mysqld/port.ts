@@ -10,17 +10,17 @@ import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 
 export interface GroupMysqldListener {
   /** mysqld has exited, for any reason. */
-  exited(): void;
+  onExit(): void;
   /** The pod is terminating. */
-  shutdown(): void;
+  onShutdown(): void;
 }
 
 /** The settings under which a member of a multi-primary group accepts clients. */
 export interface MultiPrimarySettings {
   /** The member's `auto_increment_offset` (agent/group/core/multiPrimary.ts). */
-  readonly slot: number;
+  readonly autoIncrementOffset: number;
   /** `spec.readOnly` */
-  readonly refusesWrites: boolean;
+  readonly readOnly: boolean;
 }
 
 /** Each operation must finish before the next one starts. Unless stated otherwise, MySQL errors propagate. */
@@ -35,7 +35,7 @@ export interface GroupMysqldPort extends MemberMysqld {
    * `copied` means that it started on a completed clone.
    * @throws Error if the member's data is unexpectedly missing.
    */
-  start(data: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }>;
+  start(data: { readonly mayStartEmpty: boolean }): Promise<{ readonly wasCloned: boolean }>;
   /**
    * Stops mysqld and deletes its data, because MySQL does not clone onto a member with errant transactions.
    */
@@ -56,26 +56,30 @@ export interface GroupMysqldPort extends MemberMysqld {
    * Writes the next epoch to the leader row after the group has elected this member. Only the primary of a
    * majority can do so. `above` is the highest known epoch. If `seen` is given, the row must still match it.
    */
-  claimLeadership(self: MemberId, above: LeadershipEpoch, seen?: GroupLeaderRow): Promise<LeadershipEpoch>;
+  claimLeadership(
+    self: MemberId,
+    above: LeadershipEpoch,
+    expectedRow?: GroupLeaderRow,
+  ): Promise<LeadershipEpoch>;
   /** Updates the leader row, unless another member has changed it first. */
   updateLeaderRow(from: GroupLeaderRow, to: GroupLeaderRow): Promise<void>;
   /** Opens mysqld for writes. `writerSettings` is absent in single-primary mode. */
   open(epoch: LeadershipEpoch, writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Allows the agents to write on a standby group's primary, which the group has left read-only. */
-  unseal(): Promise<void>;
+  allowAgentWrites(): Promise<void>;
   /** Disconnects the open leader's clients so that they reconnect with new settings. */
   reopen(writerSettings?: MultiPrimarySettings): Promise<void>;
   /**
    * Resumes leadership of an open mysqld after an agent restart. @returns whether the leader row still
    * matches.
    */
-  resume(own: GroupLeaderRow): Promise<boolean>;
+  resumeLeadership(own: GroupLeaderRow): Promise<boolean>;
   /** Sets the consistency level in the background. A mysqld that is not running gets it when it joins. */
   setConsistency(level: GroupConsistencyLevel | undefined): void;
   /** Sets the AUTO_INCREMENT offset in the background. With undefined, the member uses all values. */
   setAutoIncrementOffset(slot: number | undefined): void;
   /** Accepts clients for reads, and also for writes if `writerSettings` is given. */
-  serve(writerSettings?: MultiPrimarySettings): Promise<void>;
+  acceptClients(writerSettings?: MultiPrimarySettings): Promise<void>;
   /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
   /**
@@ -84,7 +88,7 @@ export interface GroupMysqldPort extends MemberMysqld {
    */
   disconnectClients(): Promise<void>;
   /** Pauses clients at the proxies that support it, and lets their statements finish. Never throws. */
-  holdClients(): Promise<void>;
+  pauseClients(): Promise<void>;
   /**
    * Disconnects the clients and makes the member with this server UUID the primary. After a failure, mysqld
    * stays closed until `reopen`.

@@ -21,14 +21,14 @@ const joinSettings: GroupJoinSettings = {
   address: "shop-0:3306",
   seeds: ["shop-0:3306", "shop-1:3306", "shop-2:3306"],
   tls: "/tls",
-  copies: false,
-  isMulti: false,
+  forceClone: false,
+  isMultiPrimary: false,
 };
 
 test("the Group Replication statements match the golden file", async () => {
   const text = [
     ...buildGroupSettingsSql(joinSettings),
-    ...buildGroupSettingsSql({ ...joinSettings, copies: true, isMulti: true, tls: undefined }),
+    ...buildGroupSettingsSql({ ...joinSettings, forceClone: true, isMultiPrimary: true, tls: undefined }),
     buildBootstrapFlagSql(true),
     buildStartGroupSql({ username: "porpoise_repl", password: "it's" }),
     buildSetPrimarySql(String(A), 5),
@@ -67,11 +67,11 @@ test.each([
   ],
   ["one of two members unreachable", [row(A, "ONLINE", "PRIMARY"), row(B, "UNREACHABLE")], "lost"],
   ["expelled", [row(A, "ERROR")], "lost"],
-])("derives the membership state from MySQL's member list: %s", (_, members, standing) => {
+])("derives the membership state from MySQL's member list: %s", (_, members, memberState) => {
   expect(observe(members)).toMatchObject({
-    standing,
+    memberState,
     viewNumber: 12,
-    isExpelled: standing === "lost" && members.length === 1,
+    isExpelled: memberState === "lost" && members.length === 1,
   });
 });
 

@@ -24,9 +24,9 @@ export interface GroupJoinSettings {
   /** The directory that contains tls.crt, tls.key and ca.crt. */
   readonly tls?: string;
   /** Forces a clone, regardless of the member's data. */
-  readonly copies: boolean;
+  readonly forceClone: boolean;
   /** The group is in multi-primary mode. */
-  readonly isMulti: boolean;
+  readonly isMultiPrimary: boolean;
   /** Defaults to MySQL's own default. */
   readonly consistency?: GroupConsistencyLevel;
 }
@@ -50,8 +50,8 @@ export function buildGroupSettingsSql({
   address,
   seeds,
   tls,
-  copies,
-  isMulti,
+  forceClone,
+  isMultiPrimary,
 }: GroupJoinSettings): readonly string[] {
   const values: Readonly<Record<string, string | number>> = {
     group_name: clusterId,
@@ -69,7 +69,7 @@ export function buildGroupSettingsSql({
     // Keeps GTIDs contiguous, whichever member writes.
     gtid_assignment_block_size: 1,
     message_cache_size: 134_217_728,
-    clone_threshold: copies ? 1 : NEVER_CLONE_THRESHOLD,
+    clone_threshold: forceClone ? 1 : NEVER_CLONE_THRESHOLD,
     // By default MySQL would wait a minute after a rejected login.
     recovery_reconnect_interval: 1,
     recovery_retry_count: 60,
@@ -85,7 +85,7 @@ export function buildGroupSettingsSql({
     ([name, value]) =>
       `GLOBAL group_replication_${name}=${/^\d+$/.test(String(value)) ? value : escape(value)}`,
   );
-  return [`SET ${set.join(", ")}`, ...(isMulti ? MULTI_PRIMARY_SQL : SINGLE_PRIMARY_SQL)];
+  return [`SET ${set.join(", ")}`, ...(isMultiPrimary ? MULTI_PRIMARY_SQL : SINGLE_PRIMARY_SQL)];
 }
 
 /** The order matters, because MySQL does not allow both variables to be ON. */

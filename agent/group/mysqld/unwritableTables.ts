@@ -55,7 +55,7 @@ export interface TableScannerDependencies {
 
 export class UnwritableTableScanner {
   private tables: UnwritableTables | undefined;
-  private scope: { readonly epoch: number; readonly isMulti: boolean } | undefined;
+  private scope: { readonly epoch: number; readonly isMultiPrimary: boolean } | undefined;
   private nextScanAt = -Infinity;
   private isScanning = false;
 
@@ -65,13 +65,13 @@ export class UnwritableTableScanner {
    * Returns the last result for this epoch and mode, and refreshes it in the background. Only the primary has
    * an `epoch`, so no other member scans.
    */
-  getTables(epoch: number | undefined, isMulti: boolean): UnwritableTables | undefined {
+  getTables(epoch: number | undefined, isMultiPrimary: boolean): UnwritableTables | undefined {
     if (epoch === undefined) return undefined;
-    const isCurrent = this.scope?.epoch === epoch && this.scope.isMulti === isMulti;
+    const isCurrent = this.scope?.epoch === epoch && this.scope.isMultiPrimary === isMultiPrimary;
     if (!this.isScanning && (!isCurrent || this.dependencies.now() >= this.nextScanAt)) {
       if (!isCurrent) this.tables = undefined;
-      this.scope = { epoch, isMulti };
-      void this.scan(isMulti);
+      this.scope = { epoch, isMultiPrimary };
+      void this.scan(isMultiPrimary);
     }
     return isCurrent ? this.tables : undefined;
   }

@@ -15,12 +15,12 @@ export async function preserveDiscardedLogKeys(
 ): Promise<void> {
   const encryption = buildEncryptionOptions(env, () => undefined);
   if (encryption === undefined || take !== "prepared") return;
-  const { paths, mysqld: command } = env;
-  const keeper = new KeyringManager({
+  const { paths, mysqldCommand: command } = env;
+  const keyringManager = new KeyringManager({
     command,
     encryption,
     datadir: paths.datadir,
     log: (text, fields) => log.info(fields ?? {}, text),
   });
-  await keeper.importBinlogKeys(paths.former);
+  await keyringManager.importBinlogKeys(paths.formerDatadir);
 }

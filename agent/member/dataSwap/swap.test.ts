@@ -28,9 +28,9 @@ beforeEach(async () => {
   paths = {
     datadir: at("mysql"),
     agentState: at("agent"),
-    former: at("restore/former"),
-    prepared: at("restore/prepared"),
-    preparedNote: at("restore/prepared.json"),
+    formerDatadir: at("restore/former"),
+    preparedDatadir: at("restore/prepared"),
+    preparedMarker: at("restore/prepared.json"),
   };
   const store = await openAgentStateStore(paths.agentState, "shop-0");
   const config = { term: 4, version: 1, voters: [store.durable.memberId, "shop-1.x"], witnesses: [], k: 1 };
@@ -57,8 +57,8 @@ function crashAtChange(at: number, when: "before" | "after"): SwapFileOperations
       await change(...args);
       if (changes === at) throw new Error("killed");
     };
-  const { move, remove, begin } = swapFileOperations;
-  return { move: withCrash(move), remove: withCrash(remove), begin: withCrash(begin) };
+  const { move, remove, startNewCluster } = swapFileOperations;
+  return { move: withCrash(move), remove: withCrash(remove), startNewCluster: withCrash(startNewCluster) };
 }
 
 const CHANGES = 6;
@@ -71,8 +71,8 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
     "resumes, moves the %s data in and moves the current data aside",
     async (take) => {
       writeDataDirectory(paths.datadir, "current");
-      writeDataDirectory(paths[take], "wanted");
-      if (take === "prepared") writeFileSync(paths.preparedNote, "{}");
+      writeDataDirectory(paths[`${take}Datadir`], "wanted");
+      if (take === "prepared") writeFileSync(paths.preparedMarker, "{}");
       await requestDataSwap(paths, { take, clusterId: NEXT });
       let ends = 0;
       const endMysqld = async (): Promise<void> => void (ends += 1);
@@ -85,11 +85,11 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
         isOver ? undefined : { format: 1, take, clusterId: NEXT },
       );
       expect(ends).toBe(isOver ? 1 : 2);
-      const aside = take === "prepared" ? paths.former : join(dirname(paths.former), "undone");
+      const aside = take === "prepared" ? paths.formerDatadir : join(dirname(paths.formerDatadir), "undone");
       expect([readLabel(paths.datadir), readLabel(aside)]).toEqual(["wanted", "current"]);
       expect(existsSync(join(paths.datadir, "auto.cnf"))).toBe(false);
-      expect(readdirSync(dirname(paths.former))).toEqual([take === "prepared" ? "former" : "undone"]);
-      const { durable, host } = await openAgentStateStore(paths.agentState, "shop-0");
+      expect(readdirSync(dirname(paths.formerDatadir))).toEqual([take === "prepared" ? "former" : "undone"]);
+      const { durable, bootRecord } = await openAgentStateStore(paths.agentState, "shop-0");
       const { memberId } = durable;
       expect(durable).toMatchObject({
         clusterId: NEXT,
@@ -100,7 +100,7 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
         config: { term: 5, version: 1, voters: [memberId], witnesses: [], k: 0 },
         left: [{ member: "shop-1.x", address: "" }],
       });
-      expect(host).toEqual({ bootId: "b", relaxed: false, running: false, oldAccounts: true });
+      expect(bootRecord).toEqual({ bootId: "b", relaxed: false, running: false, oldAccounts: true });
       expect(await finishPendingDataSwap(paths, endMysqld)).toBeUndefined();
     },
   );
@@ -108,7 +108,7 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
 
 test("the crash cases cover every change that a swap makes", async () => {
   writeDataDirectory(paths.datadir, "current");
-  writeDataDirectory(paths.prepared, "wanted");
+  writeDataDirectory(paths.preparedDatadir, "wanted");
   await requestDataSwap(paths, { take: "prepared", clusterId: NEXT });
   await finishPendingDataSwap(paths, async () => undefined, { files: crashAtChange(CHANGES + 1, "before") });
   expect(readLabel(paths.datadir)).toBe("wanted");
@@ -116,7 +116,7 @@ test("the crash cases cover every change that a swap makes", async () => {
 
 test("repeats the step after the move when it was interrupted", async () => {
   writeDataDirectory(paths.datadir, "current");
-  writeDataDirectory(paths.prepared, "wanted");
+  writeDataDirectory(paths.preparedDatadir, "wanted");
   await requestDataSwap(paths, { take: "prepared", clusterId: NEXT });
   const seen: (string | undefined)[] = [];
   const afterMove = async (): Promise<void> => {
@@ -128,27 +128,32 @@ test("repeats the step after the move when it was interrupted", async () => {
 });
 
 test("refuses to start a new cluster without a data directory", () => {
-  expect(() => chooseNextSwapStep({ source: false, current: false, aside: true })).toThrow(/both missing/);
+  expect(() => chooseNextSwapStep({ hasReplacement: false, hasDatadir: false, hasOldData: true })).toThrow(
+    /both missing/,
+  );
 });
 
 test("a swap fails instead of guessing when there are three data directories", () => {
-  expect(() => chooseNextSwapStep({ source: true, current: true, aside: true })).toThrow(
+  expect(() => chooseNextSwapStep({ hasReplacement: true, hasDatadir: true, hasOldData: true })).toThrow(
     /three data directories/,
   );
 });
 
 test("a swap moves the replacement data in even if the current data is missing", () => {
-  expect(chooseNextSwapStep({ source: true, current: false, aside: false })).toBe("moveIn");
+  expect(chooseNextSwapStep({ hasReplacement: true, hasDatadir: false, hasOldData: false })).toBe("moveIn");
 });
 
 test("deleting prepared or previous data leaves the other directories intact", async () => {
   writeDataDirectory(paths.datadir, "current");
-  writeDataDirectory(paths.prepared, "wanted");
-  writeFileSync(paths.preparedNote, "{}");
-  writeDataDirectory(paths.former, "before");
+  writeDataDirectory(paths.preparedDatadir, "wanted");
+  writeFileSync(paths.preparedMarker, "{}");
+  writeDataDirectory(paths.formerDatadir, "before");
   await deleteInactiveRestoreData(paths, "prepared");
-  expect([readLabel(paths.datadir), readdirSync(dirname(paths.former))]).toEqual(["current", ["former"]]);
+  expect([readLabel(paths.datadir), readdirSync(dirname(paths.formerDatadir))]).toEqual([
+    "current",
+    ["former"],
+  ]);
   await deleteInactiveRestoreData(paths, "former");
   await deleteInactiveRestoreData(paths, "former");
-  expect([readLabel(paths.datadir), readdirSync(dirname(paths.former))]).toEqual(["current", []]);
+  expect([readLabel(paths.datadir), readdirSync(dirname(paths.formerDatadir))]).toEqual(["current", []]);
 });

@@ -22,38 +22,42 @@ export interface RestorePaths {
   readonly datadir: string;
   readonly agentState: string;
   /** The data that a restore has prepared. `preparedNote` is the marker file that shows it to be complete. */
-  readonly prepared: string;
-  readonly preparedNote: string;
+  readonly preparedDatadir: string;
+  readonly preparedMarker: string;
   /** Data from before the restore. */
-  readonly former: string;
+  readonly formerDatadir: string;
 }
 
-const getSwapPaths = ({ prepared }: RestorePaths) => ({
-  order: join(dirname(prepared), "order.json"),
+const getSwapPaths = ({ preparedDatadir }: RestorePaths) => ({
+  order: join(dirname(preparedDatadir), "order.json"),
   /** Restored data that was rolled back. */
-  undone: join(dirname(prepared), "undone"),
+  undone: join(dirname(preparedDatadir), "undone"),
 });
 
 /** Which directories exist at some point during a swap. */
 export interface SwapDirectoryPresence {
   /** The replacement data has not been moved in yet. */
-  readonly source: boolean;
-  readonly current: boolean;
+  readonly hasReplacement: boolean;
+  readonly hasDatadir: boolean;
   /** The previously used data has been moved aside. */
-  readonly aside: boolean;
+  readonly hasOldData: boolean;
 }
 
-export type DataSwapStep = "setAside" | "moveIn" | "begin";
+export type DataSwapStep = "setAside" | "moveIn" | "startNewCluster";
 
 /** @throws Error if no swap could have left the directories in this state. */
-export function chooseNextSwapStep({ source, current, aside }: SwapDirectoryPresence): DataSwapStep {
-  if (!source && !current)
+export function chooseNextSwapStep({
+  hasReplacement,
+  hasDatadir,
+  hasOldData,
+}: SwapDirectoryPresence): DataSwapStep {
+  if (!hasReplacement && !hasDatadir)
     throw new Error(
       "a restore is in progress, but the restored data and the data directory are both missing",
     );
-  if (!source) return "begin";
-  if (!current) return "moveIn";
-  if (!aside) return "setAside";
+  if (!hasReplacement) return "startNewCluster";
+  if (!hasDatadir) return "moveIn";
+  if (!hasOldData) return "setAside";
   throw new Error(
     "a restore is in progress, but the volume has three data directories, so the agent cannot determine which one to use",
   );
@@ -64,7 +68,7 @@ export interface SwapFileOperations {
   move(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   /** Makes this member the only member of a new cluster with the given ID. */
-  begin(agentState: string, clusterId: string): Promise<void>;
+  startNewCluster(agentState: string, clusterId: string): Promise<void>;
 }
 
 export const swapFileOperations: SwapFileOperations = {
@@ -76,7 +80,7 @@ export const swapFileOperations: SwapFileOperations = {
     await rm(path, { recursive: true, force: true });
     if (existsSync(dirname(path))) await fsyncPath(dirname(path));
   },
-  begin: (agentState, clusterId) =>
+  startNewCluster: (agentState, clusterId) =>
     updateAgentStateFile(agentState, (record) => ensureNewClusterRecord(record, clusterId)),
 };
 
@@ -102,7 +106,7 @@ export async function requestDataSwap(
   const text: DataSwapRequest = { format: 1, take, clusterId };
   await rm(undone, { recursive: true, force: true }); // Left over from an earlier rollback.
   await mkdir(dirname(order), { recursive: true, mode: 0o750 });
-  await replaceFileAtomically(order, JSON.stringify(text), { synced: "contentAndName" });
+  await replaceFileAtomically(order, JSON.stringify(text), { durability: "contentAndName" });
 }
 
 /**
@@ -126,17 +130,17 @@ export async function finishPendingDataSwap(
   if (!existsSync(order)) return undefined;
   const request = readSwapRequest(order);
   const { take, clusterId } = request;
-  const { datadir, prepared, preparedNote, former, agentState } = paths;
-  const [source, aside] = take === "prepared" ? [prepared, former] : [former, undone];
+  const { datadir, preparedDatadir, preparedMarker, formerDatadir, agentState } = paths;
+  const [source, aside] = take === "prepared" ? [preparedDatadir, formerDatadir] : [formerDatadir, undone];
   await stopMysqld();
   const checkDirectories = (): SwapDirectoryPresence => ({
-    source: existsSync(source),
-    current: existsSync(datadir),
-    aside: existsSync(aside),
+    hasReplacement: existsSync(source),
+    hasDatadir: existsSync(datadir),
+    hasOldData: existsSync(aside),
   });
   for (
     let step = chooseNextSwapStep(checkDirectories());
-    step !== "begin";
+    step !== "startNewCluster";
     step = chooseNextSwapStep(checkDirectories())
   ) {
     if (step === "setAside") await files.move(datadir, aside);
@@ -147,8 +151,8 @@ export async function finishPendingDataSwap(
     }
   }
   await afterMove?.(request);
-  await files.begin(agentState, clusterId);
-  await files.remove(preparedNote);
+  await files.startNewCluster(agentState, clusterId);
+  await files.remove(preparedMarker);
   await files.remove(order);
   return request;
 }
@@ -159,8 +163,11 @@ export async function deleteInactiveRestoreData(
   what: "prepared" | "former",
 ): Promise<void> {
   const { undone } = getSwapPaths(paths);
-  const { prepared, preparedNote, former } = paths;
+  const { preparedDatadir, preparedMarker, formerDatadir } = paths;
   // The marker file is deleted first, so that partial data is never mistaken for complete data.
-  const all = what === "prepared" ? [preparedNote, `${preparedNote}.tmp`, prepared] : [former, undone];
+  const all =
+    what === "prepared"
+      ? [preparedMarker, `${preparedMarker}.tmp`, preparedDatadir]
+      : [formerDatadir, undone];
   for (const path of all) await swapFileOperations.remove(path);
 }

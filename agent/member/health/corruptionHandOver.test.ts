@@ -12,7 +12,7 @@ test.each([
     topology: {
       canCommit: () => true,
       selectSwitchoverTarget: () => target,
-      transfer: () => void transfers++,
+      startSwitchover: () => void transfers++,
     },
     isAutomatic: () => isAutomatic,
     now: () => now,

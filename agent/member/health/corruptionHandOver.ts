@@ -6,7 +6,7 @@ const MIN_INTERVAL_MS = 60_000;
 
 export interface CorruptionHandOverDependencies {
   /** It never selects a corrupt member, so the role cannot be passed back and forth. */
-  readonly topology: Pick<ReplicationTopology, "canCommit" | "selectSwitchoverTarget" | "transfer">;
+  readonly topology: Pick<ReplicationTopology, "canCommit" | "selectSwitchoverTarget" | "startSwitchover">;
   /** `spec.failover.auto` */
   readonly isAutomatic: () => boolean;
   /** Monotonic ms. */
@@ -25,6 +25,6 @@ export function createCorruptionHandOver({
     const target = topology.selectSwitchoverTarget();
     if ("reason" in target) return;
     startedAt = now();
-    topology.transfer({ to: target.to, reason: "its data is corrupt" });
+    topology.startSwitchover({ to: target.to, reason: "its data is corrupt" });
   };
 }

@@ -26,7 +26,7 @@ interface DiskSample {
 }
 
 interface CounterReading {
-  readonly at: number;
+  readonly readAt: number;
   readonly counters: DiskCounters | undefined;
 }
 
@@ -39,9 +39,9 @@ interface FsyncProbe {
 export class DiskProbe {
   private samples: readonly DiskSample[] = [];
   private slowSince: number | undefined;
-  private reading: CounterReading | undefined;
+  private lastReading: CounterReading | undefined;
   private probe: FsyncProbe | undefined;
-  private test: { readonly startedAt: number; result?: DiskThroughput } | undefined;
+  private writeTest: { readonly startedAt: number; result?: DiskThroughput } | undefined;
   private lastError: string | undefined;
 
   /** `now` returns monotonic milliseconds. */
@@ -63,14 +63,16 @@ export class DiskProbe {
     };
   }
 
-  private get recentTest(): typeof this.test {
-    return this.test && this.now() - this.test.startedAt < TEST_VALIDITY_MS ? this.test : undefined;
+  private get recentTest(): typeof this.writeTest {
+    return this.writeTest && this.now() - this.writeTest.startedAt < TEST_VALIDITY_MS
+      ? this.writeTest
+      : undefined;
   }
 
   /** Records the previous probe and starts the next. A probe that hangs counts again in every interval. */
   async tick(): Promise<void> {
-    const [previous, current] = [this.reading, await this.readCounters()];
-    this.reading = current;
+    const [previous, current] = [this.lastReading, await this.readCounters()];
+    this.lastReading = current;
     const { probe } = this;
     if (probe?.outcome === "failed") this.reset();
     else if (probe && previous)
@@ -90,14 +92,14 @@ export class DiskProbe {
   /** Writes as fast as the disk allows, unless a test ran recently. Never rejects. */
   async runTest(): Promise<void> {
     if (this.recentTest) return;
-    const test: NonNullable<typeof this.test> = (this.test = { startedAt: this.now() });
+    const test: NonNullable<typeof this.writeTest> = (this.writeTest = { startedAt: this.now() });
     const start = await this.readCounters();
-    const deadline = start.at + TEST_DURATION_MS;
+    const deadline = start.readAt + TEST_DURATION_MS;
     let writes = 0;
     if (!(await this.write(() => writes++ < MAX_TEST_WRITES && this.now() < deadline))) return;
     const end = await this.readCounters();
     // A test that ends early may have been served from a burst allowance, so it counts as a whole one.
-    test.result = computeThroughput(start, { ...end, at: Math.max(end.at, deadline) });
+    test.result = computeThroughput(start, { ...end, readAt: Math.max(end.readAt, deadline) });
   }
 
   /** Time spent waiting for a CPU is subtracted, or a primary that is short of CPU would seem to have a slow disk. */
@@ -122,7 +124,7 @@ export class DiskProbe {
 
   private async readCounters(): Promise<CounterReading> {
     const counters = await this.io.readCounters();
-    return { at: this.now(), counters };
+    return { readAt: this.now(), counters };
   }
 
   private record(sample: DiskSample): void {
@@ -150,7 +152,7 @@ function computePeakLoad(samples: readonly DiskSample[]): DiskThroughput | undef
 }
 
 function computeThroughput(from: CounterReading, to: CounterReading): DiskThroughput | undefined {
-  const seconds = (to.at - from.at) / 1_000;
+  const seconds = (to.readAt - from.readAt) / 1_000;
   if (!from.counters || !to.counters || seconds <= 0) return undefined;
   const operations = to.counters.operations - from.counters.operations;
   const bytes = to.counters.bytes - from.counters.bytes;

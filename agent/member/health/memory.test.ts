@@ -37,11 +37,11 @@ async function watchGrowingMysqld(overrides: Partial<MemoryWatcherPorts> = {}) {
   const state = { mib: 500, nowMs: 0, queries: 0, sessions: [] as SessionMemory[] | undefined };
   const server: Writable<MemoryWatcherPorts["server"]> = {
     runningPid: 7,
-    hasServed: true,
-    lastEnd: undefined,
+    hasAgentLoggedIn: true,
+    lastCrash: undefined,
   };
   const ports: MemoryWatcherPorts = {
-    file: join(directory, "suspect.json"),
+    suspectFile: join(directory, "suspect.json"),
     server,
     readResidentBytes: () => state.mib * MIB,
     querySample() {
@@ -63,7 +63,7 @@ async function watchGrowingMysqld(overrides: Partial<MemoryWatcherPorts> = {}) {
   };
   const exit = (afterMs = 0): void => {
     server.runningPid = undefined;
-    server.lastEnd = { at: new Date(Date.now() + afterMs).toISOString(), how: "was killed", errors: [] };
+    server.lastCrash = { at: new Date(Date.now() + afterMs).toISOString(), how: "was killed", errors: [] };
   };
   await poll({});
   await poll({ mib: 700, sessions: [session(20)] });
@@ -73,10 +73,10 @@ type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 test("a new agent names the suspect after the whole container was killed", async () => {
   const { ports, exit } = await watchGrowingMysqld();
-  await vi.waitUntil(() => existsSync(ports.file));
+  await vi.waitUntil(() => existsSync(ports.suspectFile));
   exit();
   expect(new MemoryWatcher(ports).explainLastEnd()?.suspect).toEqual(SUSPECT);
-  writeFileSync(ports.file, '{"sinceMs":1,"suspect":');
+  writeFileSync(ports.suspectFile, '{"sinceMs":1,"suspect":');
   expect(new MemoryWatcher(ports).explainLastEnd()).not.toHaveProperty("suspect");
 });
 
@@ -109,10 +109,10 @@ test("a statement that has finished is cleared, and a stable mysqld is then not 
 
 test("the suspect explains only the exit of its own mysqld", async () => {
   const { watcher, server, poll, exit } = await watchGrowingMysqld();
-  server.lastEnd = { at: "2020-01-01T00:00:00Z", how: "was killed", errors: [] };
+  server.lastCrash = { at: "2020-01-01T00:00:00Z", how: "was killed", errors: [] };
   expect(watcher.explainLastEnd()).not.toHaveProperty("suspect");
   exit();
-  Object.assign(server, { runningPid: 8, hasServed: false });
+  Object.assign(server, { runningPid: 8, hasAgentLoggedIn: false });
   await poll({});
   expect(watcher.explainLastEnd()?.suspect).toEqual(SUSPECT);
   exit(1_000);

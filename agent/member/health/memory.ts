@@ -51,8 +51,8 @@ const RECORD_SCHEMA = objectSchema({
 type SuspectRecord = InferMessage<typeof RECORD_SCHEMA>;
 
 export interface MemoryWatcherPorts {
-  readonly file: string;
-  readonly server: Pick<MysqldServer, "runningPid" | "hasServed" | "lastEnd">;
+  readonly suspectFile: string;
+  readonly server: Pick<MysqldServer, "runningPid" | "hasAgentLoggedIn" | "lastCrash">;
   readResidentBytes(pid: number): number | undefined;
   querySample(): Promise<Omit<MemorySample, "residentBytes">>;
   /** Makes `connection_memory_limit` count JSON values. @throws the server's error */
@@ -64,7 +64,7 @@ export interface MemoryWatcherPorts {
 
 export function watchMysqldMemory(server: MysqldServer): MemoryWatcher {
   const watcher = new MemoryWatcher({
-    file: join(server.options.paths.run, "memory-suspect.json"),
+    suspectFile: join(server.options.paths.runDirectory, "memory-suspect.json"),
     server,
     readResidentBytes: readPrivateMemoryBytes,
     querySample: () => queryMemorySample(server),
@@ -79,7 +79,7 @@ export function watchMysqldMemory(server: MysqldServer): MemoryWatcher {
 
 export class MemoryWatcher {
   private readonly writer: BackgroundJsonWriter;
-  private record: SuspectRecord | undefined;
+  private suspectRecord: SuspectRecord | undefined;
   private lastExit: { readonly at: string; readonly suspect: MemorySuspect } | undefined;
   private pid: number | undefined;
   private assessment: MemoryAssessment | undefined;
@@ -87,25 +87,25 @@ export class MemoryWatcher {
   private sampledAt = -Infinity;
   private isSampling = false;
   /** When to try next to have JSON values counted. Infinite during an attempt and after a success. */
-  private countJsonAt = -Infinity;
+  private nextJsonAttemptAt = -Infinity;
 
   constructor(private readonly ports: MemoryWatcherPorts) {
-    this.writer = new BackgroundJsonWriter(ports.file);
-    this.record = readRecord(ports.file);
+    this.writer = new BackgroundJsonWriter(ports.suspectFile);
+    this.suspectRecord = readRecord(ports.suspectFile);
   }
 
   /** Queries mysqld only if its size has changed or there is a suspect. Never rejects. */
   async poll(): Promise<void> {
-    const { runningPid: pid, hasServed } = this.ports.server;
+    const { runningPid: pid, hasAgentLoggedIn } = this.ports.server;
     if (pid === undefined || this.isSampling) return;
     if (pid !== this.pid) this.startWatching(pid);
-    const residentBytes = hasServed ? this.ports.readResidentBytes(pid) : undefined;
+    const residentBytes = hasAgentLoggedIn ? this.ports.readResidentBytes(pid) : undefined;
     if (residentBytes === undefined) return;
     void this.countJsonValuesIfDue();
     const hasChanged = Math.abs(residentBytes - this.sampledBytes) >= getMemoryStepBytes(residentBytes);
     const isFirst = this.assessment === undefined;
     const isRecheckDue =
-      (isFirst || this.record !== undefined) && this.ports.now() - this.sampledAt >= RECHECK_MS;
+      (isFirst || this.suspectRecord !== undefined) && this.ports.now() - this.sampledAt >= RECHECK_MS;
     if (!hasChanged && !isRecheckDue) return;
     const sinceMs = Date.now();
     this.sampledBytes = residentBytes;
@@ -117,25 +117,25 @@ export class MemoryWatcher {
     if (sample === undefined) return;
     this.assessment = assessMemory({ ...sample, residentBytes }, this.assessment);
     const { suspect } = this.assessment;
-    if (!isSameSuspect(suspect, this.record?.suspect)) this.save(suspect && { sinceMs, suspect });
+    if (!isSameSuspect(suspect, this.suspectRecord?.suspect)) this.save(suspect && { sinceMs, suspect });
   }
 
   /** Adds the suspect to any exit that followed it. After a container's restart, only Kubernetes knows the cause. */
   explainLastEnd(): MemberStatus["lastEnd"] {
-    const { lastEnd } = this.ports.server;
-    if (lastEnd === undefined) return undefined;
-    if (this.record !== undefined && this.record.sinceMs <= Date.parse(lastEnd.at))
-      this.lastExit = { at: lastEnd.at, suspect: this.record.suspect };
-    return this.lastExit?.at === lastEnd.at ? { ...lastEnd, suspect: this.lastExit.suspect } : lastEnd;
+    const { lastCrash } = this.ports.server;
+    if (lastCrash === undefined) return undefined;
+    if (this.suspectRecord !== undefined && this.suspectRecord.sinceMs <= Date.parse(lastCrash.at))
+      this.lastExit = { at: lastCrash.at, suspect: this.suspectRecord.suspect };
+    return this.lastExit?.at === lastCrash.at ? { ...lastCrash, suspect: this.lastExit.suspect } : lastCrash;
   }
 
   private async countJsonValuesIfDue(): Promise<void> {
-    if (this.ports.now() < this.countJsonAt) return;
-    this.countJsonAt = Infinity;
+    if (this.ports.now() < this.nextJsonAttemptAt) return;
+    this.nextJsonAttemptAt = Infinity;
     try {
       await this.ports.countJsonValues();
     } catch (error) {
-      this.countJsonAt = this.ports.now() + COUNT_JSON_RETRY_MS;
+      this.nextJsonAttemptAt = this.ports.now() + COUNT_JSON_RETRY_MS;
       this.ports.log("failed to make connection_memory_limit count JSON values", {
         error: getErrorMessage(error),
       });
@@ -149,11 +149,11 @@ export class MemoryWatcher {
     this.pid = pid;
     this.assessment = undefined;
     this.sampledBytes = 0;
-    this.countJsonAt = -Infinity;
+    this.nextJsonAttemptAt = -Infinity;
   }
 
   private save(record: SuspectRecord | undefined): void {
-    this.record = record;
+    this.suspectRecord = record;
     this.writer.save(record);
   }
 }

@@ -19,41 +19,42 @@ type WriteProbeOutcome =
   | { readonly kind: "failed"; readonly error: string; readonly isRepeated: boolean };
 
 export class WriteProbe {
-  private pending: { readonly startedAt: number } | undefined;
-  private last: WriteProbeOutcome | undefined;
+  private pendingWrite: { readonly startedAt: number } | undefined;
+  private lastOutcome: WriteProbeOutcome | undefined;
 
   constructor(private readonly server: Pick<MysqldServer, "session" | "options">) {}
 
   get isPending(): boolean {
-    return this.pending !== undefined;
+    return this.pendingWrite !== undefined;
   }
 
   /** A single failure is only logged, because a switchover or a killed connection causes one. */
   get status(): WriteProbeStatus {
-    const { last, pending } = this;
-    if (last?.kind === "locked") return {};
-    if (last?.kind === "failed") return last.isRepeated ? { error: last.error } : {};
-    const waitedMs = pending && performance.now() - pending.startedAt;
-    return { latencyMs: last ? Math.max(last.latencyMs, waitedMs ?? 0) : waitedMs };
+    const { lastOutcome, pendingWrite } = this;
+    if (lastOutcome?.kind === "locked") return {};
+    if (lastOutcome?.kind === "failed") return lastOutcome.isRepeated ? { error: lastOutcome.error } : {};
+    const waitedMs = pendingWrite && performance.now() - pendingWrite.startedAt;
+    return { latencyMs: lastOutcome ? Math.max(lastOutcome.latencyMs, waitedMs ?? 0) : waitedMs };
   }
 
   /** Never rejects. */
   async run(): Promise<WriteProbeOutcome["kind"]> {
-    const own = (this.pending = { startedAt: performance.now() });
-    const outcome = await this.commit(own.startedAt);
-    if (this.pending !== own) return outcome.kind;
-    const previousError = this.last?.kind === "failed" ? this.last.error : undefined;
+    const attempt = (this.pendingWrite = { startedAt: performance.now() });
+    const outcome = await this.commit(attempt.startedAt);
+    if (this.pendingWrite !== attempt) return outcome.kind;
+    const previousError = this.lastOutcome?.kind === "failed" ? this.lastOutcome.error : undefined;
     if (outcome.kind === "failed" && outcome.error !== previousError)
       this.server.options.log("the primary's write probe failed", { error: outcome.error });
-    this.pending = undefined;
-    this.last = outcome;
+    this.pendingWrite = undefined;
+    this.lastOutcome = outcome;
     return outcome.kind;
   }
 
   /** Call this when the member is no longer the primary. */
   stop(): void {
-    if (this.pending) this.server.session("probe").abort(new Error("this member is no longer the primary"));
-    this.pending = this.last = undefined;
+    if (this.pendingWrite)
+      this.server.session("probe").abort(new Error("this member is no longer the primary"));
+    this.pendingWrite = this.lastOutcome = undefined;
   }
 
   private async commit(startedAt: number): Promise<WriteProbeOutcome> {
@@ -62,7 +63,11 @@ export class WriteProbe {
       return { kind: "committed", latencyMs: performance.now() - startedAt };
     } catch (error) {
       if (getMysqlErrorNumber(error) === ER_LOCK_WAIT_TIMEOUT) return { kind: "locked" };
-      return { kind: "failed", error: getErrorMessage(error), isRepeated: this.last?.kind === "failed" };
+      return {
+        kind: "failed",
+        error: getErrorMessage(error),
+        isRepeated: this.lastOutcome?.kind === "failed",
+      };
     }
   }
 }

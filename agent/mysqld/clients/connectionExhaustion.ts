@@ -8,9 +8,9 @@ import type { SqlRow } from "../connections/session";
  * name if the server has reached max_connections.
  */
 export const buildConnectionExhaustionQuery = (
-  own: readonly string[],
+  agentUsers: readonly string[],
 ): string => `SELECT user who, current_connections used
-  FROM performance_schema.users WHERE user NOT IN (${[...own, ...NON_CLIENT_USERNAMES].map((name) => escape(name)).join(", ")})
+  FROM performance_schema.users WHERE user NOT IN (${[...agentUsers, ...NON_CLIENT_USERNAMES].map((name) => escape(name)).join(", ")})
     AND @@global.max_user_connections > 0 AND current_connections >= @@global.max_user_connections
   UNION ALL SELECT '' who, variable_value used FROM performance_schema.global_status
   WHERE variable_name = 'Threads_connected' AND variable_value >= @@global.max_connections`;

@@ -40,7 +40,7 @@ const MODE_QUERY = "SELECT @@global.read_only readOnly, @@global.event_scheduler
 
 export class EventSchedulerManager {
   /** The user's `event_scheduler` value, if it was set at run time. */
-  asked: string | undefined;
+  requestedValue: string | undefined;
   private generation = 0;
   /** This agent has confirmed that the scheduler is off. */
   private isOff = false;
@@ -105,7 +105,7 @@ export class EventSchedulerManager {
         planScheduledEventChanges(rows.map(parseScheduledEventRow), this.savedStates),
       );
     } finally {
-      const wanted = isEventSchedulerRequested(this.asked, await this.server.userConfig());
+      const wanted = isEventSchedulerRequested(this.requestedValue, await this.server.userConfig());
       if (generation === this.generation) await setSchedulerEnabled(session, mode, wanted);
     }
     return generation === this.generation;
@@ -113,19 +113,22 @@ export class EventSchedulerManager {
 
   private async applyChanges(
     session: MysqlSession,
-    { note, forget, alter, unknown }: ScheduledEventChanges,
+    { statesToSave, statesToDelete, alterations, eventsWithoutState }: ScheduledEventChanges,
   ): Promise<void> {
-    await this.write(session, [...forget.map(buildDeleteEventStateSql), ...note.map(buildSaveEventStateSql)]);
+    await this.write(session, [
+      ...statesToDelete.map(buildDeleteEventStateSql),
+      ...statesToSave.map(buildSaveEventStateSql),
+    ]);
     this.logEvents(
       "some scheduled events stay disabled because their state on the previous primary is unknown; enable those that should run with ALTER EVENT",
-      unknown,
+      eventsWithoutState,
     );
     const failed: unknown[] = [];
     const altered: ScheduledEvent[] = [];
-    for (const { event, to } of alter)
+    for (const { event, action } of alterations)
       await this.server
         .session("event")
-        .batch(buildAlterEventSql(event, to), QUERY_TIMEOUT_MS)
+        .batch(buildAlterEventSql(event, action), QUERY_TIMEOUT_MS)
         .then(() => altered.push(event))
         .catch((error: unknown) => failed.push(error));
     this.logEvents("restored the state of the previous primary's scheduled events", altered);

@@ -63,7 +63,7 @@ export async function closeMysqldToClients(
 export async function isMysqldFenced(
   server: MysqldServer,
   purpose: string,
-  { gate = false, limitMs = server.limits.readOnlyMs } = {},
+  { gate = false, limitMs = server.limits.readOnlyTimeoutMs } = {},
 ): Promise<boolean> {
   const row = await server
     .session(purpose)

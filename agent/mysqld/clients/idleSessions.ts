@@ -40,8 +40,8 @@ export interface ClientSessionPort {
 export interface ApplicationSession {
   readonly id: number;
   /** The Performance Schema's IDs of the session and of its last statement. */
-  readonly thread: number;
-  readonly event: number;
+  readonly threadId: number;
+  readonly eventId: number;
   /** The session is between two requests, and has no open transaction. */
   readonly isIdle: boolean;
   readonly idleMs: number;
@@ -71,8 +71,8 @@ export async function listApplicationSessions({
     const minIdleMs = Number(isSetup) === 1 ? MIN_IDLE_AFTER_SETUP_MS : MIN_IDLE_MS;
     return {
       id: Number(id),
-      thread: Number(thread),
-      event: Number(event),
+      threadId: Number(thread),
+      eventId: Number(event),
       isIdle: command === "Sleep" && !isRunning && !transaction && idleMs >= minIdleMs,
       idleMs,
       busyMs: Math.max(toMs(transaction?.["age"]), isRunning ? toMs(age) : 0),
@@ -91,17 +91,17 @@ export function buildIdleSessionKills(sessions: readonly ApplicationSession[]): 
   const idle = sessions.filter(({ isIdle }) => isIdle).sort((a, b) => b.idleMs - a.idleMs);
   const unused = idle.filter(({ idleMs }) => idleMs >= LONG_MS);
   if (unused.length > 0) return unused.slice(0, MAX_UNCHECKED_KILLS).map(({ id }) => `KILL ${id}`);
-  return idle.slice(0, MAX_CHECKED_KILLS).flatMap(({ id, thread, event }) => [
-    `SET @idle = IF(EXISTS (SELECT 1 FROM ${STATEMENTS} AND thread_id = ${thread} AND event_id <> ${event} AND (end_event_id IS NULL OR ${IS_SETUP}))
-        OR EXISTS (SELECT 1 FROM ${TRANSACTIONS} AND thread_id = ${thread}), 0, ${id})`,
+  return idle.slice(0, MAX_CHECKED_KILLS).flatMap(({ id, threadId, eventId }) => [
+    `SET @idle = IF(EXISTS (SELECT 1 FROM ${STATEMENTS} AND thread_id = ${threadId} AND event_id <> ${eventId} AND (end_event_id IS NULL OR ${IS_SETUP}))
+        OR EXISTS (SELECT 1 FROM ${TRANSACTIONS} AND thread_id = ${threadId}), 0, ${id})`,
     "KILL @idle",
   ]);
 }
 
 export interface IdleCloseLimits {
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** Gives up earlier if no connection has closed for this long. */
-  readonly stallMs: number;
+  readonly stallTimeoutMs: number;
 }
 
 /**
@@ -110,14 +110,15 @@ export interface IdleCloseLimits {
  */
 export async function closeSessionsWhenIdle(
   port: ClientSessionPort,
-  { limitMs, stallMs }: IdleCloseLimits,
+  { timeoutMs, stallTimeoutMs }: IdleCloseLimits,
 ): Promise<{ readonly connections: number; readonly busy: number; readonly ms: number }> {
   const startedAt = performance.now();
   let sessions = await listApplicationSessions(port);
   // A client that reconnects to this member would otherwise be disconnected again and again.
   const ids = new Set(sessions.map(({ id }) => id));
   let progressAt = performance.now();
-  const hasTime = (): boolean => performance.now() < Math.min(startedAt + limitMs, progressAt + stallMs);
+  const hasTime = (): boolean =>
+    performance.now() < Math.min(startedAt + timeoutMs, progressAt + stallTimeoutMs);
   while (sessions.some(({ busyMs }) => busyMs < LONG_MS) && hasTime()) {
     const kills = buildIdleSessionKills(sessions);
     await (kills.length === 0 ? sleep(POLL_MS) : port.batch(kills).catch(ignoreUnknownConnection));

@@ -3,7 +3,7 @@ import type { PrimaryServiceState } from "../options";
 import { LateWriterGate } from "./lateWriters";
 
 interface Scenario {
-  readonly ledUntil?: number;
+  readonly writableUntil?: number;
   readonly service?: (ms: number) => PrimaryServiceState;
   readonly rejectedLogins?: (ms: number) => number;
 }
@@ -15,12 +15,16 @@ const leavesAt =
   (ms: number): PrimaryServiceState =>
     ms < since ? HERE : { routes: "elsewhere", since };
 
-function createGate({ ledUntil = -Infinity, service = () => NEVER, rejectedLogins = () => 7 }: Scenario) {
+function createGate({
+  writableUntil = -Infinity,
+  service = () => NEVER,
+  rejectedLogins = () => 7,
+}: Scenario) {
   const clock = { ms: 0, forgotAt: Infinity };
   const gate = new LateWriterGate({
-    service: { state: () => service(clock.ms), forget: () => void (clock.forgotAt = clock.ms) },
-    ledUntil: () => ledUntil,
-    lateMs: 5_000,
+    service: { state: () => service(clock.ms), clearMarker: () => void (clock.forgotAt = clock.ms) },
+    writableUntil: () => writableUntil,
+    routingDelayMs: 5_000,
     countRejectedLogins: () =>
       Number.isNaN(rejectedLogins(clock.ms))
         ? Promise.reject(new Error("mysqld is not responding"))
@@ -37,15 +41,19 @@ function createGate({ ledUntil = -Infinity, service = () => NEVER, rejectedLogin
 
 test.each<[string, Scenario, number]>([
   ["immediately if it was never in the primary Service", {}, 0],
-  ["1.5 s after it was the primary if no writer connects", { ledUntil: 0 }, 1_500],
+  ["1.5 s after it was the primary if no writer connects", { writableUntil: 0 }, 1_500],
   [
     "1.5 s after the last writer connects",
-    { ledUntil: 0, rejectedLogins: (ms) => Math.min(ms, 1_000) },
+    { writableUntil: 0, rejectedLogins: (ms) => Math.min(ms, 1_000) },
     2_500,
   ],
-  ["after 5 s if writers keep connecting", { ledUntil: 0, rejectedLogins: (ms) => ms }, 5_000],
-  ["after 5 s if the counter cannot be read", { ledUntil: 0, rejectedLogins: () => NaN }, 5_000],
-  ["1.5 s after a slow failover has moved the Service", { ledUntil: 0, service: leavesAt(90_000) }, 91_500],
+  ["after 5 s if writers keep connecting", { writableUntil: 0, rejectedLogins: (ms) => ms }, 5_000],
+  ["after 5 s if the counter cannot be read", { writableUntil: 0, rejectedLogins: () => NaN }, 5_000],
+  [
+    "1.5 s after a slow failover has moved the Service",
+    { writableUntil: 0, service: leavesAt(90_000) },
+    91_500,
+  ],
   [
     "5 s after the Service has moved if writers keep connecting, even without a memory of having led",
     { service: leavesAt(90_000), rejectedLogins: (ms) => ms },

@@ -17,10 +17,10 @@ export interface LateWriterGateDependencies {
   /** Without it, only `ledUntil` counts. */
   readonly service?: PrimaryServicePort;
   /** When clients could last write here, in monotonic milliseconds. */
-  readonly ledUntil: () => number;
+  readonly writableUntil: () => number;
   readonly isCorrupt?: () => boolean;
   /** See `MysqldLimits.lateMs`. */
-  readonly lateMs: number;
+  readonly routingDelayMs: number;
   /** Returns the number of logins that mysqld has rejected. @throws if mysqld does not respond */
   readonly countRejectedLogins: () => Promise<number>;
   /** Monotonic ms. */
@@ -49,9 +49,9 @@ export class LateWriterGate {
   }
 
   private decideByRouting(): ReaderAdmission {
-    const { lateMs, now } = this.dependencies;
+    const { routingDelayMs, now } = this.dependencies;
     const until = this.routedUntil();
-    if (now() < until + lateMs && this.quietAfter !== until) return "reject";
+    if (now() < until + routingDelayMs && this.quietAfter !== until) return "reject";
     return this.readService().routes === "unknown" ? "unknown" : "admit";
   }
 
@@ -62,7 +62,7 @@ export class LateWriterGate {
   async poll(): Promise<ReaderAdmission> {
     const until = this.routedUntil();
     if (until !== Infinity && this.decideByRouting() === "reject") await this.watchRejections(until);
-    if (this.decideByRouting() === "admit") this.dependencies.service?.forget();
+    if (this.decideByRouting() === "admit") this.dependencies.service?.clearMarker();
     return this.decide();
   }
 
@@ -78,7 +78,10 @@ export class LateWriterGate {
   private routedUntil(): number {
     const service = this.readService();
     if (service.routes === "here") return Infinity;
-    return Math.max(this.dependencies.ledUntil(), service.routes === "elsewhere" ? service.since : -Infinity);
+    return Math.max(
+      this.dependencies.writableUntil(),
+      service.routes === "elsewhere" ? service.since : -Infinity,
+    );
   }
 
   private readService(): PrimaryServiceState {

@@ -14,7 +14,7 @@ const session = (Id: number, Command: string, Time: number, more: object = {}) =
 const transaction = (id: number, changed: number, seconds: number) => ({ id, changed, seconds });
 const found = (transactions: object[], list: object[], locks: object[] = []) =>
   summariseLongTransactions({ transactions, list, locks } as never, ["porpoise", "porpoise_repl"]);
-const describeWork = (...sessions: Parameters<typeof found>) => found(...sessions)?.what;
+const describeWork = (...sessions: Parameters<typeof found>) => found(...sessions)?.description;
 
 test.each([
   { name: "an idle session", list: [session(5, "Sleep", 900)], transactions: [] },
@@ -57,6 +57,6 @@ test("reports a backup lock even if its session is idle", () => {
 
 test("distinguishes a committing transaction from one that can still be rolled back", () => {
   const committing = session(7, "Query", 9, { State: "waiting for handler commit" });
-  expect(found([transaction(7, 20_000, 40)], [committing])?.commits).toBe(true);
-  expect(found([transaction(7, 20_000, 40)], [session(7, "Sleep", 9)])?.commits).toBe(false);
+  expect(found([transaction(7, 20_000, 40)], [committing])?.isCommitting).toBe(true);
+  expect(found([transaction(7, 20_000, 40)], [session(7, "Sleep", 9)])?.isCommitting).toBe(false);
 });

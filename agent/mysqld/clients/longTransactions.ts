@@ -25,18 +25,18 @@ const DDL = /^\s*(\/\*.*?\*\/\s*)*(alter|create|optimize|repair|load)\b/is;
 
 export interface LongTransactionSummary {
   /** A noun phrase for messages. */
-  readonly what: string;
+  readonly description: string;
   /**
    * One of the transactions is being sent to the replicas. It will finish and can no longer be rolled back.
    */
-  readonly commits: boolean;
+  readonly isCommitting: boolean;
 }
 
 /** The results of the two queries above and of SHOW PROCESSLIST. */
 export interface SessionActivityRows {
   readonly transactions: readonly SqlRow[];
   readonly locks: readonly SqlRow[];
-  readonly list: readonly SqlRow[];
+  readonly processlist: readonly SqlRow[];
 }
 
 /**
@@ -44,14 +44,14 @@ export interface SessionActivityRows {
  * accounts.
  */
 export function summariseLongTransactions(
-  { transactions, locks, list }: SessionActivityRows,
-  own: readonly string[],
+  { transactions, locks, processlist }: SessionActivityRows,
+  agentUsers: readonly string[],
 ): LongTransactionSummary | undefined {
   const changes = new Map(transactions.map((row) => [Number(row["id"]), row]));
   const lockers = new Set(locks.map((row) => Number(row["id"])));
-  const found = list.flatMap((row) => {
+  const found = processlist.flatMap((row) => {
     const session = parseProcesslistRow(row);
-    if (selectClientSessions([session], own).length === 0 || session.command === "Killed") return [];
+    if (selectClientSessions([session], agentUsers).length === 0 || session.command === "Killed") return [];
     const { changed = 0, seconds = 0 } = changes.get(session.id) ?? {};
     const ranSeconds = session.command === "Query" ? Number(row["Time"]) : 0;
     const work = {
@@ -72,6 +72,6 @@ export function summariseLongTransactions(
   const what = first.locks
     ? `the backup lock of ${connection}`
     : `the transaction of ${connection}, running for ${first.seconds} s${rows}`;
-  const commits = countSessionsWaitingForAcks(found) > 0;
-  return { what: others.length === 0 ? what : `${what}, and ${others.length} more`, commits };
+  const isCommitting = countSessionsWaitingForAcks(found) > 0;
+  return { description: others.length === 0 ? what : `${what}, and ${others.length} more`, isCommitting };
 }

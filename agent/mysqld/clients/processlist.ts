@@ -32,10 +32,10 @@ export const isBinlogDumpThread = ({ command }: ProcesslistRow): boolean => DUMP
  */
 export function selectClientSessions(
   sessions: readonly ProcesslistRow[],
-  own: readonly string[],
+  agentUsers: readonly string[],
 ): ProcesslistRow[] {
-  const spared = new Set([...own, ...NON_CLIENT_USERNAMES]);
-  return sessions.filter((row) => !spared.has(row.user) && !isBinlogDumpThread(row));
+  const excludedUsers = new Set([...agentUsers, ...NON_CLIENT_USERNAMES]);
+  return sessions.filter((row) => !excludedUsers.has(row.user) && !isBinlogDumpThread(row));
 }
 
 /** One waiting session shows the first state and the rest show the second (mysql.md, Waiting commits). */

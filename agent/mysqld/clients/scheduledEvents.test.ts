@@ -14,45 +14,45 @@ const event: ScheduledEvent = {
   name: "purge",
   definer: "app@%",
   status: "REPLICA_SIDE_DISABLED",
-  altered: 100,
+  alteredAt: 100,
   mayHaveRun: false,
   charset: "utf8mb4",
   collation: "utf8mb4_0900_ai_ci",
 };
-const note: SavedEventState = { schema: "app", name: "purge", enabled: true, altered: 100 };
+const savedState: SavedEventState = { schema: "app", name: "purge", enabled: true, alteredAt: 100 };
 
 interface Case {
   readonly name: string;
   readonly event?: Partial<ScheduledEvent>;
   /** `null` means that no state was saved. */
-  readonly note?: Partial<SavedEventState> | null;
-  readonly to?: "ENABLE" | "DISABLE";
-  readonly unknown?: true;
+  readonly savedState?: Partial<SavedEventState> | null;
+  readonly alterTo?: "ENABLE" | "DISABLE";
+  readonly isStateUnknown?: true;
 }
 
 test.each<Case>([
-  { name: "is enabled if it was enabled on the former primary", to: "ENABLE" },
+  { name: "is enabled if it was enabled on the former primary", alterTo: "ENABLE" },
   {
     name: "is enabled from SLAVESIDE_DISABLED, the status up to MySQL 8.3",
     event: { status: "SLAVESIDE_DISABLED" },
-    to: "ENABLE",
+    alterTo: "ENABLE",
   },
-  { name: "stays disabled if the user disabled it", note: { enabled: false } },
+  { name: "stays disabled if the user disabled it", savedState: { enabled: false } },
   {
     name: "is reported as unknown if it was altered after its state was saved",
-    note: { altered: 99 },
-    unknown: true,
+    savedState: { alteredAt: 99 },
+    isStateUnknown: true,
   },
-  { name: "is reported as unknown if no state was saved", note: null, unknown: true },
+  { name: "is reported as unknown if no state was saved", savedState: null, isStateUnknown: true },
   {
     name: "is enabled if the former primary failed while enabling it",
-    note: { altered: EVENT_BEING_ENABLED },
-    to: "ENABLE",
+    savedState: { alteredAt: EVENT_BEING_ENABLED },
+    alterTo: "ENABLE",
   },
   {
     name: "is reported as unknown if it is a one-time event that may have run",
     event: { mayHaveRun: true },
-    unknown: true,
+    isStateUnknown: true,
   },
   { name: "is left alone if it is already enabled", event: { status: "ENABLED" } },
   {
@@ -62,39 +62,44 @@ test.each<Case>([
   {
     name: "is disabled if it was cloned enabled and has since run",
     event: { status: "ENABLED", mayHaveRun: true },
-    note: { enabled: false },
-    to: "DISABLE",
+    savedState: { enabled: false },
+    alterTo: "DISABLE",
   },
   {
     name: "is not altered if its name cannot be quoted safely in its character set",
     event: { charset: "gbk", name: "中" },
-    note: { name: "中" },
-    unknown: true,
+    savedState: { name: "中" },
+    isStateUnknown: true,
   },
 ])("a scheduled event on a new primary $name", (row) => {
   const found = { ...event, ...row.event };
-  const changes = planScheduledEventChanges([found], row.note === null ? [] : [{ ...note, ...row.note }]);
-  expect(changes.alter).toEqual(row.to === undefined ? [] : [{ event: found, to: row.to }]);
-  expect(changes.unknown).toEqual(row.unknown ? [found] : []);
+  const changes = planScheduledEventChanges(
+    [found],
+    row.savedState === null ? [] : [{ ...savedState, ...row.savedState }],
+  );
+  expect(changes.alterations).toEqual(
+    row.alterTo === undefined ? [] : [{ event: found, action: row.alterTo }],
+  );
+  expect(changes.eventsWithoutState).toEqual(row.isStateUnknown ? [found] : []);
 });
 
 test("saves each change of a scheduled event's state exactly once", () => {
   const running = { ...event, status: "ENABLED" };
   const first = planScheduledEventChanges(
     [running, { ...running, name: "off", status: "DISABLED" }],
-    [{ ...note, name: "gone" }],
+    [{ ...savedState, name: "gone" }],
   );
-  expect(first.note).toEqual([note, { ...note, name: "off", enabled: false }]);
-  expect(first.forget).toEqual([{ ...note, name: "gone" }]);
-  expect(planScheduledEventChanges([running], [note])).toEqual({
-    note: [],
-    forget: [],
-    alter: [],
-    unknown: [],
+  expect(first.statesToSave).toEqual([savedState, { ...savedState, name: "off", enabled: false }]);
+  expect(first.statesToDelete).toEqual([{ ...savedState, name: "gone" }]);
+  expect(planScheduledEventChanges([running], [savedState])).toEqual({
+    statesToSave: [],
+    statesToDelete: [],
+    alterations: [],
+    eventsWithoutState: [],
   });
   // The state is saved first, because enabling the event alters it.
-  expect(planScheduledEventChanges([event], [note]).note).toEqual([
-    { ...note, altered: EVENT_BEING_ENABLED },
+  expect(planScheduledEventChanges([event], [savedState]).statesToSave).toEqual([
+    { ...savedState, alteredAt: EVENT_BEING_ENABLED },
   ]);
 });
 
@@ -104,8 +109,8 @@ test("event statements keep the definer and character set, and escape names", ()
     "SET character_set_client='utf8mb4', collation_connection='utf8mb4_0900_ai_ci'",
     "ALTER DEFINER='o\\'x@y'@'%' EVENT `a``b`.`it's` ENABLE",
   ]);
-  const noted = { ...note, name: "it's" };
-  expect([buildSaveEventStateSql(noted), buildDeleteEventStateSql(noted)]).toEqual([
+  const quotedState = { ...savedState, name: "it's" };
+  expect([buildSaveEventStateSql(quotedState), buildDeleteEventStateSql(quotedState)]).toEqual([
     "REPLACE INTO porpoise.event (`schema`, name, enabled, altered) VALUES ('app', 'it\\'s', 1, 100)",
     "DELETE FROM porpoise.event WHERE `schema` = 'app' AND name = 'it\\'s'",
   ]);

@@ -18,7 +18,7 @@ export interface ScheduledEvent extends EventName {
   readonly definer: string;
   readonly status: string;
   /** When it was last created or altered: Unix seconds, the same on every member. */
-  readonly altered: number;
+  readonly alteredAt: number;
   /**
    * This is a preserved one-time event whose time has passed. Only the server that was primary then knows
    * whether it ran.
@@ -39,21 +39,21 @@ export interface SavedEventState extends EventName {
    * The event's alteration time when the state was saved. It is EVENT_BEING_ENABLED while an agent enables
    * the event, because enabling changes that time.
    */
-  readonly altered: number;
+  readonly alteredAt: number;
 }
 
 export const EVENT_BEING_ENABLED = 0;
 
 /** The states to save (`note`), the states to delete (`forget`) and the events to alter, in that order. */
 export interface ScheduledEventChanges {
-  readonly note: readonly SavedEventState[];
-  readonly forget: readonly SavedEventState[];
-  readonly alter: readonly { readonly event: ScheduledEvent; readonly to: "ENABLE" | "DISABLE" }[];
+  readonly statesToSave: readonly SavedEventState[];
+  readonly statesToDelete: readonly SavedEventState[];
+  readonly alterations: readonly { readonly event: ScheduledEvent; readonly action: "ENABLE" | "DISABLE" }[];
   /**
    * Events that stay disabled because their state is unknown, for example after an alteration just before the
    * failover. An administrator has to decide.
    */
-  readonly unknown: readonly ScheduledEvent[];
+  readonly eventsWithoutState: readonly ScheduledEvent[];
 }
 
 /** Compares a primary's events with the states that it or its predecessor saved. */
@@ -61,7 +61,7 @@ export function planScheduledEventChanges(
   events: readonly ScheduledEvent[],
   savedStates: readonly SavedEventState[],
 ): ScheduledEventChanges {
-  const savedByKey = new Map(savedStates.map((note) => [getEventKey(note), note]));
+  const savedByKey = new Map(savedStates.map((savedState) => [getEventKey(savedState), savedState]));
   const existingKeys = new Set(events.map(getEventKey));
   const found = events.map((event) => {
     const before = savedByKey.get(getEventKey(event));
@@ -69,10 +69,10 @@ export function planScheduledEventChanges(
     return { event, before, to, after: buildSavedState(event, to) };
   });
   return {
-    note: found.flatMap(({ before, after }) => (isSame(before, after) ? [] : [after])),
-    forget: savedStates.filter((note) => !existingKeys.has(getEventKey(note))),
-    alter: found.flatMap(({ event, to }) => (to === undefined ? [] : [{ event, to }])),
-    unknown: found.flatMap(({ event, before, to }) =>
+    statesToSave: found.flatMap(({ before, after }) => (isSame(before, after) ? [] : [after])),
+    statesToDelete: savedStates.filter((savedState) => !existingKeys.has(getEventKey(savedState))),
+    alterations: found.flatMap(({ event, to: action }) => (action === undefined ? [] : [{ event, action }])),
+    eventsWithoutState: found.flatMap(({ event, before, to }) =>
       isOffAsReplica(event) && to === undefined && !isSavedAsDisabled(event, before) ? [event] : [],
     ),
   };
@@ -85,14 +85,15 @@ const isOffAsReplica = ({ status }: ScheduledEvent): boolean => status.endsWith(
 
 function chooseAlteration(
   event: ScheduledEvent,
-  note: SavedEventState | undefined,
+  savedState: SavedEventState | undefined,
 ): "ENABLE" | "DISABLE" | undefined {
-  if (note === undefined) return undefined;
-  const isCurrent = note.altered === event.altered || note.altered === EVENT_BEING_ENABLED;
+  if (savedState === undefined) return undefined;
+  const isCurrent = savedState.alteredAt === event.alteredAt || savedState.alteredAt === EVENT_BEING_ENABLED;
   if (!isSafeToName(event)) return undefined;
-  if (isOffAsReplica(event)) return isCurrent && note.enabled && !event.mayHaveRun ? "ENABLE" : undefined;
+  if (isOffAsReplica(event))
+    return isCurrent && savedState.enabled && !event.mayHaveRun ? "ENABLE" : undefined;
   // The event was enabled when this member was cloned, but has since run on the primary.
-  const hasRun = event.status === "ENABLED" && event.mayHaveRun && isSavedAsDisabled(event, note);
+  const hasRun = event.status === "ENABLED" && event.mayHaveRun && isSavedAsDisabled(event, savedState);
   return hasRun ? "DISABLE" : undefined;
 }
 
@@ -103,30 +104,30 @@ function chooseAlteration(
 const isSafeToName = ({ charset, schema, name, definer }: ScheduledEvent): boolean =>
   charset.startsWith("utf8") || /^[ -~]*$/.test(schema + name + definer);
 
-const isSavedAsDisabled = ({ altered }: ScheduledEvent, note: SavedEventState | undefined): boolean =>
-  note !== undefined && !note.enabled && note.altered === altered;
+const isSavedAsDisabled = ({ alteredAt }: ScheduledEvent, savedState: SavedEventState | undefined): boolean =>
+  savedState !== undefined && !savedState.enabled && savedState.alteredAt === alteredAt;
 
 /** Returns the state that the next primary needs if this one fails now. */
 function buildSavedState(
-  { schema, name, status, altered }: ScheduledEvent,
+  { schema, name, status, alteredAt }: ScheduledEvent,
   to: "ENABLE" | "DISABLE" | undefined,
 ): SavedEventState {
-  if (to === "ENABLE") return { schema, name, enabled: true, altered: EVENT_BEING_ENABLED };
-  return { schema, name, enabled: status === "ENABLED" && to === undefined, altered };
+  if (to === "ENABLE") return { schema, name, enabled: true, alteredAt: EVENT_BEING_ENABLED };
+  return { schema, name, enabled: status === "ENABLED" && to === undefined, alteredAt };
 }
 
 const isSame = (a: SavedEventState | undefined, b: SavedEventState): boolean =>
-  a?.enabled === b.enabled && a.altered === b.altered;
+  a?.enabled === b.enabled && a.alteredAt === b.alteredAt;
 
 export function parseScheduledEventRow(row: SqlRow): ScheduledEvent {
   const text = (name: string): string => String(row[name]);
-  const [altered, mayHaveRun] = [Number(row["altered"]), Number(row["mayHaveRun"]) === 1];
+  const [alteredAt, mayHaveRun] = [Number(row["altered"]), Number(row["mayHaveRun"]) === 1];
   return {
     schema: text("schema"),
     name: text("name"),
     definer: text("definer"),
     status: text("status"),
-    altered,
+    alteredAt,
     mayHaveRun,
     charset: text("charset"),
     collation: text("collation"),
@@ -134,8 +135,8 @@ export function parseScheduledEventRow(row: SqlRow): ScheduledEvent {
 }
 
 export function parseSavedEventStateRow(row: SqlRow): SavedEventState {
-  const of = { schema: String(row["schema"]), name: String(row["name"]) };
-  return { ...of, enabled: Number(row["enabled"]) === 1, altered: Number(row["altered"]) };
+  const eventName = { schema: String(row["schema"]), name: String(row["name"]) };
+  return { ...eventName, enabled: Number(row["enabled"]) === 1, alteredAt: Number(row["altered"]) };
 }
 
 /** The value last set at run time takes precedence, then my.cnf, then MySQL's default. */

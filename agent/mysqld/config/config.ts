@@ -91,7 +91,7 @@ function buildReservedOptions(input: MyCnfInput): Readonly<Record<string, string
   return {
     datadir: paths.datadir,
     socket: paths.socket,
-    pid_file: `${paths.run}/mysqld.pid`,
+    pid_file: `${paths.runDirectory}/mysqld.pid`,
     port: String(input.port),
     bind_address: input.bindAddress,
     server_id: String(input.serverId),

@@ -23,20 +23,20 @@ test("an agent session sets the variables that it relies on, without changing gl
 });
 
 test.each([
-  { asked: {}, gets: {} },
-  { asked: { max_connections: "40" }, gets: { max_connections: "72", max_user_connections: "40" } },
+  { requested: {}, expected: {} },
+  { requested: { max_connections: "40" }, expected: { max_connections: "72", max_user_connections: "40" } },
   {
-    asked: { max_connections: "40", max_user_connections: "0" },
-    gets: { max_connections: "72", max_user_connections: "40" },
+    requested: { max_connections: "40", max_user_connections: "0" },
+    expected: { max_connections: "72", max_user_connections: "40" },
   },
-  { asked: { max_connections: "40", max_user_connections: "7" }, gets: { max_connections: "72" } },
+  { requested: { max_connections: "40", max_user_connections: "7" }, expected: { max_connections: "72" } },
   {
-    asked: { max_connections: "100000" },
-    gets: { max_connections: "100000", max_user_connections: "100000" },
+    requested: { max_connections: "100000" },
+    expected: { max_connections: "100000", max_user_connections: "100000" },
   },
-  { asked: { max_connections: "many" }, gets: {} },
-])("computes mysqld's connection limits for the requested $asked", ({ asked, gets }) => {
-  expect(computeConnectionLimits(asked)).toEqual(gets);
+  { requested: { max_connections: "many" }, expected: {} },
+])("computes mysqld's connection limits for the requested $asked", ({ requested, expected }) => {
+  expect(computeConnectionLimits(requested)).toEqual(expected);
 });
 
 test.each([

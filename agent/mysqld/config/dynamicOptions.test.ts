@@ -7,10 +7,10 @@ import type { SqlRow } from "../connections/session";
  */
 class FakeMysqld {
   readonly values: Record<string, number> = { innodb_io_capacity: 200, innodb_io_capacity_max: 2_000 };
-  readonly asked: string[] = [];
+  readonly queries: string[] = [];
 
   query = async (sql: string): Promise<readonly SqlRow[]> => {
-    this.asked.push(sql);
+    this.queries.push(sql);
     const [, option = "", value = ""] = /^SET GLOBAL (\w+)=(.*)$/.exec(sql) ?? [];
     if (option === "innodb_commit_concurrency")
       throw Object.assign(new Error("can't be set"), { errno: 1231 });
@@ -27,7 +27,10 @@ class FakeMysqld {
 test("retries an option after raising the option that capped it", async () => {
   const mysqld = new FakeMysqld();
   const config = { innodb_io_capacity: "5000", innodb_io_capacity_max: "10000" };
-  expect(await setDynamicMysqlOptions(mysqld, config)).toEqual({ refused: {}, unanswered: {} });
+  expect(await setDynamicMysqlOptions(mysqld, config)).toEqual({
+    rejectedOptions: {},
+    unconfirmedOptions: {},
+  });
   expect(mysqld.values).toEqual({ innodb_io_capacity: 5_000, innodb_io_capacity_max: 10_000 });
 });
 
@@ -40,8 +43,11 @@ test("reports rejected options with MySQL's error, separately from those that go
   };
   const mysqld = new FakeMysqld();
   expect(await setDynamicMysqlOptions(mysqld, config)).toEqual({
-    refused: { innodb_commit_concurrency: "can't be set", innodb_io_capacity: "cannot be set higher" },
-    unanswered: { lock_wait_timeout: "no answer" },
+    rejectedOptions: {
+      innodb_commit_concurrency: "can't be set",
+      innodb_io_capacity: "cannot be set higher",
+    },
+    unconfirmedOptions: { lock_wait_timeout: "no answer" },
   });
   expect(mysqld.values["max_connections"]).toBe(7);
 });
@@ -49,7 +55,7 @@ test("reports rejected options with MySQL's error, separately from those that go
 test("stops setting options as soon as newer ones supersede them", async () => {
   const mysqld = new FakeMysqld();
   const config = { max_connections: "7", innodb_io_capacity: "5000" };
-  const isWanted = (): boolean => mysqld.asked.length === 0;
+  const isWanted = (): boolean => mysqld.queries.length === 0;
   expect(await setDynamicMysqlOptions(mysqld, config, isWanted)).toBeUndefined();
-  expect(mysqld.asked).toEqual(["SET GLOBAL max_connections=7"]);
+  expect(mysqld.queries).toEqual(["SET GLOBAL max_connections=7"]);
 });

@@ -16,9 +16,9 @@ const ER_WRONG_ARGUMENTS = 1210;
 
 export interface SetDynamicOptionsResult {
   /** MySQL's error for each option whose value it rejected. */
-  readonly refused: Readonly<Record<string, string>>;
+  readonly rejectedOptions: Readonly<Record<string, string>>;
   /** The error for each option that could not be sent or got no response. */
-  readonly unanswered: Readonly<Record<string, string>>;
+  readonly unconfirmedOptions: Readonly<Record<string, string>>;
 }
 
 type Mysqld = Pick<MysqlSession, "query">;
@@ -26,16 +26,20 @@ type Mysqld = Pick<MysqlSession, "query">;
 /** Sets the options in order. Stops and returns undefined if newer options supersede them. Never rejects. */
 export async function setDynamicMysqlOptions(
   session: Mysqld,
-  config: DynamicOptionValues,
-  isWanted = (): boolean => true,
+  values: DynamicOptionValues,
+  isCurrent = (): boolean => true,
 ): Promise<SetDynamicOptionsResult | undefined> {
-  const first = await setEach(session, { options: Object.keys(config), config, isWanted });
+  const first = await setEach(session, { names: Object.keys(values), values, isCurrent });
   // A default can be capped by another option too, and without an error.
-  const defaults = Object.keys(config).filter((option) => config[option] === undefined);
-  const options = new Set([...defaults, ...Object.keys(first.refused), ...Object.keys(first.unanswered)]);
-  const second = await setEach(session, { options: [...options], config, isWanted });
-  const refused = { ...second.refused, ...(await reloadTlsIfNeeded(session, config)) };
-  return isWanted() ? { ...second, refused } : undefined;
+  const defaults = Object.keys(values).filter((option) => values[option] === undefined);
+  const options = new Set([
+    ...defaults,
+    ...Object.keys(first.rejectedOptions),
+    ...Object.keys(first.unconfirmedOptions),
+  ]);
+  const second = await setEach(session, { names: [...options], values, isCurrent });
+  const rejectedOptions = { ...second.rejectedOptions, ...(await reloadTlsIfNeeded(session, values)) };
+  return isCurrent() ? { ...second, rejectedOptions } : undefined;
 }
 
 /** mysqld reads these options only when it loads its certificates. */
@@ -65,27 +69,28 @@ async function syncAdminTlsVersion(session: Mysqld): Promise<void> {
 }
 
 interface DesiredOptions {
-  readonly options: readonly string[];
-  readonly config: DynamicOptionValues;
-  readonly isWanted: () => boolean;
+  readonly names: readonly string[];
+  readonly values: DynamicOptionValues;
+  readonly isCurrent: () => boolean;
 }
 
 async function setEach(
   session: Mysqld,
-  { options, config, isWanted }: DesiredOptions,
+  { names, values, isCurrent }: DesiredOptions,
 ): Promise<SetDynamicOptionsResult> {
-  const refused: Record<string, string> = {};
-  const unanswered: Record<string, string> = {};
-  for (const option of options) {
-    if (!isWanted()) break;
+  const rejectedOptions: Record<string, string> = {};
+  const unconfirmedOptions: Record<string, string> = {};
+  for (const option of names) {
+    if (!isCurrent()) break;
     try {
-      const why = await setOne(session, option, config[option]);
-      if (why !== undefined) refused[option] = why;
+      const reason = await setOne(session, option, values[option]);
+      if (reason !== undefined) rejectedOptions[option] = reason;
     } catch (error) {
-      (getMysqlErrorNumber(error) === undefined ? unanswered : refused)[option] = getErrorMessage(error);
+      (getMysqlErrorNumber(error) === undefined ? unconfirmedOptions : rejectedOptions)[option] =
+        getErrorMessage(error);
     }
   }
-  return { refused, unanswered };
+  return { rejectedOptions, unconfirmedOptions };
 }
 
 /** Returns MySQL's warning if it substituted another value. @throws as `query` */

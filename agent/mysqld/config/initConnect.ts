@@ -20,7 +20,7 @@ const OPTION = "init_connect";
 
 interface CheckedOptions {
   readonly options: DynamicOptionValues;
-  readonly refused: Readonly<Record<string, string>>;
+  readonly rejectedOptions: Readonly<Record<string, string>>;
 }
 
 /**
@@ -32,19 +32,19 @@ export async function omitInvalidInitConnect(
   options: DynamicOptionValues,
 ): Promise<CheckedOptions> {
   const { [OPTION]: wanted = "", ...others } = options;
-  if (wanted === "") return { options, refused: {} };
+  if (wanted === "") return { options, rejectedOptions: {} };
   try {
-    const why = await findPermanentError(session, wanted);
-    if (why === undefined) return { options, refused: {} };
+    const reason = await findPermanentError(session, wanted);
+    if (reason === undefined) return { options, rejectedOptions: {} };
     const [row] = await session.query(`SELECT @@global.${OPTION} present`, QUERY_TIMEOUT_MS);
     // If mysqld was started with the invalid value, clear it.
     const isInEffect = row?.["present"] === wanted;
     return {
       options: { ...others, ...(isInEffect && { [OPTION]: "" }) },
-      refused: { [OPTION]: `this value would make every login fail: ${why}` },
+      rejectedOptions: { [OPTION]: `this value would make every login fail: ${reason}` },
     };
   } catch {
-    return { options, refused: {} };
+    return { options, rejectedOptions: {} };
   }
 }
 

@@ -35,7 +35,7 @@ export async function saveStartupConfigAsLastGood(datadir: string, configFile: s
 /** @throws when the volume cannot be written to */
 export async function saveLastGoodConfig(datadir: string, userConfig: string): Promise<void> {
   if ((await readLastGoodConfig(datadir)) === userConfig) return;
-  await replaceFileAtomically(getFilePath(datadir), userConfig, { synced: "nothing" });
+  await replaceFileAtomically(getFilePath(datadir), userConfig, { durability: "nothing" });
 }
 
 /** Returns the names of the options that differ between two my.cnf texts. */

@@ -30,45 +30,45 @@ const UNANSWERED_RETRY_MS = 10_000;
  */
 const REFUSED_RETRY_MS = 60_000;
 
-type RunInActionQueue = (what: string, work: (session: MysqlSession) => Promise<void>) => void;
+type RunInActionQueue = (description: string, work: (session: MysqlSession) => Promise<void>) => void;
 
 export class DynamicOptionManager {
   /** The desired options. Undefined until they have been received. */
-  private online: Readonly<Record<string, string>> | undefined;
-  private logBytes: string | undefined;
+  private desiredOptions: Readonly<Record<string, string>> | undefined;
+  private maxBinlogSize: string | undefined;
   private result: DynamicOptionsStatus | undefined;
   private retryTimer: NodeJS.Timeout | undefined;
   /** Serialises the runs, because a late statement from one run would undo the next. */
-  private setting: Promise<void> = Promise.resolve();
+  private pendingRun: Promise<void> = Promise.resolve();
   /** Dirty pages are being flushed because mysqld will be stopped. */
-  private flushing = false;
+  private isFlushing = false;
   /** Overrides the user's commit delay while writes are throttled. */
   private throttleOptions: Readonly<Record<string, string>> = {};
-  private readonly redo: RedoChecksumEnforcer;
+  private readonly redoChecksums: RedoChecksumEnforcer;
   /** Describes the logins that `init_connect` has aborted. */
   private loginFailure: string | undefined;
   /** The current `init_connect` value, and since when it has been set, in Unix milliseconds. */
-  private initConnect: { readonly run: string | undefined; readonly since: number } | undefined;
+  private initConnect: { readonly sql: string | undefined; readonly since: number } | undefined;
 
   constructor(
     private readonly server: MysqldServer,
     private readonly runInActionQueue: RunInActionQueue,
   ) {
-    this.redo = new RedoChecksumEnforcer(server, () => this.set({ again: true }));
+    this.redoChecksums = new RedoChecksumEnforcer(server, () => this.set({ again: true }));
     setInterval(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS).unref();
   }
 
   /** Options that were rejected at startup are reported only once the dynamic ones have a result. */
   get status(): DynamicOptionsStatus | undefined {
-    const { result, server, loginFailure: keptOut } = this;
+    const { result, server, loginFailure } = this;
     if (result?.refused === undefined) return result;
-    const logins = keptOut !== undefined && { init_connect: keptOut };
-    return { ...result, refused: { ...server.refusedOptions, ...logins, ...result.refused } };
+    const logins = loginFailure !== undefined && { init_connect: loginFailure };
+    return { ...result, refused: { ...server.rejectedOptions, ...logins, ...result.refused } };
   }
 
   setDesired({ max_binlog_size: logBytes, ...online }: Readonly<Record<string, string>>): void {
-    this.logBytes = logBytes;
-    this.online = omitRedoChecksumOption(online);
+    this.maxBinlogSize = logBytes;
+    this.desiredOptions = omitRedoChecksumOption(online);
     this.set();
   }
 
@@ -76,8 +76,8 @@ export class DynamicOptionManager {
   set({ again = false } = {}): void {
     this.setMaxBinlogSize();
     if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
-    const run = (): Promise<void> => this.server.logins.withHoldSuspended(() => this.setNow());
-    this.setting = this.setting.then(run).catch((error: unknown) => {
+    const run = (): Promise<void> => this.server.loginHold.withHoldSuspended(() => this.setNow());
+    this.pendingRun = this.pendingRun.then(run).catch((error: unknown) => {
       this.server.options.log("failed to set the MySQL options", { error: getErrorMessage(error) });
       this.scheduleRetry(UNANSWERED_RETRY_MS);
     });
@@ -85,9 +85,9 @@ export class DynamicOptionManager {
 
   /** Flushes dirty pages as fast as the disk allows, or returns to the user's settings. */
   setFlushing(flushing: boolean): void {
-    if (flushing === this.flushing) return;
-    this.flushing = flushing;
-    this.setSubset(computeDirtyPageOptions(this.online ?? {}, flushing));
+    if (flushing === this.isFlushing) return;
+    this.isFlushing = flushing;
+    this.setSubset(computeDirtyPageOptions(this.desiredOptions ?? {}, flushing));
   }
 
   /**
@@ -95,19 +95,19 @@ export class DynamicOptionManager {
    */
   throttleCommits(delayMs: number | undefined): void {
     const micros = Math.round((delayMs ?? 0) * 1_000);
-    const delay = micros > Number(this.online?.[COMMIT_DELAY] ?? 0) ? String(micros) : undefined;
+    const delay = micros > Number(this.desiredOptions?.[COMMIT_DELAY] ?? 0) ? String(micros) : undefined;
     if (delay === this.throttleOptions[COMMIT_DELAY]) return;
     this.throttleOptions = delay === undefined ? {} : { [COMMIT_DELAY]: delay };
-    this.setSubset({ [COMMIT_DELAY]: delay ?? this.online?.[COMMIT_DELAY] });
+    this.setSubset({ [COMMIT_DELAY]: delay ?? this.desiredOptions?.[COMMIT_DELAY] });
   }
 
   private setSubset(options: DynamicOptionValues): void {
     if (this.server.runningPid === undefined) return; // They are set with the rest after the start.
-    this.setting = this.setting.then(async () => {
+    this.pendingRun = this.pendingRun.then(async () => {
       // Use a session that is already open. While clients are reconnecting to a server that has just closed
       // to them, a new login would delay one of them.
       const outcome = await setDynamicMysqlOptions(this.server.session("observe"), options);
-      if (Object.keys(outcome?.unanswered ?? {}).length > 0) this.scheduleRetry(UNANSWERED_RETRY_MS);
+      if (Object.keys(outcome?.unconfirmedOptions ?? {}).length > 0) this.scheduleRetry(UNANSWERED_RETRY_MS);
     });
   }
 
@@ -116,41 +116,48 @@ export class DynamicOptionManager {
    * permanently and stop accepting connections (MySQL 9.7.4).
    */
   private setMaxBinlogSize(): void {
-    const { server, online } = this;
-    if (online === undefined || server.runningPid === undefined) return;
+    const { server, desiredOptions } = this;
+    if (desiredOptions === undefined || server.runningPid === undefined) return;
     this.runInActionQueue("failed to set max_binlog_size", async (session) => {
-      if (this.logBytes === undefined && isOptionSetAsLoose(await this.readStartupConfig(), MAX_BINLOG_SIZE))
+      if (
+        this.maxBinlogSize === undefined &&
+        isOptionSetAsLoose(await this.readStartupConfig(), MAX_BINLOG_SIZE)
+      )
         return;
-      const bytes = toSetGlobalValue(this.logBytes ?? MYSQL_OPTION_DEFAULTS[MAX_BINLOG_SIZE] ?? "");
+      const bytes = toSetGlobalValue(this.maxBinlogSize ?? MYSQL_OPTION_DEFAULTS[MAX_BINLOG_SIZE] ?? "");
       const { present } = await session.row(`SELECT @@global.${MAX_BINLOG_SIZE} present`);
       if (String(present) !== bytes) await session.query(`SET GLOBAL ${MAX_BINLOG_SIZE}=${Number(bytes)}`);
     });
   }
 
   private async setNow(): Promise<void> {
-    const { online, server } = this;
+    const { desiredOptions, server } = this;
     clearTimeout(this.retryTimer);
     if (server.runningPid === undefined) return;
-    const redoErrors = await this.redo.enable();
+    const redoErrors = await this.redoChecksums.enable();
     const session = server.session("online");
-    const wanted = {
+    const desired = {
       ...selectDynamicOptionDefaults(await server.userConfig()),
-      ...online,
-      ...computeConnectionLimits(online ?? {}),
-      ...computeDirtyPageOptions(online ?? {}, this.flushing || this.redo.isFlushing),
+      ...desiredOptions,
+      ...computeConnectionLimits(desiredOptions ?? {}),
+      ...computeDirtyPageOptions(desiredOptions ?? {}, this.isFlushing || this.redoChecksums.isFlushing),
       ...this.throttleOptions,
     };
-    const logins = await omitInvalidInitConnect(server.session("login"), wanted);
-    const resets = online === undefined ? {} : await this.findOptionsToReset(session, wanted);
-    const isWanted = (): boolean => online === this.online;
+    const logins = await omitInvalidInitConnect(server.session("login"), desired);
+    const resets = desiredOptions === undefined ? {} : await this.findOptionsToReset(session, desired);
+    const isWanted = (): boolean => desiredOptions === this.desiredOptions;
     const outcome = await setDynamicMysqlOptions(session, { ...resets.options, ...logins.options }, isWanted);
     if (outcome === undefined) return; // A run with newer options is queued.
-    const run = logins.options["init_connect"];
-    if (this.initConnect?.run !== run) this.initConnect = { run, since: Date.now() };
-    const refused = { ...outcome.refused, ...logins.refused };
-    const unanswered = { ...outcome.unanswered, ...redoErrors, ...resets.unanswered };
+    const sql = logins.options["init_connect"];
+    if (this.initConnect?.sql !== sql) this.initConnect = { sql, since: Date.now() };
+    const refused = { ...outcome.rejectedOptions, ...logins.rejectedOptions };
+    const unanswered = { ...outcome.unconfirmedOptions, ...redoErrors, ...resets.unconfirmedOptions };
     const isPending = Object.keys(unanswered).length > 0;
-    this.result = { refused, ...(online && { takesBack: true }), ...(isPending && { pending: true }) };
+    this.result = {
+      refused,
+      ...(desiredOptions && { takesBack: true }),
+      ...(isPending && { pending: true }),
+    };
     if (!isPending && Object.keys(refused).length === 0) return;
     server.options.log("failed to set some MySQL options", { refused, unanswered });
     this.scheduleRetry(isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS);
@@ -162,8 +169,8 @@ export class DynamicOptionManager {
   }
 
   private async checkLoginFailures(): Promise<void> {
-    const { run = "", since = 0 } = this.initConnect ?? {};
-    const isRun = run !== "" && this.server.runningPid !== undefined;
+    const { sql = "", since = 0 } = this.initConnect ?? {};
+    const isRun = sql !== "" && this.server.runningPid !== undefined;
     const rows = isRun
       ? this.server.session("login").query(buildInitConnectFailuresQuery(since), LOGIN_CHECK_INTERVAL_MS)
       : [];
@@ -173,17 +180,20 @@ export class DynamicOptionManager {
   /** Returns the reset values of options that are no longer specified. Never rejects. */
   private async findOptionsToReset(
     session: MysqlSession,
-    wanted: DynamicOptionValues,
+    desired: DynamicOptionValues,
   ): Promise<{
     readonly options?: DynamicOptionValues;
-    readonly unanswered?: Readonly<Record<string, string>>;
+    readonly unconfirmedOptions?: Readonly<Record<string, string>>;
   }> {
     try {
       return {
-        options: await queryOptionsToReset(session, { wanted, started: await this.readStartupConfig() }),
+        options: await queryOptionsToReset(session, {
+          desiredOptions: desired,
+          startupConfig: await this.readStartupConfig(),
+        }),
       };
     } catch (error) {
-      return { unanswered: { "options taken back": getErrorMessage(error) } };
+      return { unconfirmedOptions: { "options taken back": getErrorMessage(error) } };
     }
   }
 

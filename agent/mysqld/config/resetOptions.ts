@@ -21,7 +21,7 @@ const SET_VARIABLES_QUERY =
 const MANAGED_ELSEWHERE: readonly string[] = [
   ...[CLONE_BANDWIDTH_OPTION, "clone_max_concurrency", "clone_valid_donor_list"],
   ...["clone_ssl_ca", "clone_ssl_cert", "clone_ssl_key"],
-  ...MYSQL_SERIES.flatMap(({ online = {} }) => Object.keys(online)),
+  ...MYSQL_SERIES.flatMap(({ runtimeDefaults = {} }) => Object.keys(runtimeDefaults)),
   ...["event_scheduler", "innodb_log_checksums", "max_binlog_cache_size", "max_binlog_size"],
 ];
 
@@ -48,9 +48,9 @@ export type DynamicOptionValues = Readonly<Record<string, string | undefined>>;
 
 export interface OptionResetInput {
   /** The desired options. */
-  readonly wanted: DynamicOptionValues;
+  readonly desiredOptions: DynamicOptionValues;
   /** The user's my.cnf that mysqld was started with. */
-  readonly started: string;
+  readonly startupConfig: string;
 }
 
 /** Returns the reset value of each option that is set but not desired. @throws the server's error */
@@ -64,10 +64,10 @@ export async function queryOptionsToReset(
 /** `setVariables` is the result of SET_VARIABLES_QUERY. */
 export function selectOptionsToReset(
   setVariables: readonly SqlRow[],
-  { wanted, started }: OptionResetInput,
+  { desiredOptions, startupConfig }: OptionResetInput,
 ): DynamicOptionValues {
-  const written = parseOptionNames(started);
-  const present = new Set(Object.keys(wanted).map(normaliseAlias));
+  const written = parseOptionNames(startupConfig);
+  const present = new Set(Object.keys(desiredOptions).map(normaliseAlias));
   // Setting the character set also sets the collation.
   if (present.has("character_set_server")) present.add("collation_server");
   const names = setVariables
@@ -75,7 +75,7 @@ export function selectOptionsToReset(
     .map(({ name }) => String(name))
     .filter(
       (name) =>
-        findMysqlOptionInfo(name)?.online === true &&
+        findMysqlOptionInfo(name)?.isDynamic === true &&
         !isReservedOption(name) &&
         !MANAGED_ELSEWHERE.includes(name),
     )

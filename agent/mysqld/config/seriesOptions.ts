@@ -25,8 +25,8 @@ export function selectMysqlSeriesOptions(
   version: string,
   userConfig: string,
 ): Readonly<Record<string, string>> {
-  const { online = {} } = getSeriesFeatures(version);
+  const { runtimeDefaults = {} } = getSeriesFeatures(version);
   return Object.fromEntries(
-    Object.entries(online).filter(([name]) => getMyCnfOption(userConfig, name) === undefined),
+    Object.entries(runtimeDefaults).filter(([name]) => getMyCnfOption(userConfig, name) === undefined),
   );
 }

@@ -17,9 +17,9 @@ function createFakeMysqld(...sessions: SqlRow[]) {
     mysqld.sessions = mysqld.sessions.filter(({ Id, State }) => Id !== id || State !== "init");
     return Promise.resolve(mysqld.sessions);
   };
-  const kills = new MysqlConnectionKiller({ pid: () => mysqld.pid, control: () => ({ query }) }, 100);
+  const kills = new MysqlConnectionKiller({ pid: () => mysqld.pid, controlSession: () => ({ query }) }, 100);
   let isSettled = false;
-  const settled = (): void => void kills.settled().then(() => (isSettled = true));
+  const settled = (): void => void kills.waitUntilSettled().then(() => (isSettled = true));
   return { mysqld, kills, settled, isSettled: () => isSettled };
 }
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
@@ -49,14 +49,14 @@ test("settles when mysqld exits, without killing the next mysqld's connections",
 test("treats a killed commit that is waiting for its acknowledgement as finished", async () => {
   const { kills } = createFakeMysqld(agent(3, "Waiting for semi-sync ACK from replica"));
   kills.kill(3);
-  await kills.settled();
+  await kills.waitUntilSettled();
 });
 
 test("rejects the wait for killed statements if mysqld never responds", async () => {
   const { mysqld, kills } = createFakeMysqld(agent(3));
   mysqld.answers = false;
   kills.kill(3);
-  await expect(kills.settled()).rejects.toThrow("may still run");
+  await expect(kills.waitUntilSettled()).rejects.toThrow("may still run");
   mysqld.pid = undefined;
 });
 

@@ -28,17 +28,17 @@ export interface ConnectionKillerDependencies {
   /** Returns undefined if mysqld is not running. */
   pid(): number | undefined;
   /** The session that sends the KILL statements. */
-  control(): Pick<MysqlSession, "query">;
+  controlSession(): Pick<MysqlSession, "query">;
 }
 
 export class MysqlConnectionKiller {
-  private readonly running = new Set<Promise<void>>();
+  private readonly pendingKills = new Set<Promise<void>>();
   /** Connection ids only grow, so a lower id predates this agent. */
   private firstOwnId = Infinity;
 
   constructor(
     private readonly mysqld: ConnectionKillerDependencies,
-    private readonly settleMs = SETTLE_TIMEOUT_MS,
+    private readonly settleTimeoutMs = SETTLE_TIMEOUT_MS,
   ) {}
 
   /** Call this for each connection that this agent opens. */
@@ -58,8 +58,8 @@ export class MysqlConnectionKiller {
   killPreviousAgentSessions(username: string): Promise<void> {
     return this.retryUntilDone(async (pid) => {
       const list = await this.list();
-      const theirs = list.filter(({ user, id }) => user === username && id < this.firstOwnId);
-      await Promise.all(theirs.map(({ id }) => this.killAndConfirm(id, pid)));
+      const previousSessions = list.filter(({ user, id }) => user === username && id < this.firstOwnId);
+      await Promise.all(previousSessions.map(({ id }) => this.killAndConfirm(id, pid)));
     });
   }
 
@@ -68,10 +68,10 @@ export class MysqlConnectionKiller {
    * @throws Error on a timeout. mysqld may only be busy and need not be killed, but the caller must not
    * continue.
    */
-  async settled(): Promise<void> {
+  async waitUntilSettled(): Promise<void> {
     const createTimeoutError = (): Error =>
       new Error("cancelled statements may still run: mysqld has not confirmed that they were killed");
-    await withTimeout(Promise.all(this.running), this.settleMs, createTimeoutError);
+    await withTimeout(Promise.all(this.pendingKills), this.settleTimeoutMs, createTimeoutError);
   }
 
   /** Stops when this mysqld exits, because the next one reuses the connection ids. */
@@ -87,13 +87,13 @@ export class MysqlConnectionKiller {
       }
     };
     const done = retry();
-    this.running.add(done);
-    return done.finally(() => this.running.delete(done));
+    this.pendingKills.add(done);
+    return done.finally(() => this.pendingKills.delete(done));
   }
 
   /** A commit that waits for its acknowledgement outlives its KILL, but has nothing left to do. */
   private async killAndConfirm(id: number, pid: number): Promise<void> {
-    const control = this.mysqld.control();
+    const control = this.mysqld.controlSession();
     await killMysqlConnection((sql) => control.query(sql, QUERY_TIMEOUT_MS), id);
     for (let polls = 0; ; polls += 1) {
       const found = (await this.list()).find((session) => session.id === id);
@@ -104,6 +104,8 @@ export class MysqlConnectionKiller {
   }
 
   private async list(): Promise<ProcesslistRow[]> {
-    return (await this.mysqld.control().query("SHOW PROCESSLIST", QUERY_TIMEOUT_MS)).map(parseProcesslistRow);
+    return (await this.mysqld.controlSession().query("SHOW PROCESSLIST", QUERY_TIMEOUT_MS)).map(
+      parseProcesslistRow,
+    );
   }
 }

@@ -3,11 +3,11 @@
  * against one long-lived promise would retain every response, and the agent would run out of memory.
  */
 export class PendingQueries {
-  private readonly rejects = new Set<(error: Error) => void>();
+  private readonly rejectCallbacks = new Set<(error: Error) => void>();
   private failure: Error | undefined;
 
   get size(): number {
-    return this.rejects.size;
+    return this.rejectCallbacks.size;
   }
 
   /** Settles with the response or with the error from `rejectAll`, whichever comes first. */
@@ -15,8 +15,8 @@ export class PendingQueries {
     const { failure } = this;
     if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
-      const forget = (): boolean => this.rejects.delete(reject);
-      this.rejects.add(reject);
+      const forget = (): boolean => this.rejectCallbacks.delete(reject);
+      this.rejectCallbacks.add(reject);
       response.then(
         (value) => (forget(), resolve(value)),
         (error: unknown) => (forget(), reject(error)),
@@ -27,7 +27,7 @@ export class PendingQueries {
   /** Rejects all pending and future queries. */
   rejectAll(error: Error): void {
     this.failure ??= error;
-    for (const reject of this.rejects) reject(error);
-    this.rejects.clear();
+    for (const reject of this.rejectCallbacks) reject(error);
+    this.rejectCallbacks.clear();
   }
 }

@@ -12,8 +12,8 @@ const WAIT_OPTIONS = { timeout: 10_000 };
  * Starts a server that responds to every query except HANG with the connection id, and records which
  * connections have closed.
  */
-async function startFakeServer(socketPath: string): Promise<{ readonly ended: number[] }> {
-  const ended: number[] = [];
+async function startFakeServer(socketPath: string): Promise<{ readonly closedConnections: number[] }> {
+  const closedConnections: number[] = [];
   let connectionId = 0;
   const server = createServer((connection) => {
     const id = (connectionId += 1);
@@ -35,30 +35,30 @@ async function startFakeServer(socketPath: string): Promise<{ readonly ended: nu
     connection.on("query", (sql: string) => {
       if (sql !== "HANG") answer(() => connection.writeOk({ insertId: id }));
     });
-    connection.on("error", () => void ended.push(id));
+    connection.on("error", () => void closedConnections.push(id));
   });
   server.listen(socketPath as unknown as number); // Passed on to node:net.
   onTestFinished(() => server.close(() => undefined));
   await vi.waitFor(() => access(socketPath), WAIT_OPTIONS);
-  return { ended };
+  return { closedConnections };
 }
 
 test("keeps the new connection when the close event of an abandoned one arrives late", async () => {
   const directory = await mkdtemp(join(tmpdir(), "session-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const socketPath = join(directory, "s.sock");
-  const { ended } = await startFakeServer(socketPath);
+  const { closedConnections } = await startFakeServer(socketPath);
   const killed: number[] = [];
   const session = new MysqlSession({
     socketPath,
     account: () => Promise.resolve({ username: "porpoise", password: "" }),
-    opened: () => undefined,
+    onOpened: () => undefined,
     kill: (id) => void killed.push(id),
   });
   onTestFinished(() => session.drop(new Error("done")));
   await expect(session.query("HANG", 20)).rejects.toThrow(QueryTimeoutError);
   expect(await session.row("ID")).toMatchObject({ insertId: 2 });
-  await expect.poll(() => ended, WAIT_OPTIONS).toEqual([1]);
+  await expect.poll(() => closedConnections, WAIT_OPTIONS).toEqual([1]);
   for (let n = 0; n < 3; n += 1) expect(await session.row("ID")).toMatchObject({ insertId: 2 });
   session.abort(new Error("superseded"));
   await expect.poll(() => killed, WAIT_OPTIONS).toEqual([1, 2]);

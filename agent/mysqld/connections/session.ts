@@ -24,7 +24,7 @@ export interface MysqlSessionOptions {
   readonly socketPath: string;
   account(): Promise<MysqlCredentials>;
   /** Called with the connection id when mysqld accepts a login. */
-  opened(id: number): void;
+  onOpened(id: number): void;
   /** Kills a connection on the server and ensures that it is gone. Never throws. */
   kill(id: number): void;
 }
@@ -36,13 +36,13 @@ interface OpenConnection {
    * Pending queries, which are rejected when the session is aborted or the connection breaks. mysql2 never
    * settles the queries of a destroyed connection.
    */
-  readonly waiters: PendingQueries;
+  readonly pendingQueries: PendingQueries;
 }
 
 export class MysqlSession {
-  private opening: Promise<OpenConnection> | undefined;
+  private connectionPromise: Promise<OpenConnection> | undefined;
   private pendingQueries = 0;
-  private usedAt = -Infinity;
+  private lastUsedAt = -Infinity;
 
   constructor(private readonly options: MysqlSessionOptions) {}
 
@@ -64,7 +64,7 @@ export class MysqlSession {
       return await this.execute(statements, limitMs);
     } finally {
       this.pendingQueries -= 1;
-      this.usedAt = performance.now();
+      this.lastUsedAt = performance.now();
     }
   }
 
@@ -81,7 +81,7 @@ export class MysqlSession {
         ? undefined
         : setTimeout(() => this.abort(new QueryTimeoutError(sql, limitMs)), limitMs);
     try {
-      const [result] = await open.waiters.wait(response);
+      const [result] = await open.pendingQueries.wait(response);
       return (statements.length > 1 ? (result as unknown[]) : [result]).map(extractRows);
     } finally {
       clearTimeout(timer);
@@ -97,8 +97,8 @@ export class MysqlSession {
 
   /** Connects if necessary, so that the first statement does not have to. */
   async open(): Promise<OpenConnection> {
-    this.usedAt = performance.now();
-    const opening = (this.opening ??= this.connect(() => this.forget(opening)));
+    this.lastUsedAt = performance.now();
+    const opening = (this.connectionPromise ??= this.connect(() => this.forget(opening)));
     try {
       return await opening;
     } catch (error) {
@@ -111,7 +111,7 @@ export class MysqlSession {
    * The close event of an abandoned connection arrives late, when a newer connection may have replaced it.
    */
   private forget(opening: Promise<OpenConnection>): void {
-    if (this.opening === opening) this.opening = undefined;
+    if (this.connectionPromise === opening) this.connectionPromise = undefined;
   }
 
   /** Rejects running statements with `error` and kills them on the server. The next query reconnects. */
@@ -129,21 +129,26 @@ export class MysqlSession {
 
   /** Closes the connection if it has been idle for `idleMs`. The next query reconnects. */
   closeIfIdle(idleMs: number): void {
-    const { opening } = this;
-    if (opening === undefined || this.pendingQueries > 0 || performance.now() - this.usedAt < idleMs) return;
-    this.opening = undefined;
-    void opening.then(
+    const { connectionPromise } = this;
+    if (
+      connectionPromise === undefined ||
+      this.pendingQueries > 0 ||
+      performance.now() - this.lastUsedAt < idleMs
+    )
+      return;
+    this.connectionPromise = undefined;
+    void connectionPromise.then(
       ({ connection }) => connection.end().catch(() => connection.destroy()),
       () => undefined,
     );
   }
 
   private end(error: Error, kill: (id: number) => void): void {
-    const { opening } = this;
-    this.opening = undefined;
-    void opening?.then(
-      ({ connection, id, waiters }) => {
-        waiters.rejectAll(error);
+    const { connectionPromise } = this;
+    this.connectionPromise = undefined;
+    void connectionPromise?.then(
+      ({ connection, id, pendingQueries }) => {
+        pendingQueries.rejectAll(error);
         connection.destroy();
         kill(id);
       },
@@ -166,7 +171,7 @@ export class MysqlSession {
           bigNumberStrings: true,
           multipleStatements: true,
         },
-        (id) => this.options.opened(id),
+        (id) => this.options.onOpened(id),
       );
     return logInWith(password).catch((error: unknown) => {
       if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
@@ -176,14 +181,14 @@ export class MysqlSession {
 
   private async connect(onEnd: () => void): Promise<OpenConnection> {
     const connection = await this.logIn();
-    const waiters = new PendingQueries();
-    const ended = (error: Error): void => {
-      waiters.rejectAll(error);
+    const pendingQueries = new PendingQueries();
+    const onClosed = (error: Error): void => {
+      pendingQueries.rejectAll(error);
       onEnd();
     };
-    connection.on("error", (error) => ended(error instanceof Error ? error : new Error(String(error))));
-    connection.on("end", () => ended(new Error("mysqld closed the connection")));
-    return { connection, id: connection.threadId, waiters };
+    connection.on("error", (error) => onClosed(error instanceof Error ? error : new Error(String(error))));
+    connection.on("end", () => onClosed(new Error("mysqld closed the connection")));
+    return { connection, id: connection.threadId, pendingQueries };
   }
 }
 

@@ -13,9 +13,9 @@ const app = { name: "app:app", content: JSON.stringify(["hunter2", "app"]) };
 const sha256 = (salt: string, text: string) => createHash("sha256").update(salt).update(text).digest("hex");
 
 /** Returns the row that the statement would store, under the given name. */
-async function buildDigestRow(slow: boolean, name = app.name): Promise<SqlRow> {
+async function buildDigestRow(useScrypt: boolean, name = app.name): Promise<SqlRow> {
   const values =
-    /SELECT 'app:app', '(\w+)', '([^']+)'$/.exec(await buildWriteAccountDigestSql(app, { slow })) ?? [];
+    /SELECT 'app:app', '(\w+)', '([^']+)'$/.exec(await buildWriteAccountDigestSql(app, { useScrypt })) ?? [];
   return { name, salt: values[1], digest: values[2] };
 }
 

@@ -59,11 +59,11 @@ async function matchesDigest(row: SqlRow, content: string): Promise<boolean> {
 /** Set `slow` to use scrypt, once every agent that can become primary reads it. */
 export async function buildWriteAccountDigestSql(
   { name, content }: ProvisionedAccountOrProcedure,
-  { slow }: { readonly slow: boolean },
+  { useScrypt }: { readonly useScrypt: boolean },
 ): Promise<string> {
   const salt = randomBytes(16).toString("hex");
   const fast = computeSha256Digest(salt, content);
-  const digest = slow ? await computeScryptDigest(salt, fast) : fast;
+  const digest = useScrypt ? await computeScryptDigest(salt, fast) : fast;
   const values = [name, salt, digest].map((value) => escape(value)).join(", ");
   const last = `SELECT ${escape(getPreviousDigestName(name))}, salt, digest FROM porpoise.account WHERE name = ${escape(name)}`;
   return `REPLACE INTO porpoise.account (name, salt, digest) ${last} UNION ALL SELECT ${values}`;

@@ -21,21 +21,21 @@ const SECRET_NOT_EXEMPT =
 export interface PolicyExemptAccounts {
   readonly accounts: readonly { readonly username: string; readonly host: string }[];
   /** Whether these are the agents' own accounts. */
-  readonly own: boolean;
+  readonly areAgentAccounts: boolean;
 }
 
 /** Selects the accounts that are not exempt yet. */
-export function buildNonExemptAccountsQuery({ accounts, own }: PolicyExemptAccounts): string {
+export function buildNonExemptAccountsQuery({ accounts, areAgentAccounts }: PolicyExemptAccounts): string {
   const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");
-  return `SELECT user user, host host FROM mysql.user WHERE (user, host) IN (${names}) AND (${own ? OWN_NOT_EXEMPT : SECRET_NOT_EXEMPT})`;
+  return `SELECT user user, host host FROM mysql.user WHERE (user, host) IN (${names}) AND (${areAgentAccounts ? OWN_NOT_EXEMPT : SECRET_NOT_EXEMPT})`;
 }
 
 /** `rows` is the result of `buildNonExemptAccountsQuery` and must not be empty. */
 export const buildPolicyExemptionSql = (
-  { own }: Pick<PolicyExemptAccounts, "own">,
+  { areAgentAccounts }: Pick<PolicyExemptAccounts, "areAgentAccounts">,
   rows: readonly SqlRow[],
 ): string =>
-  `ALTER USER ${formatAccountList(rows)} ${own ? AGENT_ACCOUNT_POLICIES : SECRET_ACCOUNT_POLICIES}`;
+  `ALTER USER ${formatAccountList(rows)} ${areAgentAccounts ? AGENT_ACCOUNT_POLICIES : SECRET_ACCOUNT_POLICIES}`;
 
 export const formatAccountList = (rows: readonly SqlRow[]): string =>
   rows.map(({ user, host }) => `${escape(String(user))}@${escape(String(host))}`).join(", ");

@@ -17,12 +17,12 @@ const RELOAD_TIMEOUT_MS = 5_000;
 
 interface ServedCertificate {
   /** The certificate's name in log messages. */
-  readonly what: string;
+  readonly description: string;
   readonly name: "mysqld" | "entrance";
   readonly directory: string;
-  readonly reload: string;
+  readonly reloadSql: string;
   /** Whether the running mysqld uses this certificate. */
-  has(): Promise<boolean>;
+  isInUse(): Promise<boolean>;
 }
 
 /**
@@ -34,48 +34,48 @@ export function watchMysqldCertificates(server: MysqldServer, isResponsive: () =
   const { serverTls, agentTls } = server.options.paths;
   if (serverTls !== undefined)
     watchCertificate(server, isResponsive, {
-      what: "server certificate",
+      description: "server certificate",
       name: "mysqld",
       directory: serverTls,
-      reload: "ALTER INSTANCE RELOAD TLS",
-      has: () => Promise.resolve(true),
+      reloadSql: "ALTER INSTANCE RELOAD TLS",
+      isInUse: () => Promise.resolve(true),
     });
   if (agentTls !== undefined)
     watchCertificate(server, isResponsive, {
-      what: "replication certificate",
+      description: "replication certificate",
       name: "entrance",
       directory: agentTls,
-      reload: "ALTER INSTANCE RELOAD TLS FOR CHANNEL mysql_admin",
-      has: async () => /^admin_address=/m.test(await readFile(server.configFile, "utf8")),
+      reloadSql: "ALTER INSTANCE RELOAD TLS FOR CHANNEL mysql_admin",
+      isInUse: async () => /^admin_address=/m.test(await readFile(server.configFile, "utf8")),
     });
 }
 
 function watchCertificate(
   server: MysqldServer,
   isResponsive: () => boolean,
-  { what, name, directory, reload, has }: ServedCertificate,
+  { description, name, directory, reloadSql, isInUse }: ServedCertificate,
 ): void {
   const { log } = server.options;
   const mounted = {
-    async wanted() {
+    async readDesiredDigest() {
       const { runningPid: pid } = server;
-      if (pid === undefined || !isResponsive() || !(await has())) return undefined;
+      if (pid === undefined || !isResponsive() || !(await isInUse())) return undefined;
       return `${pid} ${fingerprintCertificates(await readCertificates(directory))}`;
     },
     async apply() {
       const { cert, ca } = await readCertificates(directory);
-      await runReload(server, reload);
+      await runReload(server, reloadSql);
       server.certificates = { ...server.certificates, [name]: digestActiveCertificate(cert, ca) };
       const until = new X509Certificate(cert).validTo;
-      if (name === "mysqld") server.certificateEndsAt = Date.parse(until);
-      log(`loaded the ${what}`, { until });
+      if (name === "mysqld") server.certificateExpiresAt = Date.parse(until);
+      log(`loaded the ${description}`, { until });
     },
     onError: (error: unknown) =>
-      log(`failed to load the ${what}; mysqld keeps using the previous one`, {
+      log(`failed to load the ${description}; mysqld keeps using the previous one`, {
         error: getErrorMessage(error),
       }),
   };
-  syncSecretToMysqld(mounted, server.limits.filesMs);
+  syncSecretToMysqld(mounted, server.limits.secretPollMs);
 }
 
 /** @throws the server's error */

@@ -14,7 +14,7 @@ import {
 
 const HASH = "$A$005$made-up-hash";
 const COLUMNS = ["User", "Host", "authentication_string"].map((col) => ({ tab: "user", col }));
-const own = ["porpoise", "porpoise_repl"];
+const agentUsers = ["porpoise", "porpoise_repl"];
 
 let directory: string;
 let context: AccountPreservationContext;
@@ -54,13 +54,13 @@ test("saves the current accounts in an encrypted file and applies them to the re
 
 test("removes accounts dropped since the backup, locks those that are definers, and spares the agents' accounts", () => {
   const kept = { user: [{ User: "api", Host: "%" }] };
-  const alone = buildReplaceGrantTablesSql(kept, { own, definers: ["api@%"] });
+  const alone = buildReplaceGrantTablesSql(kept, { agentUsers, definers: ["api@%"] });
   expect(alone.slice(0, 2)).toEqual([
     "START TRANSACTION",
     "DELETE FROM mysql.user WHERE User NOT LIKE 'mysql.%' AND User NOT IN ('porpoise', 'porpoise_repl')",
   ]);
   expect(alone.join()).not.toContain("account_locked");
-  const text = buildReplaceGrantTablesSql(kept, { own, definers: ["api@%", "old@%"] }).join(";\n");
+  const text = buildReplaceGrantTablesSql(kept, { agentUsers, definers: ["api@%", "old@%"] }).join(";\n");
   expect(text).toContain("AND NOT CONCAT(User, '@', Host) IN ('old@%');");
   expect(text).toContain("UPDATE mysql.user SET account_locked = 'Y' WHERE User NOT LIKE");
   expect(text).toMatch(/COMMIT;\nFLUSH PRIVILEGES$/);
@@ -69,6 +69,8 @@ test("removes accounts dropped since the backup, locks those that are definers, 
 test("inserts a thousand preserved accounts with five statements", () => {
   const user = Array.from({ length: 1_000 }, (_, at) => ({ User: `u${at}`, Host: "%" }));
   expect(
-    buildReplaceGrantTablesSql({ user }, { own, definers: [] }).filter((one) => one.startsWith("INSERT")),
+    buildReplaceGrantTablesSql({ user }, { agentUsers, definers: [] }).filter((one) =>
+      one.startsWith("INSERT"),
+    ),
   ).toHaveLength(5);
 });

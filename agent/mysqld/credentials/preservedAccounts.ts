@@ -92,7 +92,7 @@ export async function loadPreservedAccountsSql(
   ) as PreservedGrantTables;
   const definers = await context.query(DEFINERS);
   return buildReplaceGrantTablesSql(kept, {
-    own: listAgentUsernames(context.secrets),
+    agentUsers: listAgentUsernames(context.secrets),
     definers: definers.map(({ definer }) => String(definer)),
   });
 }
@@ -134,18 +134,19 @@ const ROWS_PER_INSERT = 200;
  */
 export function buildReplaceGrantTablesSql(
   kept: PreservedGrantTables,
-  { own, definers }: { readonly own: readonly string[]; readonly definers: readonly string[] },
+  { agentUsers, definers }: { readonly agentUsers: readonly string[]; readonly definers: readonly string[] },
 ): readonly string[] {
   const existing = new Set((kept.user ?? []).map(({ User, Host }) => `${String(User)}@${String(Host)}`));
   const droppedDefiners = definers.filter((one) => !existing.has(one)).map((one) => escape(one));
   const isDroppedDefiner = ([user, host]: readonly string[]): string =>
     `CONCAT(${user}, '@', ${host}) IN (${droppedDefiners.join(", ")})`;
   const removed = TABLE_NAMES.map((table) => {
-    const stay = droppedDefiners.length === 0 ? "" : ` AND NOT ${isDroppedDefiner(GRANT_TABLES[table])}`;
-    return `DELETE FROM mysql.${table} WHERE ${buildUserAccountFilter(table, own)}${stay}`;
+    const definerFilter =
+      droppedDefiners.length === 0 ? "" : ` AND NOT ${isDroppedDefiner(GRANT_TABLES[table])}`;
+    return `DELETE FROM mysql.${table} WHERE ${buildUserAccountFilter(table, agentUsers)}${definerFilter}`;
   });
   const inserted = TABLE_NAMES.flatMap((table) => buildInserts(table, kept[table] ?? []));
-  const locked = `UPDATE mysql.user SET account_locked = 'Y' WHERE ${buildUserAccountFilter("user", own)} AND ${isDroppedDefiner(GRANT_TABLES.user)}`;
+  const locked = `UPDATE mysql.user SET account_locked = 'Y' WHERE ${buildUserAccountFilter("user", agentUsers)} AND ${isDroppedDefiner(GRANT_TABLES.user)}`;
   const all = [...removed, ...inserted, ...(droppedDefiners.length === 0 ? [] : [locked])];
   // Use one transaction, because a partial result would lock everyone out.
   return ["START TRANSACTION", ...all, "COMMIT", "FLUSH PRIVILEGES"];
@@ -159,7 +160,7 @@ function buildInserts(table: Table, rows: readonly SqlRow[]): string[] {
   const count = Math.ceil(rows.length / ROWS_PER_INSERT);
   return Array.from({ length: count }, (_, at) =>
     rows.slice(at * ROWS_PER_INSERT, (at + 1) * ROWS_PER_INSERT),
-  ).map((some) => into + some.map(values).join(", "));
+  ).map((batch) => into + batch.map(values).join(", "));
 }
 
 const CIPHER = "aes-256-gcm";

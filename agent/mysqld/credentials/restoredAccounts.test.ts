@@ -50,12 +50,12 @@ test("a repair changes no replicated row, and resets passwords only if no primar
     system: { username: "porpoise", password: "a" },
     root: { username: "root", password: "b" },
   };
-  const former = [
+  const sourceAccounts = [
     { user: "root", host: "%", remote: 1 },
     { user: "admin", host: "localhost", remote: 0 },
   ];
   const repair = (isProvisioned: boolean) =>
-    buildRepairRestoredAccountsSql(secrets, ["localhost"], { former, isProvisioned });
+    buildRepairRestoredAccountsSql(secrets, ["localhost"], { sourceAccounts, isProvisioned });
   expect(repair(true)).toEqual(["ALTER USER 'admin'@'localhost' ACCOUNT LOCK"]);
   expect(repair(false)).toContain("ALTER USER 'root'@'%', 'admin'@'localhost' ACCOUNT LOCK");
   expect(repair(false).join()).toContain("'porpoise_repl'@'%' DISCARD OLD PASSWORD");

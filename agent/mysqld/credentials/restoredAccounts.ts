@@ -29,10 +29,10 @@ export const SOURCE_CLUSTER_ACCOUNTS_QUERY = `SELECT user user, host host, ${IS_
 export function buildResetRestoredAccountsSql(
   secrets: AccountSecrets,
   rootHosts: readonly string[],
-  former: readonly SqlRow[],
+  sourceAccounts: readonly SqlRow[],
 ): string[] {
   // Without the digests the primary provisions all accounts again.
-  return [...resetAccounts(secrets, rootHosts, former), "DELETE FROM porpoise.account"];
+  return [...resetAccounts(secrets, rootHosts, sourceAccounts), "DELETE FROM porpoise.account"];
 }
 
 /**
@@ -43,11 +43,14 @@ export function buildResetRestoredAccountsSql(
 export function buildRepairRestoredAccountsSql(
   secrets: AccountSecrets,
   rootHosts: readonly string[],
-  { former, isProvisioned }: { readonly former: readonly SqlRow[]; readonly isProvisioned: boolean },
+  {
+    sourceAccounts,
+    isProvisioned,
+  }: { readonly sourceAccounts: readonly SqlRow[]; readonly isProvisioned: boolean },
 ): string[] {
-  if (!isProvisioned) return resetAccounts(secrets, rootHosts, former);
+  if (!isProvisioned) return resetAccounts(secrets, rootHosts, sourceAccounts);
   return lockAccounts(
-    former.filter((account) => account["user"] !== LINK_USERNAME && !isInSecrets(account, secrets)),
+    sourceAccounts.filter((account) => account["user"] !== LINK_USERNAME && !isInSecrets(account, secrets)),
   );
 }
 
@@ -62,20 +65,20 @@ const lockAccounts = (accounts: readonly SqlRow[]): string[] =>
 function resetAccounts(
   secrets: AccountSecrets,
   rootHosts: readonly string[],
-  former: readonly SqlRow[],
+  sourceAccounts: readonly SqlRow[],
 ): string[] {
   const { root, app } = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
   // If this cluster also allows remote root logins, the primary unlocks that account again.
-  const obsolete = former.filter(
+  const obsolete = sourceAccounts.filter(
     (account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets),
   );
-  const own = listAgentAccounts(secrets).accounts.map(
+  const agentAccounts = listAgentAccounts(secrets).accounts.map(
     ({ username, host }) => `${escape(username)}@${escape(host)} DISCARD OLD PASSWORD`,
   );
   return [
     buildSetPasswordSql(secrets.system, "localhost"),
     buildSetPasswordSql(getReplicationAccount(secrets), "%"),
-    `ALTER USER ${own.join(", ")}`,
+    `ALTER USER ${agentAccounts.join(", ")}`,
     ...lockAccounts(obsolete),
     ...(root === undefined ? [] : buildRootAccountSql(root, rootHosts)),
     ...(app === undefined ? [] : buildAppAccountSql(app)),

@@ -22,8 +22,8 @@ export interface ReservedNameInSecret {
 /** The name `root` is allowed in `<c>-root` only. */
 export function findReservedNamesInSecrets(secrets: AccountSecrets): ReservedNameInSecret[] {
   const { root, app } = secrets;
-  const own = listAgentUsernames(secrets);
-  const isTaken = (name: string): boolean => own.includes(name) || isReservedAccount(name);
+  const agentUsers = listAgentUsernames(secrets);
+  const isTaken = (name: string): boolean => agentUsers.includes(name) || isReservedAccount(name);
   const found: ReservedNameInSecret[] = [];
   if (root !== undefined && root.username !== "root" && isTaken(root.username))
     found.push({ secret: "root", key: "username", name: root.username });

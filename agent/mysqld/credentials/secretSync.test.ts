@@ -7,9 +7,9 @@ afterEach(() => void vi.useRealTimers());
 /** Syncs `wanted` and records each attempt in `brought`. While `refuses` is set, every attempt fails. */
 function startSync(first: string | undefined) {
   const state = { wanted: first, refuses: false, brought: [] as (string | undefined)[], errors: 0 };
-  const look = syncSecretToMysqld(
+  const poll = syncSecretToMysqld(
     {
-      wanted: () => Promise.resolve(state.wanted),
+      readDesiredDigest: () => Promise.resolve(state.wanted),
       apply: () => {
         state.brought.push(state.wanted);
         return state.refuses ? Promise.reject(new Error("no")) : Promise.resolve();
@@ -18,7 +18,7 @@ function startSync(first: string | undefined) {
     },
     5_000,
   );
-  return { state, look };
+  return { state, look: poll };
 }
 
 test("applies each change of a Secret once, and nothing while no content is desired", async () => {
@@ -33,9 +33,9 @@ test("applies each change of a Secret once, and nothing while no content is desi
 });
 
 test("retries rejected content with backoff until it is no longer desired", async () => {
-  const { state, look } = startSync("bad");
+  const { state, look: poll } = startSync("bad");
   state.refuses = true;
-  await look();
+  await poll();
   await vi.advanceTimersByTimeAsync(60_000);
   expect(state.brought.length).toBeGreaterThan(5);
   expect(state.brought.length).toBeLessThan(12);
@@ -49,9 +49,9 @@ test("retries rejected content with backoff until it is no longer desired", asyn
 test("defers to the next poll if the files change while they are being read", async () => {
   const reads = ["old key, new certificate", "new", "new", "new"];
   const apply = vi.fn(() => Promise.resolve());
-  const wanted = (): Promise<string> => Promise.resolve(reads.shift() ?? "new");
-  const look = syncSecretToMysqld({ wanted, apply, onError: () => undefined }, 5_000);
-  await look();
+  const readDesiredDigest = (): Promise<string> => Promise.resolve(reads.shift() ?? "new");
+  const poll = syncSecretToMysqld({ readDesiredDigest, apply, onError: () => undefined }, 5_000);
+  await poll();
   await vi.advanceTimersByTimeAsync(1_000);
   expect(apply).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(5_000);

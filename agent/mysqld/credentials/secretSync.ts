@@ -10,7 +10,7 @@ const MAX_RETRY_DELAY_MS = 60_000;
 
 export interface SecretSyncHandlers {
   /** Returns a digest of the content that mysqld should have, or undefined if there is nothing to apply. */
-  wanted(): Promise<string | undefined>;
+  readDesiredDigest(): Promise<string | undefined>;
   /** Applies the content to mysqld. If it throws, it is retried with backoff. */
   apply(): Promise<void>;
   onError(error: unknown): void;
@@ -21,29 +21,29 @@ export interface SecretSyncHandlers {
  * immediately and never rejects.
  */
 export function syncSecretToMysqld(
-  { wanted, apply, onError }: SecretSyncHandlers,
-  everyMs: number,
+  { readDesiredDigest, apply, onError }: SecretSyncHandlers,
+  intervalMs: number,
 ): () => Promise<void> {
   const reconciler = createValueReconciler<string | undefined>({
     // mysqld may have exited, or this member may no longer be the primary.
-    apply: async () => ((await wanted()) === undefined ? undefined : apply()),
-    same: (a, b) => a === b,
-    everyMs: 0,
+    apply: async () => ((await readDesiredDigest()) === undefined ? undefined : apply()),
+    isEqual: (a, b) => a === b,
+    minIntervalMs: 0,
     retryMaxMs: MAX_RETRY_DELAY_MS,
     onError,
   });
   let last: string | undefined;
   const poll = async (): Promise<void> => {
     try {
-      const seen = await wanted();
+      const digest = await readDesiredDigest();
       // A read during an update can mix old and new files. The next poll sees only the new ones.
-      if (seen !== last && seen !== (await wanted())) return;
-      last = seen;
-      reconciler.setDesired(seen);
+      if (digest !== last && digest !== (await readDesiredDigest())) return;
+      last = digest;
+      reconciler.setDesired(digest);
     } catch (error) {
       onError(error);
     }
   };
-  setInterval(() => void poll(), everyMs).unref();
+  setInterval(() => void poll(), intervalMs).unref();
   return poll;
 }

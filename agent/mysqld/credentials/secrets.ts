@@ -41,7 +41,7 @@ const REFRESH_INTERVAL_MS = 5_000;
  */
 export function createCachedSecretsReader(
   directory: string,
-  everyMs = REFRESH_INTERVAL_MS,
+  intervalMs = REFRESH_INTERVAL_MS,
 ): () => Promise<AccountSecrets> {
   let cached: Promise<AccountSecrets> | undefined;
   const read = async (): Promise<AccountSecrets> => {
@@ -51,7 +51,7 @@ export function createCachedSecretsReader(
     if (isDeepStrictEqual(secrets, await readAccountSecrets(directory))) cached = Promise.resolve(secrets);
     return secrets;
   };
-  setInterval(() => void read().catch(() => undefined), everyMs).unref();
+  setInterval(() => void read().catch(() => undefined), intervalMs).unref();
   return () => cached ?? read();
 }
 

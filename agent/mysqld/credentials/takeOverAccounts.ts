@@ -16,12 +16,12 @@ import type { MysqldServer } from "../server";
 import { runUnloggedOnFencedServer } from "../connections/unlogged";
 
 /** Whether the volume's record says that the data still have the accounts of a backup. */
-export const hasAccountsFromBackup = ({ options: { host } }: MysqldServer): boolean =>
-  host.restored || host.host.oldAccounts === true;
+export const hasAccountsFromBackup = ({ options: { hostState } }: MysqldServer): boolean =>
+  hostState.isRestored || hostState.bootRecord.oldAccounts === true;
 
 /** @param hasServed the cluster has already used these data. @throws the server's error */
 export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: boolean): Promise<void> {
-  const { host, paths } = server.options;
+  const { hostState, paths } = server.options;
   if (!hasAccountsFromBackup(server)) {
     if (hasServed && server.keyring && (await isMysqlTablespaceUnencrypted(server.session("control"))))
       await repairSkippedTakeOver(server);
@@ -29,8 +29,8 @@ export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: 
   }
   await (hasServed ? repairSkippedTakeOver(server) : replaceAccounts(server));
   await deletePreservedAccounts(paths);
-  const { oldAccounts, ...record } = host.host;
-  if (oldAccounts) await host.saveHost(record);
+  const { oldAccounts, ...record } = hostState.bootRecord;
+  if (oldAccounts) await hostState.saveHost(record);
 }
 
 /** Runs on the first member only. The others copy the result with the data. */
@@ -70,12 +70,12 @@ async function repairSkippedTakeOver(server: MysqldServer): Promise<void> {
   const agent = { name: `system:${secrets.system.username}`, content: secrets.system.password };
   const isProvisioned =
     (await compareAccountDigests(await session.query(buildAccountDigestsQuery(agent)), agent)) !== "missing";
-  const former = await session.query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
+  const sourceAccounts = await session.query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
   await runUnloggedOnFencedServer(
     server,
-    buildRepairRestoredAccountsSql(secrets, rootHosts, { former, isProvisioned }),
+    buildRepairRestoredAccountsSql(secrets, rootHosts, { sourceAccounts, isProvisioned }),
   );
   log("repaired the administrative accounts after an incomplete startup; review the other accounts", {
-    former,
+    former: sourceAccounts,
   });
 }

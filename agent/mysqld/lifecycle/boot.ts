@@ -42,8 +42,8 @@ export class DataDirectoryLostError extends Error {
  */
 export async function assertDataDirectoryPresent({ options }: MysqldServer): Promise<void> {
   const { datadir } = options.paths;
-  const { mustHaveData, restored } = options.host;
-  if ((mustHaveData || restored) && !(await listDirectory(datadir)).includes(DICTIONARY_FILE))
+  const { mustHaveData, isRestored } = options.hostState;
+  if ((mustHaveData || isRestored) && !(await listDirectory(datadir)).includes(DICTIONARY_FILE))
     throw new DataDirectoryLostError(datadir);
 }
 
@@ -70,7 +70,7 @@ export function classifyMysqldStartError(error: unknown): MysqldServer["startErr
 async function bootWithFallback(server: MysqldServer): Promise<void> {
   const { datadir } = server.options.paths;
   const [wanted, lastGood] = [await server.userConfig(), await readLastGoodConfig(datadir)];
-  server.refusedOptions = {};
+  server.rejectedOptions = {};
   await bootWithConfig(server, wanted).catch(async (error: unknown) => {
     if (!(error instanceof MysqldExitedEarlyError) || lastGood === undefined || lastGood === wanted)
       throw error;
@@ -82,7 +82,7 @@ async function bootWithFallback(server: MysqldServer): Promise<void> {
     );
     await bootWithConfig(server, lastGood);
     const names = listChangedMysqlOptions(lastGood, wanted);
-    server.refusedOptions = Object.fromEntries(names.map((name) => [name, error.message]));
+    server.rejectedOptions = Object.fromEntries(names.map((name) => [name, error.message]));
   });
 }
 
@@ -96,7 +96,11 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
   await server.writeConfig(userConfig);
   await prepareLogsAfterCrash(server);
   // Save this before mysqld can write: from here on, a power loss counts as one of a running server.
-  await options.host.saveHost({ ...options.host.host, bootId: options.bootId, running: true });
+  await options.hostState.saveHost({
+    ...options.hostState.bootRecord,
+    bootId: options.bootId,
+    running: true,
+  });
   await markStartupPending(server);
   await startMysqldAndLogIn(server).catch(async (error: unknown) => {
     if (server.runningPid === undefined) throw error;
@@ -107,11 +111,11 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
 
 /** This is part of every start, because a single start with damaged logs would falsify `gtid_executed`. */
 async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
-  const { host, paths } = server.options;
-  if (host.durable.recoverable === true) {
+  const { hostState, paths } = server.options;
+  if (hostState.durable.recoverable === true) {
     await resetServerUuid(paths.datadir); // The logs may hold the only record of GTIDs that this server used.
     await deleteReplicationLogs(paths.datadir);
-  } else if (host.host.running && host.host.relaxed) {
+  } else if (hostState.bootRecord.running && hostState.bootRecord.relaxed) {
     // mysqld does not flush the files that it had open when it crashed. If it became primary and then lost
     // power, replicas would catch up from a log with a hole.
     await syncLogs(paths.datadir);
@@ -124,11 +128,13 @@ async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
  * mysqld must still be fenced.
  */
 export async function openFenceSessions(server: MysqldServer): Promise<void> {
-  const { readOnlyMs } = server.limits;
+  const { readOnlyTimeoutMs } = server.limits;
   const opening = server.openSessions(["control", "fence"]);
-  await withTimeout(opening, readOnlyMs, () => new Error("timed out opening the fencing sessions")).catch(
-    () => undefined,
-  );
+  await withTimeout(
+    opening,
+    readOnlyTimeoutMs,
+    () => new Error("timed out opening the fencing sessions"),
+  ).catch(() => undefined);
   server.keepSessions("replica");
 }
 
@@ -188,9 +194,9 @@ export const buildFirstBootScript = (secrets: AccountSecrets): string =>
  * attempt starts again. The same run creates the accounts, so no server is ever reachable without them.
  */
 async function initialiseDataDirectory(server: MysqldServer): Promise<void> {
-  const { datadir, run } = server.options.paths;
+  const { datadir, runDirectory } = server.options.paths;
   const temporary = `${datadir}.init`;
-  const initFile = join(run, "first-boot.sql");
+  const initFile = join(runDirectory, "first-boot.sql");
   await rm(temporary, { recursive: true, force: true });
   await mkdir(temporary, { recursive: true, mode: 0o750 });
   await mkdir(dirname(initFile), { recursive: true });

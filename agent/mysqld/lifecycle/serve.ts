@@ -105,7 +105,7 @@ async function restartWithRepairedAccounts(
   const secrets = await server.options.secrets();
   const { system } = secrets;
   const own = listAgentAccounts(secrets);
-  const file = join(server.options.paths.run, "passwords.sql");
+  const file = join(server.options.paths.runDirectory, "passwords.sql");
   const statements = [
     "SET sql_log_bin=0",
     ...buildRecreateAgentAccountsSql(secrets),

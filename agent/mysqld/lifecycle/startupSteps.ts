@@ -56,7 +56,8 @@ const COMMON_STEPS: readonly StartupStep[] = [
 ];
 
 /** Exists from before mysqld is launched until the last step has succeeded, and survives the agent. */
-const pendingFile = ({ options }: MysqldServer): string => join(options.paths.run, "startup-pending");
+const pendingFile = ({ options }: MysqldServer): string =>
+  join(options.paths.runDirectory, "startup-pending");
 
 export const markStartupPending = (server: MysqldServer): Promise<void> => writeFile(pendingFile(server), "");
 
@@ -116,8 +117,8 @@ export function reapplyStartupSettings(server: MysqldServer): void {
   };
   createValueReconciler({
     apply,
-    same: Object.is,
-    everyMs: 0,
+    isEqual: Object.is,
+    minIntervalMs: 0,
     retryMaxMs: MAX_RETRY_DELAY_MS,
     onError: (error) =>
       server.options.log("failed to apply the startup settings", { error: getErrorMessage(error) }),
@@ -155,7 +156,7 @@ async function hasServedCluster(server: MysqldServer): Promise<boolean> {
   const { executed } = await server.session("control").row("SELECT @@global.gtid_executed executed");
   const gtids = parseGtidSet(stripGtidWhitespace(executed));
   const ids = [
-    server.options.host.durable.clusterId,
+    server.options.hostState.durable.clusterId,
     ...(hasAccountsFromBackup(server) ? [] : server.clusterIds),
   ];
   return ids.some((id) => gtids.has(id));
@@ -186,7 +187,8 @@ async function applyTimeZone(
   const zone = getMyCnfOption(userConfig, "default_time_zone");
   if (zone === undefined) return;
   const refused = await setGlobalTimeZone(server.session("control"), zone, loadTables);
-  if (refused !== undefined) server.refusedOptions = { ...server.refusedOptions, default_time_zone: refused };
+  if (refused !== undefined)
+    server.rejectedOptions = { ...server.rejectedOptions, default_time_zone: refused };
 }
 
 async function openSessions(server: MysqldServer): Promise<void> {

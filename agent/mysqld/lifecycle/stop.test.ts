@@ -22,51 +22,54 @@ const HOST = { bootId: "boot", relaxed: true, running: true };
 
 interface Mysqld {
   /** The response to the query that checks whether mysqld is fenced. */
-  readonly look?: () => Promise<object>;
+  readonly queryFenceState?: () => Promise<object>;
   /** How long it takes to stop. */
   readonly stopMs?: number;
   readonly stopApplying?: (did: string[]) => Promise<unknown>;
   readonly host?: typeof HOST;
   /** mysqld has already exited. */
-  readonly isGone?: true;
+  readonly hasExited?: true;
   readonly isNewPod?: boolean;
 }
 
 /** Stops a fake mysqld. `did` lists the steps taken and the states saved. */
 async function stop(
-  { look, stopMs = 0, host = HOST, isGone, isNewPod, stopApplying }: Mysqld,
+  { queryFenceState, stopMs = 0, host: bootRecord = HOST, hasExited, isNewPod, stopApplying }: Mysqld,
   limitMs = 2_000,
 ) {
   const did: string[] = [];
-  const ended: (() => void)[] = [];
+  const cleanups: (() => void)[] = [];
   const end = (how: string): void => {
     did.push(how);
-    for (const each of ended.splice(0)) each();
+    for (const each of cleanups.splice(0)) each();
   };
   const store = {
-    host,
+    bootRecord,
     mustHaveData: true,
     saveHost(next: typeof HOST) {
       did.push(`noted: ${["relaxed", "running"].filter((flag) => next[flag as "running"]).join(" ") || "-"}`);
-      store.host = next;
+      store.bootRecord = next;
       return Promise.resolve();
     },
   };
   const server = {
-    options: { host: store, paths: { datadir }, log: () => undefined },
+    options: { hostState: store, paths: { datadir }, log: () => undefined },
     currentHost: { bootId: "boot", isNewPod },
-    limits: { readOnlyMs: 200 },
-    hasServed: true,
-    runningPid: isGone ? undefined : 7,
-    readProcessState: () => Promise.resolve({ pid: isGone ? undefined : 7 }),
-    nextExit: () => ({ exit: new Promise<void>((resolve) => ended.push(resolve)), forget: () => undefined }),
+    limits: { readOnlyTimeoutMs: 200 },
+    hasAgentLoggedIn: true,
+    runningPid: hasExited ? undefined : 7,
+    readProcessState: () => Promise.resolve({ pid: hasExited ? undefined : 7 }),
+    nextExit: () => ({
+      exit: new Promise<void>((resolve) => cleanups.push(resolve)),
+      forget: () => undefined,
+    }),
     kill: () => Promise.resolve(end("killed")),
     waitUntilExited: () => Promise.resolve(),
     waitForKilledStatements: () => Promise.resolve(),
     closeSessions: () => undefined,
     processlist: () => Promise.resolve([]),
     session: () => ({
-      row: look ?? (() => Promise.resolve(CLOSED)),
+      row: queryFenceState ?? (() => Promise.resolve(CLOSED)),
       batch: (statements: readonly string[]) => {
         did.push(...statements.filter((sql) => sql.startsWith("FLUSH")));
         return Promise.resolve([]);
@@ -80,11 +83,11 @@ async function stop(
       },
     },
   };
-  const endFollow = () => Promise.resolve();
+  const waitForFollowAction = () => Promise.resolve();
   const stopped = stopMysqld(server as unknown as MysqldServer, {
     clean: true,
     limitMs,
-    endFollow,
+    waitForFollowAction,
     stopApplying: async () => void (await stopApplying?.(did)),
   });
   return { did, end, stopped };
@@ -126,29 +129,29 @@ test("kills a mysqld that does not stop in time, and syncs what it wrote", async
 
 test("neither kills nor signals a mysqld that is already shutting down", async () => {
   const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
-  const { did, end, stopped } = await stop({ look: () => Promise.reject(refused) });
+  const { did, end, stopped } = await stop({ queryFenceState: () => Promise.reject(refused) });
   setTimeout(() => end("ended"), 100);
   await stopped;
   expect(did).toEqual(["ended", "noted: relaxed"]);
 });
 
 test("immediately kills a mysqld that is writable or unresponsive", async () => {
-  const open = await stop({ look: () => Promise.resolve({ ro: 0, offline: 0 }) });
+  const open = await stop({ queryFenceState: () => Promise.resolve({ ro: 0, offline: 0 }) });
   await open.stopped;
   expect(open.did).toEqual(["killed", "noted: relaxed"]);
-  const silent = await stop({ look: () => Promise.reject(new Error("no answer within 1000 ms")) });
+  const silent = await stop({ queryFenceState: () => Promise.reject(new Error("no answer within 1000 ms")) });
   await silent.stopped;
   expect(silent.did).toEqual(["killed", "noted: relaxed"]);
 });
 
 test("does not record as durable what mysqld wrote in another pod or before a reboot", async () => {
-  const { did, stopped } = await stop({ host: { ...HOST, bootId: "another" }, isGone: true });
+  const { did, stopped } = await stop({ host: { ...HOST, bootId: "another" }, hasExited: true });
   await stopped;
   expect(did).toEqual([]);
-  const newPod = await stop({ isNewPod: true, isGone: true });
+  const newPod = await stop({ isNewPod: true, hasExited: true });
   await newPod.stopped;
   expect(newPod.did).toEqual([]);
-  const here = await stop({ isGone: true });
+  const here = await stop({ hasExited: true });
   await here.stopped;
   expect(here.did).toEqual(["noted: relaxed"]);
 });

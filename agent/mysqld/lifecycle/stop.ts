@@ -39,7 +39,7 @@ export interface StopMysqldOptions {
   /** The time until the agent itself is killed. */
   readonly limitMs: number;
   /** Resolves when no `follow` action is running. That action would relax durability again. */
-  readonly endFollow: () => Promise<void>;
+  readonly waitForFollowAction: () => Promise<void>;
   /**
    * Stops replication first. A shutdown would interrupt the receiver mid-transaction and then wait a minute
    * for the rest (mysql.md, Half-received transactions).
@@ -54,9 +54,9 @@ export async function stopMysqld(server: MysqldServer, options: StopMysqldOption
   const next = server.nextExit(); // Subscribe first, because mysqld may be about to exit.
   const { pid } = await server.readProcessState();
   if (pid !== undefined) {
-    const standing = clean ? await readFenceState(server) : "open";
-    if (standing === "open") await server.kill();
-    else await shutDown(server, { ...options, standing, killAt, exit: next.exit });
+    const fenceState = clean ? await readFenceState(server) : "open";
+    if (fenceState === "open") await server.kill();
+    else await shutDown(server, { ...options, fenceState, killAt, exit: next.exit });
   }
   next.forget();
   await syncAfterExit(server).catch((error: unknown) =>
@@ -70,18 +70,19 @@ export async function stopMysqld(server: MysqldServer, options: StopMysqldOption
  * "open": SIGTERM would confirm commits that await acknowledgement. "leaving": mysqld is already shutting
  * down.
  */
-type FenceState = "open" | "closed" | "leaving";
+type FenceState = "open" | "closed" | "shuttingDown";
 
 /** A state that cannot be determined counts as open. */
 async function readFenceState(server: MysqldServer): Promise<FenceState> {
-  const endsAt = performance.now() + server.limits.readOnlyMs;
+  const endsAt = performance.now() + server.limits.readOnlyTimeoutMs;
   for (;;) {
     try {
       return (await isMysqldFenced(server, "control")) ? "closed" : "open";
     } catch (error) {
       // A mysqld that has never accepted the agent's login is still starting, and would take long to stop.
-      if (server.hasServed && (server.runningPid === undefined || isMysqldDownError(error))) return "leaving";
-      if (!server.hasServed || performance.now() > endsAt) {
+      if (server.hasAgentLoggedIn && (server.runningPid === undefined || isMysqldDownError(error)))
+        return "shuttingDown";
+      if (!server.hasAgentLoggedIn || performance.now() > endsAt) {
         server.options.log(
           "failed to check whether mysqld is read-only; killing it instead of shutting it down",
           { error: getErrorMessage(error) },
@@ -94,18 +95,19 @@ async function readFenceState(server: MysqldServer): Promise<FenceState> {
 }
 
 interface ShutdownPlan extends StopMysqldOptions {
-  readonly standing: FenceState;
+  readonly fenceState: FenceState;
   readonly killAt: number;
   readonly exit: Promise<unknown>;
 }
 
 /** Lets mysqld shut down in the remaining time, and then kills it. */
 async function shutDown(server: MysqldServer, plan: ShutdownPlan): Promise<void> {
-  const { standing, killAt, exit, endFollow, stopApplying } = plan;
+  const { fenceState, killAt, exit, waitForFollowAction, stopApplying } = plan;
   const startedAt = performance.now();
   const getRemainingMs = (): number => killAt - performance.now();
   const isDurable =
-    standing === "closed" && (await makeDurable(server, { endFollow, limitMs: getRemainingMs() / 2 }));
+    fenceState === "closed" &&
+    (await makeDurable(server, { waitForFollowAction, limitMs: getRemainingMs() / 2 }));
   const limitMs = Math.min(
     getRemainingMs(),
     isDurable ? Infinity : startedAt + EXTERNAL_STOP_TIMEOUT_MS - performance.now(),
@@ -114,7 +116,7 @@ async function shutDown(server: MysqldServer, plan: ShutdownPlan): Promise<void>
     server.options.log("mysqld did not shut down in time; killing it", { isDurable });
     void server.kill();
   }, limitMs);
-  if (standing === "closed") {
+  if (fenceState === "closed") {
     const createTimeoutError = (): Error => new Error("timed out stopping the replication applier");
     await withTimeout(
       stopApplying(),
@@ -139,17 +141,17 @@ async function shutDown(server: MysqldServer, plan: ShutdownPlan): Promise<void>
  */
 async function makeDurable(
   server: MysqldServer,
-  { endFollow, limitMs }: Pick<StopMysqldOptions, "endFollow" | "limitMs">,
+  { waitForFollowAction, limitMs }: Pick<StopMysqldOptions, "waitForFollowAction" | "limitMs">,
 ): Promise<boolean> {
-  const { host, paths, log } = server.options;
+  const { hostState, paths, log } = server.options;
   const work = async (): Promise<void> => {
-    await endFollow();
-    if (!host.host.relaxed || !host.mustHaveData) return; // A former primary's clients wait for its port.
+    await waitForFollowAction();
+    if (!hostState.bootRecord.relaxed || !hostState.mustHaveData) return; // A former primary's clients wait for its port.
     await server.waitForKilledStatements();
     const flushes = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
     await server.session("stop").batch([...FULL_DURABILITY_SQL, "SET GLOBAL sync_relay_log=1", ...flushes]);
     await syncLogs(paths.datadir);
-    await host.saveHost({ ...host.host, relaxed: false });
+    await hostState.saveHost({ ...hostState.bootRecord, relaxed: false });
   };
   const createTimeoutError = (): Error => new Error("timed out syncing the logs to disk");
   try {
@@ -163,9 +165,9 @@ async function makeDurable(
 
 /** If mysqld ran in this pod since the last reboot, everything it wrote is in the page cache or on disk. */
 async function syncAfterExit(server: MysqldServer): Promise<void> {
-  const { host, paths } = server.options;
-  if (!host.host.running || !isPageCacheIntact(host.host, server.currentHost)) return;
+  const { hostState, paths } = server.options;
+  if (!hostState.bootRecord.running || !isPageCacheIntact(hostState.bootRecord, server.currentHost)) return;
   await server.waitUntilExited();
   await syncLogs(paths.datadir);
-  await host.saveHost({ ...host.host, running: false });
+  await hostState.saveHost({ ...hostState.bootRecord, running: false });
 }

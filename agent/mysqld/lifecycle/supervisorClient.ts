@@ -28,7 +28,7 @@ interface PendingRequest {
 }
 
 export class SupervisorClient {
-  private readonly pending = new Map<number, PendingRequest>();
+  private readonly pendingRequests = new Map<number, PendingRequest>();
   private hasUnlimitedLease = false;
   private lastId = 0;
   private readonly socket: Socket;
@@ -60,13 +60,13 @@ export class SupervisorClient {
     await this.connected;
     const id = (this.lastId += 1);
     return new Promise((resolve, reject) => {
-      this.pending.set(id, { resolve, reject });
+      this.pendingRequests.set(id, { resolve, reject });
       this.write({ ...request, id });
     });
   }
 
   /** Renews the watchdog's lease. Infinity disables the watchdog until the next finite lease. */
-  beat(forMs: number): void {
+  renewLease(forMs: number): void {
     const renewal = {
       do: "beat",
       forMs: Math.min(forMs, UNLIMITED_LEASE_MS),
@@ -107,15 +107,15 @@ export class SupervisorClient {
       else this.listener.onShutdown(message.limitMs);
       return;
     }
-    const pending = this.pending.get(message.id);
-    this.pending.delete(message.id);
+    const pending = this.pendingRequests.get(message.id);
+    this.pendingRequests.delete(message.id);
     if (message.ok) pending?.resolve(message.state);
     else pending?.reject(new Error(message.error));
   }
 
   private handleDisconnect(error: Error): void {
-    for (const { reject } of this.pending.values()) reject(error);
-    this.pending.clear();
+    for (const { reject } of this.pendingRequests.values()) reject(error);
+    this.pendingRequests.clear();
     this.listener.onLost(error);
   }
 }

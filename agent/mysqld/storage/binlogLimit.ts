@@ -38,7 +38,7 @@ export function canArchiveSpare(purged: GtidText, archived: GtidText): boolean {
 
 /** Runs for as long as the agent does. */
 export function enforceBinlogSizeLimit(server: MysqldServer, isResponsive: () => boolean): void {
-  const schedule = (): void => void setTimeout(() => void poll(), server.limits.filesMs).unref();
+  const schedule = (): void => void setTimeout(() => void poll(), server.limits.secretPollMs).unref();
   const poll = async (): Promise<void> => {
     const limit = server.options.getBinlogLimit?.();
     if (limit && isResponsive())

@@ -23,7 +23,7 @@ const MIN_ESTIMATE_MS = 2_000;
 /** A value that could not be read is absent. */
 export interface CloneSample extends Omit<MemberCloneStatus, "remainingSeconds"> {
   /** Monotonic milliseconds. */
-  readonly at: number;
+  readonly sampledAt: number;
   readonly fileOperations?: number;
   /** Everything that the mysqld process has written. */
   readonly writtenBytes?: number;
@@ -31,7 +31,7 @@ export interface CloneSample extends Omit<MemberCloneStatus, "remainingSeconds">
 
 export interface CloneProgress {
   /** The last sample that showed progress. */
-  readonly last: CloneSample;
+  readonly lastProgress: CloneSample;
   /** The first sample in which data had arrived. */
   readonly transferStart?: CloneSample;
 }
@@ -42,7 +42,7 @@ export async function readCloneSample(session: MysqlSession, pid: number | undef
   const io = await readFile(`/proc/${pid}/io`, "utf8").catch(() => "");
   const written = /^wchar: (\d+)$/m.exec(io)?.[1];
   return {
-    at: performance.now(),
+    sampledAt: performance.now(),
     ...(written !== undefined && { writtenBytes: Number(written) }),
     // Until a stage has started, the table may still describe the previous clone.
     ...(typeof row?.["stage"] === "string" && {
@@ -55,23 +55,26 @@ export async function readCloneSample(session: MysqlSession, pid: number | undef
 }
 
 export function updateCloneProgress(progress: CloneProgress | undefined, sample: CloneSample): CloneProgress {
-  if (progress === undefined) return { last: sample };
-  const { last, transferStart } = progress;
-  const next = { ...last, ...sample };
+  if (progress === undefined) return { lastProgress: sample };
+  const { lastProgress, transferStart } = progress;
+  const next = { ...lastProgress, ...sample };
   const hasAdvanced =
-    next.stage !== last.stage ||
-    next.copiedBytes !== last.copiedBytes ||
-    next.fileOperations !== last.fileOperations ||
-    (next.writtenBytes ?? 0) - (last.writtenBytes ?? 0) >= MIN_WRITTEN_BYTES;
+    next.stage !== lastProgress.stage ||
+    next.copiedBytes !== lastProgress.copiedBytes ||
+    next.fileOperations !== lastProgress.fileOperations ||
+    (next.writtenBytes ?? 0) - (lastProgress.writtenBytes ?? 0) >= MIN_WRITTEN_BYTES;
   if (!hasAdvanced) return progress;
-  return { last: next, transferStart: next.copiedBytes ? (transferStart ?? next) : undefined };
+  return { lastProgress: next, transferStart: next.copiedBytes ? (transferStart ?? next) : undefined };
 }
 
 /** The remaining time assumes the average rate so far, and covers only the transfer. */
-export function buildCloneStatus({ last, transferStart = last }: CloneProgress): MemberCloneStatus {
-  const { stage, copiedBytes, totalBytes } = last;
+export function buildCloneStatus({
+  lastProgress,
+  transferStart = lastProgress,
+}: CloneProgress): MemberCloneStatus {
+  const { stage, copiedBytes, totalBytes } = lastProgress;
   if (copiedBytes === undefined || totalBytes === undefined) return {};
-  const elapsedMs = last.at - transferStart.at;
+  const elapsedMs = lastProgress.sampledAt - transferStart.sampledAt;
   const bytesPerSecond = (1_000 * (copiedBytes - (transferStart.copiedBytes ?? 0))) / elapsedMs;
   const canEstimate = elapsedMs >= MIN_ESTIMATE_MS && bytesPerSecond > 0 && totalBytes > copiedBytes;
   const remainingSeconds = canEstimate ? Math.ceil((totalBytes - copiedBytes) / bytesPerSecond) : undefined;

@@ -44,10 +44,10 @@ export class CorruptionMonitor {
   private isSaved = true;
   private readonly enqueue = createSerialQueue();
   private isPolling = false;
-  private polls = 0;
+  private pollCount = 0;
   private lastLogWrite: unknown;
   /** The time of the crash whose pages have been read again. */
-  private checkedCrash: string | undefined;
+  private checkedCrashAt: string | undefined;
 
   constructor(private readonly dependencies: CorruptionMonitorDependencies) {
     this.record = readCorruptionRecord(dependencies.datadir);
@@ -84,10 +84,12 @@ export class CorruptionMonitor {
     this.lastLogWrite = lastWrite;
     const spaces = rows.flatMap(({ message }) => parseCorruptionMessage(String(message))?.space ?? []);
     const suspects = this.addTablespaces(spaces);
-    this.polls += 1;
+    this.pollCount += 1;
     const isNew = suspects.length > (this.record?.tablespaces.length ?? 0);
-    const isDue = isNew || (suspects.length > 0 && this.polls % POLLS_PER_REPAIR_CHECK === 0);
-    await this.update(isDue ? await this.keepExisting(suspects).catch(() => suspects) : suspects);
+    const isDue = isNew || (suspects.length > 0 && this.pollCount % POLLS_PER_REPAIR_CHECK === 0);
+    await this.update(
+      isDue ? await this.filterExistingTablespaces(suspects).catch(() => suspects) : suspects,
+    );
   }
 
   private addTablespaces(spaces: readonly number[]): CorruptionRecord["tablespaces"] {
@@ -97,7 +99,7 @@ export class CorruptionMonitor {
   }
 
   /** A table that is dropped, truncated or rebuilt gives up its tablespace, and IDs are never reused. */
-  private async keepExisting(
+  private async filterExistingTablespaces(
     suspects: CorruptionRecord["tablespaces"],
   ): Promise<CorruptionRecord["tablespaces"]> {
     const rows = await this.dependencies.query(
@@ -133,7 +135,7 @@ export class CorruptionMonitor {
   private async rereadPagesOfLastCrash(): Promise<void> {
     const { datadir, query, lastCrash } = this.dependencies;
     const crash = lastCrash();
-    if (crash === undefined || crash.at === this.checkedCrash) return;
+    if (crash === undefined || crash.at === this.checkedCrashAt) return;
     const pages = listPagesInErrorLines(crash.errors).filter(
       ({ space }) => this.record?.tablespaces.some((known) => known.space === space) !== true,
     );
@@ -143,6 +145,6 @@ export class CorruptionMonitor {
       await writeFile(resolve(datadir, String(row?.["file"])), list, { mode: 0o640 });
       await query("SET GLOBAL innodb_buffer_pool_load_now=ON");
     }
-    this.checkedCrash = crash.at;
+    this.checkedCrashAt = crash.at;
   }
 }

@@ -40,7 +40,7 @@ export function readCorruptionRecord(datadir: string): CorruptionRecord | undefi
 export const saveCorruptionRecord = (datadir: string, record: CorruptionRecord | undefined): Promise<void> =>
   record === undefined
     ? rm(getFilePath(datadir), { force: true })
-    : replaceFileAtomically(getFilePath(datadir), JSON.stringify(record), { synced: "contentAndName" });
+    : replaceFileAtomically(getFilePath(datadir), JSON.stringify(record), { durability: "contentAndName" });
 
 const MAX_REPORTED_TABLES = 10;
 

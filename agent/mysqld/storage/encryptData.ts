@@ -126,8 +126,8 @@ export async function rotateMasterKey(server: MysqldServer): Promise<void> {
 }
 
 async function findUnencryptedObjects(session: MysqlSession): Promise<UnencryptedDatabaseObjects> {
-  const read = async (what: keyof typeof UNENCRYPTED_QUERIES): Promise<readonly UnencryptedObject[]> =>
-    (await session.query(UNENCRYPTED_QUERIES[what])).map(({ name, db }) => ({
+  const read = async (kind: keyof typeof UNENCRYPTED_QUERIES): Promise<readonly UnencryptedObject[]> =>
+    (await session.query(UNENCRYPTED_QUERIES[kind])).map(({ name, db }) => ({
       name: String(name),
       ...(db !== undefined && { db: String(db) }),
     }));

@@ -7,8 +7,8 @@ const sizes = (clients: Clients) =>
   new Map(Object.entries(clients).map(([id, mib]) => [Number(id), mib * MIB]));
 const buildSample = (bytes: number, written: Clients, held: Clients = {}) => ({
   bytes: bytes * MIB,
-  written: sizes(written),
-  held: sizes(held),
+  writtenByConnection: sizes(written),
+  tempTablesByConnection: sizes(held),
 });
 
 test.each([
@@ -62,5 +62,5 @@ test.each([
   ],
 ])("the temporary space limit %s", (_, before, after, expected) => {
   const found = selectTemporarySpaceOffender(before, after);
-  expect(found && `${found.end} ${found.id}`).toBe(expected);
+  expect(found && `${found.scope} ${found.id}`).toBe(expected);
 });

@@ -35,15 +35,15 @@ export interface TemporarySpaceSample {
   /** The total size of all temporary files and tablespaces. */
   readonly bytes: number;
   /** The bytes that each client's thread has written since it started. */
-  readonly written: BytesByConnection;
+  readonly writtenByConnection: BytesByConnection;
   /** Size of each client's temporary tables: the space is freed when it disconnects, not before. */
-  readonly held: BytesByConnection;
+  readonly tempTablesByConnection: BytesByConnection;
 }
 
 /** The query or connection to kill in order to free the space. */
 export interface SessionKillTarget {
   readonly id: number;
-  readonly end: "QUERY" | "CONNECTION";
+  readonly scope: "QUERY" | "CONNECTION";
 }
 
 /**
@@ -55,16 +55,18 @@ export function selectTemporarySpaceOffender(
   before: TemporarySpaceSample,
   after: TemporarySpaceSample,
 ): SessionKillTarget | undefined {
-  const [holder] = [...after.held].map(([id, bytes]) => ({ id, bytes })).sort((a, b) => b.bytes - a.bytes);
-  if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, end: "CONNECTION" };
+  const [holder] = [...after.tempTablesByConnection]
+    .map(([id, bytes]) => ({ id, bytes }))
+    .sort((a, b) => b.bytes - a.bytes);
+  if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, scope: "CONNECTION" };
   const growth = after.bytes - before.bytes;
   if (growth < MIN_GROWTH_BYTES) return undefined;
   // The counters include writes to other files, so the best match is chosen instead of the busiest session.
-  const [writer] = [...after.written]
-    .map(([id, bytes]) => ({ id, bytes: bytes - (before.written.get(id) ?? bytes) }))
+  const [writer] = [...after.writtenByConnection]
+    .map(([id, bytes]) => ({ id, bytes: bytes - (before.writtenByConnection.get(id) ?? bytes) }))
     .filter(({ bytes }) => bytes > growth / 2)
     .sort((a, b) => Math.abs(a.bytes - growth) - Math.abs(b.bytes - growth));
-  return writer && { id: writer.id, end: "QUERY" };
+  return writer && { id: writer.id, scope: "QUERY" };
 }
 
 /** Enforces the limit for as long as the agent runs. Errors are logged. */
@@ -106,7 +108,7 @@ async function killOffender(server: MysqldServer, pid: number): Promise<void> {
     if (after.bytes < before.bytes - STEP_BYTES) return; // The space has been released.
     const found = selectTemporarySpaceOffender(before, after);
     if (found === undefined) continue;
-    await server.session("spill").query(`KILL ${found.end} ${found.id}`, QUERY_TIMEOUT_MS);
+    await server.session("spill").query(`KILL ${found.scope} ${found.id}`, QUERY_TIMEOUT_MS);
     const message =
       "killed a statement because temporary files were using more space than is left on the data volume";
     server.options.log(message, { connection: found.id, bytes: after.bytes });
@@ -120,20 +122,22 @@ const TABLESPACES =
   "SELECT id id, SUM(size) size FROM information_schema.innodb_session_temp_tablespaces WHERE id > 0 GROUP BY id";
 
 async function takeSample(server: MysqldServer, pid: number): Promise<TemporarySpaceSample> {
-  const own = await readAgentUsernames(server);
+  const agentUsers = await readAgentUsernames(server);
   const [threads = [], spaces = []] = await server
     .session("spill")
     .batch([THREADS, TABLESPACES], QUERY_TIMEOUT_MS);
-  const clientIds = new Set(selectClientSessions(threads.map(parseProcesslistRow), own).map(({ id }) => id));
+  const clientIds = new Set(
+    selectClientSessions(threads.map(parseProcesslistRow), agentUsers).map(({ id }) => id),
+  );
   const written = threads.map(
     async (row) => [Number(row["Id"]), await readBytesWritten(pid, row["thread"])] as const,
   );
   const held = spaces.map((row) => [Number(row["id"]), Number(row["size"])] as const);
-  const ofClients = (all: readonly (readonly [number, number])[]): BytesByConnection =>
+  const filterClients = (all: readonly (readonly [number, number])[]): BytesByConnection =>
     new Map(all.filter(([id]) => clientIds.has(id)));
   return {
-    written: ofClients(await Promise.all(written)),
-    held: ofClients(held),
+    writtenByConnection: filterClients(await Promise.all(written)),
+    tempTablesByConnection: filterClients(held),
     bytes: await measureTemporaryBytes(server, pid),
   };
 }

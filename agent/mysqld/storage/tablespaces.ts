@@ -40,9 +40,9 @@ export function watchTablespaceEncryption(server: MysqldServer, isResponsive: ()
         error: getErrorMessage(error),
       });
     }
-    const { filesMs, declaredMs } = server.limits;
-    const pauseMs = server.tablespaces === undefined ? filesMs : declaredMs;
+    const { secretPollMs, driftCheckMs } = server.limits;
+    const pauseMs = server.tablespaces === undefined ? secretPollMs : driftCheckMs;
     setTimeout(() => void poll(), Math.max(pauseMs, PAUSE_FACTOR * (performance.now() - startedAt))).unref();
   };
-  setTimeout(() => void poll(), server.limits.filesMs).unref();
+  setTimeout(() => void poll(), server.limits.secretPollMs).unref();
 }

@@ -70,7 +70,7 @@ test("an unsolicited marker does not end abstention", () => {
 });
 
 test("a late reply to an earlier marker request does not end abstention", () => {
-  const role = { ...sampleFollowerRole(MEMBER_B), markerAskedAt: RAFT_STEP_INPUT.now };
+  const role = { ...sampleFollowerRole(MEMBER_B), markerRequestedAt: RAFT_STEP_INPUT.now };
   const asked = sampleRaftState({
     durable: { abstain: true, receivedTerm: 7 },
     state: { role, received: `${SERVER_UUID_B}:1-5` },

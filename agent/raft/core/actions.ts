@@ -10,7 +10,7 @@ export interface RaftStepInput {
   /** Monotonic time in milliseconds. */
   readonly now: number;
   /** A random number in [0, 1). */
-  readonly chance: number;
+  readonly random: number;
   /** The agent has recently waited a long time for a CPU. */
   readonly isCpuStarved?: boolean;
 }
@@ -56,19 +56,24 @@ export type MysqldActionEvent =
       readonly result: "ok" | "impossible" | "committed";
       readonly errant: GtidText;
       /** A message for users about what happened to the truncated tail. */
-      readonly kept?: string;
+      readonly savedCopyMessage?: string;
     }
   /**
    * A progress event, not a result: `clone` is about to remove transactions that no leader has. `gtids` is ""
    * if they cannot be determined. The event repeats if the clone is retried. `kept` tells users where a copy
    * was saved, or why none was.
    */
-  | { readonly type: "discarded"; readonly term: RaftTerm; readonly gtids: GtidText; readonly kept: string }
+  | {
+      readonly type: "discarded";
+      readonly term: RaftTerm;
+      readonly gtids: GtidText;
+      readonly savedCopyMessage: string;
+    }
   /**
    * mysqld is running on the donor's data with a new server UUID (`mysqldReady` also arrives). `complete`
    * means that the data includes everything the member had received, except transactions that no leader has.
    */
-  | { readonly type: "cloned"; readonly term: RaftTerm; readonly complete: boolean }
+  | { readonly type: "cloned"; readonly term: RaftTerm; readonly hasAllReceived: boolean }
   /**
    * The clone failed before it removed anything, and mysqld is running on the member's own data
    * (`mysqldReady` also arrives). `busy` means that the donor, which serves one clone at a time, is serving
@@ -78,7 +83,7 @@ export type MysqldActionEvent =
       readonly type: "cloneAborted";
       readonly term: RaftTerm;
       readonly reason: string;
-      readonly busy?: boolean;
+      readonly isDonorBusy?: boolean;
     }
   /** mysqld runs on a prefix of the leader's history, without a receiver (`mysqldReady` also arrives). */
   | {
@@ -92,7 +97,7 @@ export type MysqldActionEvent =
   /** The marker is committed. */
   | { readonly type: "marked"; readonly term: RaftTerm; readonly marker: GtidText; readonly to: MemberId }
   /** Commits now wait for k acknowledgements. If k is 0, semi-sync is disabled. */
-  | { readonly type: "acksSet"; readonly term: RaftTerm; readonly k: number }
+  | { readonly type: "acksSet"; readonly term: RaftTerm; readonly requiredAcks: number }
   /**
    * The member can no longer acknowledge: the replication account is locked for its address and its dump
    * thread is gone.
@@ -107,7 +112,7 @@ export type MysqldActionEvent =
   | {
       readonly type: "failed";
       readonly term: RaftTerm;
-      readonly verb: MysqldActionName;
+      readonly actionName: MysqldActionName;
       readonly reason: string;
       readonly dataLost?: true;
     };
@@ -137,7 +142,7 @@ export type RaftEvent =
       readonly type: "intent";
       readonly clusterId: string;
       /** The IDs that the cluster had before quorum loss recoveries. */
-      readonly former: readonly string[];
+      readonly formerClusterIds: readonly string[];
       readonly members: readonly IntendedMember[];
       readonly initialised: boolean;
       /**
@@ -176,7 +181,7 @@ export type RaftEvent =
    */
   | { readonly type: "stalled"; readonly term: RaftTerm }
   /** All of the leader's writers are waiting for one that is making progress. `by` describes it for users. */
-  | { readonly type: "blocked"; readonly term: RaftTerm; readonly by: string }
+  | { readonly type: "blocked"; readonly term: RaftTerm; readonly blocker: string }
   /**
    * A follower's receiver stopped unexpectedly. With `purged`, which can also be the result of `follow`, it
    * cannot continue: the leader has purged the logs that it needs, or has too much history for an empty
@@ -192,9 +197,9 @@ export type RaftEvent =
       readonly type: "votersProbed";
       readonly silentSince: number;
       /** The voters whose agent port accepted a connection. */
-      readonly listening: readonly MemberId[];
+      readonly listeningVoters: readonly MemberId[];
       /** The voters whose machine responded, but with no sign of a running agent. */
-      readonly refusing: readonly MemberId[];
+      readonly refusingVoters: readonly MemberId[];
     }
   /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
   | { readonly type: "rebuild" };
@@ -220,33 +225,33 @@ export type MysqldAction =
    * is initialised first, unless the member must have data (`dataLost`). If mysqld is already running after
    * an agent restart, it is adopted unchanged. The result is `mysqldReady`.
    */
-  | { readonly verb: "startMysqld" }
+  | { readonly name: "startMysqld" }
   /** The transactions in `awaits`, which may be in transit, get a short time to arrive first. */
-  | { readonly verb: "stopReceiver"; readonly awaits?: GtidText }
-  | { readonly verb: "readReceived" }
+  | { readonly name: "stopReceiver"; readonly awaitedGtids?: GtidText }
+  | { readonly name: "readReceived" }
   /**
    * Sets offline_mode and kills the remaining connections, or kills mysqld with SIGKILL if that takes too
    * long. Then sets super_read_only. Semi-sync is disabled later, by `follow`.
    */
-  | { readonly verb: "fence" }
+  | { readonly name: "fence" }
   /** Sets offline_mode=ON on a follower until the next `follow` or `open`. The receiver keeps running. */
-  | { readonly verb: "closeAhead" }
+  | { readonly name: "closeAhead" }
   /** Sets offline_mode=ON, applies the relay log and stops the applier. */
-  | { readonly verb: "drain" }
+  | { readonly name: "drain" }
   /**
    * Enables flushing on every commit, enables semi-sync with k and wait_no_replica, and verifies the timeout.
    * Removes all account locks from earlier `exclude` actions, including cloned ones. The core requests those
    * that it still needs again.
    */
-  | { readonly verb: "arm"; readonly k: number }
+  | { readonly name: "arm"; readonly requiredAcks: number }
   /**
    * Sets super_read_only=OFF, writes the barrier with the GTID `<clusterId>:<term>` and waits for k
    * acknowledgements.
    */
-  | { readonly verb: "barrier"; readonly clusterId: string }
+  | { readonly name: "barrier"; readonly clusterId: string }
   /** Sets read_only=OFF and offline_mode=OFF. */
-  | { readonly verb: "open" }
-  | { readonly verb: "quiesce" }
+  | { readonly name: "open" }
+  | { readonly name: "quiesce" }
   /**
    * Points the receiver to the leader.
    * - `replay`: an empty member replays all history, however long. Otherwise the result may be `purged`.
@@ -255,20 +260,20 @@ export type MysqldAction =
    * - `isConnected`: a receiver that is already connected to the leader is left running.
    */
   | (ElectedLeaderInfo & {
-      readonly verb: "follow";
+      readonly name: "follow";
       readonly acknowledge: boolean;
-      readonly replay?: true;
-      readonly unhurried?: true;
-      readonly via?: MemberId;
+      readonly replaysAllHistory?: true;
+      readonly waitsForRerouting?: true;
+      readonly repointTarget?: MemberId;
       readonly isConnected?: true;
     })
   /**
    * On a former leader whose mysqld is down: truncates everything outside `electedSet`, starts mysqld and
    * verifies it.
    */
-  | { readonly verb: "rewind"; readonly electedSet: GtidText }
+  | { readonly name: "rewind"; readonly electedSet: GtidText }
   /** After a power loss: starts mysqld without its logs, and compares the data with the leader's history. */
-  | (ElectedLeaderInfo & { readonly verb: "recoverData" })
+  | (ElectedLeaderInfo & { readonly name: "recoverData" })
   /**
    * Reports (`discarded`) and saves the transactions that the leader does not have, then replaces the data
    * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
@@ -276,9 +281,9 @@ export type MysqldAction =
    * the donor, because its data is corrupt.
    */
   | (ElectedLeaderInfo & {
-      readonly verb: "clone";
+      readonly name: "clone";
       readonly donor: MemberId;
-      readonly onlyIfKept?: true;
+      readonly onlyIfSaved?: true;
       readonly urgent?: true;
       readonly avoidsLeader?: true;
     })
@@ -286,22 +291,22 @@ export type MysqldAction =
    * Writes a row with the GTID `marker` (gtid_next), so the core knows the GTID before any acknowledgement.
    * Each GTID is used once. The commit may wait for acknowledgements, and `marked` reports it.
    */
-  | { readonly verb: "mark"; readonly to: MemberId; readonly marker: GtidText }
+  | { readonly name: "mark"; readonly forMember: MemberId; readonly marker: GtidText }
   /**
    * Changes k on an armed mysqld, even while commits are waiting. Setting 0 disables the semi-sync source,
    * and raising k from 0 enables it again.
    */
-  | { readonly verb: "setAcks"; readonly k: number }
+  | { readonly name: "setAcks"; readonly requiredAcks: number }
   /**
    * Ensures that the member cannot acknowledge to this mysqld: locks the replication account for its address
    * (with sql_log_bin=0), kills its dump threads and confirms that they are gone. If `address` is "", it is
    * looked up by the member's name. The action fails while the member reconnects from another address. The
    * leader of a new term writes no barrier until it succeeds, so it must not fail forever.
    */
-  | { readonly verb: "exclude"; readonly member: MemberId; readonly address: string }
+  | { readonly name: "exclude"; readonly member: MemberId; readonly address: string }
   /** Removes the account lock that `exclude` created. */
-  | { readonly verb: "admit"; readonly member: MemberId; readonly address: string };
-export type MysqldActionName = MysqldAction["verb"];
+  | { readonly name: "admit"; readonly member: MemberId; readonly address: string };
+export type MysqldActionName = MysqldAction["name"];
 
 export type RaftAction =
   /**
@@ -312,7 +317,7 @@ export type RaftAction =
   | { readonly do: "send"; readonly to: MemberId; readonly message: RaftMessage }
   /** Sends to an instance in the intent by name, for use when its member ID is not known yet. */
   | { readonly do: "sendByName"; readonly to: string; readonly message: RaftMessage }
-  | { readonly do: "verb"; readonly term: RaftTerm; readonly verb: MysqldAction }
+  | { readonly do: "mysqld"; readonly term: RaftTerm; readonly mysqldAction: MysqldAction }
   /**
    * Tells the supervisor the monotonic time at which the lease expires. Used only while mysqld may be
    * writable. Infinity disables the watchdog until the next finite value. A time in the future resumes a
@@ -349,40 +354,40 @@ export type RaftAction =
 
 export type RaftAnnouncement =
   | {
-      readonly what: "PrimaryElected" | "SwitchedOver" | "FailedOver";
+      readonly type: "PrimaryElected" | "SwitchedOver" | "FailedOver";
       readonly term: RaftTerm;
       readonly reason: string;
     }
-  | { readonly what: "Fenced"; readonly term: RaftTerm; readonly reason: string }
+  | { readonly type: "Fenced"; readonly term: RaftTerm; readonly reason: string }
   /**
    * Transactions were truncated, or a clone is about to remove them. `kept` says where a copy is, or why
    * there is none.
    */
   | {
-      readonly what: "Rewound" | "TransactionsDiscarded";
+      readonly type: "Rewound" | "TransactionsDiscarded";
       readonly gtids: GtidText;
-      readonly kept: string;
+      readonly savedCopyMessage: string;
     }
-  | { readonly what: "Diverged"; readonly gtids: GtidText }
-  | { readonly what: "Cloned"; readonly donor: MemberId }
-  | { readonly what: "RecoveredAfterPowerLoss" }
-  | { readonly what: "PowerLossRecoveryFailed"; readonly reason: string }
+  | { readonly type: "Diverged"; readonly gtids: GtidText }
+  | { readonly type: "Cloned"; readonly donor: MemberId }
+  | { readonly type: "RecoveredAfterPowerLoss" }
+  | { readonly type: "PowerLossRecoveryFailed"; readonly reason: string }
   /** A clone failed for a reason that has not been reported yet. It will be retried. */
-  | { readonly what: "CloneFailed"; readonly reason: string }
+  | { readonly type: "CloneFailed"; readonly reason: string }
   /**
    * A member reports MemberJoined when it first follows, and the leader reports it when the member becomes a
    * voter.
    */
-  | { readonly what: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: RaftTerm }
+  | { readonly type: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: RaftTerm }
   /** An administrator gave up the transactions that only the lost majority had. */
   | {
-      readonly what: "Recovered";
+      readonly type: "Recovered";
       readonly clusterId: string;
-      readonly former: string;
+      readonly formerClusterId: string;
       readonly term: RaftTerm;
     }
   /** A switchover was accepted, but was no longer possible when it was due to start. */
-  | { readonly what: "SwitchoverDropped"; readonly reason: string }
+  | { readonly type: "SwitchoverDropped"; readonly reason: string }
   /** `by` describes what the writes are waiting for. */
-  | { readonly what: "WritesBlocked"; readonly by: string }
-  | { readonly what: "VerbFailed"; readonly verb: MysqldActionName; readonly reason: string };
+  | { readonly type: "WritesBlocked"; readonly blocker: string }
+  | { readonly type: "VerbFailed"; readonly verb: MysqldActionName; readonly reason: string };

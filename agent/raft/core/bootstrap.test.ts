@@ -30,7 +30,7 @@ describe("cluster bootstrap", () => {
   const intent: Extract<RaftEvent, { type: "intent" }> = {
     type: "intent",
     clusterId: RAFT_CLUSTER_ID,
-    former: [],
+    formerClusterIds: [],
     members: wanted,
     initialised: false,
     tuning: SAMPLE_RAFT_TUNING,
@@ -134,7 +134,7 @@ describe("cluster bootstrap", () => {
 
   test("a member with a wiped volume becomes a learner of the leader that receives its hello", () => {
     const [state] = step(sampleLeaderState(), hello("x-1.new"), RAFT_STEP_INPUT);
-    expect(state.observers).toEqual([{ id: "x-1.new", dataless: false }]);
+    expect(state.nonVoters).toEqual([{ id: "x-1.new", dataless: false }]);
     const [learner, actions] = receiveHeartbeat({
       ...emptyMember("x-1.new"),
       intent: { clusterId: RAFT_CLUSTER_ID, members: wanted, initialised: true },

@@ -129,13 +129,13 @@ function tryBootstrap(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { intent, durable } = state;
   if (intent === undefined || intent.initialised || durable.config !== undefined)
     return withoutActions(state);
-  const wanted = intent.members.filter(({ role }) => role !== "learner");
-  const founder = wanted.find(({ role }) => role === "voter");
-  if (founder?.name !== getInstanceName(durable.memberId)) return withoutActions(state);
+  const intended = intent.members.filter(({ role }) => role !== "learner");
+  const firstVoter = intended.find(({ role }) => role === "voter");
+  if (firstVoter?.name !== getInstanceName(durable.memberId)) return withoutActions(state);
   if (state.restored === true) return bootstrapFromBackup(state, intent.clusterId, input);
   if (intent.restored === true || !isEmpty(state)) return withoutActions(state);
-  const present = wanted.flatMap((one) => findEmptyMember(state, one, input) ?? []);
-  if (present.length !== wanted.length) return withoutActions(state);
+  const present = intended.flatMap((one) => findEmptyMember(state, one, input) ?? []);
+  if (present.length !== intended.length) return withoutActions(state);
   const voters = present.map(({ id }) => id);
   const witnesses = present.flatMap(({ id, role }) => (role === "witness" ? [id] : []));
   const config = buildInitialConfig(intent, voters, witnesses);

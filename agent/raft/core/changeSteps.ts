@@ -28,7 +28,7 @@ export function countMarkerHolders(
 ): number {
   if (role.role !== "leader" || marker === undefined) return 0;
   const holds = (peer: PeerProgress | undefined): boolean =>
-    peer !== undefined && peer.receiving === durable.term && containsGtidText(peer.received, marker);
+    peer !== undefined && peer.receivingTerm === durable.term && containsGtidText(peer.received, marker);
   return ids.filter((id) => holds(role.peers[id])).length;
 }
 
@@ -67,22 +67,25 @@ export function writeChangeMarker(
 ): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "leader") return withoutActions(state);
-  const markers = role.markers + 1;
-  const marker = buildMarkerGtid(durable.clusterId, durable.term, markers);
-  const marking = role.marking + 1;
-  const next: RaftState = { ...state, role: { ...role, markers, marking, change: { ...change, marker } } };
+  const markerCount = role.markerCount + 1;
+  const marker = buildMarkerGtid(durable.clusterId, durable.term, markerCount);
+  const pendingMarkers = role.pendingMarkers + 1;
+  const next: RaftState = {
+    ...state,
+    role: { ...role, markerCount, pendingMarkers, change: { ...change, marker } },
+  };
   return chainSteps(
-    [next, [startMysqldAction(next, { verb: "mark", to: durable.memberId, marker })]],
+    [next, [startMysqldAction(next, { name: "mark", forMember: durable.memberId, marker })]],
     (current) => sendHeartbeats(current, input),
   );
 }
 
-export function setRequiredAcks(state: RaftState, k: number): RaftStepResult {
+export function setRequiredAcks(state: RaftState, requiredAcks: number): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
   return [
-    { ...state, role: { ...role, acks: undefined } },
-    [startMysqldAction(state, { verb: "setAcks", k })],
+    { ...state, role: { ...role, requiredAcks: undefined } },
+    [startMysqldAction(state, { name: "setAcks", requiredAcks })],
   ];
 }
 
@@ -103,9 +106,9 @@ export function withoutConfigChange(state: RaftState): RaftState {
 export function abandonConfigChange(state: RaftState, { now }: RaftStepInput): RaftStepResult {
   const next = withoutConfigChange(state);
   if (next.role.role !== "leader") return withoutActions(next);
-  const givenUp = next.role.givenUp + 1;
-  const changeAfter = now + computeBackoffMs(ADDITION_BACKOFF, givenUp - 1);
-  return withoutActions({ ...next, role: { ...next.role, givenUp, changeAfter } });
+  const abandonedAdditions = next.role.abandonedAdditions + 1;
+  const nextChangeAt = now + computeBackoffMs(ADDITION_BACKOFF, abandonedAdditions - 1);
+  return withoutActions({ ...next, role: { ...next.role, abandonedAdditions, nextChangeAt } });
 }
 
 /**
@@ -115,12 +118,12 @@ export function abandonConfigChange(state: RaftState, { now }: RaftStepInput): R
  */
 export function raiseRequiredAcks(
   state: RaftState,
-  { marking }: LeaderRole,
-  { change, k }: { readonly change: ConfigurationChange; readonly k: number },
-  { now: since }: RaftStepInput,
+  { pendingMarkers }: LeaderRole,
+  { change, requiredAcks }: { readonly change: ConfigurationChange; readonly requiredAcks: number },
+  { now: stageStartedAt }: RaftStepInput,
 ): RaftStepResult {
-  if (marking > 0) return withoutActions(state);
-  return chainSteps(enterChangeStage(state, { ...change, stage: "raising", since }), (current) =>
-    setRequiredAcks(current, k),
+  if (pendingMarkers > 0) return withoutActions(state);
+  return chainSteps(enterChangeStage(state, { ...change, stage: "raising", stageStartedAt }), (current) =>
+    setRequiredAcks(current, requiredAcks),
   );
 }

@@ -18,12 +18,12 @@ const receiveHeartbeat = (state: RaftState, now: number, term = 7) =>
 interface Round {
   readonly state: RaftState;
   readonly now: number;
-  readonly told: readonly string[];
+  readonly announcements: readonly string[];
 }
 
 /** The member follows, finds that the leader has purged the logs, and starts a clone that is aborted. */
 function abortClone({ state, now }: Round, reason: string, more: Partial<RaftEvent> = {}): Round {
-  const told: string[] = [];
+  const announcements: string[] = [];
   const events: RaftEvent[] = [
     { type: "message", message: sampleHeartbeat({ term: state.durable.term }) },
     { type: "followed", term: state.durable.term },
@@ -34,15 +34,15 @@ function abortClone({ state, now }: Round, reason: string, more: Partial<RaftEve
   for (const event of events) {
     const [next, actions] = step(after, event, at(now));
     after = next;
-    told.push(...summariseRaftActions(actions).filter((word) => word.startsWith("tell")));
+    announcements.push(...summariseRaftActions(actions).filter((word) => word.startsWith("tell")));
   }
-  return { state: after, now: after.deadlines.retry ?? NaN, told };
+  return { state: after, now: after.deadlines.retry ?? NaN, announcements };
 }
 
 /** Aborts one clone per reason, and returns the retry time and the announcements after each. */
 function abortClones(reasons: readonly string[], more: Partial<RaftEvent> = {}): Round[] {
   const rounds: Round[] = [
-    { state: receiveHeartbeat(sampleRaftState(), SAMPLE_NOW_MS)[0], now: SAMPLE_NOW_MS, told: [] },
+    { state: receiveHeartbeat(sampleRaftState(), SAMPLE_NOW_MS)[0], now: SAMPLE_NOW_MS, announcements: [] },
   ];
   for (const reason of reasons) rounds.push(abortClone(rounds.at(-1) as Round, reason, more));
   return rounds;
@@ -59,18 +59,14 @@ describe("an aborted clone", () => {
 
   test("is reported once per cause, ignoring numbers in the message", () => {
     const rounds = abortClones(["donor 1: no", "donor 2: no", "it has no room", "donor 3: no"]);
-    expect(rounds.map(({ told }) => told.filter((each) => each !== "tell VerbFailed"))).toEqual([
-      [],
-      ["tell MemberJoined", "tell CloneFailed"],
-      [],
-      ["tell CloneFailed"],
-      [],
-    ]);
+    expect(
+      rounds.map(({ announcements }) => announcements.filter((each) => each !== "tell VerbFailed")),
+    ).toEqual([[], ["tell MemberJoined", "tell CloneFailed"], [], ["tell CloneFailed"], []]);
   });
 
   test("is not reported if the donor is busy, and is retried within 10 s", () => {
-    const rounds = abortClones(new Array<string>(6).fill("too many"), { busy: true });
-    expect(rounds.flatMap(({ told }) => told)).not.toContain("tell CloneFailed");
+    const rounds = abortClones(new Array<string>(6).fill("too many"), { isDonorBusy: true });
+    expect(rounds.flatMap(({ announcements }) => announcements)).not.toContain("tell CloneFailed");
     expect(getRetryDelays(rounds).at(-1)).toBe(10_000);
   });
 
@@ -85,13 +81,13 @@ describe("an aborted clone", () => {
     const { state, now } = abortClones(new Array<string>(6).fill("no")).at(-1) as Round;
     const before = now - 10_000;
     const [cloning] = step(state, { type: "rebuild" }, at(before));
-    const [copied] = step(cloning, { type: "cloned", term: 7, complete: true }, at(before));
+    const [copied] = step(cloning, { type: "cloned", term: 7, hasAllReceived: true }, at(before));
     expect(copied.deadlines.retry).toBeUndefined();
   });
 
   test("does not increase the backoff an hour later", () => {
     const { state, now } = abortClones(new Array<string>(6).fill("no")).at(-1) as Round;
-    const later = { state, now: now + 3_600_000, told: [] };
+    const later = { state, now: now + 3_600_000, announcements: [] };
     expect(getRetryDelays([later, abortClone(later, "no")])).toEqual([1_000]);
   });
 });

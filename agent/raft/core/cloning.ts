@@ -59,25 +59,30 @@ export const getElectedLeaderInfo = ({
  * that the member acknowledged are removed with it. So are any that no leader has: the action always looks
  * for those, and `onTransactionsDiscarded` reports them.
  */
-export function startClone(state: RaftState, options: { readonly onlyIfKept?: true } = {}): RaftStepResult {
-  if (state.role.role !== "follower" || state.role.heard === undefined) return withoutActions(state);
-  const { heard } = state.role;
-  const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
-  const role: FollowerRole = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
+export function startClone(state: RaftState, options: { readonly onlyIfSaved?: true } = {}): RaftStepResult {
+  if (state.role.role !== "follower" || state.role.lastHeartbeat === undefined) return withoutActions(state);
+  const { lastHeartbeat } = state.role;
+  const donor = lastHeartbeat.donor === state.durable.memberId ? lastHeartbeat.from : lastHeartbeat.donor;
+  const role: FollowerRole = {
+    ...state.role,
+    followStatus: "no",
+    marker: undefined,
+    markerRequestedAt: undefined,
+  };
   const { abstain, cloning } = state.durable;
   // A corrupt leader is the last resort of a voter, without which writes might stop. Other members wait.
-  const avoidsLeader = heard.isCorrupt === true && (donor !== heard.from || !isVoter(state));
+  const avoidsLeader = lastHeartbeat.isCorrupt === true && (donor !== lastHeartbeat.from || !isVoter(state));
   return chainSteps(persistState(state, NEEDS_CLONE), (current) =>
     startExclusiveMysqldAction(
       { ...current, role, beforeClone: { abstain, cloning } },
       "cloning",
       // A leader that cannot open yet may be waiting for this clone.
       startMysqldAction(current, {
-        verb: "clone",
-        ...getElectedLeaderInfo(heard),
+        name: "clone",
+        ...getElectedLeaderInfo(lastHeartbeat),
         donor,
         ...options,
-        ...(heard.open ? {} : { urgent: true }),
+        ...(lastHeartbeat.open ? {} : { urgent: true }),
         ...(avoidsLeader ? { avoidsLeader } : {}),
       }),
     ),
@@ -89,7 +94,7 @@ export function startClone(state: RaftState, options: { readonly onlyIfKept?: tr
  * been saved completely or are still present.
  */
 export const resumeClone = (state: RaftState): RaftStepResult =>
-  startClone(state, state.durable.quarantined === "" ? {} : { onlyIfKept: true });
+  startClone(state, state.durable.quarantined === "" ? {} : { onlyIfSaved: true });
 
 /**
  * No donor responded. The member still has everything that it acknowledged, and the others may need its vote
@@ -98,19 +103,19 @@ export const resumeClone = (state: RaftState): RaftStepResult =>
  */
 export function onCloneAborted(
   state: RaftState,
-  { reason, busy = false }: Extract<RaftEvent, { type: "cloneAborted" }>,
+  { reason, isDonorBusy = false }: Extract<RaftEvent, { type: "cloneAborted" }>,
   input: RaftStepInput,
 ): RaftStepResult {
   if (state.mysqld !== "cloning") return withoutActions(state);
   const failures = state.failures + 1;
-  const replays = state.replays === true || !busy;
+  const replaysAllHistory = state.replaysAllHistory === true || !isDonorBusy;
   const before = getRecentAbortedClones(state, input);
   // A donor that is busy with another member is not an error and will soon be free.
-  const isNewCause = !busy && !before.causes.includes(normaliseFailureReason(reason));
-  const maxMs = busy ? CLONE_BACKOFF_MS.maxWhileBusy : CLONE_BACKOFF_MS.max;
-  const refusedClones: AbortedClones = {
-    times: before.times + 1,
-    until: input.now + computeBackoffMs({ initialMs: CLONE_BACKOFF_MS.first, maxMs }, before.times),
+  const isNewCause = !isDonorBusy && !before.causes.includes(normaliseFailureReason(reason));
+  const maxMs = isDonorBusy ? CLONE_BACKOFF_MS.maxWhileBusy : CLONE_BACKOFF_MS.max;
+  const abortedClones: AbortedClones = {
+    count: before.count + 1,
+    retryAt: input.now + computeBackoffMs({ initialMs: CLONE_BACKOFF_MS.first, maxMs }, before.count),
     causes: isNewCause ? [...before.causes, normaliseFailureReason(reason)] : before.causes,
   };
   const running: RaftState = {
@@ -118,44 +123,44 @@ export function onCloneAborted(
     mysqld: "running",
     acknowledging: false,
     failures,
-    replays,
-    refusedClones,
+    replaysAllHistory,
+    abortedClones,
   };
-  const next = withDeadlines(running, { retry: refusedClones.until });
+  const next = withDeadlines(running, { retry: abortedClones.retryAt });
   return chainSteps(persistState(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
     current,
     [
-      ...announceEvent({ what: "VerbFailed", verb: "clone", reason }),
-      ...(isNewCause ? announceEvent({ what: "CloneFailed", reason }) : []),
+      ...announceEvent({ type: "VerbFailed", verb: "clone", reason }),
+      ...(isNewCause ? announceEvent({ type: "CloneFailed", reason }) : []),
     ],
   ]);
 }
 
 const getRecentAbortedClones = (
-  { refusedClones }: RaftState,
+  { abortedClones }: RaftState,
   { now }: RaftStepInput,
-): Omit<AbortedClones, "until"> =>
-  refusedClones !== undefined && now - refusedClones.until < BACKOFF_RESET_MS
-    ? refusedClones
-    : { times: 0, causes: [] };
+): Omit<AbortedClones, "retryAt"> =>
+  abortedClones !== undefined && now - abortedClones.retryAt < BACKOFF_RESET_MS
+    ? abortedClones
+    : { count: 0, causes: [] };
 
 /** A new leader may have what the previous one did not, so the member retries immediately. */
 export function resetCloneBackoff(state: RaftState): RaftState {
-  const { refusedClones } = state;
+  const { abortedClones } = state;
   if (state.durable.recoverable === true) return withDeadlines(state, { retry: undefined });
-  if (refusedClones === undefined) return state;
-  return withDeadlines({ ...state, refusedClones: { ...refusedClones, times: 0 } }, { retry: undefined });
+  if (abortedClones === undefined) return state;
+  return withDeadlines({ ...state, abortedClones: { ...abortedClones, count: 0 } }, { retry: undefined });
 }
 
 export function onTransactionsDiscarded(
   state: RaftState,
-  { gtids, kept }: Extract<RaftEvent, { type: "discarded" }>,
+  { gtids, savedCopyMessage }: Extract<RaftEvent, { type: "discarded" }>,
 ): RaftStepResult {
   const before = state.discarded ?? [];
   if (before.includes(gtids)) return withoutActions(state);
   return [
     { ...state, discarded: [...before, gtids] },
-    announceEvent({ what: "TransactionsDiscarded", gtids, kept }),
+    announceEvent({ type: "TransactionsDiscarded", gtids, savedCopyMessage }),
   ];
 }
 
@@ -166,23 +171,23 @@ export function onTransactionsDiscarded(
 export function onCloneFinished(state: RaftState, complete: boolean): RaftStepResult {
   if (state.mysqld !== "cloning") return withoutActions(state);
   const abstain = !complete || state.beforeClone?.abstain !== false;
-  const donor = state.role.role === "follower" ? (state.role.heard?.donor ?? "") : "";
+  const donor = state.role.role === "follower" ? (state.role.lastHeartbeat?.donor ?? "") : "";
   return chainSteps(
     persistState(
       {
         // The backoff from earlier aborted clones must not delay following.
         ...withDeadlines(state, { retry: undefined }),
         mysqld: "running",
-        copied: true,
+        wasJustCloned: true,
         failures: 0,
-        replays: false,
+        replaysAllHistory: false,
         acknowledging: false,
-        joined: false,
-        refusedClones: undefined,
+        hasJoined: false,
+        abortedClones: undefined,
       },
       { ...NO_UNACKNOWLEDGED_TAIL, abstain, cloning: false, quarantined: "" },
     ),
-    (current) => [current, announceEvent({ what: "Cloned", donor })],
+    (current) => [current, announceEvent({ type: "Cloned", donor })],
   );
 }
 
@@ -190,7 +195,7 @@ export function onCloneFinished(state: RaftState, complete: boolean): RaftStepRe
 export function onRebuildRequested(state: RaftState): RaftStepResult {
   // The clone must not overlap a start, a rewind or another clone.
   const idle = state.mysqld === "running" || state.mysqld === "down";
-  if (state.dataless || state.role.role !== "follower" || state.role.heard === undefined || !idle)
+  if (state.dataless || state.role.role !== "follower" || state.role.lastHeartbeat === undefined || !idle)
     return withoutActions(state);
   return startClone(state);
 }

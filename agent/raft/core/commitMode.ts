@@ -45,9 +45,14 @@ export function reconcileCommitMode(state: RaftState, input: RaftStepInput): Raf
     );
   }
   if (computeLosslessAcks(config) === 0) return installSemiSyncConfig(state, config, input);
-  const { now: since } = input;
-  const change: ConfigurationChange = { kind: "guard", member: durable.memberId, stage: "raising", since };
-  return canEnableSemiSync(state, config, since) ? enterChangeStage(state, change) : undefined;
+  const { now: stageStartedAt } = input;
+  const change: ConfigurationChange = {
+    kind: "enableSemiSync",
+    member: durable.memberId,
+    stage: "raising",
+    stageStartedAt,
+  };
+  return canEnableSemiSync(state, config, stageStartedAt) ? enterChangeStage(state, change) : undefined;
 }
 
 /** Checks whether commits would be acknowledged promptly if they started to wait now. */
@@ -56,7 +61,7 @@ function canEnableSemiSync(state: RaftState, config: RaftConfiguration, now: num
   if (role.role !== "leader") return false;
   const follows = (id: MemberId): boolean => {
     const peer = role.peers[id];
-    if (peer?.receiving !== durable.term || !isMemberResponsive(state, id, now)) return false;
+    if (peer?.receivingTerm !== durable.term || !isMemberResponsive(state, id, now)) return false;
     return countMissingGtids(received, peer.received) <= MAX_MISSING_TRANSACTIONS;
   };
   return listOtherDataVoters(state, config).filter(follows).length >= computeLosslessAcks(config);
@@ -78,17 +83,23 @@ export function continueEnablingSemiSync(
   const { config } = durable;
   if (role.role !== "leader" || config === undefined || change.stage === "spreading")
     return finishConfigChange(state);
-  if (intent?.lossy !== undefined || input.now - change.since >= ENABLE_SEMI_SYNC_TIMEOUT_MS)
+  if (intent?.lossy !== undefined || input.now - change.stageStartedAt >= ENABLE_SEMI_SYNC_TIMEOUT_MS)
     return abandonConfigChange(state, input);
-  const k = computeLosslessAcks(config);
-  if (role.acks !== k) return raiseRequiredAcks(state, role, { change, k }, input);
+  const requiredAcks = computeLosslessAcks(config);
+  if (role.requiredAcks !== requiredAcks)
+    return raiseRequiredAcks(state, role, { change, requiredAcks }, input);
   if (change.stage === "raising")
-    return enterChangeStage(state, { ...change, stage: "holding", marker: undefined, since: input.now });
+    return enterChangeStage(state, {
+      ...change,
+      stage: "holding",
+      marker: undefined,
+      stageStartedAt: input.now,
+    });
   if (change.marker === undefined) return writeChangeMarker(state, change, input);
-  return countMarkerHolders(state, change, listOtherDataVoters(state, config)) < k
+  return countMarkerHolders(state, change, listOtherDataVoters(state, config)) < requiredAcks
     ? withoutActions(state)
     : chainSteps(installSemiSyncConfig(state, config, input), (current) =>
-        enterChangeStage(current, { ...change, stage: "spreading", since: input.now }),
+        enterChangeStage(current, { ...change, stage: "spreading", stageStartedAt: input.now }),
       );
 }
 

@@ -27,11 +27,15 @@ test.each([
   ["a voter does not fall back to a corrupt leader", { donor: MEMBER_C, isCorrupt: true }, true, true],
   ["a new member never uses a corrupt leader", { donor: MEMBER_B, isCorrupt: true }, false, true],
 ])("for a clone, %s", (_, heartbeat, isVoter, avoidsLeader) => {
-  const role = sampleFollowerRole(MEMBER_B, { heard: sampleHeartbeat({ from: MEMBER_B, ...heartbeat }) });
+  const role = sampleFollowerRole(MEMBER_B, {
+    lastHeartbeat: sampleHeartbeat({ from: MEMBER_B, ...heartbeat }),
+  });
   const config = { ...THREE_VOTER_CONFIG, ...(!isVoter && { voters: [MEMBER_B, MEMBER_C] }) };
   const state = sampleRaftState({ durable: { config }, state: { role } });
   const [, actions] = step(state, { type: "rebuild" }, RAFT_STEP_INPUT);
-  const clones = actions.flatMap((one) => (one.do === "verb" && one.verb.verb === "clone" ? one.verb : []));
+  const clones = actions.flatMap((one) =>
+    one.do === "mysqld" && one.mysqldAction.name === "clone" ? one.mysqldAction : [],
+  );
   expect(clones.map((clone) => clone.avoidsLeader)).toEqual([avoidsLeader]);
 });
 

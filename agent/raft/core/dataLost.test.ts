@@ -16,10 +16,10 @@ import {
 } from "../../../test/samples/raft";
 import { step, type RaftEvent } from "./index";
 
-const lost = (verb: "startMysqld" | "rewind"): RaftEvent => ({
+const lost = (actionName: "startMysqld" | "rewind"): RaftEvent => ({
   type: "failed",
   term: 7,
-  verb,
+  actionName,
   reason: "no data",
   dataLost: true,
 });
@@ -30,15 +30,15 @@ test.each([
 ] as const)(
   "when $verb finds the data missing, the member abstains and is cloned once a leader makes contact",
   ({ verb, mysqld }) => {
-    const ballot = { request: sampleVoteRequest(), stage: "waiting" } as const;
+    const pendingVote = { request: sampleVoteRequest(), stage: "waiting" } as const;
     const [after, actions] = step(
-      sampleRaftState({ state: { mysqld, ballot } }),
+      sampleRaftState({ state: { mysqld, pendingVote } }),
       lost(verb),
       RAFT_STEP_INPUT,
     );
     expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed", "persist"]);
     expect(after).toMatchObject({ mysqld: "down", durable: { abstain: true, cloning: true } });
-    expect(after.ballot).toBeUndefined();
+    expect(after.pendingVote).toBeUndefined();
     const [, next] = step(after, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
     expect(summariseRaftActions(next)).toEqual(["verb clone", `send heartbeatReply ${MEMBER_B}`]);
   },

@@ -57,30 +57,30 @@ export function onElectionTimeout(state: RaftState, input: RaftStepInput): RaftS
 function startPreVote(state: RaftState, input: RaftStepInput): RaftStepResult {
   const term = state.durable.term + 1;
   const before = state.role.role === "preCandidate" && state.role.term === term ? state.role : undefined;
-  const since = before?.since ?? input.now;
-  const isEarly = input.now - since < getMaxVotePromiseMs(state.tuning);
+  const startedAt = before?.startedAt ?? input.now;
+  const isEarly = input.now - startedAt < getMaxVotePromiseMs(state.tuning);
   const next = isEarly ? schedulePreVoteRetry(state, input) : state;
   // The received set is still being read.
-  if (isEarly && before !== undefined && before.standing === undefined) return withoutActions(next);
+  if (isEarly && before !== undefined && before.logSummary === undefined) return withoutActions(next);
   const role: CandidateRole = {
     role: "preCandidate",
     term,
     // Keep earlier votes: a response may still be in transit, and this member's set only grows.
     votes: before?.votes ?? [],
-    transfer: 0,
-    cause: state.cause ?? "leader-silent",
-    since,
+    transferTerm: 0,
+    cause: state.electionCause ?? "leader-silent",
+    startedAt,
   };
-  const asking: RaftState = { ...next, role, ballot: undefined };
-  return [asking, [startMysqldAction(asking, { verb: "readReceived" })]];
+  const asking: RaftState = { ...next, role, pendingVote: undefined };
+  return [asking, [startMysqldAction(asking, { name: "readReceived" })]];
 }
 
 /**
  * A voter with a longer promise to the unresponsive leader ignores pre-votes until that promise expires, at
  * the latest after the maximum promise. Waiting for another election timeout would cost up to a second more.
  */
-const schedulePreVoteRetry = (state: RaftState, { now, chance }: RaftStepInput): RaftState =>
-  withDeadlines(state, { election: now + state.tuning.heartbeatMs * (1 + chance) });
+const schedulePreVoteRetry = (state: RaftState, { now, random }: RaftStepInput): RaftState =>
+  withDeadlines(state, { election: now + state.tuning.heartbeatMs * (1 + random) });
 
 /**
  * `autoFailover` does not apply to clusters that cannot fail over without all their members, because they
@@ -94,11 +94,11 @@ function electsWithoutAutoFailover({ durable: { config } }: RaftState): boolean 
 /** The received set has been read without stopping the receiver. Finds out whether this member could win. */
 export function requestPreVotes(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "preCandidate" || role.standing !== undefined) return withoutActions(state);
-  const standing = buildLogSummary(durable, state.received);
-  const next: RaftState = { ...state, role: withVote({ ...role, standing }, durable.memberId) };
+  if (role.role !== "preCandidate" || role.logSummary !== undefined) return withoutActions(state);
+  const logSummary = buildLogSummary(durable, state.received);
+  const next: RaftState = { ...state, role: withVote({ ...role, logSummary }, durable.memberId) };
   const requests = listOtherVoters(next).map((to) =>
-    buildSendAction(next, to, { type: "preVote", ...buildVoteRequestFields(next, role, standing) }),
+    buildSendAction(next, to, { type: "preVote", ...buildVoteRequestFields(next, role, logSummary) }),
   );
   return chainSteps([next, requests], (current) => countPreVotes(current, input));
 }
@@ -129,7 +129,7 @@ function countPreVotes(state: RaftState, input: RaftStepInput): RaftStepResult {
 /** Enters the next term, votes for this member and stops the receiver. */
 export function becomeCandidate(
   state: RaftState,
-  { transfer, cause, given }: Pick<CandidateRole, "transfer" | "cause" | "given">,
+  { transferTerm, cause, transferVote }: Pick<CandidateRole, "transferTerm" | "cause" | "transferVote">,
   input: RaftStepInput,
 ): RaftStepResult {
   const term = state.durable.term + 1;
@@ -138,30 +138,45 @@ export function becomeCandidate(
       role: "candidate",
       term,
       votes: [],
-      transfer,
+      transferTerm,
       cause,
-      given,
-      since: input.now,
+      transferVote,
+      startedAt: input.now,
     };
-    const next = resetElectionTimer({ ...current, role, ballot: undefined, preVotes: [] }, input);
-    return [next, [startMysqldAction(next, { verb: "stopReceiver", ...(given && { awaits: given.holds }) })]];
+    const next = resetElectionTimer({ ...current, role, pendingVote: undefined, preVotes: [] }, input);
+    return [
+      next,
+      [
+        startMysqldAction(next, {
+          name: "stopReceiver",
+          ...(transferVote && { awaitedGtids: transferVote.requiredGtids }),
+        }),
+      ],
+    ];
   });
 }
 
 /** The receiver has stopped, so the received set is final. Requests votes with that set. */
 export function requestVotes(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "candidate" || role.standing !== undefined) return withoutActions(state);
-  const standing = buildLogSummary(durable, state.received);
-  const given = role.given && containsGtidText(standing.received, role.given.holds) ? role.given : undefined; // I11
-  const voted: CandidateRole = { ...role, standing, votes: [durable.memberId, ...(given ? [given.by] : [])] };
+  if (role.role !== "candidate" || role.logSummary !== undefined) return withoutActions(state);
+  const logSummary = buildLogSummary(durable, state.received);
+  const given =
+    role.transferVote && containsGtidText(logSummary.received, role.transferVote.requiredGtids)
+      ? role.transferVote
+      : undefined; // I11
+  const voted: CandidateRole = {
+    ...role,
+    logSummary,
+    votes: [durable.memberId, ...(given ? [given.voter] : [])],
+  };
   const next: RaftState = { ...state, role: voted };
-  const skipped = given ? [given.by, ...given.turned] : [];
+  const skipped = given ? [given.voter, ...given.repointedVoters] : [];
   const recipients = isMajority(next, voted)
     ? []
     : listOtherVoters(next).filter((id) => !skipped.includes(id));
   const requests = recipients.map((to) =>
-    buildSendAction(next, to, { type: "vote", ...buildVoteRequestFields(next, role, standing) }),
+    buildSendAction(next, to, { type: "vote", ...buildVoteRequestFields(next, role, logSummary) }),
   );
   return chainSteps([next, requests], (current) => countVotes(current, input));
 }
@@ -175,7 +190,7 @@ export function onVoteReply(state: RaftState, reply: VoteReply, input: RaftStepI
 
 function countVotes(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
-  if (role.role !== "candidate" || role.standing === undefined || !isMajority(state, role))
+  if (role.role !== "candidate" || role.logSummary === undefined || !isMajority(state, role))
     return withoutActions(state);
   return becomeLeader(state, role, input);
 }
@@ -191,9 +206,10 @@ export function onTimeoutNow(
   if (term !== state.durable.term || !canBeCandidate(state) || state.role.role !== "follower")
     return withoutActions(state);
   if (isInElectionBackoff(state, input)) return withoutActions(state);
-  const turned = state.role.heard?.turn?.members ?? [];
-  const given = votedIf === undefined ? undefined : { by: from, holds: votedIf, turned };
-  return becomeCandidate(state, { transfer: term, cause, given }, input);
+  const repointedVoters = state.role.lastHeartbeat?.turn?.members ?? [];
+  const transferVote =
+    votedIf === undefined ? undefined : { voter: from, requiredGtids: votedIf, repointedVoters };
+  return becomeCandidate(state, { transferTerm: term, cause, transferVote }, input);
 }
 
 /**
@@ -205,7 +221,7 @@ export function reelectAfterAbandonedSwitchover(state: RaftState, input: RaftSte
   if (successor?.id !== durable.memberId) return withoutActions(state);
   const next: RaftState = { ...state, successor: undefined };
   return successor.term === durable.term && canBeCandidate(next)
-    ? becomeCandidate(next, { transfer: successor.term, cause: successor.cause }, input)
+    ? becomeCandidate(next, { transferTerm: successor.term, cause: successor.electionCause }, input)
     : withoutActions(next);
 }
 

@@ -10,12 +10,12 @@ import {
 import { getNextTimerDeadline, step } from ".";
 import type { RaftState } from "./types";
 
-const at = (now: number) => ({ now, chance: 0.5 });
+const at = (now: number) => ({ now, random: 0.5 });
 
 /** Makes the member the leader of the current term and fails its barrier. */
 function failPromotion(state: RaftState, reason: string, now: number): RaftState {
   const led: RaftState = { ...state, writable: true, role: sampleLeaderRole({ phase: "barrier" }) };
-  const [fenced] = step(led, { type: "failed", term: 7, verb: "barrier", reason }, at(now));
+  const [fenced] = step(led, { type: "failed", term: 7, actionName: "barrier", reason }, at(now));
   return step(fenced, { type: "fenced", term: 7, killed: false }, at(now))[0];
 }
 

@@ -19,13 +19,13 @@ export function recordPromotionFailure(state: RaftState, reason: string, { now }
   const isSame =
     promotionFailures !== undefined &&
     normaliseFailureReason(promotionFailures.reason) === normaliseFailureReason(reason);
-  const times = isSame ? promotionFailures.times + 1 : 1;
-  const pauseMs = times === 1 ? 0 : computeBackoffMs(ELECTION_BACKOFF, times - 2);
-  return { ...state, promotionFailures: { reason, times, until: now + pauseMs } };
+  const count = isSame ? promotionFailures.count + 1 : 1;
+  const pauseMs = count === 1 ? 0 : computeBackoffMs(ELECTION_BACKOFF, count - 2);
+  return { ...state, promotionFailures: { reason, count, retryAt: now + pauseMs } };
 }
 
 export const isInElectionBackoff = ({ promotionFailures }: RaftState, { now }: RaftStepInput): boolean =>
-  promotionFailures !== undefined && now < promotionFailures.until;
+  promotionFailures !== undefined && now < promotionFailures.retryAt;
 
 export const scheduleElectionAfterBackoff = (state: RaftState): RaftStepResult =>
-  withoutActions(withDeadlines(state, { election: state.promotionFailures?.until }));
+  withoutActions(withDeadlines(state, { election: state.promotionFailures?.retryAt }));

@@ -23,17 +23,17 @@ export const computeLosslessAcks = ({ voters, witnesses }: Voters): number =>
 export function listPromotableNonVoters(state: RaftState, now: number): readonly NonVotingMember[] {
   const { role, durable, intent } = state;
   if (role.role !== "leader") return [];
-  const able = ({ id, dataless }: NonVotingMember): boolean => {
+  const isReady = ({ id, dataless }: NonVotingMember): boolean => {
     const peer = role.peers[id];
     if (peer === undefined || !isMemberResponsive(state, id, now)) return false;
-    return dataless || (peer.receiving === durable.term && !peer.abstain);
+    return dataless || (peer.receivingTerm === durable.term && !peer.abstain);
   };
-  const wanted = ({ id, dataless }: NonVotingMember): boolean =>
+  const isIntended = ({ id, dataless }: NonVotingMember): boolean =>
     intent?.members.some(
       ({ name, role: as }) => name === getInstanceName(id) && as === (dataless ? "witness" : "voter"),
     ) ?? false;
   const { voters = [] } = durable.config ?? {};
-  return state.observers.filter((one) => !voters.includes(one.id) && wanted(one) && able(one));
+  return state.nonVoters.filter((one) => !voters.includes(one.id) && isIntended(one) && isReady(one));
 }
 
 /** Checks whether the configuration could elect and commit now if this member were added. */
@@ -51,12 +51,12 @@ export function listVotersToRemove({ durable, intent, role }: RaftState): readon
   if (config === undefined || intent === undefined || role.role !== "leader") return [];
   // An intent without voters is always a mistake.
   if (!intent.members.some(({ role: as }) => as === "voter")) return [];
-  const wanted = (id: MemberId): boolean => {
+  const isIntended = (id: MemberId): boolean => {
     const as = config.witnesses.includes(id) ? "witness" : "voter";
     return intent.members.some((one) => one.name === getInstanceName(id) && one.role === as);
   };
-  const answered = (id: MemberId): number => role.peers[id]?.answeredAt ?? -Infinity;
-  return config.voters.filter((id) => !wanted(id)).sort((a, b) => answered(a) - answered(b));
+  const getLastReplyAt = (id: MemberId): number => role.peers[id]?.lastReplyAt ?? -Infinity;
+  return config.voters.filter((id) => !isIntended(id)).sort((a, b) => getLastReplyAt(a) - getLastReplyAt(b));
 }
 
 /** Checks whether the configuration could elect and commit now without this voter. */
@@ -80,7 +80,7 @@ function canElectAndCommit(state: RaftState, voters: Voters, now: number): boole
   const { role, durable } = state;
   if (role.role !== "leader") return false;
   const follow = listDataVoters(voters).filter(
-    (id) => role.peers[id]?.receiving === durable.term && isMemberResponsive(state, id, now),
+    (id) => role.peers[id]?.receivingTerm === durable.term && isMemberResponsive(state, id, now),
   );
   return hasMajority(state, voters, now) && follow.length >= computeRequiredAcks(voters);
 }
@@ -93,5 +93,5 @@ const hasMajority = (state: RaftState, { voters }: Voters, now: number): boolean
  */
 export function isMemberResponsive({ role, durable, tuning }: RaftState, id: MemberId, now: number): boolean {
   if (id === durable.memberId) return true;
-  return role.role === "leader" && now - (role.peers[id]?.answeredAt ?? -Infinity) < tuning.electionMinMs;
+  return role.role === "leader" && now - (role.peers[id]?.lastReplyAt ?? -Infinity) < tuning.electionMinMs;
 }

@@ -82,8 +82,15 @@ function recordHeartbeat(
   const known: FollowerRole =
     role.role === "follower" && role.leader === heartbeat.from ? role : createFollowerRole(heartbeat.from);
   // An out-of-order heartbeat must not repeat a re-pointing that the leader has since cancelled.
-  const latest = known.heard !== undefined && known.heard.round > heartbeat.round ? known.heard : heartbeat;
-  const listening: FollowerRole = { ...known, heard: latest, heardAt: known.heardAt ?? now };
+  const latest =
+    known.lastHeartbeat !== undefined && known.lastHeartbeat.round > heartbeat.round
+      ? known.lastHeartbeat
+      : heartbeat;
+  const listening: FollowerRole = {
+    ...known,
+    lastHeartbeat: latest,
+    firstHeartbeatAt: known.firstHeartbeatAt ?? now,
+  };
   // A learner that loses contact with its leader sends `hello` to find the next one.
   const hello = isVoter(state) ? undefined : now + 2 * state.tuning.electionMaxMs;
   const withHistory: RaftState = {
@@ -95,11 +102,11 @@ function recordHeartbeat(
     ...withHistory,
     role: {
       ...listening,
-      answeredAt: now,
-      patienceMs: computeVotePromiseMs(withHistory, heartbeat.from, now),
+      lastReplyAt: now,
+      votePromiseMs: computeVotePromiseMs(withHistory, heartbeat.from, now),
     },
-    ballot: undefined,
-    cause: undefined,
+    pendingVote: undefined,
+    electionCause: undefined,
     leaderlessSince: undefined,
     promotionFailures: heartbeat.open ? undefined : state.promotionFailures,
     preVotes: [],
@@ -109,7 +116,7 @@ function recordHeartbeat(
     deadlines: {
       ...state.deadlines,
       hello,
-      recover: undefined,
+      leaderWait: undefined,
       election: computeElectionDeadline(next, input),
     },
   });
@@ -118,15 +125,15 @@ function recordHeartbeat(
 /** The leader is waiting for a marker that this member may have received by now. */
 function readForMarker(state: RaftState, { marker }: HeartbeatMessage): RaftAction[] {
   const { role, received, mysqld } = state;
-  const follows = role.role === "follower" && role.follow === "done" && mysqld === "running";
+  const follows = role.role === "follower" && role.followStatus === "done" && mysqld === "running";
   if (!follows || marker === undefined || containsGtidText(received, marker)) return [];
-  return [startMysqldAction(state, { verb: "readReceived" })];
+  return [startMysqldAction(state, { name: "readReceived" })];
 }
 
 /** The received set was read because of a marker, so the reply must not wait for the next heartbeat. */
 export function reportMarkerReceived(state: RaftState): RaftStepResult {
   const { role, received } = state;
-  const marker = role.role === "follower" ? role.heard?.marker : undefined;
+  const marker = role.role === "follower" ? role.lastHeartbeat?.marker : undefined;
   return marker !== undefined && containsGtidText(received, marker)
     ? sendImmediateHeartbeatReply(state)
     : withoutActions(state);
@@ -139,22 +146,22 @@ export const reportNotAcknowledging = (state: RaftState): RaftStepResult =>
 function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
   const { from, round } = heartbeat;
   const { durable, role, received, health, acknowledging } = state;
-  const follows = role.role === "follower" && role.follow === "done";
+  const follows = role.role === "follower" && role.followStatus === "done";
   return buildSendAction(state, from, {
     type: "heartbeatReply",
     term: durable.term,
     round,
     receiving: follows ? durable.term : 0,
-    via: follows ? (role.ahead === "ready" ? durable.memberId : role.via) : undefined,
+    via: follows ? (role.switchoverStage === "ready" ? durable.memberId : role.repointTarget) : undefined,
     received,
     health,
-    abstain: durable.abstain || state.ended,
+    abstain: durable.abstain || state.isExiting,
     serverUuids: durable.serverUuids,
     configTerm: durable.config?.term ?? 0,
     configVersion: durable.config?.version ?? 0,
     acknowledging,
     dataless: state.dataless,
-    patienceMs: role.role === "follower" ? role.patienceMs : 0,
+    patienceMs: role.role === "follower" ? role.votePromiseMs : 0,
     canVote: canVote(state),
     canOpen: canOpenInsteadOfLeader(state, heartbeat) || undefined,
     isCorrupt: state.isCorrupt,
@@ -167,7 +174,7 @@ function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
  */
 export function sendImmediateHeartbeatReply(state: RaftState): RaftStepResult {
   const { role } = state;
-  return role.role === "follower" && role.heard !== undefined
-    ? [state, [buildReply(state, role.heard)]]
+  return role.role === "follower" && role.lastHeartbeat !== undefined
+    ? [state, [buildReply(state, role.lastHeartbeat)]]
     : withoutActions(state);
 }

@@ -20,12 +20,12 @@ export const MAX_SAVE_WAIT_MS = 5_000;
 
 export interface PendingSave {
   /** The persistent state before the step that caused the write. */
-  readonly stored: DurableRaftState;
+  readonly previousState: DurableRaftState;
   readonly startedAt: number;
   /** The events that wait for the write. The caller still passes each of them to `step` afterwards. */
   readonly queue: readonly RaftEvent[];
   /** The number of queued events that earlier calls have already read. */
-  readonly readCount: number;
+  readonly readEventCount: number;
 }
 
 /** These events may mean that the primary has failed, so keeping its lease would delay a failover. */
@@ -34,7 +34,7 @@ const FAILURE_EVENTS: ReadonlySet<RaftEvent["type"]> = new Set(["mysqldExited", 
 /** Renews promises and the lease during a slow write. The only actions are `send` and `lease`. */
 export function stepWhileSaving(state: RaftState, save: PendingSave, input: RaftStepInput): RaftStepResult {
   const messages = save.queue
-    .slice(save.readCount)
+    .slice(save.readEventCount)
     .flatMap((event) => (event.type === "message" ? [event.message] : []))
     .filter(({ clusterId }) => clusterId === state.durable.clusterId);
   // The followers must not wait for a leader that has given up.
@@ -53,7 +53,7 @@ export function stepWhileSaving(state: RaftState, save: PendingSave, input: Raft
     withoutActions(state),
     ...messages.map((message) => (current: RaftState): RaftStepResult => {
       if (message.type === "heartbeat" || message.type === "keepAlive")
-        return onKeepAlive(current, message, input, save.stored);
+        return onKeepAlive(current, message, input, save.previousState);
       if (message.type === "heartbeatReply" || message.type === "keepAliveReply")
         return onKeepAliveReply(current, message, input);
       return withoutActions(current);
@@ -64,13 +64,17 @@ export function stepWhileSaving(state: RaftState, save: PendingSave, input: Raft
 
 function canKeepAlive(
   state: RaftState,
-  { stored, startedAt, queue }: PendingSave,
+  { previousState, startedAt, queue }: PendingSave,
   { now }: RaftStepInput,
 ): boolean {
-  const { durable, role, ended } = state;
-  if (ended || now - startedAt > MAX_SAVE_WAIT_MS) return false;
+  const { durable, role, isExiting } = state;
+  if (isExiting || now - startedAt > MAX_SAVE_WAIT_MS) return false;
   // I3, I4: no message may name a term or follow a vote that is not on disk.
-  if (stored.clusterId !== durable.clusterId || stored.term !== durable.term || stored.vote !== durable.vote)
+  if (
+    previousState.clusterId !== durable.clusterId ||
+    previousState.term !== durable.term ||
+    previousState.vote !== durable.vote
+  )
     return false;
   if (role.role !== "leader") return true;
   return (
@@ -104,21 +108,21 @@ export function onKeepAlive(
 ): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "follower" || role.leader !== from || term !== durable.term) return withoutActions(state);
-  if (role.heard === undefined || state.ballot !== undefined) return withoutActions(state);
+  if (role.lastHeartbeat === undefined || state.pendingVote !== undefined) return withoutActions(state);
   // After a crash, the disk may hold either version of the state. Both must cover the promise.
-  const patienceMs = Math.min(
+  const votePromiseMs = Math.min(
     computeVotePromiseMs(state, from, input.now),
     computeVotePromiseMs({ ...state, durable: stored }, from, input.now),
   );
   const next: RaftState = {
     ...state,
-    role: { ...role, answeredAt: input.now, patienceMs },
-    heartbeats: state.heartbeats && { ...state.heartbeats, heardAt: input.now },
+    role: { ...role, lastReplyAt: input.now, votePromiseMs },
+    heartbeats: state.heartbeats && { ...state.heartbeats, lastHeartbeatAt: input.now },
     preVotes: [],
   };
   return [
     scheduleLeaderProbe(withDeadlines(next, { election: computeElectionDeadline(next, input) }), input),
-    [buildSendAction(next, from, { type: "keepAliveReply", term, round, patienceMs })],
+    [buildSendAction(next, from, { type: "keepAliveReply", term, round, patienceMs: votePromiseMs })],
   ];
 }
 

@@ -146,7 +146,7 @@ describe("promotion", () => {
   test("a failed step fences mysqld and transfers leadership", () => {
     const [after, actions] = step(
       at("barrier"),
-      { type: "failed", term: 7, verb: "barrier", reason: "x" },
+      { type: "failed", term: 7, actionName: "barrier", reason: "x" },
       RAFT_STEP_INPUT,
     );
     expect(after.role.role).toBe("follower");
@@ -249,13 +249,13 @@ describe("losing leadership", () => {
       `send timeoutNow ${MEMBER_C}`,
     ]);
     expect(after).toMatchObject({ mysqld: "down", writable: false });
-    expect(after.deadlines.recover).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs);
+    expect(after.deadlines.leaderWait).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs);
   });
 
   test("a transfer target must be following, responsive and not abstaining", () => {
     const peers = {
       [MEMBER_B]: samplePeerState(MEMBER_B, { abstain: true }),
-      [MEMBER_C]: samplePeerState(MEMBER_C, { answeredAt: SAMPLE_NOW_MS - 5_000 }),
+      [MEMBER_C]: samplePeerState(MEMBER_C, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
     };
     expect(
       summariseRaftActions(step(sampleLeaderState({ peers }), { type: "mysqldExited" }, RAFT_STEP_INPUT)[1]),
@@ -283,9 +283,9 @@ describe("heartbeats report whether too few voters remain to replace the leader"
       )[1],
     )[0];
   test.each([
-    { what: "all voters are available", of: {}, needed: false },
-    { what: "one voter is unresponsive", of: { answeredAt: SAMPLE_NOW_MS - 5_000 }, needed: true },
-    { what: "one voter responds but cannot vote", of: { canVote: false }, needed: true },
+    { description: "all voters are available", of: {}, needed: false },
+    { description: "one voter is unresponsive", of: { lastReplyAt: SAMPLE_NOW_MS - 5_000 }, needed: true },
+    { description: "one voter responds but cannot vote", of: { canVote: false }, needed: true },
   ])("$what: $needed", ({ of, needed }) => {
     expect(
       nextHeartbeat({ [MEMBER_B]: samplePeerState(MEMBER_B), [MEMBER_C]: samplePeerState(MEMBER_C, of) }),
@@ -341,11 +341,15 @@ describe("a follower reports whether it can vote", () => {
       )[1],
     ).at(-1);
   test.each([
-    { what: "while following", change: {}, canVote: true },
-    { what: "while its pod is terminating", change: { state: { shuttingDown: true } }, canVote: false },
-    { what: "while mysqld is starting", change: { state: { mysqld: "starting" } }, canVote: false },
-    { what: "while being cloned", change: { state: { mysqld: "cloning" } }, canVote: false },
-    { what: "while abstaining", change: { durable: { abstain: true } }, canVote: false },
+    { description: "while following", change: {}, canVote: true },
+    {
+      description: "while its pod is terminating",
+      change: { state: { shuttingDown: true } },
+      canVote: false,
+    },
+    { description: "while mysqld is starting", change: { state: { mysqld: "starting" } }, canVote: false },
+    { description: "while being cloned", change: { state: { mysqld: "cloning" } }, canVote: false },
+    { description: "while abstaining", change: { durable: { abstain: true } }, canVote: false },
   ] as const)("$what: $canVote", ({ change, canVote }) => {
     expect(answer(change)).toMatchObject({ type: "heartbeatReply", canVote });
   });

@@ -53,34 +53,34 @@ export const ELECTION_REASONS: Readonly<Record<ElectionCause, string>> = {
  */
 export function becomeLeader(
   state: RaftState,
-  { standing, cause, since }: CandidateRole,
+  { logSummary, cause, startedAt }: CandidateRole,
   input: RaftStepInput,
 ): RaftStepResult {
   const { term, config } = state.durable;
   const role: LeaderRole = {
     role: "leader",
     phase: "draining",
-    electedSet: standing?.received ?? "",
+    electedSet: logSummary?.received ?? "",
     electedAt: input.now,
-    electionStartedAt: since,
+    electionStartedAt: startedAt,
     round: 0,
     rounds: [],
     leaseUntil: -Infinity,
     peers: {},
-    markers: 0,
-    marking: 0,
+    markerCount: 0,
+    pendingMarkers: 0,
     excluding: [],
     everExcluded: [],
     excluded: [],
-    admitting: [],
+    pendingReadmissions: [],
     failures: 0,
-    givenUp: 0,
+    abandonedAdditions: 0,
     reason: ELECTION_REASONS[cause],
     cause,
   };
   const stamped = config === undefined ? undefined : { ...config, term, k: computeRequiredAcks(config) };
   return chainSteps(
-    [state, [startMysqldAction(state, { verb: "drain" })]], // The drain creates no new transactions.
+    [state, [startMysqldAction(state, { name: "drain" })]], // The drain creates no new transactions.
     // The tail starts here: until this member follows another leader, its writes may exist on no other
     // member.
     (current) =>
@@ -94,12 +94,12 @@ export function becomeLeader(
       {
         ...withDeadlines(current, {
           election: undefined,
-          recover: undefined,
+          leaderWait: undefined,
           lease: computeStepDownDeadline(role, -Infinity, current),
         }),
         role,
         preVotes: [],
-        ballot: undefined,
+        pendingVote: undefined,
         leaderlessSince: undefined,
       },
       [],
@@ -139,31 +139,31 @@ export function onHeartbeatReply(
     (current) => advancePromotion(current, input),
     (current) => advanceSwitchoverPreparation(current, input),
     (current) => finishSwitchoverIfCaughtUp(current, input),
-    (current) => handOverIfLagging(current, input),
+    (current) => transferIfLagging(current, input),
   );
 }
 
 /** The applier keeps running, and this member follows its successor like any other replica. */
-function handOverIfLagging(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const to = findFasterSuccessor(state, input.now);
-  if (to === undefined || state.role.role !== "leader") return withoutActions(state);
-  const reason = `it was still applying its relay log, and ${getInstanceName(to)} can accept writes sooner`;
-  return stepDownAndTransferLeadership(state, { cause: state.role.cause, reason, to }, input);
+function transferIfLagging(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const successor = findFasterSuccessor(state, input.now);
+  if (successor === undefined || state.role.role !== "leader") return withoutActions(state);
+  const reason = `it was still applying its relay log, and ${getInstanceName(successor)} can accept writes sooner`;
+  return stepDownAndTransferLeadership(state, { cause: state.role.cause, reason, successor }, input);
 }
 
 /** Updates the leader's view of a member from its reply in this term. */
 function buildPeerProgress(leader: LeaderRole, reply: HeartbeatReply, tuning: ElectionTuning): PeerProgress {
   const { rounds, peers } = leader;
-  const { from: id, round, receiving, term } = reply;
+  const { from: id, round, receiving: receivingTerm, term } = reply;
   const sentAt = rounds.find((one) => one.round === round)?.sentAt ?? -Infinity;
-  const { answeredAt = -Infinity, followedAt = -Infinity, leaseUntil = -Infinity } = peers[id] ?? {};
+  const { lastReplyAt = -Infinity, followedAt = -Infinity, leaseUntil = -Infinity } = peers[id] ?? {};
   return {
     id,
     round,
-    answeredAt: Math.max(sentAt, answeredAt),
+    lastReplyAt: Math.max(sentAt, lastReplyAt),
     leaseUntil: Math.max(computePromisedLease(leader, reply, tuning), leaseUntil),
-    receiving,
-    via: reply.via,
+    receivingTerm,
+    repointTarget: reply.via,
     received: reply.received,
     abstain: reply.abstain,
     canVote: reply.canVote,
@@ -173,7 +173,7 @@ function buildPeerProgress(leader: LeaderRole, reply: HeartbeatReply, tuning: El
     configTerm: reply.configTerm,
     configVersion: reply.configVersion,
     acknowledging: reply.acknowledging,
-    followedAt: receiving === term ? Math.max(sentAt, followedAt) : followedAt,
+    followedAt: receivingTerm === term ? Math.max(sentAt, followedAt) : followedAt,
   };
 }
 
@@ -186,8 +186,8 @@ function onHigherTerm(state: RaftState, reply: HeartbeatReply, input: RaftStepIn
   return state.role.role === "leader" && known ? enterTerm(state, reply.term, input) : withoutActions(state);
 }
 
-const isIntendedNonVoter = ({ observers, intent }: RaftState, id: MemberId): boolean =>
-  observers.some((one) => one.id === id) &&
+const isIntendedNonVoter = ({ nonVoters, intent }: RaftState, id: MemberId): boolean =>
+  nonVoters.some((one) => one.id === id) &&
   (intent?.members.some(({ name }) => name === getInstanceName(id)) ?? false);
 
 /**

@@ -15,21 +15,21 @@ import {
 } from "../../../test/samples/raft";
 import { step, stepWhileSaving } from "./index";
 
-const at = (ms) => ({ now: SAMPLE_NOW_MS + ms, chance: 0.5 });
+const at = (ms) => ({ now: SAMPLE_NOW_MS + ms, random: 0.5 });
 const TIMER = { type: "timer" };
 const receive = (message) => ({ type: "message", message: { clusterId: RAFT_CLUSTER_ID, ...message } });
 
 describe("a follower whose leader falls silent", () => {
-  const hearLeader = (canSuspend = true) =>
+  const receiveHeartbeat = (canSuspend = true) =>
     step(sampleRaftState(), receive(sampleHeartbeat({ canSuspend })), at(0))[0];
-  const afterProbe = (listening, refusing = [], silentSince = SAMPLE_NOW_MS) => {
-    const [probing] = step(hearLeader(), TIMER, at(300));
-    return step(probing, { type: "votersProbed", silentSince, listening, refusing }, at(570))[0];
+  const afterProbe = (listeningVoters, refusingVoters = [], silentSince = SAMPLE_NOW_MS) => {
+    const [probing] = step(receiveHeartbeat(), TIMER, at(300));
+    return step(probing, { type: "votersProbed", silentSince, listeningVoters, refusingVoters }, at(570))[0];
   };
   const standsAt = (state, ms) => step(state, TIMER, at(ms))[0].role.role === "preCandidate";
 
   test("probes the voters once, in time for the earliest election, and keeps asking the leader", () => {
-    const [probing, actions] = step(hearLeader(), TIMER, at(300));
+    const [probing, actions] = step(receiveHeartbeat(), TIMER, at(300));
     expect(actions[0]).toMatchObject({ do: "probeVoters", voters: [MEMBER_B, MEMBER_C], timeoutMs: 270 });
     expect(summariseRaftActions(step(probing, TIMER, at(600))[1])).toEqual([`send leaderQuery ${MEMBER_B}`]);
   });
@@ -64,17 +64,17 @@ describe("a follower whose leader falls silent", () => {
     const notLeader = receive({ type: "notLeader", from: MEMBER_B });
     const [waiting] = step(afterProbe([MEMBER_B]), TIMER, at(1_200));
     expect(step(waiting, notLeader, at(1_300))[0].deadlines.election).toBe(SAMPLE_NOW_MS + 1_375);
-    const [early] = step(hearLeader(), notLeader, at(100));
+    const [early] = step(receiveHeartbeat(), notLeader, at(100));
     expect(step(early, receive(sampleVoteRequest({ from: MEMBER_C })), at(200))[0].durable.term).toBe(7);
   });
 
   test("neither probes nor waits for a leader that cannot suspend mysqld", () => {
-    expect(hearLeader(false).deadlines.probe).toBeUndefined();
-    expect(standsAt(hearLeader(false), 1_200)).toBe(true);
+    expect(receiveHeartbeat(false).deadlines.probe).toBeUndefined();
+    expect(standsAt(receiveHeartbeat(false), 1_200)).toBe(true);
   });
 
   test("does not lengthen its timeout because of stalls that were ridden out", () => {
-    let state = hearLeader();
+    let state = receiveHeartbeat();
     for (const ms of [1_500, 3_000, 4_500])
       [state] = step(state, receive(sampleHeartbeat({ canSuspend: true })), at(ms));
     expect(state.durable.patienceMs).toBe(600);
@@ -134,7 +134,7 @@ describe("a leader whose lease expires", () => {
   test("tells a waiting follower if mysqld has died during a slow write", () => {
     const leader = createLeader();
     const queue = [{ type: "mysqldExited" }, receive({ type: "leaderQuery", from: MEMBER_B, term: 7 })];
-    const save = { stored: leader.durable, startedAt: SAMPLE_NOW_MS, queue, readCount: 0 };
+    const save = { previousState: leader.durable, startedAt: SAMPLE_NOW_MS, queue, readEventCount: 0 };
     expect(listSentMessages(stepWhileSaving(leader, save, at(50))[1])).toMatchObject([{ type: "notLeader" }]);
   });
 });

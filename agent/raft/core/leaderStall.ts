@@ -26,16 +26,17 @@ const PROBE_TIMEOUT_RATIO = 0.9;
 
 /** Returns the time until which this member neither stands for election nor grants a pre-vote. */
 export function getStalledLeaderDeadline({ role }: RaftState): number {
-  const waits = role.role === "follower" && role.heard?.canSuspend === true && role.leaderState !== "gone";
-  return waits ? role.answeredAt + STALL_TOLERANCE_MS : -Infinity;
+  const waits =
+    role.role === "follower" && role.lastHeartbeat?.canSuspend === true && role.leaderState !== "gone";
+  return waits ? role.lastReplyAt + STALL_TOLERANCE_MS : -Infinity;
 }
 
 export const isWaitingForStalledLeader = (state: RaftState, { now }: RaftStepInput): boolean =>
   now < getStalledLeaderDeadline(state);
 
 /** The random delay keeps the followers from splitting the vote. */
-export const postponeElection = (state: RaftState, until: number, { chance }: RaftStepInput): RaftState =>
-  withDeadlines(state, { election: until + chance * state.tuning.heartbeatMs });
+export const postponeElection = (state: RaftState, until: number, { random }: RaftStepInput): RaftState =>
+  withDeadlines(state, { election: until + random * state.tuning.heartbeatMs });
 
 function computeProbeDelayMs(state: RaftState, now: number): number {
   const { heartbeatMs } = state.tuning;
@@ -67,7 +68,7 @@ export function onLeaderProbeTimer(state: RaftState, input: RaftStepInput): Raft
     do: "probeVoters",
     voters: listOtherVoters(state),
     timeoutMs: remainingMs * PROBE_TIMEOUT_RATIO,
-    silentSince: role.answeredAt,
+    silentSince: role.lastReplyAt,
   };
   const query = buildSendAction(state, role.leader, { type: "leaderQuery", term: durable.term });
   return [
@@ -85,16 +86,18 @@ export function onLeaderProbeTimer(state: RaftState, input: RaftStepInput): Raft
  */
 export function onVotersProbed(
   state: RaftState,
-  { silentSince, listening, refusing }: Extract<RaftEvent, { type: "votersProbed" }>,
+  { silentSince, listeningVoters, refusingVoters }: Extract<RaftEvent, { type: "votersProbed" }>,
   input: RaftStepInput,
 ): RaftStepResult {
   const { role } = state;
-  if (role.role !== "follower" || role.leader === undefined || role.answeredAt !== silentSince)
+  if (role.role !== "follower" || role.leader === undefined || role.lastReplyAt !== silentSince)
     return withoutActions(state);
-  if (listening.includes(role.leader)) return withoutActions(state);
+  if (listeningVoters.includes(role.leader)) return withoutActions(state);
   const reachesQuorum =
-    listening.length + refusing.length + 1 >= computeElectionQuorum(listVoters(state).length);
-  return withoutActions(reachesQuorum || refusing.includes(role.leader) ? stopWaiting(state, input) : state);
+    listeningVoters.length + refusingVoters.length + 1 >= computeElectionQuorum(listVoters(state).length);
+  return withoutActions(
+    reachesQuorum || refusingVoters.includes(role.leader) ? stopWaiting(state, input) : state,
+  );
 }
 
 /** A member that leads no longer says so. */

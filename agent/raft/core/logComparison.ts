@@ -31,13 +31,13 @@ export function buildLogSummary(durable: DurableRaftState, received: GtidText): 
 /** Builds the fields that pre-vote and vote requests share. */
 export function buildVoteRequestFields(
   { durable }: Pick<RaftState, "durable">,
-  { term, transfer, cause }: Pick<CandidateRole, "term" | "transfer" | "cause">,
+  { term, transferTerm, cause }: Pick<CandidateRole, "term" | "transferTerm" | "cause">,
   standing: RaftLogSummary,
 ) {
   const { config, ledTerm } = durable;
   return {
     term,
-    transfer,
+    transfer: transferTerm,
     cause,
     standing,
     configTerm: config?.term ?? 0,

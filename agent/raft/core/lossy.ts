@@ -21,7 +21,7 @@ export function getFailoverWaitDeadline(state: RaftState): number {
   const { durable, role, startedAt } = state;
   const waitMs = getFailoverWaitMs(state);
   if (waitMs === 0 || durable.tail || durable.term === 0) return -Infinity;
-  return Math.max(startedAt, role.role === "follower" ? role.answeredAt : -Infinity) + waitMs;
+  return Math.max(startedAt, role.role === "follower" ? role.lastReplyAt : -Infinity) + waitMs;
 }
 
 /** If true, a leader whose mysqld died waits for its own data instead of transferring leadership. */
@@ -33,9 +33,9 @@ export const hasFailoverWait = (state: RaftState): boolean => getFailoverWaitMs(
  */
 export const shouldAwaitRemainingVoters = (
   state: RaftState,
-  { votes, since }: CandidateRole,
+  { votes, startedAt }: CandidateRole,
   { now }: RaftStepInput,
 ): boolean =>
   isAsyncCluster(state) &&
   votes.length < listVoters(state).length - 1 &&
-  now - since < 2 * state.tuning.heartbeatMs;
+  now - startedAt < 2 * state.tuning.heartbeatMs;

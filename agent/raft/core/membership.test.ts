@@ -51,7 +51,7 @@ function applyEvents(state: RaftState, ...events: RaftEvent[]): readonly [RaftSt
 }
 
 const getMysqldActions = (actions: readonly RaftAction[]): unknown[] =>
-  actions.flatMap((action) => (action.do === "verb" ? [action.verb] : []));
+  actions.flatMap((action) => (action.do === "mysqld" ? [action.mysqldAction] : []));
 const asLeader = (state: RaftState): LeaderRole => state.role as LeaderRole;
 const indexPeers = (...list: PeerProgress[]) => Object.fromEntries(list.map((one) => [one.id, one]));
 
@@ -71,7 +71,7 @@ const withObserver = (
       durable: { config: { ...THREE_VOTER_CONFIG, k: change.k ?? 1 }, left: change.left ?? [] },
       state: {
         intent: intent(...voters("x-0", "x-1", "x-2", "x-3")),
-        observers: [{ id: d, dataless: false }],
+        nonVoters: [{ id: d, dataless: false }],
       },
     },
   );
@@ -84,7 +84,7 @@ describe("adding a voter", () => {
       sampleHeartbeatReply(MEMBER_B),
     );
     expect(asLeader(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
-    expect(getMysqldActions(first)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(first)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
     const caughtUp = sampleHeartbeatReply(d, {
       received: `${RAFT_CLUSTER_ID}:1-7,${M1}`,
       acknowledging: false,
@@ -94,13 +94,13 @@ describe("adding a voter", () => {
     expect(getMysqldActions(applyEvents(begun, caughtUp)[1])).toEqual([]);
     const marked = { type: "marked", term: 7, marker: M1, to: MEMBER_A } as const;
     const [raising, second] = applyEvents(begun, caughtUp, marked);
-    expect(getMysqldActions(second)).toEqual([{ verb: "setAcks", k: 2 }]);
+    expect(getMysqldActions(second)).toEqual([{ mysqldAction: "setAcks", k: 2 }]);
     const [holding, third] = applyEvents(
       raising,
-      { type: "acksSet", term: 7, k: 2 },
+      { type: "acksSet", term: 7, requiredAcks: 2 },
       sampleHeartbeatReply(MEMBER_B),
     );
-    expect(getMysqldActions(third)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M2 }]);
+    expect(getMysqldActions(third)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M2 }]);
     const has = (from: string) =>
       sampleHeartbeatReply(from, { received: `${RAFT_CLUSTER_ID}:1-7,${M1},${M2}` });
     const [waits] = applyEvents(holding, has(MEMBER_B), has(MEMBER_C));
@@ -121,7 +121,7 @@ describe("adding a voter", () => {
   const none: { name: string; state: RaftState; events?: RaftEvent[] }[] = [
     {
       name: "the member is not following",
-      state: withObserver({ peers: [samplePeerState(d, { receiving: 0 })] }),
+      state: withObserver({ peers: [samplePeerState(d, { receivingTerm: 0 })] }),
     },
     {
       name: "the member is abstaining",
@@ -129,7 +129,7 @@ describe("adding a voter", () => {
     },
     {
       name: "the member is unresponsive",
-      state: withObserver({ peers: [samplePeerState(d, { answeredAt: SAMPLE_NOW_MS - 5_000 })] }),
+      state: withObserver({ peers: [samplePeerState(d, { lastReplyAt: SAMPLE_NOW_MS - 5_000 })] }),
     },
     {
       name: "the member has not responded since it was added to the intent",
@@ -179,7 +179,7 @@ describe("adding a voter", () => {
       sampleHeartbeatReply(MEMBER_B),
       sampleHeartbeatReply(MEMBER_B),
       sampleHeartbeatReply(d, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }),
-      { type: "acksSet", term: 7, k: 2 },
+      { type: "acksSet", term: 7, requiredAcks: 2 },
       sampleHeartbeatReply(MEMBER_B),
     );
     const late = { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 1_600 };
@@ -191,7 +191,7 @@ describe("adding a voter", () => {
       },
       [{ ...holding, role: fresh }, []],
     );
-    expect(getMysqldActions(actions)).toEqual([{ verb: "setAcks", k: 1 }]);
+    expect(getMysqldActions(actions)).toEqual([{ mysqldAction: "setAcks", k: 1 }]);
   });
 
   test("a new voter follows again with acknowledgements, and a removed voter immediately stops acknowledging", () => {
@@ -204,15 +204,15 @@ describe("adding a voter", () => {
       { type: "message", message: sampleHeartbeat({ config: { ...THREE_VOTER_CONFIG, version: 2 } }) },
       RAFT_STEP_INPUT,
     );
-    expect(getMysqldActions(joined[1])).toMatchObject([{ verb: "follow", acknowledge: true }]);
+    expect(getMysqldActions(joined[1])).toMatchObject([{ mysqldAction: "follow", acknowledge: true }]);
     const voter = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
     const message = sampleHeartbeat({
       config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C] },
     });
     const [left, actions] = step(voter, { type: "message", message }, RAFT_STEP_INPUT);
     expect(getMysqldActions(actions)).toMatchObject([
-      { verb: "stopReceiver" },
-      { verb: "follow", acknowledge: false },
+      { mysqldAction: "stopReceiver" },
+      { mysqldAction: "follow", acknowledge: false },
     ]);
     const [, silent] = step(left, { type: "receiverStopped", term: 7, received: "" }, RAFT_STEP_INPUT);
     expect(listSentMessages(silent)).toMatchObject([
@@ -239,7 +239,7 @@ describe("removing a voter", () => {
   const wanted = intent(...voters("x-0", "x-1", "x-2"));
   const state = sampleLeaderState(
     {
-      acks: 2,
+      requiredAcks: 2,
       peers: indexPeers(
         samplePeerState(MEMBER_B),
         samplePeerState(MEMBER_C),
@@ -258,17 +258,17 @@ describe("removing a voter", () => {
       left: [{ member: d, address: "10.0.0.4" }],
     });
     expect(listPersistedStates(first).at(-1)?.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C]);
-    expect(removed.observers).toEqual([{ id: d, dataless: false }]);
+    expect(removed.nonVoters).toEqual([{ id: d, dataless: false }]);
     const [waits, second] = applyEvents(removed, on(MEMBER_B), on(MEMBER_C), on(MEMBER_B));
     expect(asLeader(waits).change?.stage).toBe("silencing");
     expect(getMysqldActions(second)).toEqual([]);
     const [marking, third] = applyEvents(waits, on(d, { acknowledging: false }), on(MEMBER_B), on(MEMBER_C));
     expect(marking.durable.left).toEqual([]);
-    expect(getMysqldActions(third)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(third)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
     const [lowering] = applyEvents(marking, on(MEMBER_B, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }));
     expect(lowering.durable.config).toMatchObject({ version: 3, k: 1 });
     const [, last] = applyEvents(lowering, sampleHeartbeatReply(MEMBER_C, { configVersion: 3 }));
-    expect(getMysqldActions(last)).toEqual([{ verb: "setAcks", k: 1 }]);
+    expect(getMysqldActions(last)).toEqual([{ mysqldAction: "setAcks", k: 1 }]);
   });
 
   test("an unresponsive voter is excluded, and unlocked once it reports that it no longer acknowledges", () => {
@@ -279,18 +279,18 @@ describe("removing a voter", () => {
         peers: {
           ...asLeader(state).peers,
           [d]: samplePeerState(d, {
-            answeredAt: SAMPLE_NOW_MS - 9_000,
+            lastReplyAt: SAMPLE_NOW_MS - 9_000,
             health: { serving: true, lagMs: 0, address: "10.0.0.4" },
           }),
         },
       },
     };
     const [shut, actions] = applyEvents(gone, sampleHeartbeatReply(MEMBER_B), on(MEMBER_B), on(MEMBER_C));
-    expect(getMysqldActions(actions)).toEqual([{ verb: "exclude", member: d, address: "10.0.0.4" }]);
+    expect(getMysqldActions(actions)).toEqual([{ mysqldAction: "exclude", member: d, address: "10.0.0.4" }]);
     const [marking, more] = applyEvents(shut, { type: "excluded", term: 7, member: d }, on(MEMBER_B));
-    expect(getMysqldActions(more)).toEqual([{ verb: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(more)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
     const [, back] = applyEvents(marking, on(d, { acknowledging: false }));
-    expect(getMysqldActions(back)).toEqual([{ verb: "admit", member: d, address: "10.0.0.4" }]);
+    expect(getMysqldActions(back)).toEqual([{ mysqldAction: "admit", member: d, address: "10.0.0.4" }]);
   });
 
   test("waits for a pending addition, because the remaining voters may be fewer than they appear", () => {
@@ -298,11 +298,11 @@ describe("removing a voter", () => {
       ...intent(...voters("x-0", "x-1", "x-2"), { name: "w-0", role: "witness" }),
       since: SAMPLE_NOW_MS - 50,
     };
-    const observers = [{ id: w, dataless: true }];
-    const withWitness = { ...state, intent: coming, observers };
+    const nonVoters = [{ id: w, dataless: true }];
+    const withWitness = { ...state, intent: coming, nonVoters };
     const role = {
       ...asLeader(state),
-      peers: { ...asLeader(state).peers, [w]: samplePeerState(w, { receiving: 0 }) },
+      peers: { ...asLeader(state).peers, [w]: samplePeerState(w, { receivingTerm: 0 }) },
     };
     const [waits] = applyEvents({ ...withWitness, role }, sampleHeartbeatReply(MEMBER_B));
     expect(waits.durable.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C, d]);
@@ -312,7 +312,7 @@ describe("removing a voter", () => {
   });
 
   test("does not start if the remaining voters could not elect or commit", () => {
-    const dead = samplePeerState(MEMBER_C, { answeredAt: SAMPLE_NOW_MS - 9_000 });
+    const dead = samplePeerState(MEMBER_C, { lastReplyAt: SAMPLE_NOW_MS - 9_000 });
     const three = sampleLeaderState(
       { peers: indexPeers(samplePeerState(MEMBER_B), dead) },
       { state: { intent: intent(...voters("x-0", "x-2")) } },
@@ -327,7 +327,7 @@ describe("removing a voter", () => {
   test("the old member ID of a wiped volume is removed once the new member follows", () => {
     const fresh = "x-1.new";
     const peers = indexPeers(
-      samplePeerState(MEMBER_B, { answeredAt: SAMPLE_NOW_MS - 9_000 }),
+      samplePeerState(MEMBER_B, { lastReplyAt: SAMPLE_NOW_MS - 9_000 }),
       samplePeerState(MEMBER_C),
       samplePeerState(fresh, { acknowledging: false }),
     );
@@ -336,7 +336,7 @@ describe("removing a voter", () => {
       {
         state: {
           intent: intent(...voters("x-0", "x-1", "x-2")),
-          observers: [{ id: fresh, dataless: false }],
+          nonVoters: [{ id: fresh, dataless: false }],
         },
       },
     );
@@ -358,10 +358,10 @@ describe("losing a data voter in a cluster with a witness", () => {
   const pair = { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, w], witnesses: [w], k: 1 };
   const wanted = intent(...voters("x-0", "x-1"), { name: "w-0", role: "witness" });
   const silent = samplePeerState(MEMBER_B, {
-    answeredAt: SAMPLE_NOW_MS - 9_000,
+    lastReplyAt: SAMPLE_NOW_MS - 9_000,
     followedAt: SAMPLE_NOW_MS - 9_000,
   });
-  const witness = samplePeerState(w, { receiving: 0, received: "", acknowledging: false });
+  const witness = samplePeerState(w, { receivingTerm: 0, received: "", acknowledging: false });
   const cluster = (role: Partial<LeaderRole> = {}) =>
     sampleLeaderState(
       { peers: indexPeers(silent, witness), ...role },
@@ -375,11 +375,11 @@ describe("losing a data voter in a cluster with a witness", () => {
       expect(removed.durable.config).toMatchObject({ version: 2, voters: [MEMBER_A, w], k: 0 });
       expect(getMysqldActions(first)).toEqual([]);
       const [off, second] = applyEvents(removed, sampleHeartbeatReply(w, { configVersion: 2 }));
-      expect(getMysqldActions(second)).toContainEqual({ verb: "setAcks", k: 0 });
+      expect(getMysqldActions(second)).toContainEqual({ mysqldAction: "setAcks", k: 0 });
       expect(summariseRaftActions(second)).not.toContain("verb barrier");
       if (phase === "open") return;
       const all: RaftEvent[] = [
-        { type: "acksSet", term: 7, k: 0 },
+        { type: "acksSet", term: 7, requiredAcks: 0 },
         { type: "excluded", term: 7, member: MEMBER_B },
       ];
       expect(summariseRaftActions(applyEvents(off, ...all)[1])).toContain("verb barrier");
@@ -397,7 +397,7 @@ describe("losing a data voter in a cluster with a witness", () => {
     const three = sampleLeaderState({
       peers: indexPeers(
         silent,
-        samplePeerState(MEMBER_C, { followedAt: SAMPLE_NOW_MS - 9_000, receiving: 0 }),
+        samplePeerState(MEMBER_C, { followedAt: SAMPLE_NOW_MS - 9_000, receivingTerm: 0 }),
       ),
     });
     expect(

@@ -57,7 +57,7 @@ export function reconcileMembership(state: RaftState, input: RaftStepInput): Raf
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined || !RECONFIGURABLE_PHASES.has(role.phase))
     return withoutActions(state);
-  if (role.turn !== undefined) return withoutActions(state); // Leave changes to the switchover target.
+  if (role.pendingSwitchover !== undefined) return withoutActions(state); // Leave changes to the switchover target.
   return chainSteps(stopRemovedVoterAcks(state, input), (current) => proceed(current, input));
 }
 
@@ -72,7 +72,7 @@ function proceed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined) return withoutActions(state);
   if (
-    role.acks === undefined ||
+    role.requiredAcks === undefined ||
     (role.pausedUntil ?? -Infinity) > input.now ||
     !isConfigPersistedByQuorum(state)
   )
@@ -84,7 +84,7 @@ function proceed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const lost = mayChangeVoters ? findLostVoter(state, role, config, input) : undefined;
   if (lost !== undefined) return removeVoter(withoutConfigChange(state), lost, input);
   if (role.change !== undefined) return continueChange(state, role.change, input);
-  if (role.acks !== config.k) return setRequiredAcks(state, config.k);
+  if (role.requiredAcks !== config.k) return setRequiredAcks(state, config.k);
   const mayStartChange =
     mayChangeVoters && role.phase === "open" && listUnconfirmedRemovals(state).length === 0;
   return mayStartChange ? startNextChange(state, input) : withoutActions(state);
@@ -117,8 +117,11 @@ function findLostVoter(
   if (config.witnesses.length === 0) return undefined;
   const others = listDataVoters(config).filter((id) => id !== state.durable.memberId);
   const limit = now - 2 * state.tuning.electionMaxMs;
-  const seen = (id: MemberId): number => Math.max(role.peers[id]?.followedAt ?? -Infinity, role.electedAt);
-  const silent = others.filter((id) => seen(id) < limit).sort((a, b) => seen(a) - seen(b));
+  const getFollowedAt = (id: MemberId): number =>
+    Math.max(role.peers[id]?.followedAt ?? -Infinity, role.electedAt);
+  const silent = others
+    .filter((id) => getFollowedAt(id) < limit)
+    .sort((a, b) => getFollowedAt(a) - getFollowedAt(b));
   if (others.length - silent.length >= config.k || silent.length === 0) return undefined;
   return silent.find((id) => canElectWithoutVoter(state, id, now) && !isLastRequiredRemoteVoter(state, id));
 }
@@ -127,7 +130,7 @@ function findLostVoter(
 
 function startNextChange(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { durable, intent, role } = state;
-  const waits = role.role !== "leader" || (role.changeAfter ?? -Infinity) > input.now;
+  const waits = role.role !== "leader" || (role.nextChangeAt ?? -Infinity) > input.now;
   if (waits || intent?.clusterId !== durable.clusterId) return withoutActions(state);
   return reconcileCommitMode(state, input) ?? changeVoters(state, input);
 }
@@ -161,7 +164,12 @@ function startAddition(
 ): RaftStepResult | undefined {
   const added = promotable.find((one) => hasRespondedSinceIntent(state, one) && canAddVoter(state, one, now));
   if (added !== undefined)
-    return enterChangeStage(state, { kind: "add", member: added.id, stage: "catchingUp", since: now });
+    return enterChangeStage(state, {
+      kind: "add",
+      member: added.id,
+      stage: "catchingUp",
+      stageStartedAt: now,
+    });
   return promotable.some((one) => !hasRespondedSinceIntent(state, one)) ? withoutActions(state) : undefined;
 }
 
@@ -170,7 +178,7 @@ function startAddition(
  * with its volume, and a voter that never returns would permanently cost a two-voter cluster its majority.
  */
 const hasRespondedSinceIntent = ({ role, intent }: RaftState, { id }: NonVotingMember): boolean =>
-  role.role === "leader" && (role.peers[id]?.answeredAt ?? -Infinity) >= (intent?.since ?? -Infinity);
+  role.role === "leader" && (role.peers[id]?.lastReplyAt ?? -Infinity) >= (intent?.since ?? -Infinity);
 
 /** Checks whether the voter's volume was wiped and its instance has returned as this new member. */
 const isReplacementFor = (one: NonVotingMember, voter: MemberId): boolean =>
@@ -180,7 +188,7 @@ const isReplacementFor = (one: NonVotingMember, voter: MemberId): boolean =>
 
 function continueChange(state: RaftState, change: ConfigurationChange, input: RaftStepInput): RaftStepResult {
   if (change.kind === "remove") return continueRemoval(state, change, input);
-  if (change.kind === "guard") return continueEnablingSemiSync(state, change, input);
+  if (change.kind === "enableSemiSync") return continueEnablingSemiSync(state, change, input);
   if (change.stage === "spreading") return finishConfigChange(state); // A quorum has persisted the configuration.
   return canContinueAddition(state, change, input)
     ? continueAddition(state, change, input)
@@ -193,26 +201,32 @@ function continueAddition(
   input: RaftStepInput,
 ): RaftStepResult {
   const { role } = state;
-  const observer = state.observers.find(({ id }) => id === change.member);
-  if (role.role !== "leader" || observer === undefined || role.acks === undefined)
+  const nonVoter = state.nonVoters.find(({ id }) => id === change.member);
+  if (role.role !== "leader" || nonVoter === undefined || role.requiredAcks === undefined)
     return finishConfigChange(state);
-  const next = withVoter(state, observer);
+  const next = withVoter(state, nonVoter);
   if (
     change.stage === "catchingUp" &&
-    !observer.dataless &&
+    !nonVoter.dataless &&
     countMarkerHolders(state, change, [change.member]) === 0
   )
     return change.marker === undefined ? writeChangeMarker(state, change, input) : withoutActions(state);
-  if (role.acks < next.k) return raiseRequiredAcks(state, role, { change, k: next.k }, input);
+  if (role.requiredAcks < next.k)
+    return raiseRequiredAcks(state, role, { change, requiredAcks: next.k }, input);
   // The marker must be written after k is raised. Otherwise some commits could have too few acknowledgements.
   if (change.stage === "raising")
-    return enterChangeStage(state, { ...change, stage: "holding", marker: undefined, since: input.now });
+    return enterChangeStage(state, {
+      ...change,
+      stage: "holding",
+      marker: undefined,
+      stageStartedAt: input.now,
+    });
   if (change.stage === "catchingUp")
-    return enterChangeStage(state, { ...change, stage: "holding", since: input.now });
-  if (!needsMarker(state, observer, next)) return addVoter(state, observer, next, input);
+    return enterChangeStage(state, { ...change, stage: "holding", stageStartedAt: input.now });
+  if (!needsMarker(state, nonVoter, next)) return addVoter(state, nonVoter, next, input);
   if (change.marker === undefined) return writeChangeMarker(state, change, input);
-  return isMarkerReplicated(state, change, next, observer)
-    ? addVoter(state, observer, next, input)
+  return isMarkerReplicated(state, change, next, nonVoter)
+    ? addVoter(state, nonVoter, next, input)
     : withoutActions(state);
 }
 
@@ -231,11 +245,11 @@ function isMarkerReplicated(
   state: RaftState,
   change: ConfigurationChange,
   next: RaftConfiguration,
-  observer: NonVotingMember,
+  nonVoter: NonVotingMember,
 ): boolean {
   const others = listDataVoters(next).filter((id) => id !== state.durable.memberId);
-  const itself = observer.dataless || countMarkerHolders(state, change, [observer.id]) === 1;
-  return itself && countMarkerHolders(state, change, others) >= next.k;
+  const hasReachedNewMember = nonVoter.dataless || countMarkerHolders(state, change, [nonVoter.id]) === 1;
+  return hasReachedNewMember && countMarkerHolders(state, change, others) >= next.k;
 }
 
 function addVoter(
@@ -244,17 +258,20 @@ function addVoter(
   config: RaftConfiguration,
   input: RaftStepInput,
 ): RaftStepResult {
-  const next: RaftState = { ...state, observers: state.observers.filter((one) => one.id !== id) };
+  const next: RaftState = { ...state, nonVoters: state.nonVoters.filter((one) => one.id !== id) };
   return chainSteps(
     installConfiguration(next, config, input),
     (current) =>
       withoutActions(
-        current.role.role === "leader" ? { ...current, role: { ...current.role, givenUp: 0 } } : current,
+        current.role.role === "leader"
+          ? { ...current, role: { ...current.role, abandonedAdditions: 0 } }
+          : current,
       ),
-    (current) => enterChangeStage(current, { kind: "add", member: id, stage: "spreading", since: input.now }),
+    (current) =>
+      enterChangeStage(current, { kind: "add", member: id, stage: "spreading", stageStartedAt: input.now }),
     (current) => [
       current,
-      [{ do: "announce", event: { what: "MemberJoined", member: id, term: current.durable.term } }],
+      [{ do: "announce", event: { type: "MemberJoined", member: id, term: current.durable.term } }],
     ],
   );
 }
@@ -272,16 +289,28 @@ function removeVoter(state: RaftState, id: MemberId, input: RaftStepInput): Raft
   // If k becomes 0, no separate lowering step is needed: semi-sync is disabled once a majority has persisted
   // this.
   const k = computeRequiredAcks(rest) === 0 ? 0 : config.k;
-  const known = state.observers.some((one) => getInstanceName(one.id) === getInstanceName(id));
-  const observers = known ? state.observers : [...state.observers, { id, dataless }];
-  const gone = dataless ? left : [...left.filter(({ member }) => member !== id), { member: id, address }];
+  const known = state.nonVoters.some((one) => getInstanceName(one.id) === getInstanceName(id));
+  const nonVoters = known ? state.nonVoters : [...state.nonVoters, { id, dataless }];
+  const removedVoters = dataless
+    ? left
+    : [...left.filter(({ member }) => member !== id), { member: id, address }];
   return chainSteps(
-    installConfiguration({ ...state, observers }, { ...rest, version: config.version + 1, k }, input, gone),
+    installConfiguration(
+      { ...state, nonVoters },
+      { ...rest, version: config.version + 1, k },
+      input,
+      removedVoters,
+    ),
     (current) =>
-      enterChangeStage(current, { kind: "remove", member: id, stage: "spreading", since: input.now }),
+      enterChangeStage(current, {
+        kind: "remove",
+        member: id,
+        stage: "spreading",
+        stageStartedAt: input.now,
+      }),
     (current) => [
       current,
-      [{ do: "announce", event: { what: "MemberRemoved", member: id, term: current.durable.term } }],
+      [{ do: "announce", event: { type: "MemberRemoved", member: id, term: current.durable.term } }],
     ],
   );
 }
@@ -302,14 +331,19 @@ function continueRemoval(
   switch (change.stage) {
     case "spreading":
       if (targetAcks === 0) return finishRemoval(state, config);
-      return enterChangeStage(state, { ...change, stage: "silencing", since: input.now });
+      return enterChangeStage(state, { ...change, stage: "silencing", stageStartedAt: input.now });
     case "silencing":
       if (
         listUnconfirmedRemovals(state).length > 0 ||
         listPendingAckRestrictions(state, input.now).length > 0
       )
         return withoutActions(state);
-      return enterChangeStage(state, { ...change, stage: "holding", marker: undefined, since: input.now });
+      return enterChangeStage(state, {
+        ...change,
+        stage: "holding",
+        marker: undefined,
+        stageStartedAt: input.now,
+      });
     case "holding": {
       if (change.marker === undefined) return writeChangeMarker(state, change, input);
       const others = listDataVoters(config).filter((id) => id !== memberId);
@@ -322,7 +356,7 @@ function continueRemoval(
       if (config.k === targetAcks) return finishRemoval(state, config);
       return chainSteps(
         installConfiguration(state, { ...config, version: config.version + 1, k: targetAcks }, input),
-        (current) => enterChangeStage(current, { ...change, stage: "lowering", since: input.now }),
+        (current) => enterChangeStage(current, { ...change, stage: "lowering", stageStartedAt: input.now }),
       );
     }
     default:
@@ -332,7 +366,7 @@ function continueRemoval(
 
 /** A majority has persisted the configuration. Only now may k be lowered. */
 function finishRemoval(state: RaftState, { k }: RaftConfiguration): RaftStepResult {
-  const lower = state.role.role === "leader" && state.role.acks !== k;
+  const lower = state.role.role === "leader" && state.role.requiredAcks !== k;
   return chainSteps(finishConfigChange(state), (current) =>
     lower ? setRequiredAcks(current, k) : withoutActions(current),
   );
@@ -340,7 +374,7 @@ function finishRemoval(state: RaftState, { k }: RaftConfiguration): RaftStepResu
 
 /** Checks whether the new member is keeping up. If not, the addition is abandoned and k is lowered again. */
 function canContinueAddition(state: RaftState, change: ConfigurationChange, { now }: RaftStepInput): boolean {
-  const isWithinTimeout = change.stage === "catchingUp" || now - change.since < ADDITION_TIMEOUT_MS;
+  const isWithinTimeout = change.stage === "catchingUp" || now - change.stageStartedAt < ADDITION_TIMEOUT_MS;
   return isWithinTimeout && listPromotableNonVoters(state, now).some(({ id }) => id === change.member);
 }
 
@@ -363,7 +397,7 @@ function withVoter({ durable }: RaftState, { id, dataless }: NonVotingMember): R
 export function onRequiredAcksSet(state: RaftState, k: number, input: RaftStepInput): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
-  return reconcileMembership({ ...state, role: { ...role, acks: k, failures: 0 } }, input);
+  return reconcileMembership({ ...state, role: { ...role, requiredAcks: k, failures: 0 } }, input);
 }
 
 /**
@@ -373,7 +407,7 @@ export function onRequiredAcksSet(state: RaftState, k: number, input: RaftStepIn
 export function onMarkerCommitted(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
   return role.role === "leader"
-    ? reconcileMembership({ ...state, role: { ...role, marking: role.marking - 1 } }, input)
+    ? reconcileMembership({ ...state, role: { ...role, pendingMarkers: role.pendingMarkers - 1 } }, input)
     : withoutActions(state);
 }
 
@@ -388,8 +422,8 @@ export function onMemberExcluded(state: RaftState, member: MemberId, input: Raft
 export function onMemberReadmitted(state: RaftState, member: MemberId): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
-  const admitting = role.admitting.filter((one) => one.member !== member || !one.running);
-  return withoutActions({ ...state, role: { ...role, admitting, failures: 0 } });
+  const pendingReadmissions = role.pendingReadmissions.filter((one) => one.member !== member || !one.running);
+  return withoutActions({ ...state, role: { ...role, pendingReadmissions, failures: 0 } });
 }
 
 /** After a delay, `reconcileMembership` finds and retries whatever is still missing. */
@@ -403,14 +437,14 @@ export function onMembershipActionFailed(
   const failures = role.failures + 1;
   const paused: LeaderRole = { ...role, failures, pausedUntil: now + computeActionRetryDelayMs(failures) };
   // The value in mysqld is now unknown, so the configuration's k must be set again.
-  if (failed === "setAcks") return withoutActions({ ...state, role: { ...paused, acks: -1 } });
+  if (failed === "setAcks") return withoutActions({ ...state, role: { ...paused, requiredAcks: -1 } });
   if (failed === "admit") {
-    const admitting = role.admitting.map((one) => ({ ...one, running: false }));
-    return withoutActions({ ...state, role: { ...paused, admitting } });
+    const pendingReadmissions = role.pendingReadmissions.map((one) => ({ ...one, running: false }));
+    return withoutActions({ ...state, role: { ...paused, pendingReadmissions } });
   }
   if (failed === "exclude") return withoutActions({ ...state, role: { ...paused, excluding: [] } });
   const change = role.change === undefined ? undefined : { ...role.change, marker: undefined };
   return failed === "mark"
-    ? withoutActions({ ...state, role: { ...paused, change, marking: role.marking - 1 } })
+    ? withoutActions({ ...state, role: { ...paused, change, pendingMarkers: role.pendingMarkers - 1 } })
     : withoutActions({ ...state, role: paused });
 }

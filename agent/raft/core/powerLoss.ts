@@ -25,7 +25,7 @@ export function recoverOrClone(state: RaftState, heard: HeartbeatMessage): RaftS
   if (state.durable.recoverable !== true) return resumeClone(state);
   // Until the leader has drained, part of its history is only in its relay log.
   if (!heard.receivable) return withoutActions(state);
-  const action = startMysqldAction(state, { verb: "recoverData", ...getElectedLeaderInfo(heard) });
+  const action = startMysqldAction(state, { name: "recoverData", ...getElectedLeaderInfo(heard) });
   return startExclusiveMysqldAction(state, "recovering", action);
 }
 
@@ -37,7 +37,7 @@ export function onDataRecovered(state: RaftState): RaftStepResult {
   if (state.durable.recoverable !== true) return withoutActions(running);
   return chainSteps(
     persistState(running, { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, recoverable: undefined }),
-    (current) => [current, announceEvent({ what: "RecoveredAfterPowerLoss" })],
+    (current) => [current, announceEvent({ type: "RecoveredAfterPowerLoss" })],
   );
 }
 
@@ -49,6 +49,6 @@ export function onDataUnrecoverable(
   if (state.mysqld !== "recovering") return withoutActions(state);
   return chainSteps(persistState({ ...state, mysqld: "down" }, { recoverable: undefined }), (current) => [
     current,
-    announceEvent({ what: "PowerLossRecoveryFailed", reason }),
+    announceEvent({ type: "PowerLossRecoveryFailed", reason }),
   ]);
 }

@@ -71,8 +71,9 @@ function isClusterSteady(state: RaftState, role: LeaderRole, now: number): boole
     isMemberResponsive(state, peer.id, now) &&
     peer.configTerm === config?.term &&
     peer.configVersion === config.version &&
-    (peer.receiving === term || config.witnesses.includes(peer.id));
-  const isSteady = role.change === undefined && role.acks === config?.k && state.intent?.zones === undefined;
+    (peer.receivingTerm === term || config.witnesses.includes(peer.id));
+  const isSteady =
+    role.change === undefined && role.requiredAcks === config?.k && state.intent?.zones === undefined;
   return isSteady && listOtherVoters(state).every((id) => isReady(role.peers[id]));
 }
 
@@ -82,7 +83,10 @@ export function announceSwitchoverPreparation(
   input: RaftStepInput,
 ): RaftStepResult {
   return sendHeartbeats(
-    withDeadlines({ ...state, role }, { turn: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS }),
+    withDeadlines(
+      { ...state, role },
+      { switchoverPreparation: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS },
+    ),
     input,
   );
 }
@@ -90,16 +94,20 @@ export function announceSwitchoverPreparation(
 /** Notifies the target once the other replicas have re-pointed to it. */
 export function notifyTargetWhenRepointed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
-  if (role.role !== "leader" || role.turn === undefined || role.turn.isDue === true)
+  if (role.role !== "leader" || role.pendingSwitchover === undefined || role.pendingSwitchover.isDue === true)
     return withoutActions(state);
-  const { turn, peers } = role;
-  return turn.members.every((id) => peers[id]?.via === turn.to)
-    ? announceSwitchoverPreparation(state, { ...role, turn: { ...turn, isDue: true } }, input)
+  const { pendingSwitchover, peers } = role;
+  return pendingSwitchover.members.every((id) => peers[id]?.repointTarget === pendingSwitchover.to)
+    ? announceSwitchoverPreparation(
+        state,
+        { ...role, pendingSwitchover: { ...pendingSwitchover, isDue: true } },
+        input,
+      )
     : withoutActions(state);
 }
 
-export const isSwitchoverPrepared = ({ turn, peers }: LeaderRole): boolean =>
-  turn?.isDue === true && peers[turn.to]?.via === turn.to;
+export const isSwitchoverPrepared = ({ pendingSwitchover, peers }: LeaderRole): boolean =>
+  pendingSwitchover?.isDue === true && peers[pendingSwitchover.to]?.repointTarget === pendingSwitchover.to;
 
 /**
  * Called on each heartbeat. The target closes mysqld before the Service points to it, so that writers do not
@@ -109,21 +117,21 @@ export function closeSwitchoverTargetIfDue(state: RaftState, { turn }: Heartbeat
   const { role, durable } = state;
   if (turn?.isDue !== true || turn.to !== durable.memberId || !canBeCandidate(state))
     return withoutActions(state);
-  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== undefined)
+  if (role.role !== "follower" || role.followStatus !== "done" || role.switchoverStage !== undefined)
     return withoutActions(state);
   return [
-    { ...state, role: { ...role, ahead: "closing" } },
-    [startMysqldAction(state, { verb: "closeAhead" })],
+    { ...state, role: { ...role, switchoverStage: "closing" } },
+    [startMysqldAction(state, { name: "closeAhead" })],
   ];
 }
 
 export function onSwitchoverTargetClosed(state: RaftState, { now }: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
-  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== "closing")
+  if (role.role !== "follower" || role.followStatus !== "done" || role.switchoverStage !== "closing")
     return withoutActions(state);
   const next = withDeadlines(
-    { ...state, role: { ...role, ahead: "published" } },
-    { turn: now + SERVICE_UPDATE_WAIT_MS },
+    { ...state, role: { ...role, switchoverStage: "published" } },
+    { switchoverPreparation: now + SERVICE_UPDATE_WAIT_MS },
   );
   return [next, [{ do: "publishAhead", term: durable.term }]];
 }
@@ -131,16 +139,19 @@ export function onSwitchoverTargetClosed(state: RaftState, { now }: RaftStepInpu
 /** Called when the Service has had enough time to point to this member. */
 export function markSwitchoverTargetReady(state: RaftState): RaftState {
   const { role } = state;
-  const hasPublished = role.role === "follower" && role.ahead === "published";
-  return withDeadlines(hasPublished ? { ...state, role: { ...role, ahead: "ready" } } : state, {
-    turn: undefined,
+  const hasPublished = role.role === "follower" && role.switchoverStage === "published";
+  return withDeadlines(hasPublished ? { ...state, role: { ...role, switchoverStage: "ready" } } : state, {
+    switchoverPreparation: undefined,
   });
 }
 
 /** The next heartbeat makes the replicas re-point back to the leader. */
 export function cancelSwitchoverPreparation(state: RaftState): RaftState {
   if (state.role.role !== "leader") return state;
-  return withDeadlines({ ...state, role: { ...state.role, turn: undefined } }, { turn: undefined });
+  return withDeadlines(
+    { ...state, role: { ...state.role, pendingSwitchover: undefined } },
+    { switchoverPreparation: undefined },
+  );
 }
 
 /**
@@ -163,7 +174,7 @@ export function enterHeartbeatTerm(
   input: RaftStepInput,
 ): RaftStepResult {
   const { role, durable } = state;
-  const isRepointed = role.role === "follower" && role.follow === "done" && role.via === from;
+  const isRepointed = role.role === "follower" && role.followStatus === "done" && role.repointTarget === from;
   if (!isRepointed || term !== durable.term + 1) return enterTerm(state, term, input);
   return chainSteps(persistState(state, { term, vote: undefined }), (current) =>
     withoutActions({ ...current, role: { ...createFollowerRole(from), isConnected: true } }),

@@ -54,7 +54,10 @@ export function onPromotionStepDone(
   if (result === "drained") return arm(state);
   if (result === "armed")
     return chainSteps(
-      enterPhase({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
+      enterPhase(
+        { ...state, role: { ...state.role, requiredAcks: state.durable.config?.k ?? 0 } },
+        "gathering",
+      ),
       (current) => reconcileMembership(current, input),
       (current) => advancePromotion(current, input),
       // Followers that wait for semi-sync are notified immediately only if the barrier needs them.
@@ -70,10 +73,13 @@ export function onPromotionStepDone(
 
 /** From this point mysqld may be writable, so it must be fenced before this member takes any other role. */
 function arm(state: RaftState): RaftStepResult {
-  const k = state.durable.config?.k ?? 0;
+  const requiredAcks = state.durable.config?.k ?? 0;
   return chainSteps(enterPhase(state, "arming"), (current) => [
     { ...current, writable: true },
-    [startMysqldAction(current, { verb: "arm", k }), { do: "publish", term: current.durable.term }],
+    [
+      startMysqldAction(current, { name: "arm", requiredAcks }),
+      { do: "publish", term: current.durable.term },
+    ],
   ]);
 }
 
@@ -84,14 +90,14 @@ export function advancePromotion(state: RaftState, input: RaftStepInput): RaftSt
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
   const k = state.durable.config?.k ?? 0;
-  if (role.acks !== k) return withoutActions(state); // A change is in progress (membership.ts).
+  if (role.requiredAcks !== k) return withoutActions(state); // A change is in progress (membership.ts).
   const hasEnoughFollowers =
     countReceivingVoters(state, role) >= k || (k === 1 && isFollowerImminent(state, role));
   if (role.phase === "gathering" && hasEnoughFollowers && listUnconfirmedRemovals(state).length === 0) {
     const { clusterId } = state.durable;
     return chainSteps(enterPhase(state, "barrier"), (current) => [
       current,
-      [startMysqldAction(current, { verb: "barrier", clusterId })],
+      [startMysqldAction(current, { name: "barrier", clusterId })],
     ]);
   }
   // I5, I7: open only with the barrier acknowledged and the lease held, and arm the watchdog first.
@@ -99,7 +105,7 @@ export function advancePromotion(state: RaftState, input: RaftStepInput): RaftSt
     const actions = (current: RaftState): RaftAction[] => [
       { do: "watchdog", armed: true },
       buildLeaseAction(state, role.leaseUntil),
-      startMysqldAction(current, { verb: "open" }),
+      startMysqldAction(current, { name: "open" }),
     ];
     return chainSteps(enterPhase(state, "opening"), (current) => [
       withDeadlines(current, { lease: role.leaseUntil }),
@@ -112,14 +118,14 @@ export function advancePromotion(state: RaftState, input: RaftStepInput): RaftSt
 /** Counts the data voters whose receiver is connected to this leader. Only they can acknowledge (I6). */
 function countReceivingVoters(state: RaftState, role: LeaderRole): number {
   const { term } = state.durable;
-  return listAcknowledgingPeers(state, role).filter(({ receiving }) => receiving === term).length;
+  return listAcknowledgingPeers(state, role).filter(({ receivingTerm }) => receivingTerm === term).length;
 }
 
 /** Lists the other data voters that may acknowledge and have responded in this term. */
 function listAcknowledgingPeers(state: RaftState, role: LeaderRole): PeerProgress[] {
   const witnesses = state.durable.config?.witnesses ?? [];
-  const able = (id: MemberId): boolean => !witnesses.includes(id) && !mustNotAcknowledge(role, id);
-  return listOtherVoters(state).flatMap((id) => (able(id) ? (role.peers[id] ?? []) : []));
+  const mayAcknowledge = (id: MemberId): boolean => !witnesses.includes(id) && !mustNotAcknowledge(role, id);
+  return listOtherVoters(state).flatMap((id) => (mayAcknowledge(id) ? (role.peers[id] ?? []) : []));
 }
 
 /** A follower that is missing at most this many transactions replays them instead of being cloned. */
@@ -143,7 +149,7 @@ function isFollowerImminent(state: RaftState, role: LeaderRole): boolean {
 function onOpened(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { term } = state.durable;
   const role = state.role as LeaderRole;
-  const what = term === 1 ? "PrimaryElected" : role.cause === "transfer" ? "SwitchedOver" : "FailedOver";
+  const type = term === 1 ? "PrimaryElected" : role.cause === "transfer" ? "SwitchedOver" : "FailedOver";
   return chainSteps(
     enterPhase({ ...state, failures: 0, promotionFailures: undefined }, "open"),
     (current) => [
@@ -152,7 +158,7 @@ function onOpened(state: RaftState, input: RaftStepInput): RaftStepResult {
         { do: "publish", term }, // Repeated in case the API server was unavailable.
         {
           do: "announce",
-          event: { what, term, reason: term === 1 ? "first election in this cluster" : role.reason },
+          event: { type, term, reason: term === 1 ? "first election in this cluster" : role.reason },
         },
       ],
     ],

@@ -12,9 +12,9 @@ test.each(["preCandidate", "candidate"] as const)(
       role,
       term: 7,
       votes: [],
-      transfer: 0,
+      transferTerm: 0,
       cause: "leader-silent",
-      since: SAMPLE_NOW_MS,
+      startedAt: SAMPLE_NOW_MS,
     } as const;
     const state: RaftState = sampleRaftState({ state: { role: standing } });
     const [after, actions] = step(
@@ -23,6 +23,6 @@ test.each(["preCandidate", "candidate"] as const)(
       RAFT_STEP_INPUT,
     );
     expect(after).toMatchObject({ role: { role: "follower" }, durable: { quarantined: UNKNOWN_GTID } });
-    expect(actions).toContainEqual({ do: "announce", event: { what: "Diverged", gtids: UNKNOWN_GTID } });
+    expect(actions).toContainEqual({ do: "announce", event: { type: "Diverged", gtids: UNKNOWN_GTID } });
   },
 );

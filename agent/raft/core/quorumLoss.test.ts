@@ -22,10 +22,10 @@ import type { RaftEvent, RaftMessage, RaftState } from "./index";
 
 const NEW = "22222222-2222-2222-2222-222222222222";
 const recover: RaftEvent = { type: "recover", clusterId: NEW };
-const intent = (clusterId: string, former: readonly string[]): RaftEvent => ({
+const intent = (clusterId: string, formerClusterIds: readonly string[]): RaftEvent => ({
   type: "intent",
   clusterId,
-  former,
+  formerClusterIds,
   initialised: true,
   tuning: SAMPLE_RAFT_TUNING,
   members: ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const })),
@@ -66,33 +66,41 @@ describe("quorum loss recovery", () => {
     expect(never.durable.left).toEqual([]);
   });
 
-  const refused: { name: string; state: RaftState; says: RegExp }[] = [
-    { name: "the member is the leader", state: sampleLeaderState(), says: /is the primary/ },
+  const refused: { name: string; state: RaftState; expectedMessage: RegExp }[] = [
+    { name: "the member is the leader", state: sampleLeaderState(), expectedMessage: /is the primary/ },
     {
       name: "the member has a live leader",
       state: sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      says: /in contact with a primary/,
+      expectedMessage: /in contact with a primary/,
     },
     {
       name: "a clone is incomplete",
       state: sampleRaftState({ durable: { cloning: true } }),
-      says: /clone is incomplete/,
+      expectedMessage: /clone is incomplete/,
     },
     {
       name: "the member has diverged",
       state: sampleRaftState({ durable: { quarantined: `${SERVER_UUID_A}:5` } }),
-      says: /diverged/,
+      expectedMessage: /diverged/,
     },
-    { name: "mysqld is down", state: sampleRaftState({ state: { mysqld: "down" } }), says: /is not running/ },
-    { name: "the member is a witness", state: { ...sampleRaftState(), dataless: true }, says: /witness/ },
+    {
+      name: "mysqld is down",
+      state: sampleRaftState({ state: { mysqld: "down" } }),
+      expectedMessage: /is not running/,
+    },
+    {
+      name: "the member is a witness",
+      state: { ...sampleRaftState(), dataless: true },
+      expectedMessage: /witness/,
+    },
     {
       name: "the member has no cluster",
       state: sampleRaftState({ durable: { config: undefined } }),
-      says: /has not joined a cluster/,
+      expectedMessage: /has not joined a cluster/,
     },
   ];
-  test.each(refused)("is rejected when $name", ({ state, says }) => {
-    expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(says);
+  test.each(refused)("is rejected when $name", ({ state, expectedMessage }) => {
+    expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(expectedMessage);
     expect(step(state, recover, RAFT_STEP_INPUT)).toEqual([state, []]);
   });
 
@@ -146,16 +154,16 @@ describe("a lost member that returns after quorum loss recovery", () => {
       config: { ...THREE_VOTER_CONFIG, term: 9, voters: [MEMBER_B] },
     });
     const [, actions] = step(closed, { type: "message", message }, RAFT_STEP_INPUT);
-    const verb = expect.objectContaining({
-      verb: "clone",
+    const mysqldAction = expect.objectContaining({
+      mysqldAction: "clone",
       clusterId: NEW,
       electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
     });
-    expect(actions).toContainEqual({ do: "verb", term: 9, verb });
+    expect(actions).toContainEqual({ do: "mysqld", term: 9, mysqldAction });
   });
 
   test("makes a leader with a lower term step down, but only if the intent lists the member", () => {
-    const observers = [{ id: "x-1.old", dataless: false }];
+    const nonVoters = [{ id: "x-1.old", dataless: false }];
     const wanted = {
       clusterId: RAFT_CLUSTER_ID,
       members: [{ name: "x-1", role: "voter" as const }],
@@ -180,7 +188,7 @@ describe("a lost member that returns after quorum loss recovery", () => {
       dataless: false,
       health: { serving: false, lagMs: 0, address: "" },
     } as RaftMessage;
-    const known = sampleLeaderState({}, { state: { observers, intent: wanted } });
+    const known = sampleLeaderState({}, { state: { nonVoters, intent: wanted } });
     expect(step(known, { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(40);
     expect(step(sampleLeaderState(), { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(7);
   });
@@ -206,6 +214,6 @@ test("a witness starts no mysqld actions and never becomes a candidate", () => {
     RAFT_STEP_INPUT,
   );
   expect(
-    summariseRaftActions([...first, ...second, ...third]).filter((word) => word.startsWith("verb")),
+    summariseRaftActions([...first, ...second, ...third]).filter((word) => word.startsWith("mysqld")),
   ).toEqual([]);
 });

@@ -52,7 +52,7 @@ export function findQuorumRecoveryBlocker(
   const conclusion = "so the cluster has not lost its quorum and nothing is lost";
   if (role.role === "leader") return { code: "HasQuorum", reason: `${name} is the primary, ${conclusion}` };
   const knowsLeader = role.role === "follower" && role.leader !== undefined;
-  return knowsLeader && mayLeaderBeAlive(state, 0, { now, chance: 0 })
+  return knowsLeader && mayLeaderBeAlive(state, 0, { now, random: 0 })
     ? { code: "HasQuorum", reason: `${name} is in contact with a primary, ${conclusion}` }
     : undefined;
 }
@@ -88,10 +88,10 @@ export function onQuorumRecoveryConfirmed(
     (current) => [
       scheduleImmediateElection(current, input),
       [
-        startMysqldAction(current, { verb: "stopReceiver" }),
+        startMysqldAction(current, { name: "stopReceiver" }),
         {
           do: "announce",
-          event: { what: "Recovered", clusterId, former: durable.clusterId, term: next.term },
+          event: { type: "Recovered", clusterId, formerClusterId: durable.clusterId, term: next.term },
         },
       ],
     ],
@@ -99,11 +99,11 @@ export function onQuorumRecoveryConfirmed(
 }
 
 const withoutPeers = (state: RaftState): RaftState => ({
-  ...withDeadlines(state, { hello: undefined, recover: undefined }),
+  ...withDeadlines(state, { hello: undefined, leaderWait: undefined }),
   role: createFollowerRole(),
-  ballot: undefined,
+  pendingVote: undefined,
   preVotes: [],
-  observers: [],
+  nonVoters: [],
   hellos: {},
 });
 
@@ -113,9 +113,9 @@ const withoutPeers = (state: RaftState): RaftState => ({
  */
 export const isClusterSuperseded = (
   { durable }: RaftState,
-  { clusterId, former }: Extract<RaftEvent, { type: "intent" }>,
+  { clusterId, formerClusterIds }: Extract<RaftEvent, { type: "intent" }>,
 ): boolean =>
-  durable.clusterId !== "" && clusterId !== durable.clusterId && former.includes(durable.clusterId);
+  durable.clusterId !== "" && clusterId !== durable.clusterId && formerClusterIds.includes(durable.clusterId);
 
 /**
  * This member is not part of the new cluster, so whatever it has acknowledged since the split is given up. It
@@ -151,5 +151,5 @@ export function joinReplacementCluster(
 const fenceAndStopReceiver = (state: RaftState): RaftStepResult =>
   chainSteps(fenceIfWritable({ ...state, writable: true }), (current) => [
     current,
-    [startMysqldAction(current, { verb: "stopReceiver" })],
+    [startMysqldAction(current, { name: "stopReceiver" })],
   ]);

@@ -82,7 +82,7 @@ describe("recovery after a power loss", () => {
   test("after a failed attempt, the member can still vote, and retries at once with a new leader", () => {
     const failure = {
       type: "failed",
-      verb: "recoverData",
+      actionName: "recoverData",
       term: 1,
       reason: "the leader is unreachable",
     } as const;
@@ -170,11 +170,11 @@ describe("a previous primary", () => {
 
   test("reports where the truncated tail was saved", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
-    const fate = { errant: `${SERVER_UUID_A}:5`, kept: "kept in discarded/x.binlog" };
+    const fate = { errant: `${SERVER_UUID_A}:5`, savedCopyMessage: "kept in discarded/x.binlog" };
     const [, actions] = step(rewinding, { type: "rewound", term: 7, result: "ok", ...fate }, RAFT_STEP_INPUT);
     expect(actions).toContainEqual({
       do: "announce",
-      event: { what: "Rewound", gtids: `${SERVER_UUID_A}:5`, kept: "kept in discarded/x.binlog" },
+      event: { type: "Rewound", gtids: `${SERVER_UUID_A}:5`, savedCopyMessage: "kept in discarded/x.binlog" },
     });
   });
 
@@ -228,10 +228,10 @@ describe("a previous primary", () => {
     const [rewinding] = receiveHeartbeat(exLeader(), { donor: MEMBER_C });
     const impossible: RaftEvent = { type: "rewound", term: 7, result: "impossible", errant: "" };
     expect(step(rewinding, impossible, RAFT_STEP_INPUT)[1]).toContainEqual({
-      do: "verb",
+      do: "mysqld",
       term: 7,
-      verb: {
-        verb: "clone",
+      mysqldAction: {
+        name: "clone",
         donor: MEMBER_C,
         leader: MEMBER_B,
         leaderUuid: SERVER_UUID_B,
@@ -248,7 +248,7 @@ describe("a previous primary", () => {
     });
     const [, actions] = step(asked, { type: "receiverLost", term: 7, purged: true }, RAFT_STEP_INPUT);
     expect(actions).toContainEqual(
-      expect.objectContaining({ verb: expect.objectContaining({ urgent: true }) }),
+      expect.objectContaining({ mysqldAction: expect.objectContaining({ urgent: true }) }),
     );
   });
 
@@ -257,18 +257,25 @@ describe("a previous primary", () => {
       durable: { cloning: true, abstain: true },
       state: { mysqld: "cloning" },
     });
-    const kept = "kept in discarded/x.binlog";
-    const [told, actions] = step(
+    const savedCopyMessage = "kept in discarded/x.binlog";
+    const [reportedState, actions] = step(
       cloning,
-      { type: "discarded", term: 7, gtids: `${SERVER_UUID_A}:5`, kept },
+      { type: "discarded", term: 7, gtids: `${SERVER_UUID_A}:5`, savedCopyMessage },
       RAFT_STEP_INPUT,
     );
     expect(actions).toEqual([
-      { do: "announce", event: { what: "TransactionsDiscarded", gtids: `${SERVER_UUID_A}:5`, kept } },
+      {
+        do: "announce",
+        event: { type: "TransactionsDiscarded", gtids: `${SERVER_UUID_A}:5`, savedCopyMessage },
+      },
     ]);
     expect(
-      step(told, { type: "discarded", term: 8, gtids: `${SERVER_UUID_A}:5`, kept }, RAFT_STEP_INPUT),
-    ).toEqual([told, []]);
+      step(
+        reportedState,
+        { type: "discarded", term: 8, gtids: `${SERVER_UUID_A}:5`, savedCopyMessage },
+        RAFT_STEP_INPUT,
+      ),
+    ).toEqual([reportedState, []]);
   });
 
   test("I9: is quarantined instead of cloned if the storage engine committed its tail before the crash", () => {
@@ -394,9 +401,12 @@ describe("a follower", () => {
         "verb clone",
         `send heartbeatReply ${MEMBER_B}`,
       ]);
-      expect(actions[1]).toMatchObject({ verb: { verb: "clone", donor: MEMBER_C, onlyIfKept: true } });
+      expect(actions[1]).toMatchObject({
+        mysqldAction: { name: "clone", donor: MEMBER_C, onlyIfSaved: true },
+      });
       expect(
-        step(after, { type: "cloned", term: 7, complete: true }, RAFT_STEP_INPUT)[0].durable.quarantined,
+        step(after, { type: "cloned", term: 7, hasAllReceived: true }, RAFT_STEP_INPUT)[0].durable
+          .quarantined,
       ).toBe("");
     });
 
@@ -430,13 +440,13 @@ describe("a follower", () => {
     expect(summariseRaftActions(actions)).toEqual(["verb startMysqld"]);
     const [waiting] = step(
       down,
-      { type: "failed", term: 7, verb: "startMysqld", reason: "x" },
+      { type: "failed", term: 7, actionName: "startMysqld", reason: "x" },
       RAFT_STEP_INPUT,
     );
     expect(waiting.deadlines.retry).toBe(SAMPLE_NOW_MS + 400);
     expect(reconcileFollowerMysqld(waiting, RAFT_STEP_INPUT)[1]).toEqual([]);
     expect(
-      summariseRaftActions(step(waiting, { type: "timer" }, { now: SAMPLE_NOW_MS + 400, chance: 0 })[1]),
+      summariseRaftActions(step(waiting, { type: "timer" }, { now: SAMPLE_NOW_MS + 400, random: 0 })[1]),
     ).toEqual(["verb startMysqld"]);
   });
 });
@@ -449,7 +459,9 @@ describe("cloning", () => {
     const [overtaken, actions] = step(cloning, { type: "followed", term: 7 }, RAFT_STEP_INPUT);
     expect(summariseRaftActions(actions)).not.toContain("tell MemberJoined");
     expect(
-      summariseRaftActions(step(overtaken, { type: "cloned", term: 7, complete: true }, RAFT_STEP_INPUT)[1]),
+      summariseRaftActions(
+        step(overtaken, { type: "cloned", term: 7, hasAllReceived: true }, RAFT_STEP_INPUT)[1],
+      ),
     ).toContain("verb follow");
   });
 
@@ -466,10 +478,12 @@ describe("cloning", () => {
 });
 
 test("MemberJoined is emitted for the first follow after mysqld starts, but not for later re-pointing", () => {
-  const asked = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B, { follow: "asked" }) } });
+  const asked = sampleRaftState({
+    state: { role: sampleFollowerRole(MEMBER_B, { followStatus: "requested" }) },
+  });
   const followed: RaftEvent = { type: "followed", term: 7 };
   expect(summariseRaftActions(step(asked, followed, RAFT_STEP_INPUT)[1])).toContain("tell MemberJoined");
-  expect(summariseRaftActions(step({ ...asked, joined: true }, followed, RAFT_STEP_INPUT)[1])).not.toContain(
-    "tell MemberJoined",
-  );
+  expect(
+    summariseRaftActions(step({ ...asked, hasJoined: true }, followed, RAFT_STEP_INPUT)[1]),
+  ).not.toContain("tell MemberJoined");
 });

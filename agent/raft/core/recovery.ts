@@ -82,24 +82,28 @@ const isWaitingToRetry = ({ deadlines }: RaftState, { now }: RaftStepInput): boo
   deadlines.retry !== undefined && deadlines.retry > now;
 
 function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const { heard, heardAt = -Infinity } = state.role.role === "follower" ? state.role : createFollowerRole();
-  if (state.durable.cloning) return heard === undefined ? awaitDonor(state) : recoverOrClone(state, heard);
+  const { lastHeartbeat, firstHeartbeatAt = -Infinity } =
+    state.role.role === "follower" ? state.role : createFollowerRole();
+  if (state.durable.cloning)
+    return lastHeartbeat === undefined ? awaitDonor(state) : recoverOrClone(state, lastHeartbeat);
   if (!state.durable.tail)
-    return startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { verb: "startMysqld" }));
+    return startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { name: "startMysqld" }));
   // The storage engine has already committed the tail, so there is nothing to truncate.
   if (state.durable.lossy === true) return startMysqldWithTail(state);
   // Only an elected leader proves which transactions must be removed. A higher term or a candidate does not.
-  if (heard !== undefined)
-    return heard.open || input.now - heardAt >= PROMOTION_GRACE_MS
+  if (lastHeartbeat !== undefined)
+    return lastHeartbeat.open || input.now - firstHeartbeatAt >= PROMOTION_GRACE_MS
       ? startExclusiveMysqldAction(
           state,
           "rewinding",
-          startMysqldAction(state, { verb: "rewind", electedSet: heard.electedSet }),
+          startMysqldAction(state, { name: "rewind", electedSet: lastHeartbeat.electedSet }),
         )
       : withoutActions(state); // Retried on the next heartbeat or election timeout.
   if (isVoter(state) && listVoters(state).length === 1) return startMysqldWithTail(state);
   return withoutActions(
-    withDeadlines(state, { recover: state.deadlines.recover ?? computeLeaderWaitDeadline(state, input) }),
+    withDeadlines(state, {
+      leaderWait: state.deadlines.leaderWait ?? computeLeaderWaitDeadline(state, input),
+    }),
   );
 }
 
@@ -109,47 +113,53 @@ function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftSte
  */
 const awaitDonor = (state: RaftState): RaftStepResult =>
   state.failures > 0
-    ? startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { verb: "startMysqld" }))
+    ? startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { name: "startMysqld" }))
     : withoutActions(state);
 
 function reconcileRunningMysqld(state: RaftState, role: FollowerRole, input: RaftStepInput): RaftStepResult {
-  const { heard } = role;
-  if (heard === undefined) return withoutActions(state);
+  const { lastHeartbeat } = role;
+  if (lastHeartbeat === undefined) return withoutActions(state);
   const { quarantined, cloning } = state.durable;
-  if (cloning) return recoverOrClone(state, heard);
+  if (cloning) return recoverOrClone(state, lastHeartbeat);
   if (quarantined !== "")
-    return shouldRebuildAutomatically(state, heard, input)
-      ? startClone({ ...state, rebuiltAt: input.now }, { onlyIfKept: true })
+    return shouldRebuildAutomatically(state, lastHeartbeat, input)
+      ? startClone({ ...state, rebuiltAt: input.now }, { onlyIfSaved: true })
       : withoutActions(state);
-  const acknowledge = shouldAcknowledgeCommits(state, heard);
-  const via = getEarlyRepointTarget(state, heard);
-  const isFollowingCorrectly = role.follow === "done" && role.acknowledge === acknowledge && role.via === via;
+  const acknowledge = shouldAcknowledgeCommits(state, lastHeartbeat);
+  const repointTarget = getEarlyRepointTarget(state, lastHeartbeat);
+  const isFollowingCorrectly =
+    role.followStatus === "done" && role.acknowledge === acknowledge && role.repointTarget === repointTarget;
   if (isFollowingCorrectly)
     return state.durable.abstain ? requestMarkerOrStopAbstaining(state, role, input) : withoutActions(state);
-  if (role.follow === "asked" || state.ballot !== undefined) return withoutActions(state);
+  if (role.followStatus === "requested" || state.pendingVote !== undefined) return withoutActions(state);
   // An abstaining member's vote depends on the leaders it received from, so it must not follow one that may
   // never open.
-  if (!heard.receivable && state.durable.abstain) return withoutActions(state);
-  return follow(state, { ...role, acknowledge, via }, heard);
+  if (!lastHeartbeat.receivable && state.durable.abstain) return withoutActions(state);
+  return follow(state, { ...role, acknowledge, repointTarget }, lastHeartbeat);
 }
 
 function follow(state: RaftState, role: FollowerRole, heard: HeartbeatMessage): RaftStepResult {
-  const { acknowledge = false, via } = role;
+  const { acknowledge = false, repointTarget } = role;
   const { receivedTerm } = state.durable;
   // Stopping first lets a removed member report that it no longer acknowledges, without waiting to be
   // readmitted.
   const stopActions =
-    state.acknowledging && !acknowledge ? [startMysqldAction(state, { verb: "stopReceiver" })] : [];
+    state.acknowledging && !acknowledge ? [startMysqldAction(state, { name: "stopReceiver" })] : [];
   return chainSteps(
     // Persist this before receiving anything in the term, because an abstaining member votes by it.
     // Transactions of the next term may arrive from a switchover target before its first heartbeat does.
     persistState(state, {
-      receivedTerm: Math.max(receivedTerm, via === undefined ? heard.term : heard.term + 1),
+      receivedTerm: Math.max(receivedTerm, repointTarget === undefined ? heard.term : heard.term + 1),
     }),
     (current) => [
       {
         ...current,
-        role: { ...role, follow: "asked", isConnected: undefined, receivedBefore: receivedTerm },
+        role: {
+          ...role,
+          followStatus: "requested",
+          isConnected: undefined,
+          previousReceivedTerm: receivedTerm,
+        },
         acknowledging: acknowledge || current.acknowledging,
       },
       [...stopActions, startMysqldAction(current, buildFollowAction(state, role, heard))],
@@ -158,17 +168,19 @@ function follow(state: RaftState, role: FollowerRole, heard: HeartbeatMessage): 
 }
 
 const buildFollowAction = (
-  { durable, replays }: RaftState,
-  { acknowledge = false, via, isConnected }: FollowerRole,
+  { durable, replaysAllHistory }: RaftState,
+  { acknowledge = false, repointTarget, isConnected }: FollowerRole,
   heard: HeartbeatMessage,
 ): MysqldAction => ({
-  verb: "follow",
+  name: "follow",
   ...getElectedLeaderInfo(heard),
   acknowledge,
-  ...(replays === true ? { replay: true } : {}),
-  ...(durable.tail && listDataVoters(heard.config).length - 2 >= heard.config.k ? { unhurried: true } : {}),
-  ...(via === undefined ? {} : { via }),
-  ...(isConnected === true && acknowledge && via === undefined ? { isConnected } : {}),
+  ...(replaysAllHistory === true ? { replaysAllHistory: true } : {}),
+  ...(durable.tail && listDataVoters(heard.config).length - 2 >= heard.config.k
+    ? { waitsForRerouting: true }
+    : {}),
+  ...(repointTarget === undefined ? {} : { repointTarget }),
+  ...(isConnected === true && acknowledge && repointTarget === undefined ? { isConnected } : {}),
 });
 
 /**
@@ -201,25 +213,25 @@ export function onMysqldReady(state: RaftState, received: string, serverUuid: st
 
 /** Callers use the mysqld phase to distinguish a crash from an exit that an action caused. */
 export function onMysqldDown(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const role = state.role.role === "follower" ? { ...state.role, follow: "no" as const } : state.role;
+  const role = state.role.role === "follower" ? { ...state.role, followStatus: "no" as const } : state.role;
   const next: RaftState = {
     ...state,
     acknowledging: false,
     mysqld: "down",
     writable: false,
-    joined: false,
+    hasJoined: false,
     // Clear this until the next poll, because the leader publishes every member that reports that it serves
     // reads.
     health: { ...state.health, serving: false },
     role,
-    ballot: undefined,
+    pendingVote: undefined,
     preVotes: [],
-    leaderless: [],
+    leaderlessVoters: [],
     electionWait: beginElectionWait(state, input),
   };
   const armed: RaftState = withDeadlines(
     next,
-    next.durable.tail ? { recover: computeLeaderWaitDeadline(next, input) } : {},
+    next.durable.tail ? { leaderWait: computeLeaderWaitDeadline(next, input) } : {},
   );
   return [armed, state.writable ? [{ do: "watchdog", armed: false }] : []];
 }
@@ -241,23 +253,23 @@ export function onMysqldFenced(state: RaftState, killed: boolean, input: RaftSte
 export function onFollowSucceeded(state: RaftState): RaftStepResult {
   // The result is obsolete if a clone has started, because that produces a new server with no running
   // receiver.
-  if (state.role.role !== "follower" || state.role.follow !== "asked" || state.mysqld !== "running")
+  if (state.role.role !== "follower" || state.role.followStatus !== "requested" || state.mysqld !== "running")
     return withoutActions(state);
   const { term } = state.durable;
-  const role: FollowerRole = { ...state.role, follow: "done" };
+  const role: FollowerRole = { ...state.role, followStatus: "done" };
   // The member's GTIDs were compared with an elected leader's set, so no tail remains.
-  const announcements = state.joined
+  const announcements = state.hasJoined
     ? []
-    : announceEvent({ what: "MemberJoined", member: state.durable.memberId, term });
+    : announceEvent({ type: "MemberJoined", member: state.durable.memberId, term });
   return chainSteps(
     persistState(
       {
         ...state,
         role,
-        joined: true,
-        copied: false,
+        hasJoined: true,
+        wasJustCloned: false,
         failures: 0,
-        replays: false,
+        replaysAllHistory: false,
         acknowledging: role.acknowledge === true,
       },
       NO_UNACKNOWLEDGED_TAIL,
@@ -271,7 +283,7 @@ export function onFollowSucceeded(state: RaftState): RaftStepResult {
  * another reason is restarted after a delay.
  */
 export function onReceiverLost(state: RaftState, purged: boolean, input: RaftStepInput): RaftStepResult {
-  if (state.role.role !== "follower" || state.role.follow === "no" || state.mysqld !== "running")
+  if (state.role.role !== "follower" || state.role.followStatus === "no" || state.mysqld !== "running")
     return withoutActions(state);
   if (purged) return startClone(state);
   return onFollowerActionFailed(state, "follow", input);
@@ -279,7 +291,7 @@ export function onReceiverLost(state: RaftState, purged: boolean, input: RaftSte
 
 export function onDivergenceDetected(state: RaftState, errant: string, input: RaftStepInput): RaftStepResult {
   if (state.mysqld !== "running") return withoutActions(state); // Superseded, as in `onFollowSucceeded`.
-  if (state.copied === true && state.failures < MAX_WAITS_FOR_NEWER_LEADER)
+  if (state.wasJustCloned === true && state.failures < MAX_WAITS_FOR_NEWER_LEADER)
     return onFollowerActionFailed(state, "follow", input);
   const { role, durable } = state;
   // The member re-pointed to a switchover target that is now the leader, so the heartbeat is out of date.
@@ -287,7 +299,7 @@ export function onDivergenceDetected(state: RaftState, errant: string, input: Ra
     return onFollowerActionFailed(state, "follow", input);
   const next: RaftState = {
     ...state,
-    role: role.role === "follower" ? { ...role, follow: "no" } : role,
+    role: role.role === "follower" ? { ...role, followStatus: "no" } : role,
     // This is persisted with the next write. Until then the stored value is too high, which only restricts
     // the vote.
     durable: { ...durable, receivedTerm: getReceivedTermBeforeFollow(state) },
@@ -298,8 +310,8 @@ export function onDivergenceDetected(state: RaftState, errant: string, input: Ra
 
 /** Returns `receivedTerm` as it was before a `follow` that received nothing. */
 const getReceivedTermBeforeFollow = ({ role, durable }: RaftState): RaftTerm =>
-  role.role === "follower" && role.follow === "asked"
-    ? (role.receivedBefore ?? durable.receivedTerm)
+  role.role === "follower" && role.followStatus === "requested"
+    ? (role.previousReceivedTerm ?? durable.receivedTerm)
     : durable.receivedTerm;
 
 /**
@@ -309,10 +321,11 @@ const getReceivedTermBeforeFollow = ({ role, durable }: RaftState): RaftTerm =>
  */
 export function detectLocalWrites(state: RaftState): RaftState {
   const { role, received, serverUuid } = state;
-  if (role.role !== "follower" || role.follow !== "done" || role.heard === undefined) return state;
-  return containsGtidsFromServer(role.heard.electedSet, received, serverUuid)
+  if (role.role !== "follower" || role.followStatus !== "done" || role.lastHeartbeat === undefined)
+    return state;
+  return containsGtidsFromServer(role.lastHeartbeat.electedSet, received, serverUuid)
     ? state
-    : { ...state, role: { ...role, follow: "no" } };
+    : { ...state, role: { ...role, followStatus: "no" } };
 }
 
 /**
@@ -323,13 +336,13 @@ function quarantine(state: RaftState, errant: string, input: RaftStepInput): Raf
   const all = unionGtidText(state.durable.quarantined, errant);
   return chainSteps(persistState(withdrawCandidacy(state, input), { quarantined: all }), (current) => [
     current,
-    announceEvent({ what: "Diverged", gtids: errant }),
+    announceEvent({ type: "Diverged", gtids: errant }),
   ]);
 }
 
 export function onRewindFinished(
   state: RaftState,
-  { result, errant, kept = "" }: Extract<RaftEvent, { type: "rewound" }>,
+  { result, errant, savedCopyMessage = "" }: Extract<RaftEvent, { type: "rewound" }>,
   input: RaftStepInput,
 ): RaftStepResult {
   if (state.mysqld !== "rewinding") return withoutActions(state);
@@ -344,7 +357,7 @@ export function onRewindFinished(
   }
   return chainSteps(persistState(running, NO_UNACKNOWLEDGED_TAIL), (current) => [
     current,
-    errant === "" ? [] : announceEvent({ what: "Rewound", gtids: errant, kept }),
+    errant === "" ? [] : announceEvent({ type: "Rewound", gtids: errant, savedCopyMessage }),
   ]);
 }
 
@@ -369,7 +382,7 @@ export function onFollowerActionFailed(
   );
   if (failed !== "follow") return withoutActions({ ...next, mysqld: "down" });
   return withoutActions(
-    next.role.role === "follower" ? { ...next, role: { ...next.role, follow: "no" } } : next,
+    next.role.role === "follower" ? { ...next, role: { ...next.role, followStatus: "no" } } : next,
   );
 }
 
@@ -381,7 +394,7 @@ export function onFollowerActionFailed(
 export function onDataLost(state: RaftState, input: RaftStepInput): RaftStepResult {
   if (state.mysqld !== "starting" && state.mysqld !== "rewinding") return withoutActions(state); // Superseded.
   const { config, memberId } = state.durable;
-  const down: RaftState = { ...state, mysqld: "down", ballot: undefined };
+  const down: RaftState = { ...state, mysqld: "down", pendingVote: undefined };
   if (config === undefined || !isEqualAsJson(listDataVoters(config), [memberId]))
     return persistState(down, NEEDS_CLONE);
   const failures = state.failures + 1;
@@ -404,9 +417,9 @@ function requestMarkerOrStopAbstaining(
     return persistState(state, { abstain: false });
   if (role.leader === undefined) return withoutActions(state);
   const retryAfterMs = role.marker === undefined ? MARKER_RETRY_MS : MARKER_LOST_MS;
-  if (role.markerAskedAt !== undefined && now - role.markerAskedAt < retryAfterMs)
+  if (role.markerRequestedAt !== undefined && now - role.markerRequestedAt < retryAfterMs)
     return withoutActions(state);
-  const next: RaftState = { ...state, role: { ...role, markerAskedAt: now } };
+  const next: RaftState = { ...state, role: { ...role, markerRequestedAt: now } };
   return [
     next,
     [buildSendAction(next, role.leader, { type: "markerRequest", term: next.durable.term, asked: now })],
@@ -422,8 +435,12 @@ export function onMarkerReply(
   { term, marker, asked }: MarkerReply,
   input: RaftStepInput,
 ): RaftStepResult {
-  if (state.role.role !== "follower" || term !== state.durable.term || state.role.markerAskedAt === undefined)
+  if (
+    state.role.role !== "follower" ||
+    term !== state.durable.term ||
+    state.role.markerRequestedAt === undefined
+  )
     return withoutActions(state);
-  if (asked !== state.role.markerAskedAt) return withoutActions(state);
+  if (asked !== state.role.markerRequestedAt) return withoutActions(state);
   return reconcileFollowerMysqld({ ...state, role: { ...state.role, marker } }, input);
 }

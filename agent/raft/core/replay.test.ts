@@ -17,15 +17,15 @@ function afterAborted(
   );
   const later = { ...RAFT_STEP_INPUT, now: state.deadlines.retry ?? NaN };
   const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
-  return step(state, heard, later)[1].flatMap((each) => (each.do === "verb" ? each.verb : []))[0];
+  return step(state, heard, later)[1].flatMap((each) => (each.do === "mysqld" ? each.mysqldAction : []))[0];
 }
 
 test("an empty member replays all binary logs if no donor is available", () => {
-  expect(afterAborted({})).toMatchObject({ verb: "follow", replay: true });
+  expect(afterAborted({})).toMatchObject({ name: "follow", replaysAllHistory: true });
 });
 
 test("an empty member waits for a busy donor instead of replaying the binary logs", () => {
-  const verb = afterAborted({ busy: true });
-  expect(verb).toMatchObject({ verb: "follow" });
-  expect(verb).not.toHaveProperty("replay");
+  const verb = afterAborted({ isDonorBusy: true });
+  expect(verb).toMatchObject({ name: "follow" });
+  expect(verb).not.toHaveProperty("replaysAllHistory");
 });

@@ -41,10 +41,10 @@ export function sendHeartbeats(state: RaftState, input: RaftStepInput): RaftStep
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
   const { round, rounds } = startRound(role, input.now);
-  const silence = computeZoneAckRestriction(state, role, { round, now: input.now });
+  const ackRestriction = computeZoneAckRestriction(state, role, { round, now: input.now });
   const next: RaftState = {
     ...state,
-    role: { ...role, round, rounds, silence, uuids: trackServerUuidRound(state, role, round) },
+    role: { ...role, round, rounds, ackRestriction, sentUuids: trackServerUuidRound(state, role, round) },
     deadlines: { ...state.deadlines, heartbeat: input.now + heartbeatIntervalMs(role, state) },
   };
   const body = buildHeartbeat(next, round, input);
@@ -107,9 +107,9 @@ function buildHeartbeat(
     donor: selectDonor(state, role, now),
     addresses: collectAddresses(state, role, now),
     needed: isLeaderIrreplaceable(state, role, now) || (isCpuStarved && isScaling(state, role)),
-    silent: role.silence?.members.length ? role.silence.members : undefined,
+    silent: role.ackRestriction?.members.length ? role.ackRestriction.members : undefined,
     held: now - (state.observedAt ?? -Infinity) < MAX_OBSERVATION_AGE_MS ? state.received : undefined,
-    turn: role.turn,
+    turn: role.pendingSwitchover,
     canSuspend: canRideOutStall(state, role) || undefined,
     isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
     isCorrupt: state.isCorrupt,
@@ -160,7 +160,7 @@ function selectDonor(state: RaftState, { peers }: LeaderRole, now: number): Memb
   const { durable } = state;
   const serving = Object.values(peers)
     .filter((peer) => isMemberResponsive(state, peer.id, now) && !peer.abstain && peer.isCorrupt !== true)
-    .filter(({ receiving, health }) => receiving === durable.term && health?.serving)
+    .filter(({ receivingTerm, health }) => receivingTerm === durable.term && health?.serving)
     .sort((a, b) => (a.health?.lagMs ?? 0) - (b.health?.lagMs ?? 0));
   const voter = serving.find(({ id }) => durable.config?.voters.includes(id));
   return (voter ?? (state.isCorrupt === true ? serving[0] : undefined))?.id ?? durable.memberId;

@@ -23,7 +23,7 @@ test("heartbeats carry the server UUIDs only until the follower has persisted th
   let state: RaftState = { ...sampleLeaderState(), deadlines: { heartbeat: now } };
   const beat = (): string[][] => {
     now += SAMPLE_RAFT_TUNING.heartbeatMs;
-    const [after, actions] = step(state, { type: "timer" }, { now, chance: 0.5 });
+    const [after, actions] = step(state, { type: "timer" }, { now, random: 0.5 });
     state = after;
     return listSentMessages(actions).map((message) =>
       message.type === "heartbeat" ? [...message.knownUuids] : [],
@@ -31,7 +31,7 @@ test("heartbeats carry the server UUIDs only until the follower has persisted th
   };
   const answer = (from: string, serverUuids: string[]): void => {
     const { round } = state.role as { round: number };
-    [state] = step(state, sampleHeartbeatReply(from, { round, serverUuids }), { now, chance: 0.5 });
+    [state] = step(state, sampleHeartbeatReply(from, { round, serverUuids }), { now, random: 0.5 });
   };
   const all = [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C];
   expect(beat()).toEqual([all, all]);
@@ -47,7 +47,7 @@ test("heartbeats carry the server UUIDs only until the follower has persisted th
 
 test("a heartbeat without server UUIDs does not remove the known ones", () => {
   const event = { type: "message", message: sampleHeartbeat({ knownUuids: [] }) } as const;
-  const [after, actions] = step(sampleRaftState(), event, { now: SAMPLE_NOW_MS, chance: 0.5 });
+  const [after, actions] = step(sampleRaftState(), event, { now: SAMPLE_NOW_MS, random: 0.5 });
   for (const durable of [after.durable, ...listPersistedStates(actions)])
     expect(durable.knownUuids).toEqual([SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C]);
 });

@@ -17,11 +17,11 @@ export const listKnownServerUuids = ({ durable }: RaftState): readonly string[] 
  */
 export function trackServerUuidRound(
   state: RaftState,
-  { uuids }: LeaderRole,
+  { sentUuids }: LeaderRole,
   round: number,
-): LeaderRole["uuids"] {
+): LeaderRole["sentUuids"] {
   const count = listKnownServerUuids(state).length;
-  return uuids?.count === count ? uuids : { count, since: round };
+  return sentUuids?.count === count ? sentUuids : { count, firstRound: round };
 }
 
 /**
@@ -29,8 +29,8 @@ export function trackServerUuidRound(
  * later one.
  */
 export function hasAllServerUuids({ role }: RaftState, to: MemberId): boolean {
-  if (role.role !== "leader" || role.uuids === undefined) return false;
-  return (role.peers[to]?.round ?? -1) >= role.uuids.since;
+  if (role.role !== "leader" || role.sentUuids === undefined) return false;
+  return (role.peers[to]?.round ?? -1) >= role.sentUuids.firstRound;
 }
 
 /** Adds the UUIDs that a follower reported. */

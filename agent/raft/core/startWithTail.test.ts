@@ -22,10 +22,10 @@ describe("a previous leader whose mysqld is down", () => {
     const [after, actions] = step(exLeader(), started, RAFT_STEP_INPUT);
     expect(summariseRaftActions(actions)).toEqual([]);
     // The others may be starting too.
-    expect(after.deadlines.recover).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000);
+    expect(after.deadlines.leaderWait).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000);
   });
 
-  const later = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000, chance: 0.5 };
+  const later = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000, random: 0.5 };
   const next = { ...later, now: later.now + SAMPLE_RAFT_TUNING.electionMinMs };
   const asking = (): RaftStepResult =>
     step(step(exLeader(), started, RAFT_STEP_INPUT)[0], { type: "timer" }, later);
@@ -48,7 +48,7 @@ describe("a previous leader whose mysqld is down", () => {
       { type: "preVote", term: 8, standing: { lastTerm: 0, received: "" } },
       { type: "preVote" },
     ]);
-    expect(after.deadlines.recover).toBe(next.now);
+    expect(after.deadlines.leaderWait).toBe(next.now);
     expect(summariseRaftActions(step(after, { type: "timer" }, next)[1])).toEqual(
       summariseRaftActions(actions),
     );
@@ -58,7 +58,7 @@ describe("a previous leader whose mysqld is down", () => {
   function countProbesBeforeStart(replies: RaftEvent[]): number {
     let [state] = asking();
     for (let probes = 1; probes < 100; probes++) {
-      const input = { ...later, now: state.deadlines.recover };
+      const input = { ...later, now: state.deadlines.leaderWait };
       for (const reply of replies) [state] = step(state, reply, input);
       [state] = step(state, { type: "timer" }, input);
       if (state.mysqld === "starting") return probes;
@@ -101,9 +101,9 @@ describe("a previous leader whose mysqld is down", () => {
       voters: [MEMBER_B, "x-2.c"],
     };
     const away = sampleRaftState({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
-    const waiting = { ...away, deadlines: { recover: SAMPLE_NOW_MS } };
+    const waiting = { ...away, deadlines: { leaderWait: SAMPLE_NOW_MS } };
     expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[1]).toEqual([]);
-    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[0].deadlines.recover).toBe(
+    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[0].deadlines.leaderWait).toBe(
       SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
     );
   });
@@ -129,10 +129,10 @@ describe("a previous leader whose mysqld is down", () => {
     const waiting = {
       ...exLeader(),
       startedAt: SAMPLE_NOW_MS - 2_000,
-      deadlines: { recover: SAMPLE_NOW_MS + 4_000 },
+      deadlines: { leaderWait: SAMPLE_NOW_MS + 4_000 },
     };
     for (const message of [sampleVoteRequest(), { ...sampleVoteRequest(), type: "preVote" } as const])
-      expect(step(waiting, { type: "message", message }, RAFT_STEP_INPUT)[0].deadlines.recover).toBe(
+      expect(step(waiting, { type: "message", message }, RAFT_STEP_INPUT)[0].deadlines.leaderWait).toBe(
         SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
       );
   });

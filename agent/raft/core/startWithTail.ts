@@ -46,14 +46,14 @@ const MAX_ROUNDS_FOR_SILENT_VOTERS = 4;
 /** The number of probes after which the others are assumed to be unable to elect a leader, although they respond. */
 const MAX_ROUNDS_FOR_ELECTION = 16;
 
-const NEW_ELECTION_WAIT: ElectionWait = { unable: [], rounds: 0, shortRounds: 0 };
+const NEW_ELECTION_WAIT: ElectionWait = { unavailableVoters: [], probeRounds: 0, roundsWithoutQuorum: 0 };
 
 /** Called when mysqld has stopped. A leader that holds its lease knows which voters are unavailable. */
 export function beginElectionWait(state: RaftState, { now }: RaftStepInput): ElectionWait {
   const { role } = state;
   if (role.role !== "leader" || role.leaseUntil <= now) return NEW_ELECTION_WAIT;
-  const unable = listOtherVoters(state).filter((id) => !isMemberResponsive(state, id, now));
-  return { ...NEW_ELECTION_WAIT, unable };
+  const unavailableVoters = listOtherVoters(state).filter((id) => !isMemberResponsive(state, id, now));
+  return { ...NEW_ELECTION_WAIT, unavailableVoters };
 }
 
 /** Checks whether this voter is unlikely to help elect anyone but the previous leader. */
@@ -86,11 +86,11 @@ export function onVoteRequestWhileDown(
   request: CandidacyRequest,
   { now }: RaftStepInput,
 ): RaftState {
-  const { recover } = state.deadlines;
-  return recover === undefined
+  const { leaderWait } = state.deadlines;
+  return leaderWait === undefined
     ? state
     : withDeadlines(withLeaderless(state, request.from, isLeaderlessProbe(request)), {
-        recover: Math.min(recover, now + state.tuning.electionMinMs),
+        leaderWait: Math.min(leaderWait, now + state.tuning.electionMinMs),
       });
 }
 
@@ -99,7 +99,7 @@ export function onVoteRequestWhileDown(
  * queried the voters.
  */
 export function onLeaderWaitTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const next = withDeadlines(state, { recover: undefined });
+  const next = withDeadlines(state, { leaderWait: undefined });
   if (!isMysqldStartDeferred(next)) return withoutActions(next);
   if (lacksLeaderlessQuorum(next)) return probeForLeaderlessVoters(next, input);
   const electionWait = continueElectionWait(next);
@@ -110,21 +110,23 @@ export function onLeaderWaitTimeout(state: RaftState, input: RaftStepInput): Raf
 
 /** Counts one more probe, or returns undefined if the others will not elect a leader without this member. */
 function continueElectionWait(state: RaftState): ElectionWait | undefined {
-  const { electionWait: wait = NEW_ELECTION_WAIT, leaderless = [], tuning } = state;
+  const { electionWait: wait = NEW_ELECTION_WAIT, leaderlessVoters = [], tuning } = state;
   const quorum = computeElectionQuorum(listVoters(state).length);
-  const able = listOtherVoters(state).filter((id) => !wait.unable.includes(id));
+  const able = listOtherVoters(state).filter((id) => !wait.unavailableVoters.includes(id));
   if (!tuning.autoFailover || able.length < quorum) return undefined;
-  const shortRounds = able.filter((id) => leaderless.includes(id)).length < quorum ? wait.shortRounds + 1 : 0;
-  return shortRounds > MAX_ROUNDS_FOR_SILENT_VOTERS || wait.rounds >= MAX_ROUNDS_FOR_ELECTION
+  const roundsWithoutQuorum =
+    able.filter((id) => leaderlessVoters.includes(id)).length < quorum ? wait.roundsWithoutQuorum + 1 : 0;
+  return roundsWithoutQuorum > MAX_ROUNDS_FOR_SILENT_VOTERS || wait.probeRounds >= MAX_ROUNDS_FOR_ELECTION
     ? undefined
-    : { ...wait, rounds: wait.rounds + 1, shortRounds };
+    : { ...wait, probeRounds: wait.probeRounds + 1, roundsWithoutQuorum };
 }
 
 /**
  * Checks whether mysqld must stay down until a leader makes contact or a majority reports that there is none.
  */
 export function isMysqldStartDeferred({ mysqld, durable, role, shuttingDown }: RaftState): boolean {
-  const hasNoLeader = role.role !== "leader" && (role.role !== "follower" || role.heard === undefined);
+  const hasNoLeader =
+    role.role !== "leader" && (role.role !== "follower" || role.lastHeartbeat === undefined);
   return hasNoLeader && mysqld === "down" && durable.tail && !durable.cloning && !shuttingDown;
 }
 
@@ -133,8 +135,8 @@ export function isMysqldStartDeferred({ mysqld, durable, role, shuttingDown }: R
  * would otherwise be mistaken for divergence later.
  */
 export const startMysqldWithTail = (state: RaftState): RaftStepResult =>
-  chainSteps(persistState(withDeadlines(state, { recover: undefined }), { uncut: true }), (current) =>
-    startExclusiveMysqldAction(current, "starting", startMysqldAction(current, { verb: "startMysqld" })),
+  chainSteps(persistState(withDeadlines(state, { leaderWait: undefined }), { uncut: true }), (current) =>
+    startExclusiveMysqldAction(current, "starting", startMysqldAction(current, { name: "startMysqld" })),
   );
 
 /**
@@ -142,7 +144,7 @@ export const startMysqldWithTail = (state: RaftState): RaftStepResult =>
  */
 function lacksLeaderlessQuorum(state: RaftState): boolean {
   const voters = listVoters(state);
-  const known = (state.leaderless ?? []).filter((id) => voters.includes(id));
+  const known = (state.leaderlessVoters ?? []).filter((id) => voters.includes(id));
   // A non-voter's vote does not count, so no candidate is waiting for it.
   return !isVoter(state) || known.length + 1 < computeElectionQuorum(voters.length);
 }
@@ -158,13 +160,13 @@ function probeForLeaderlessVoters(state: RaftState, { now }: RaftStepInput): Raf
       type: "preVote",
       ...buildVoteRequestFields(
         state,
-        { term: term + 1, transfer: 0, cause: "leader-silent" },
+        { term: term + 1, transferTerm: 0, cause: "leader-silent" },
         { lastTerm: 0, received: "" },
       ),
     }),
   );
   return [
-    withDeadlines({ ...state, leaderless: [] }, { recover: now + state.tuning.electionMinMs }),
+    withDeadlines({ ...state, leaderlessVoters: [] }, { leaderWait: now + state.tuning.electionMinMs }),
     requests,
   ];
 }
@@ -178,17 +180,20 @@ export const recordLeaderlessVoter = (
   state: RaftState,
   { from, config, cannotElect = false }: PreVoteReply,
 ): RaftState =>
-  state.deadlines.recover === undefined || config !== undefined
+  state.deadlines.leaderWait === undefined || config !== undefined
     ? state
     : withLeaderless(state, from, cannotElect);
 
 function withLeaderless(state: RaftState, from: MemberId, isUnable: boolean): RaftState {
-  const { electionWait = NEW_ELECTION_WAIT, leaderless = [] } = state;
-  const unable = [...electionWait.unable.filter((id) => id !== from), ...(isUnable ? [from] : [])];
+  const { electionWait = NEW_ELECTION_WAIT, leaderlessVoters = [] } = state;
+  const unavailableVoters = [
+    ...electionWait.unavailableVoters.filter((id) => id !== from),
+    ...(isUnable ? [from] : []),
+  ];
   return {
     ...state,
-    leaderless: [...new Set([...leaderless, from])],
-    electionWait: { ...electionWait, unable },
+    leaderlessVoters: [...new Set([...leaderlessVoters, from])],
+    electionWait: { ...electionWait, unavailableVoters },
   };
 }
 

@@ -41,9 +41,9 @@ export function createDurableRaftState(memberId: MemberId): DurableRaftState {
 export const createFollowerRole = (leader?: MemberId): FollowerRole => ({
   role: "follower",
   leader,
-  answeredAt: -Infinity,
-  patienceMs: 0,
-  follow: "no",
+  lastReplyAt: -Infinity,
+  votePromiseMs: 0,
+  followStatus: "no",
 });
 
 /**
@@ -71,10 +71,10 @@ export function createInitialRaftState(
     health: { serving: false, lagMs: 0, address: "" },
     preVotes: [],
     hellos: {},
-    observers: [],
+    nonVoters: [],
     shuttingDown: false,
-    ended: false,
-    joined: false,
+    isExiting: false,
+    hasJoined: false,
     failures: 0,
     deadlines: {},
   };
@@ -127,9 +127,9 @@ export function sortedUnion(a: readonly string[], b: readonly string[]): readonl
 }
 
 export const startMysqldAction = (state: RaftState, action: MysqldAction): RaftAction => ({
-  do: "verb",
+  do: "mysqld",
   term: state.durable.term,
-  verb: action,
+  mysqldAction: action,
 });
 
 /** A message without its envelope. The mapped type keeps the members of the union distinct. */
@@ -176,13 +176,13 @@ const MAX_NON_VOTERS = 32;
  * Adds the member to the leader's heartbeat recipients, replacing any earlier volume of the same instance.
  */
 export function trackNonVoter(state: RaftState, id: MemberId, dataless: boolean): RaftState {
-  if (state.observers.some((one) => one.id === id)) return state;
-  const others = state.observers.filter((one) => getInstanceName(one.id) !== getInstanceName(id));
-  return { ...state, observers: [...others, { id, dataless }].slice(-MAX_NON_VOTERS) };
+  if (state.nonVoters.some((one) => one.id === id)) return state;
+  const others = state.nonVoters.filter((one) => getInstanceName(one.id) !== getInstanceName(id));
+  return { ...state, nonVoters: [...others, { id, dataless }].slice(-MAX_NON_VOTERS) };
 }
 
 export const listHeartbeatRecipients = (state: RaftState): MemberId[] => [
-  ...new Set([...listOtherVoters(state), ...state.observers.map(({ id }) => id)]),
+  ...new Set([...listOtherVoters(state), ...state.nonVoters.map(({ id }) => id)]),
 ];
 
 export function withDeadlines(state: RaftState, change: RaftState["deadlines"]): RaftState {

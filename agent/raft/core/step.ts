@@ -107,7 +107,7 @@ type MessageHandlers = {
 
 /** A pure function. See types.ts for the caller's contract. */
 export function step(state: RaftState, event: RaftEvent, input: RaftStepInput): RaftStepResult {
-  if (state.ended) return stepWhileStopping(state, event, input);
+  if (state.isExiting) return stepWhileStopping(state, event, input);
   const handle = eventHandlers[event.type] as (
     state: RaftState,
     event: RaftEvent,
@@ -131,7 +131,7 @@ const SAFE_BEFORE_PERSIST: ReadonlySet<MysqldActionName> = new Set([
  */
 function dropSupersededWrites(actions: readonly RaftAction[]): readonly RaftAction[] {
   const dependsOnDisk = (action: RaftAction): boolean =>
-    action.do !== "verb" || !SAFE_BEFORE_PERSIST.has(action.verb.verb);
+    action.do !== "mysqld" || !SAFE_BEFORE_PERSIST.has(action.mysqldAction.name);
   return actions.filter(
     (action, i) => action.do !== "persist" || actions.slice(i + 1).find(dependsOnDisk)?.do !== "persist",
   );
@@ -182,12 +182,12 @@ const eventHandlers: EventHandlers = {
   rebuild: (state) => onRebuildRequested(state),
   observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
     const serving = health.serving && state.isCorrupt !== true;
-    const seen: RaftState = { ...state, executed, health: { ...health, serving }, observedAt: now };
+    const observed: RaftState = { ...state, executed, health: { ...health, serving }, observedAt: now };
     // A pending vote or candidacy must keep the set that was read for it.
     return withoutActions(
-      state.ballot === undefined && state.role.role !== "candidate"
-        ? detectLocalWrites({ ...seen, received })
-        : seen,
+      state.pendingVote === undefined && state.role.role !== "candidate"
+        ? detectLocalWrites({ ...observed, received })
+        : observed,
     );
   }),
   corruption: (state, { isCorrupt }) =>
@@ -226,9 +226,9 @@ const eventHandlers: EventHandlers = {
   barrierAcked: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "barrierAcked", input)),
   opened: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "opened", input)),
   stalled: ifCurrentTerm((state, _event, input) => onLeaderStalled(state, input)),
-  blocked: ifCurrentTerm((state, { by }) =>
+  blocked: ifCurrentTerm((state, { blocker }) =>
     state.role.role === "leader"
-      ? [state, [{ do: "announce", event: { what: "WritesBlocked", by } }]]
+      ? [state, [{ do: "announce", event: { type: "WritesBlocked", blocker } }]]
       : withoutActions(state),
   ),
   receiverLost: ifCurrentTerm(
@@ -243,11 +243,11 @@ const eventHandlers: EventHandlers = {
   dataRecovered: thenReconcileMysqld(onDataRecovered),
   dataUnrecoverable: thenReconcileMysqld(onDataUnrecoverable),
   discarded: onTransactionsDiscarded,
-  cloned: thenReconcileMysqld((state, { complete }) => onCloneFinished(state, complete)),
+  cloned: thenReconcileMysqld((state, { hasAllReceived }) => onCloneFinished(state, hasAllReceived)),
   cloneAborted: thenReconcileMysqld(onCloneAborted),
   marked: (state, _, input) => onMarkerCommitted(state, input),
-  acksSet: ifCurrentTerm((state, { k }, input) =>
-    chainSteps(onRequiredAcksSet(state, k, input), (current) => advancePromotion(current, input)),
+  acksSet: ifCurrentTerm((state, { requiredAcks }, input) =>
+    chainSteps(onRequiredAcksSet(state, requiredAcks, input), (current) => advancePromotion(current, input)),
   ),
   excluded: ifCurrentTerm((state, { member }, input) =>
     chainSteps(onMemberExcluded(state, member, input), (current) => advancePromotion(current, input)),
@@ -255,8 +255,8 @@ const eventHandlers: EventHandlers = {
   admitted: ifCurrentTerm((state, { member }) => onMemberReadmitted(state, member)),
   recoveryPlanned: onQuorumRecoveryPlanned,
   recover: onQuorumRecoveryConfirmed,
-  failed: thenReconcileMysqld((state, { verb: name, term, reason, dataLost = false }, input) =>
-    chainSteps([state, [{ do: "announce", event: { what: "VerbFailed", verb: name, reason } }]], (current) =>
+  failed: thenReconcileMysqld((state, { actionName: name, term, reason, dataLost = false }, input) =>
+    chainSteps([state, [{ do: "announce", event: { type: "VerbFailed", verb: name, reason } }]], (current) =>
       dataLost ? onDataLost(current, input) : onFailed(current, { name, term, reason }, input),
     ),
   ),
@@ -286,23 +286,23 @@ const messageHandlers: MessageHandlers = {
 /** A `follow` that was requested in the meantime runs after the stop, so the member may acknowledge again. */
 function recordReceiverStopped(state: RaftState, received: string): RaftState {
   const { role } = state;
-  const follows = role.role === "follower" && role.follow === "asked" && role.acknowledge === true;
+  const follows = role.role === "follower" && role.followStatus === "requested" && role.acknowledge === true;
   return { ...state, received, acknowledging: follows };
 }
 
 /** Chooses the next marker's GTID and starts writing it. */
-function writeMarker(state: RaftState, { from: to, asked }: MarkerRequest): RaftStepResult {
+function writeMarker(state: RaftState, { from: forMember, asked }: MarkerRequest): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "leader") return withoutActions(state);
-  const markers = role.markers + 1;
-  const marker = buildMarkerGtid(durable.clusterId, durable.term, markers);
+  const markerCount = role.markerCount + 1;
+  const marker = buildMarkerGtid(durable.clusterId, durable.term, markerCount);
   return [
-    { ...state, role: { ...role, markers, marking: role.marking + 1 } },
+    { ...state, role: { ...role, markerCount, pendingMarkers: role.pendingMarkers + 1 } },
     // The GTID is announced before the write, because the commit may be waiting for other members. Receiving
     // the marker proves that it was written.
     [
-      startMysqldAction(state, { verb: "mark", to, marker }),
-      buildSendAction(state, to, { type: "markerReply", term: durable.term, marker, asked }),
+      startMysqldAction(state, { name: "mark", forMember, marker }),
+      buildSendAction(state, forMember, { type: "markerReply", term: durable.term, marker, asked }),
     ],
   ];
 }
@@ -360,7 +360,7 @@ const onPreparationTimer = (state: RaftState, input: RaftStepInput): RaftStepRes
 /** `startMysqld` adopts a mysqld that is already running. */
 const adoptRunningMysqld = (state: RaftState): RaftStepResult => [
   { ...state, mysqld: "starting" },
-  [startMysqldAction(state, { verb: "startMysqld" })],
+  [startMysqldAction(state, { name: "startMysqld" })],
 ];
 
 function onTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
@@ -371,7 +371,7 @@ function onTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
         ? onSwitchoverTimeout(current, input)
         : withoutActions(current),
     (current) =>
-      isDeadlineDue(current.deadlines.turn, input)
+      isDeadlineDue(current.deadlines.switchoverPreparation, input)
         ? onPreparationTimer(current, input)
         : withoutActions(current),
     (current) =>
@@ -389,7 +389,7 @@ function onTimer(state: RaftState, input: RaftStepInput): RaftStepResult {
     (current) =>
       isDeadlineDue(current.deadlines.hello, input) ? onHelloTimer(current, input) : withoutActions(current),
     (current) =>
-      isDeadlineDue(current.deadlines.recover, input)
+      isDeadlineDue(current.deadlines.leaderWait, input)
         ? onLeaderWaitTimeout(current, input)
         : withoutActions(current),
     (current) =>
@@ -410,13 +410,17 @@ function onMysqldExited(state: RaftState, input: RaftStepInput): RaftStepResult 
   );
 }
 
-interface Failure<Name = MysqldActionName> {
+interface ActionFailure<Name = MysqldActionName> {
   readonly name: Name;
   readonly term: number;
   readonly reason: string;
 }
 
-function onFailed(state: RaftState, { name, term, reason }: Failure, input: RaftStepInput): RaftStepResult {
+function onFailed(
+  state: RaftState,
+  { name, term, reason }: ActionFailure,
+  input: RaftStepInput,
+): RaftStepResult {
   switch (name) {
     case "startMysqld":
     case "rewind":
@@ -437,7 +441,7 @@ function onTermActionFailed(
   {
     name,
     reason,
-  }: Failure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "recoverData" | "clone" | "fence">>,
+  }: ActionFailure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "recoverData" | "clone" | "fence">>,
   input: RaftStepInput,
 ): RaftStepResult {
   switch (name) {
@@ -445,7 +449,7 @@ function onTermActionFailed(
       return onFollowerActionFailed(state, name, input);
     case "stopReceiver":
     case "readReceived":
-      return withoutActions(withdrawCandidacy({ ...state, ballot: undefined, preVotes: [] }, input));
+      return withoutActions(withdrawCandidacy({ ...state, pendingVote: undefined, preVotes: [] }, input));
     case "drain":
     case "arm":
     case "barrier":

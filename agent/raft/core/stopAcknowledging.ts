@@ -45,9 +45,9 @@ export function computeRemovedVoters(
     voters.includes(id) && !witnesses.includes(id);
   const before = durable.config?.voters.filter((id) => durable.config && dataVoter(id, durable.config)) ?? [];
   // A receiver can point only to a member that has been leader.
-  const gone = durable.ledTerm > 0 ? before.filter((id) => id !== durable.memberId && !stays(id)) : [];
-  const known = durable.left.filter(({ member }) => !stays(member) && !gone.includes(member));
-  return [...known, ...gone.map((member) => ({ member, address: addresses[member] ?? "" }))].slice(
+  const removed = durable.ledTerm > 0 ? before.filter((id) => id !== durable.memberId && !stays(id)) : [];
+  const known = durable.left.filter(({ member }) => !stays(member) && !removed.includes(member));
+  return [...known, ...removed.map((member) => ({ member, address: addresses[member] ?? "" }))].slice(
     -MAX_REMOVED_VOTERS,
   );
 }
@@ -63,12 +63,12 @@ export function stopRemovedVoterAcks(state: RaftState, input: RaftStepInput): Ra
 function removeObsoleteLocks(state: RaftState, { now }: RaftStepInput): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader" || (role.pausedUntil ?? -Infinity) > now) return withoutActions(state);
-  const waiting = role.admitting.filter(({ running }) => !running);
+  const waiting = role.pendingReadmissions.filter(({ running }) => !running);
   if (waiting.length === 0) return withoutActions(state);
-  const admitting = role.admitting.map((one) => ({ ...one, running: true }));
+  const pendingReadmissions = role.pendingReadmissions.map((one) => ({ ...one, running: true }));
   return [
-    { ...state, role: { ...role, admitting } },
-    waiting.map(({ member, address }) => startMysqldAction(state, { verb: "admit", member, address })),
+    { ...state, role: { ...role, pendingReadmissions } },
+    waiting.map(({ member, address }) => startMysqldAction(state, { name: "admit", member, address })),
   ];
 }
 
@@ -78,7 +78,7 @@ function stopVoterAcks(state: RaftState, left: RemovedVoter, input: RaftStepInpu
   // An exclusion in progress must finish before it can be undone.
   if (role.excluding.includes(left.member)) return withoutActions(state);
   if (hasStoppedAcknowledging(state, role, left)) return forgetRemovedVoter(state, role, left);
-  if (role.admitting.some(({ member }) => member === left.member)) return withoutActions(state);
+  if (role.pendingReadmissions.some(({ member }) => member === left.member)) return withoutActions(state);
   const due = !role.excluded.includes(left.member) && (role.pausedUntil ?? -Infinity) <= input.now;
   if (!due || isExpectedToStop(state, role, left, input)) return withoutActions(state);
   const [excluding, everExcluded] = [role.excluding, role.everExcluded].map((list) => [
@@ -88,7 +88,7 @@ function stopVoterAcks(state: RaftState, left: RemovedVoter, input: RaftStepInpu
     ...state,
     role: { ...role, excluding: excluding ?? [], everExcluded: everExcluded ?? [] },
   };
-  return [next, [startMysqldAction(next, { verb: "exclude", ...left })]];
+  return [next, [startMysqldAction(next, { name: "exclude", ...left })]];
 }
 
 /**
@@ -107,9 +107,9 @@ function hasStoppedAcknowledging(
     peer.configTerm === config?.term &&
     peer.configVersion >= (config?.version ?? Infinity);
   if (knows && !peer.acknowledging) return true;
-  const last = peer?.answeredAt ?? -Infinity;
+  const last = peer?.lastReplyAt ?? -Infinity;
   const others = Object.values(peers).filter(
-    ({ id, answeredAt }) => id !== member && id !== memberId && answeredAt > last,
+    ({ id, lastReplyAt }) => id !== member && id !== memberId && lastReplyAt > last,
   );
   return address === ""
     ? // Its instance has another volume now.
@@ -124,7 +124,7 @@ function isExpectedToStop(
   { member }: RemovedVoter,
   { now }: RaftStepInput,
 ): boolean {
-  const since = Math.max(role.electedAt, role.change?.since ?? -Infinity);
+  const since = Math.max(role.electedAt, role.change?.stageStartedAt ?? -Infinity);
   return now - since < GRACE_MS && isMemberResponsive(state, member, now);
 }
 
@@ -136,7 +136,7 @@ function forgetRemovedVoter(state: RaftState, role: LeaderRole, left: RemovedVot
     ...role,
     everExcluded: role.everExcluded.filter(keep),
     excluded: role.excluded.filter(keep),
-    admitting: [...role.admitting, ...locked],
+    pendingReadmissions: [...role.pendingReadmissions, ...locked],
   };
   return persistState({ ...state, role: next }, { left: others });
 }

@@ -29,11 +29,16 @@ export function enterTerm(state: RaftState, term: RaftTerm, input: RaftStepInput
     stepDownAndFence(state, `another member has started the newer term ${term}`, input),
     (resigned) =>
       runWhilePersisting(persistState(resigned, { term, vote: undefined }), (current) => {
-        const next: RaftState = { ...current, role: createFollowerRole(), ballot: undefined, preVotes: [] };
+        const next: RaftState = {
+          ...current,
+          role: createFollowerRole(),
+          pendingVote: undefined,
+          preVotes: [],
+        };
         const stop = next.mysqld === "running" && !next.fencing;
         return [
           resetElectionTimer(resetCloneBackoff(next), input),
-          stop ? [startMysqldAction(next, { verb: "stopReceiver" })] : [],
+          stop ? [startMysqldAction(next, { name: "stopReceiver" })] : [],
         ];
       }),
   );
@@ -52,19 +57,25 @@ export function stepDownAndFence(state: RaftState, reason: string, input: RaftSt
       { ...current, role: createFollowerRole(), deadlines: withoutLeaderDeadlines(current) },
       input,
     ),
-    [{ do: "announce", event: { what: "Fenced", term, reason } }],
+    [{ do: "announce", event: { type: "Fenced", term, reason } }],
   ]);
 }
 
 function withoutLeaderDeadlines({ deadlines }: RaftState): RaftState["deadlines"] {
-  return { ...deadlines, heartbeat: undefined, lease: undefined, transfer: undefined, turn: undefined };
+  return {
+    ...deadlines,
+    heartbeat: undefined,
+    lease: undefined,
+    transfer: undefined,
+    switchoverPreparation: undefined,
+  };
 }
 
 /** Fences a mysqld that may be writable, unless that is already in progress. The result is `fenced`. */
 export function fenceIfWritable(state: RaftState): RaftStepResult {
   if (!state.writable || state.fencing || state.mysqld === "down") return withoutActions(state);
   const health = { ...state.health, serving: false };
-  return [{ ...state, fencing: true, health }, [startMysqldAction(state, { verb: "fence" })]];
+  return [{ ...state, fencing: true, health }, [startMysqldAction(state, { name: "fence" })]];
 }
 
 /** Schedules the next candidacy after a random election timeout. */
@@ -83,9 +94,9 @@ export function withdrawCandidacy(state: RaftState, input: RaftStepInput): RaftS
 /**
  * The deadline is never before the member's promises expire, including one made before this process started.
  */
-export const computeElectionDeadline = (state: RaftState, { now, chance }: RaftStepInput): number =>
+export const computeElectionDeadline = (state: RaftState, { now, random }: RaftStepInput): number =>
   Math.max(
-    now + pickElectionTimeoutMs(state.tuning, chance) * getElectionTimeoutMultiplier(state, now),
+    now + pickElectionTimeoutMs(state.tuning, random) * getElectionTimeoutMultiplier(state, now),
     getVotePromiseExpiry(state),
     getPreRestartPromiseExpiry(state),
   );
@@ -94,8 +105,8 @@ export const computeElectionDeadline = (state: RaftState, { now, chance }: RaftS
  * Used when this member should be the next candidate, for example because it has more transactions than the
  * last one.
  */
-export function scheduleImmediateElection(state: RaftState, { now, chance }: RaftStepInput): RaftState {
-  return withDeadlines(state, { election: now + 2 + Math.floor(chance * 15) });
+export function scheduleImmediateElection(state: RaftState, { now, random }: RaftStepInput): RaftState {
+  return withDeadlines(state, { election: now + 2 + Math.floor(random * 15) });
 }
 
 /**

@@ -28,7 +28,8 @@ import { SWITCHOVER_CATCH_UP_TIMEOUT_MS, MAX_SWITCHOVER_LAG_MS } from "./transfe
 const transfer = (to?: string): RaftEvent => ({ type: "transfer", to, reason: "asked for" });
 
 /** A leader that skips switchover preparation. test/sim/scenarios.switchover.ts covers the preparation. */
-const leader: typeof ordinaryLeader = (role, change) => ordinaryLeader({ acks: undefined, ...role }, change);
+const leader: typeof ordinaryLeader = (role, change) =>
+  ordinaryLeader({ requiredAcks: undefined, ...role }, change);
 
 describe("a switchover", () => {
   test("closes the gate, waits for pending commits, gives up the term and then sends TimeoutNow", () => {
@@ -73,7 +74,7 @@ describe("a switchover", () => {
     const [quiescing] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
     const causes = [
       { type: "mysqldExited" },
-      { type: "failed", term: 7, verb: "quiesce", reason: "" },
+      { type: "failed", term: 7, actionName: "quiesce", reason: "" },
     ] as const;
     for (const event of causes) {
       const [after, actions] = step(quiescing, event, RAFT_STEP_INPUT);
@@ -83,7 +84,7 @@ describe("a switchover", () => {
   });
 
   test("picks a follower that was alive at the last reply if the leader's agent was paused", () => {
-    const late = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs + 50, chance: 0.5 };
+    const late = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs + 50, random: 0.5 };
     const [quiescing] = step(
       { ...leader({ leaseUntil: SAMPLE_NOW_MS + 400 }), deadlines: { lease: SAMPLE_NOW_MS + 400 } },
       { type: "shutdown" },
@@ -116,7 +117,7 @@ describe("a switchover", () => {
 
   test("gives up leadership even if it times out", () => {
     const [quiescing] = step(leader(), transfer(), RAFT_STEP_INPUT);
-    const late = { now: quiescing.deadlines.transfer ?? 0, chance: 0.5 };
+    const late = { now: quiescing.deadlines.transfer ?? 0, random: 0.5 };
     expect(
       summariseRaftActions(
         step({ ...quiescing, deadlines: { transfer: late.now } }, { type: "timer" }, late)[1],
@@ -136,7 +137,7 @@ describe("a switchover", () => {
   test("is rejected if no replica is following or the member is not the leader", () => {
     expect(
       findSwitchoverBlocker(
-        leader({ peers: { [MEMBER_B]: samplePeerState(MEMBER_B, { receiving: 6 }) } }),
+        leader({ peers: { [MEMBER_B]: samplePeerState(MEMBER_B, { receivingTerm: 6 }) } }),
         undefined,
         SAMPLE_NOW_MS,
       ),
@@ -144,7 +145,7 @@ describe("a switchover", () => {
     expect(findSwitchoverBlocker(sampleRaftState(), undefined, SAMPLE_NOW_MS)).toBe("x-0 is not the primary");
     const state = leader({ peers: {} });
     const event = {
-      what: "SwitchoverDropped",
+      type: "SwitchoverDropped",
       reason: "no replica is replicating from the primary; try again when one is",
     };
     expect(step(state, transfer(), RAFT_STEP_INPUT)).toEqual([state, [{ do: "announce", event }]]);
@@ -204,15 +205,15 @@ describe("waiting for the switchover target to catch up", () => {
     const [quiescing] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
     const closed = (other: Parameters<typeof samplePeerState>[1]) => {
       const peers = {
-        [MEMBER_B]: samplePeerState(MEMBER_B, { receiving: 0, ...other }),
-        [MEMBER_C]: samplePeerState(MEMBER_C, { answeredAt: SAMPLE_NOW_MS - 5_000 }),
+        [MEMBER_B]: samplePeerState(MEMBER_B, { receivingTerm: 0, ...other }),
+        [MEMBER_C]: samplePeerState(MEMBER_C, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
       };
       const state = { ...quiescing, role: { ...(quiescing.role as LeaderRole), peers } };
       return step(state, { type: "quiesced", term: 7, executed }, RAFT_STEP_INPUT)[0];
     };
     const [, actions] = step(closed({}), reply(MEMBER_B, { received: executed }), RAFT_STEP_INPUT);
     expect(summariseRaftActions(actions)).toContain(`send timeoutNow ${MEMBER_B}`);
-    for (const unable of [{ canVote: false }, { abstain: true }, { answeredAt: SAMPLE_NOW_MS - 5_000 }])
+    for (const unable of [{ canVote: false }, { abstain: true }, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }])
       expect(closed(unable).role.role).toBe("follower");
   });
 
@@ -233,8 +234,8 @@ describe("waiting for the switchover target to catch up", () => {
   test("sends TimeoutNow even if the target does not catch up in time", () => {
     const [asking] = quiesced("x-2");
     expect(asking.deadlines.transfer).toBe(SAMPLE_NOW_MS + SWITCHOVER_CATCH_UP_TIMEOUT_MS);
-    const late = { now: asking.deadlines.transfer ?? 0, chance: 0.5 };
-    const fresh = { answeredAt: late.now - 50 };
+    const late = { now: asking.deadlines.transfer ?? 0, random: 0.5 };
+    const fresh = { lastReplyAt: late.now - 50 };
     const role = sampleLeaderRole({
       ...(asking.role as LeaderRole),
       leaseUntil: late.now + 400,
@@ -245,8 +246,8 @@ describe("waiting for the switchover target to catch up", () => {
   });
 
   test("I11: on timeout, prefers a voter that has commits which the requested target is missing", () => {
-    const late = { now: SAMPLE_NOW_MS + SWITCHOVER_CATCH_UP_TIMEOUT_MS, chance: 0.5 };
-    const fresh = { answeredAt: late.now - 50 };
+    const late = { now: SAMPLE_NOW_MS + SWITCHOVER_CATCH_UP_TIMEOUT_MS, random: 0.5 };
+    const fresh = { lastReplyAt: late.now - 50 };
     const peers = {
       [MEMBER_C]: samplePeerState(MEMBER_C, fresh),
       [MEMBER_B]: samplePeerState(MEMBER_B, { ...fresh, received: executed }),
@@ -332,7 +333,7 @@ describe("when the pod terminates", () => {
       { type: "quiesced", term: 7, executed: `${SERVER_UUID_A}:1-9` },
       RAFT_STEP_INPUT,
     );
-    const [ending] = step(waiting, { type: "shutdown" }, { now: SAMPLE_NOW_MS + 900, chance: 0.5 });
+    const [ending] = step(waiting, { type: "shutdown" }, { now: SAMPLE_NOW_MS + 900, random: 0.5 });
     expect([ending.shuttingDown, ending.deadlines.transfer]).toEqual([
       true,
       SAMPLE_NOW_MS + SWITCHOVER_CATCH_UP_TIMEOUT_MS,
@@ -406,7 +407,7 @@ describe("a receiver that stops unexpectedly", () => {
   test("is restarted after a delay", () => {
     const [waiting, actions] = step(follower(), lost(false), RAFT_STEP_INPUT);
     expect(summariseRaftActions(actions)).toEqual([]);
-    const later = { now: waiting.deadlines.retry ?? 0, chance: 0.5 };
+    const later = { now: waiting.deadlines.retry ?? 0, random: 0.5 };
     expect(summariseRaftActions(step(waiting, { type: "timer" }, later)[1])).toContain("verb follow");
   });
 
@@ -422,7 +423,7 @@ describe("stopping the cluster", () => {
   const stop: RaftEvent = {
     type: "intent",
     clusterId: RAFT_CLUSTER_ID,
-    former: [],
+    formerClusterIds: [],
     members: ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const })),
     initialised: true,
     stopped: true,
@@ -445,7 +446,7 @@ describe("stopping the cluster", () => {
       RAFT_STEP_INPUT,
     );
     const [stopping] = step(waiting, stop, RAFT_STEP_INPUT);
-    const later = { now: stopping.deadlines.heartbeat ?? 0, chance: 0.5 };
+    const later = { now: stopping.deadlines.heartbeat ?? 0, random: 0.5 };
     const [after, actions] = step(
       { ...stopping, deadlines: { heartbeat: later.now } },
       { type: "timer" },
@@ -496,8 +497,8 @@ test.each([
       RAFT_STEP_INPUT,
     );
     const [follow] = actions.flatMap((action) =>
-      action.do === "verb" && action.verb.verb === "follow" ? [action.verb] : [],
+      action.do === "mysqld" && action.mysqldAction.name === "follow" ? [action.mysqldAction] : [],
     );
-    expect([follow?.acknowledge, follow?.unhurried]).toEqual([true, unhurried]);
+    expect([follow?.acknowledge, follow?.waitsForRerouting]).toEqual([true, unhurried]);
   },
 );

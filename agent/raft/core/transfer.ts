@@ -67,7 +67,8 @@ export function findSwitchoverBlocker(
   if (role.role !== "leader") return `${getInstanceName(durable.memberId)} is not the primary`;
   if (role.phase !== "open")
     return `${getInstanceName(durable.memberId)} is not open for writes (phase: ${role.phase}); try again when it is`;
-  if (role.turn !== undefined) return `${getInstanceName(durable.memberId)} is already switching over`;
+  if (role.pendingSwitchover !== undefined)
+    return `${getInstanceName(durable.memberId)} is already switching over`;
   if (to === getInstanceName(durable.memberId)) return `${to} is already the primary`;
   const eligible = rankTargets(state, role, now);
   if (eligible.length > 0 && !canElectAnotherLeader(state, role, now))
@@ -102,10 +103,10 @@ function rankTargets(state: RaftState, role: LeaderRole, now: number): PeerProgr
   const witnesses = state.durable.config?.witnesses ?? [];
   // A member may be receiving from a draining leader and still be missing part of the set that the leader was
   // elected with. The leader would then refuse to vote for it (I11).
-  const follows = ({ receiving, received }: PeerProgress): boolean =>
+  const follows = ({ receivingTerm, received }: PeerProgress): boolean =>
     role.phase === "draining"
       ? containsGtidText(received, role.electedSet)
-      : receiving === state.durable.term;
+      : receivingTerm === state.durable.term;
   return listOtherVoters(state)
     .flatMap((id) => role.peers[id] ?? [])
     .filter((peer) => !witnesses.includes(peer.id) && !peer.abstain && follows(peer))
@@ -113,7 +114,8 @@ function rankTargets(state: RaftState, role: LeaderRole, now: number): PeerProgr
     .sort((a, b) => countReceived(b) - countReceived(a) || getLagMs(a) - getLagMs(b));
 }
 
-const isSwitchingOver = ({ phase, turn }: LeaderRole): boolean => phase === "quiescing" || turn !== undefined;
+const isSwitchingOver = ({ phase, pendingSwitchover }: LeaderRole): boolean =>
+  phase === "quiescing" || pendingSwitchover !== undefined;
 
 const countReceived = ({ received }: PeerProgress): number => countGtids(parseGtidSet(received));
 const getLagMs = ({ health }: PeerProgress): number => health?.lagMs ?? 0;
@@ -130,17 +132,17 @@ export function onSwitchoverRequested(
   input: RaftStepInput,
 ): RaftStepResult {
   if (state.role.role !== "leader" || isSwitchingOver(state.role)) return withoutActions(state);
-  const refusal = findSwitchoverBlocker(state, to, input.now);
-  if (refusal !== undefined)
-    return [state, [{ do: "announce", event: { what: "SwitchoverDropped", reason: refusal } }]];
+  const blocker = findSwitchoverBlocker(state, to, input.now);
+  if (blocker !== undefined)
+    return [state, [{ do: "announce", event: { type: "SwitchoverDropped", reason: blocker } }]];
   return startSwitchover(state, { ...state.role, transferTo: to, reason }, input);
 }
 
 function startSwitchover(state: RaftState, role: LeaderRole, input: RaftStepInput): RaftStepResult {
   const [successor] = listAwaitedTargets(state, role, input.now);
-  const turn = successor && planSwitchoverPreparation(state, role, successor, input.now);
-  return turn
-    ? announceSwitchoverPreparation(state, { ...role, turn }, input)
+  const pendingSwitchover = successor && planSwitchoverPreparation(state, role, successor, input.now);
+  return pendingSwitchover
+    ? announceSwitchoverPreparation(state, { ...role, pendingSwitchover }, input)
     : quiesce(state, role.transferTo, role.reason, input);
 }
 
@@ -150,7 +152,7 @@ export function advanceSwitchoverPreparation(state: RaftState, input: RaftStepIn
   if (role.role !== "leader" || role.phase !== "open") return withoutActions(state);
   if (!isSwitchoverPrepared(role)) return notifyTargetWhenRepointed(state, input);
   return quiesce(
-    withDeadlines(state, { turn: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS }),
+    withDeadlines(state, { switchoverPreparation: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS }),
     role.transferTo,
     role.reason,
     input,
@@ -196,7 +198,7 @@ function quiesce(
   if (state.role.role !== "leader") return withoutActions(state);
   const role: LeaderRole = { ...state.role, phase: "quiescing", transferTo: to, reason };
   const next = withDeadlines({ ...state, role }, { transfer: input.now + SWITCHOVER_TIMEOUT_MS });
-  return [next, [{ do: "closeGate" }, startMysqldAction(next, { verb: "quiesce" })]];
+  return [next, [{ do: "closeGate" }, startMysqldAction(next, { name: "quiesce" })]];
 }
 
 /**
@@ -214,8 +216,8 @@ export function onLeaderQuiesced(state: RaftState, executed: string, input: Raft
     // The watchdog has no clients left to cut off, and the lease may expire before fencing finishes.
     [{ ...soon, role }, [{ do: "watchdog", armed: false }]],
     (current) =>
-      role.turn
-        ? voteForTarget(current, role.turn.to, role, input)
+      role.pendingSwitchover
+        ? voteForTarget(current, role.pendingSwitchover.to, role, input)
         : finishSwitchoverIfCaughtUp(current, input),
     (current) => (current.role.role === "leader" ? sendHeartbeats(current, input) : withoutActions(current)),
   );
@@ -328,7 +330,7 @@ function chooseTarget(state: RaftState, role: LeaderRole, now: number): PeerProg
  * followers would have to time out, and a switchover would become a failover.
  */
 const getLastReplyTime = ({ peers }: LeaderRole): number =>
-  Math.max(-Infinity, ...Object.values(peers).map(({ answeredAt }) => answeredAt));
+  Math.max(-Infinity, ...Object.values(peers).map(({ lastReplyAt }) => lastReplyAt));
 
 /** There are no targets while the cluster is being stopped. */
 const listEligibleTargets = (state: RaftState, role: LeaderRole, now: number): PeerProgress[] =>
@@ -351,7 +353,7 @@ interface StepDownReason {
   /** A message for users. */
   readonly reason: string;
   /** The recipient of TimeoutNow. Defaults to the best follower. */
-  readonly to?: MemberId;
+  readonly successor?: MemberId;
 }
 
 /**
@@ -376,12 +378,12 @@ export function onLeaderStalled(state: RaftState, input: RaftStepInput): RaftSte
  */
 export function stepDownAndTransferLeadership(
   state: RaftState,
-  { cause, reason, to }: StepDownReason,
+  { cause, reason, successor }: StepDownReason,
   input: RaftStepInput,
 ): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader") return withoutActions(state);
-  const chosen = to ?? chooseNextCandidate(state, role, cause);
+  const chosen = successor ?? chooseNextCandidate(state, role, cause);
   // A switchover is still reported as one if the lease expired or mysqld died before it finished.
   const reportedCause = isSwitchingOver(role) ? "transfer" : cause;
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
@@ -392,7 +394,7 @@ export function stepDownAndTransferLeadership(
       if (chosen === undefined) return withoutActions(next);
       const withTarget: RaftState = {
         ...next,
-        successor: { id: chosen, term: next.durable.term, cause: reportedCause },
+        successor: { id: chosen, term: next.durable.term, electionCause: reportedCause },
       };
       return isClosed ? sendPendingTimeoutNow(withTarget) : withoutActions(withTarget);
     },
@@ -417,11 +419,13 @@ function chooseNextCandidate(state: RaftState, role: LeaderRole, cause: Election
 export function sendPendingTimeoutNow(state: RaftState): RaftStepResult {
   const { successor: target, durable } = state;
   if (target === undefined || target.id === durable.memberId) return withoutActions(state); // election.ts handles re-election.
-  const { id, term, cause } = target;
+  const { id, term, electionCause } = target;
   const next: RaftState = { ...state, successor: undefined };
   return [
     next,
-    term === durable.term ? [buildSendAction(next, id, { type: "timeoutNow", term, cause })] : [],
+    term === durable.term
+      ? [buildSendAction(next, id, { type: "timeoutNow", term, cause: electionCause })]
+      : [],
   ];
 }
 
@@ -459,17 +463,17 @@ export function onPodShutdown(state: RaftState, input: RaftStepInput): RaftStepR
  * to stop cleanly.
  */
 export function exitIfShutdownReady(state: RaftState): RaftStepResult {
-  if (!state.shuttingDown || state.ended || state.fencing || state.role.role === "leader")
+  if (!state.shuttingDown || state.isExiting || state.fencing || state.role.role === "leader")
     return withoutActions(state);
   const role =
-    state.role.role === "follower" ? { ...state.role, follow: "no" as const } : createFollowerRole();
+    state.role.role === "follower" ? { ...state.role, followStatus: "no" as const } : createFollowerRole();
   const ended: RaftState = {
     ...state,
-    ended: true,
+    isExiting: true,
     role,
     mysqld: "down",
     health: { ...state.health, serving: false },
-    ballot: undefined,
+    pendingVote: undefined,
     preVotes: [],
     deadlines: {},
   };

@@ -56,52 +56,56 @@ export interface FollowerRole {
   readonly role: "follower";
   readonly leader?: MemberId;
   /** When this member last replied to its leader, or -Infinity if it has not in this term. */
-  readonly answeredAt: number;
+  readonly lastReplyAt: number;
   /**
    * The promise: for this long after `answeredAt`, the member votes for no other. The lease depends on it
    * (I7).
    */
-  readonly patienceMs: number;
+  readonly votePromiseMs: number;
   /** The latest heartbeat from the leader of this term. */
-  readonly heard?: HeartbeatMessage;
+  readonly lastHeartbeat?: HeartbeatMessage;
   /** When that leader's first heartbeat arrived. */
-  readonly heardAt?: number;
+  readonly firstHeartbeatAt?: number;
   /** What is known about the leader since its heartbeats stopped (leaderStall.ts). */
   readonly leaderState?: "probed" | "gone";
   /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
-  readonly follow: "no" | "asked" | "done";
+  readonly followStatus: "no" | "requested" | "done";
   /** The `acknowledge` argument of that action. */
   readonly acknowledge?: boolean;
   /** The switchover target, if that action pointed the receiver to it (prepareSwitchover.ts). */
-  readonly via?: MemberId;
+  readonly repointTarget?: MemberId;
   /**
    * This member's progress as switchover target: closing mysqld, waiting for the Service update, or ready.
    */
-  readonly ahead?: "closing" | "published" | "ready";
+  readonly switchoverStage?: "closing" | "published" | "ready";
   /** The receiver was pointed to this leader before its election and has not been stopped since. */
   readonly isConnected?: boolean;
   /** The `receivedTerm` from before the `follow` action. It is restored if the action receives nothing. */
-  readonly receivedBefore?: RaftTerm;
+  readonly previousReceivedTerm?: RaftTerm;
   /** The marker that an abstaining member is waiting for. */
   readonly marker?: GtidText;
-  readonly markerAskedAt?: number;
+  readonly markerRequestedAt?: number;
 }
 export interface CandidateRole {
   readonly role: "preCandidate" | "candidate";
   /** The requested term: durable.term + 1 for a pre-candidate, and durable.term for a candidate. */
   readonly term: RaftTerm;
   /** The log summary that the candidate presents. Absent until its received set has been read. */
-  readonly standing?: RaftLogSummary;
+  readonly logSummary?: RaftLogSummary;
   readonly votes: readonly MemberId[];
   /** The term of the leader that sent TimeoutNow, or 0 for an ordinary election. */
-  readonly transfer: RaftTerm;
+  readonly transferTerm: RaftTerm;
   readonly cause: ElectionCause;
-  readonly since: number;
+  readonly startedAt: number;
   /**
    * The vote that came with TimeoutNow. It counts only if the candidate has the GTIDs in `holds`. `turned`
    * lists the re-pointed voters, which would have to stop their receivers to vote.
    */
-  readonly given?: { readonly by: MemberId; readonly holds: GtidText; readonly turned: readonly MemberId[] };
+  readonly transferVote?: {
+    readonly voter: MemberId;
+    readonly requiredGtids: GtidText;
+    readonly repointedVoters: readonly MemberId[];
+  };
 }
 export type LeaderPhase =
   | "draining"
@@ -116,11 +120,11 @@ export interface PeerProgress {
   readonly id: MemberId;
   /** The highest round that the member replied to. `answeredAt` is when that round was sent. */
   readonly round: number;
-  readonly answeredAt: number;
+  readonly lastReplyAt: number;
   /** When the member's promise expires, minus the time for fencing. */
   readonly leaseUntil: number;
-  readonly receiving: RaftTerm;
-  readonly via?: MemberId;
+  readonly receivingTerm: RaftTerm;
+  readonly repointTarget?: MemberId;
   readonly received: GtidText;
   readonly abstain: boolean;
   readonly canVote: boolean;
@@ -141,7 +145,7 @@ export interface PeerProgress {
 
 /** A configuration change in progress (membership.ts). */
 export interface ConfigurationChange {
-  readonly kind: "add" | "remove" | "guard";
+  readonly kind: "add" | "remove" | "enableSemiSync";
   readonly member: MemberId;
   /**
    * add: the member nearly catches up (catchingUp), k is raised (raising), the member and others receive a
@@ -156,13 +160,13 @@ export interface ConfigurationChange {
   readonly stage: "catchingUp" | "raising" | "holding" | "spreading" | "silencing" | "lowering";
   readonly marker?: GtidText;
   /** The monotonic time at which this stage started. */
-  readonly since: number;
+  readonly stageStartedAt: number;
 }
 /** The voters that must not acknowledge to this leader (zones.ts). */
 export interface ZoneAckRestriction {
   readonly members: readonly MemberId[];
   /** The first heartbeat round that carried this list. */
-  readonly since: number;
+  readonly firstRound: number;
   /** No voter in another zone is following, and commits should not wait for one. */
   readonly isSuspended: boolean;
 }
@@ -186,21 +190,21 @@ export interface LeaderRole {
   /** The lease has expired, and mysqld is suspended until it is renewed. */
   readonly isSuspended?: boolean;
   /** The number of known server UUIDs, and the first round that carried that many. */
-  readonly uuids?: { readonly count: number; readonly since: number };
+  readonly sentUuids?: { readonly count: number; readonly firstRound: number };
   readonly peers: Readonly<Record<MemberId, PeerProgress>>;
-  readonly silence?: ZoneAckRestriction;
+  readonly ackRestriction?: ZoneAckRestriction;
   readonly transferTo?: string;
   /** The switchover preparation that an open leader is waiting for. */
-  readonly turn?: SwitchoverPreparation;
+  readonly pendingSwitchover?: SwitchoverPreparation;
   /** mysqld's executed set, once it is final. The switchover target must have all of it. */
   readonly executed?: GtidText;
   readonly reason: string;
   /** The k that is set in mysqld. Undefined while a `setAcks` action is running. */
-  readonly acks?: number;
+  readonly requiredAcks?: number;
   /** The number of markers used in this term. */
-  readonly markers: number;
+  readonly markerCount: number;
   /** The number of markers whose commit has not finished. They are written sequentially. */
-  readonly marking: number;
+  readonly pendingMarkers: number;
   readonly change?: ConfigurationChange;
   /**
    * The members of `durable.left` for which an `exclude` action is running (`excluding`), was ever started in
@@ -210,14 +214,14 @@ export interface LeaderRole {
   readonly everExcluded: readonly MemberId[];
   readonly excluded: readonly MemberId[];
   /** Account locks that must be removed. `running` means that the `admit` action has been started. */
-  readonly admitting: readonly (RemovedVoter & { readonly running: boolean })[];
+  readonly pendingReadmissions: readonly (RemovedVoter & { readonly running: boolean })[];
   /** The number of consecutive failed membership actions. None is retried before `pausedUntil`. */
   readonly failures: number;
   readonly pausedUntil?: number;
   /** The number of additions abandoned since the last successful one. */
-  readonly givenUp: number;
+  readonly abandonedAdditions: number;
   /** No further change starts before this time. */
-  readonly changeAfter?: number;
+  readonly nextChangeAt?: number;
 }
 export type RaftRole = FollowerRole | CandidateRole | LeaderRole;
 
@@ -240,40 +244,40 @@ export interface PendingVoteRequest {
 export interface HeartbeatHistory {
   readonly leader: MemberId;
   readonly term: RaftTerm;
-  readonly heardAt: number;
+  readonly lastHeartbeatAt: number;
   /**
    * The number of heartbeats that were nearly too late in the last minute. `waitFactor` is the timeout
    * multiplier that the worst of them requires, and `until` is when they stop counting.
    */
   readonly lateHeartbeats: number;
-  readonly waitFactor: number;
-  readonly until: number;
+  readonly timeoutMultiplier: number;
+  readonly expiresAt: number;
 }
 
 /** Consecutive promotions of this member that failed for the same reason. */
 export interface PromotionFailures {
   /** MySQL's error message. */
   readonly reason: string;
-  readonly times: number;
+  readonly count: number;
   /** The monotonic time before which the member does not become a candidate. */
-  readonly until: number;
+  readonly retryAt: number;
 }
 
 /** The progress of a previous leader that leaves mysqld stopped while the others elect (startWithTail.ts). */
 export interface ElectionWait {
   /** The voters that are known to be unable to help elect a leader. */
-  readonly unable: readonly MemberId[];
+  readonly unavailableVoters: readonly MemberId[];
   /** The number of probes that found a quorum without a leader. */
-  readonly rounds: number;
+  readonly probeRounds: number;
   /** The number of consecutive such probes in which too few voters responded to elect without this member. */
-  readonly shortRounds: number;
+  readonly roundsWithoutQuorum: number;
 }
 
 /** Consecutive clones that were aborted. */
 export interface AbortedClones {
-  readonly times: number;
+  readonly count: number;
   /** The monotonic time before which no clone is attempted. */
-  readonly until: number;
+  readonly retryAt: number;
   /** The reasons that have already been reported in an event. */
   readonly causes: readonly string[];
 }
@@ -311,22 +315,22 @@ export interface RaftState {
   readonly isCorrupt?: boolean;
   /** When this member's election timeout first passed since it last knew a leader. */
   readonly leaderlessSince?: number;
-  readonly ballot?: PendingVoteRequest;
+  readonly pendingVote?: PendingVoteRequest;
   /** The member that will receive TimeoutNow once the local mysqld is closed. */
   readonly successor?: {
     readonly id: MemberId;
     readonly term: RaftTerm;
-    readonly cause: ElectionCause;
+    readonly electionCause: ElectionCause;
   };
   readonly heartbeats?: HeartbeatHistory;
   /** The cause of the election according to its candidates. It is used only in reports. */
-  readonly cause?: ElectionCause;
+  readonly electionCause?: ElectionCause;
   /** Pre-votes that wait for a `readReceived`. */
   readonly preVotes: readonly PreVoteRequest[];
   /**
    * The voters that reported having no leader since this member's mysqld went down or since its last probe.
    */
-  readonly leaderless?: readonly MemberId[];
+  readonly leaderlessVoters?: readonly MemberId[];
   /** How long this member has given the others to elect a leader without it. */
   readonly electionWait?: ElectionWait;
   /** The latest intent. Undefined until one arrives. */
@@ -355,24 +359,24 @@ export interface RaftState {
     >
   >;
   /** Members outside the configuration that replicate (learners). */
-  readonly observers: readonly NonVotingMember[];
+  readonly nonVoters: readonly NonVotingMember[];
   /** This member's receiver may be running and acknowledging. */
   readonly acknowledging: boolean;
   readonly shuttingDown: boolean;
   /** The `exit` action was emitted: mysqld is stopping, and the process will then exit. */
-  readonly ended: boolean;
+  readonly isExiting: boolean;
   /** The GTID sets already reported as discarded by a clone. A retried clone finds the same ones. */
   readonly discarded?: readonly GtidText[];
   /** The flags that the running clone overwrote. They are restored if it aborts with the data intact. */
   readonly beforeClone?: Pick<DurableRaftState, "abstain" | "cloning">;
-  readonly refusedClones?: AbortedClones;
+  readonly abortedClones?: AbortedClones;
   /** The member was cloned and has not followed a leader since. */
-  readonly copied?: boolean;
+  readonly wasJustCloned?: boolean;
   /**
    * No donor has been available since the member last followed, so it replays the binary logs however long
    * they are.
    */
-  readonly replays?: boolean;
+  readonly replaysAllHistory?: boolean;
   /** When the last automatic rebuild of diverged data started. */
   readonly rebuiltAt?: number;
   /**
@@ -381,7 +385,7 @@ export interface RaftState {
    */
   readonly dataLost?: boolean;
   /** The member has followed since mysqld started, so following another leader is not reported again. */
-  readonly joined: boolean;
+  readonly hasJoined: boolean;
   /** The number of consecutive failed mysqld actions, which determines the retry delay. */
   readonly failures: number;
   /** The error from the last failed start, rewind or clone, which tells users why mysqld is not running. */
@@ -401,7 +405,7 @@ export interface RaftDeadlines {
    * When a previous leader that has found no elected leader probes the voters, or starts mysqld with its
    * tail.
    */
-  readonly recover?: number;
+  readonly leaderWait?: number;
   readonly hello?: number;
   /** When a follower checks on a leader whose heartbeat is overdue. */
   readonly probe?: number;
@@ -413,7 +417,7 @@ export interface RaftDeadlines {
    * On the leader, when switchover preparation times out. On the target, when the Service is assumed to point
    * to it.
    */
-  readonly turn?: number;
+  readonly switchoverPreparation?: number;
 }
 
 export type RaftStepResult = readonly [state: RaftState, actions: readonly RaftAction[]];

@@ -45,12 +45,12 @@ describe("voting", () => {
   test("a request after the winner's heartbeat is rejected without stopping the receiver", () => {
     const late = sampleRaftState({
       durable: { term: 8 },
-      state: { role: { ...sampleFollowerRole(MEMBER_B), answeredAt: SAMPLE_NOW_MS - 10_000 } },
+      state: { role: { ...sampleFollowerRole(MEMBER_B), lastReplyAt: SAMPLE_NOW_MS - 10_000 } },
     });
     const [after, actions] = step(late, message(sampleVoteRequest()), RAFT_STEP_INPUT);
     expect(summariseRaftActions(actions)).toEqual([`send voteReply ${MEMBER_B}`]);
     expect(listSentMessages(actions)).toMatchObject([{ granted: false }]);
-    expect(after.role).toMatchObject({ leader: MEMBER_B, follow: "done" });
+    expect(after.role).toMatchObject({ leader: MEMBER_B, followStatus: "done" });
   });
 
   test("I11: a voter with more transactions rejects the candidate and starts its own election", () => {
@@ -137,7 +137,7 @@ describe("voting", () => {
     );
     const [after, actions] = step(fencing, { type: "fenced", term: 8, killed: true }, RAFT_STEP_INPUT);
     expect(listSentMessages(actions)).toEqual([]);
-    expect(after).toMatchObject({ ballot: undefined, mysqld: "down" });
+    expect(after).toMatchObject({ pendingVote: undefined, mysqld: "down" });
   });
 
   test("a member whose mysqld is down adopts the term but does not reply", () => {
@@ -254,8 +254,8 @@ describe("a pre-vote", () => {
       now < SAMPLE_NOW_MS + 6 * electionMinMs;
       now = state.deadlines.election ?? Infinity
     ) {
-      [state] = step(state, { type: "timer" }, { now, chance: 0 });
-      const [after, actions] = step(state, read(`${RAFT_CLUSTER_ID}:1-7`), { now, chance: 0 });
+      [state] = step(state, { type: "timer" }, { now, random: 0 });
+      const [after, actions] = step(state, read(`${RAFT_CLUSTER_ID}:1-7`), { now, random: 0 });
       if (listSentMessages(actions).some(({ type }) => type === "preVote")) asked.push(now - SAMPLE_NOW_MS);
       state = after;
     }
@@ -266,20 +266,20 @@ describe("a pre-vote", () => {
   });
 
   test("gives priority to the lower ID if two candidates have the same data", () => {
-    const standing = { lastTerm: 7, received: `${RAFT_CLUSTER_ID}:1-7` };
+    const logSummary = { lastTerm: 7, received: `${RAFT_CLUSTER_ID}:1-7` };
     const state = sampleRaftState({
-      state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, standing }) },
+      state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, logSummary }) },
     });
     const [waiting] = step(state, ask(MEMBER_B), RAFT_STEP_INPUT);
-    expect(listSentMessages(step(waiting, read(standing.received), RAFT_STEP_INPUT)[1])).toMatchObject([
+    expect(listSentMessages(step(waiting, read(logSummary.received), RAFT_STEP_INPUT)[1])).toMatchObject([
       { granted: false },
     ]);
     const other = sampleRaftState({
       durable: { memberId: MEMBER_B },
-      state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, standing, votes: [MEMBER_B] }) },
+      state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, logSummary, votes: [MEMBER_B] }) },
     });
     const [yielding] = step(other, ask(MEMBER_A), RAFT_STEP_INPUT);
-    const [after, actions] = step(yielding, read(standing.received), RAFT_STEP_INPUT);
+    const [after, actions] = step(yielding, read(logSummary.received), RAFT_STEP_INPUT);
     expect(listSentMessages(actions)).toMatchObject([{ granted: true }]);
     expect(after.role.role).toBe("follower");
   });

@@ -58,7 +58,7 @@ export function onPreVoteRequest(
   if (isLeaderlessProbe(request) && state.received !== "")
     return [state, [buildPreVoteReply(state, request, false)]];
   const preVotes = [...state.preVotes.filter(({ from }) => from !== request.from), request];
-  return [{ ...state, preVotes }, [startMysqldAction(state, { verb: "readReceived" })]];
+  return [{ ...state, preVotes }, [startMysqldAction(state, { name: "readReceived" })]];
 }
 
 /** Replies to the pre-votes that were waiting for `state.received` to be read. */
@@ -88,7 +88,7 @@ const shouldCampaignInstead = (state: RaftState, request: PreVoteRequest): boole
 function winsTieBreak(state: RaftState, { from, standing }: PreVoteRequest): boolean {
   const { role, durable, isCorrupt } = state;
   const equal =
-    role.role === "preCandidate" && role.standing !== undefined && dominatesLog(role.standing, standing);
+    role.role === "preCandidate" && role.logSummary !== undefined && dominatesLog(role.logSummary, standing);
   return equal && durable.memberId < from && isCorrupt !== true;
 }
 
@@ -145,18 +145,18 @@ function prepareToVote(
       [buildVoteReply(state, request, vote === request.from && !mayHaveVotedConditionally(state))],
     ];
   }
-  if (state.ballot !== undefined) return withoutActions(state);
+  if (state.pendingVote !== undefined) return withoutActions(state);
   if (votesWithoutSet(state))
-    return decidePendingVote({ ...state, ballot: { request, stage: "stopping" } }, input);
+    return decidePendingVote({ ...state, pendingVote: { request, stage: "stopping" } }, input);
   if (state.writable || state.fencing)
-    return fenceIfWritable({ ...state, ballot: { request, stage: "waiting" } });
+    return fenceIfWritable({ ...state, pendingVote: { request, stage: "waiting" } });
   if (state.mysqld === "running") {
-    const next: RaftState = { ...state, ballot: { request, stage: "stopping" } };
-    return [next, stopping ? [] : [startMysqldAction(state, { verb: "stopReceiver" })]];
+    const next: RaftState = { ...state, pendingVote: { request, stage: "stopping" } };
+    return [next, stopping ? [] : [startMysqldAction(state, { name: "stopReceiver" })]];
   }
   // A member whose mysqld is down cannot reply.
   return state.mysqld === "starting"
-    ? [{ ...state, ballot: { request, stage: "waiting" } }, []]
+    ? [{ ...state, pendingVote: { request, stage: "waiting" } }, []]
     : withoutActions(onVoteRequestWhileDown(state, request, input));
 }
 
@@ -168,24 +168,24 @@ const mayHaveVotedConditionally = ({ durable: { ledTerm, term } }: RaftState): b
  * restarted.
  */
 export function continuePendingVote(state: RaftState): RaftStepResult {
-  if (state.ballot?.stage !== "waiting") return withoutActions(state);
-  if (state.mysqld !== "running") return [{ ...state, ballot: undefined }, []];
+  if (state.pendingVote?.stage !== "waiting") return withoutActions(state);
+  if (state.mysqld !== "running") return [{ ...state, pendingVote: undefined }, []];
   return [
-    { ...state, ballot: { ...state.ballot, stage: "stopping" } },
-    [startMysqldAction(state, { verb: "stopReceiver" })],
+    { ...state, pendingVote: { ...state.pendingVote, stage: "stopping" } },
+    [startMysqldAction(state, { name: "stopReceiver" })],
   ];
 }
 
 /** Grants or rejects the vote. `state.received` must have been read with the receiver stopped. */
 export function decidePendingVote(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const { ballot, durable } = state;
-  if (ballot === undefined || ballot.stage !== "stopping") return withoutActions(state);
-  const withoutRequest: RaftState = { ...state, ballot: undefined };
-  const { request } = ballot;
+  const { pendingVote, durable } = state;
+  if (pendingVote === undefined || pendingVote.stage !== "stopping") return withoutActions(state);
+  const withoutRequest: RaftState = { ...state, pendingVote: undefined };
+  const { request } = pendingVote;
   if (request.term !== durable.term || durable.vote !== undefined) return withoutActions(withoutRequest); // Superseded.
   if (!isCandidateAcceptable(withoutRequest, request)) {
     const next = isBetterCandidate(withoutRequest, request)
-      ? scheduleImmediateElection({ ...withoutRequest, cause: request.cause }, input)
+      ? scheduleImmediateElection({ ...withoutRequest, electionCause: request.cause }, input)
       : withoutRequest;
     return [next, [buildVoteReply(next, request, false)]];
   }

@@ -22,16 +22,16 @@ import type { HeartbeatHistory, LeaderRole, RaftState, RaftStepResult } from "./
 const { electionMinMs, leaseMs } = SAMPLE_RAFT_TUNING;
 const fenceMs = electionMinMs - leaseMs;
 
-const of = (from: string, term = 7) => ({ from, term });
+const sender = (from: string, term = 7) => ({ from, term });
 
 /** Simulates heartbeats with the given gaps, as fractions of the minimum election timeout. */
 function simulateHeartbeats(...gaps: number[]): { history: HeartbeatHistory; now: number } {
   let now = SAMPLE_NOW_MS;
-  let history = recordHeartbeatArrival(undefined, of(MEMBER_B), SAMPLE_RAFT_TUNING, now);
+  let history = recordHeartbeatArrival(undefined, sender(MEMBER_B), SAMPLE_RAFT_TUNING, now);
   for (const silence of gaps)
     history = recordHeartbeatArrival(
       history,
-      of(MEMBER_B),
+      sender(MEMBER_B),
       SAMPLE_RAFT_TUNING,
       (now += silence * electionMinMs),
     );
@@ -40,12 +40,16 @@ function simulateHeartbeats(...gaps: number[]): { history: HeartbeatHistory; now
 
 describe("the election timeout multiplier", () => {
   test.each([
-    { what: "on time", silences: [0.25, 0.25, 0.25], pace: 1 },
-    { what: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
-    { what: "late twice", silences: [0.7, 0.25, 0.7], pace: 2 },
-    { what: "late twice, once beyond the minimum timeout", silences: [0.7, 1.1, 0.25], pace: 4 },
-    { what: "absent for longer than any promise", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
-    { what: "on time again for a minute", silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)], pace: 1 },
+    { description: "on time", silences: [0.25, 0.25, 0.25], pace: 1 },
+    { description: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
+    { description: "late twice", silences: [0.7, 0.25, 0.7], pace: 2 },
+    { description: "late twice, once beyond the minimum timeout", silences: [0.7, 1.1, 0.25], pace: 4 },
+    { description: "absent for longer than any promise", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
+    {
+      description: "on time again for a minute",
+      silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)],
+      pace: 1,
+    },
   ])("is $pace when heartbeats are $what", ({ silences, pace }) => {
     const { history, now } = simulateHeartbeats(...silences);
     expect(
@@ -55,13 +59,18 @@ describe("the election timeout multiplier", () => {
 
   test("ignores the gap before a new leader's first heartbeat", () => {
     const { history, now } = simulateHeartbeats(0.7);
-    const next = recordHeartbeatArrival(history, of(MEMBER_C), SAMPLE_RAFT_TUNING, now + electionMinMs);
+    const next = recordHeartbeatArrival(history, sender(MEMBER_C), SAMPLE_RAFT_TUNING, now + electionMinMs);
     expect(next).toMatchObject({ leader: MEMBER_C, lateHeartbeats: 1 });
   });
 
   test("ignores the gap before the same leader's first heartbeat in a new term", () => {
     const { history, now } = simulateHeartbeats(0.7);
-    const next = recordHeartbeatArrival(history, of(MEMBER_B, 9), SAMPLE_RAFT_TUNING, now + electionMinMs);
+    const next = recordHeartbeatArrival(
+      history,
+      sender(MEMBER_B, 9),
+      SAMPLE_RAFT_TUNING,
+      now + electionMinMs,
+    );
     expect(next).toMatchObject({ leader: MEMBER_B, term: 9, lateHeartbeats: 1 });
   });
 });
@@ -127,8 +136,8 @@ describe("a follower's promise", () => {
 
   test("is shortened only after the longer promise has expired", () => {
     const role = sampleFollowerRole(MEMBER_B, {
-      answeredAt: SAMPLE_NOW_MS - 100,
-      patienceMs: slowTuning.electionMinMs,
+      lastReplyAt: SAMPLE_NOW_MS - 100,
+      votePromiseMs: slowTuning.electionMinMs,
     });
     const first = receiveHeartbeat(
       sampleRaftState({ durable: { patienceMs: slowTuning.electionMinMs }, state: { role } }),
@@ -183,10 +192,10 @@ test("I7: a promise from before a restart stays persisted and delays the member'
     durable: { patienceMs: long },
     state: { startedAt: SAMPLE_NOW_MS - 100 },
   });
-  const hear = (now: number): RaftStepResult =>
-    step(restarted, { type: "message", message: sampleHeartbeat() }, { now, chance: 0 });
-  const [heard] = hear(SAMPLE_NOW_MS);
+  const receiveHeartbeat = (now: number): RaftStepResult =>
+    step(restarted, { type: "message", message: sampleHeartbeat() }, { now, random: 0 });
+  const [heard] = receiveHeartbeat(SAMPLE_NOW_MS);
   expect(heard.durable.patienceMs).toBe(long);
   expect(heard.deadlines.election).toBe(SAMPLE_NOW_MS - 100 + long);
-  expect(hear(SAMPLE_NOW_MS - 100 + long)[0].durable.patienceMs).toBe(electionMinMs);
+  expect(receiveHeartbeat(SAMPLE_NOW_MS - 100 + long)[0].durable.patienceMs).toBe(electionMinMs);
 });

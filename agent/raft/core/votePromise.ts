@@ -32,7 +32,7 @@ export const MAX_TIMEOUT_MULTIPLIER = 4;
 /** The timeout returns to its configured value this long after the last late heartbeat. */
 const LATE_HEARTBEAT_WINDOW_MS = 60_000;
 
-const NO_LATE_HEARTBEATS = { lateHeartbeats: 0, waitFactor: 1, until: -Infinity } as const;
+const NO_LATE_HEARTBEATS = { lateHeartbeats: 0, timeoutMultiplier: 1, expiresAt: -Infinity } as const;
 
 /**
  * Adds a heartbeat that arrived at `now`. A gap longer than the maximum promise is ignored, because it means
@@ -44,20 +44,20 @@ export function recordHeartbeatArrival(
   { electionMinMs }: ElectionTuning,
   now: number,
 ): HeartbeatHistory {
-  const { lateHeartbeats, waitFactor, until } =
-    history !== undefined && now < history.until ? history : NO_LATE_HEARTBEATS;
+  const { lateHeartbeats, timeoutMultiplier, expiresAt } =
+    history !== undefined && now < history.expiresAt ? history : NO_LATE_HEARTBEATS;
   // A gap counts only within one term of one leader. Otherwise another member may have been leader during it.
-  const gapMs = history?.leader === leader && history.term === term ? now - history.heardAt : 0;
+  const gapMs = history?.leader === leader && history.term === term ? now - history.lastHeartbeatAt : 0;
   if (gapMs <= LATE_GAP_RATIO * electionMinMs || gapMs > MAX_TIMEOUT_MULTIPLIER * electionMinMs)
-    return { leader, term, heardAt: now, lateHeartbeats, waitFactor, until };
+    return { leader, term, lastHeartbeatAt: now, lateHeartbeats, timeoutMultiplier, expiresAt };
   const requiredFactor = gapMs <= 2 * LATE_GAP_RATIO * electionMinMs ? 2 : MAX_TIMEOUT_MULTIPLIER;
   return {
     leader,
     term,
-    heardAt: now,
+    lastHeartbeatAt: now,
     lateHeartbeats: lateHeartbeats + 1,
-    waitFactor: Math.max(waitFactor, requiredFactor),
-    until: now + LATE_HEARTBEAT_WINDOW_MS,
+    timeoutMultiplier: Math.max(timeoutMultiplier, requiredFactor),
+    expiresAt: now + LATE_HEARTBEAT_WINDOW_MS,
   };
 }
 
@@ -76,8 +76,8 @@ export function updateHeartbeatHistory(
   const wasRiddenOut = heartbeat.canSuspend === true && now > getVotePromiseExpiry(state);
   const isStarting = mysqld !== "down" && mysqld !== "running";
   if (!isStarting && !wasRiddenOut) return updated;
-  const { lateHeartbeats, waitFactor, until } = heartbeats ?? NO_LATE_HEARTBEATS;
-  return { ...updated, lateHeartbeats, waitFactor, until };
+  const { lateHeartbeats, timeoutMultiplier, expiresAt } = heartbeats ?? NO_LATE_HEARTBEATS;
+  return { ...updated, lateHeartbeats, timeoutMultiplier, expiresAt };
 }
 
 /**
@@ -88,11 +88,11 @@ export function getElectionTimeoutMultiplier(
   { heartbeats, role }: Pick<RaftState, "heartbeats" | "role">,
   now: number,
 ): number {
-  if (role.role === "follower" && role.heard?.needed) return MAX_TIMEOUT_MULTIPLIER;
+  if (role.role === "follower" && role.lastHeartbeat?.needed) return MAX_TIMEOUT_MULTIPLIER;
   return heartbeats !== undefined &&
-    now < heartbeats.until &&
+    now < heartbeats.expiresAt &&
     heartbeats.lateHeartbeats >= MIN_LATE_HEARTBEATS
-    ? heartbeats.waitFactor
+    ? heartbeats.timeoutMultiplier
     : 1;
 }
 
@@ -108,7 +108,7 @@ export const getEffectiveElectionMinMs = (state: RaftState, now: number): number
  * Returns the time until which this member votes for no member but its leader, or -Infinity if it has none.
  */
 export const getVotePromiseExpiry = ({ role }: RaftState): number =>
-  role.role === "follower" ? role.answeredAt + role.patienceMs : -Infinity;
+  role.role === "follower" ? role.lastReplyAt + role.votePromiseMs : -Infinity;
 
 /** Returns how much longer the current promise to this leader lasts. */
 const getRemainingPromiseMs = (state: RaftState, leader: MemberId, now: number): number =>
@@ -180,8 +180,8 @@ export const isLeaseBackedByCurrentVoters = (state: RaftState, role: LeaderRole,
 export const computeLatestFollowerTimeout = ({ tuning }: RaftState, { peers }: LeaderRole): number => {
   const { electionMinMs, electionMaxMs, leaseMs } = tuning;
   const waits = Object.values(peers).map(
-    ({ answeredAt, leaseUntil }) =>
-      answeredAt + (leaseUntil + electionMinMs - leaseMs - answeredAt) * (electionMaxMs / electionMinMs),
+    ({ lastReplyAt, leaseUntil }) =>
+      lastReplyAt + (leaseUntil + electionMinMs - leaseMs - lastReplyAt) * (electionMaxMs / electionMinMs),
   );
   return Math.max(-Infinity, ...waits.filter(Number.isFinite));
 };

@@ -11,7 +11,8 @@ import type { ConfigurationChange, RaftState } from "./types";
 export function describeMembershipWait(state: RaftState, now: number): string | undefined {
   const { role } = state;
   if (role.role !== "leader" || state.durable.config === undefined) return undefined;
-  if (role.acks === undefined) return "the primary to set the number of required semi-sync acknowledgements";
+  if (role.requiredAcks === undefined)
+    return "the primary to set the number of required semi-sync acknowledgements";
   if (!isConfigPersistedByQuorum(state)) return "a majority of voters to persist the current membership";
   return role.change === undefined
     ? describeWaitBeforeChange(state, now)
@@ -21,7 +22,7 @@ export function describeMembershipWait(state: RaftState, now: number): string | 
 const MARKER_WAITS: Readonly<Record<ConfigurationChange["kind"], (name: string) => string>> = {
   add: (name) => `${name} and the other voters to receive all committed transactions`,
   remove: () => "the remaining voters to receive all committed transactions",
-  guard: () => "the replicas to receive all committed transactions",
+  enableSemiSync: () => "the replicas to receive all committed transactions",
 };
 
 export function describeConfigChangeWait({ kind, member, stage }: ConfigurationChange): string {

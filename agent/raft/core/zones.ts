@@ -25,8 +25,8 @@ const MAX_MISSING_TRANSACTIONS = 1_000;
 
 interface VotersByZone {
   /** The other data voters in the leader's zone, including those whose zone is unknown. */
-  readonly near: readonly MemberId[];
-  readonly far: readonly MemberId[];
+  readonly sameZone: readonly MemberId[];
+  readonly otherZones: readonly MemberId[];
 }
 
 /** Returns undefined if the rule is not enabled or no voter is known to be in another zone. */
@@ -39,18 +39,20 @@ function groupVotersByZone(state: RaftState): VotersByZone | undefined {
     .filter((id) => id !== durable.memberId)
     .sort();
   const isInOtherZone = (id: MemberId): boolean => ![undefined, own].includes(getZone(id));
-  const far = others.filter(
+  const otherZones = others.filter(
     (id) => isInOtherZone(id) && !hasLostData(state, id, others.every(isInOtherZone)),
   );
-  return far.length === 0 ? undefined : { far, near: others.filter((id) => !isInOtherZone(id)) };
+  return otherZones.length === 0
+    ? undefined
+    : { otherZones, sameZone: others.filter((id) => !isInOtherZone(id)) };
 }
 
 /**
  * Checks whether the voter's volume was wiped or it must be cloned from this leader. A commit waiting for
  * that voter would prevent it from rejoining.
  */
-function hasLostData({ role, observers }: RaftState, id: MemberId, isLeaderDonor: boolean): boolean {
-  if (observers.some((one) => getInstanceName(one.id) === getInstanceName(id))) return true;
+function hasLostData({ role, nonVoters }: RaftState, id: MemberId, isLeaderDonor: boolean): boolean {
+  if (nonVoters.some((one) => getInstanceName(one.id) === getInstanceName(id))) return true;
   return isLeaderDonor && role.role === "leader" && role.peers[id]?.abstain === true;
 }
 
@@ -67,17 +69,19 @@ export function computeZoneAckRestriction(
   const { config } = state.durable;
   const votersByZone = groupVotersByZone(state);
   if (!config || !votersByZone) return undefined;
-  const k = getLowestPendingAcks(config);
-  const maxLocalAcks = Math.max(0, k - 1);
-  const acknowledgers = [...votersByZone.far, ...votersByZone.near.slice(0, maxLocalAcks)];
+  const requiredAcks = getLowestPendingAcks(config);
+  const maxLocalAcks = Math.max(0, requiredAcks - 1);
+  const acknowledgers = [...votersByZone.otherZones, ...votersByZone.sameZone.slice(0, maxLocalAcks)];
   const isSuspended =
     state.intent?.zones?.rule === "preferred" &&
-    !hasEnoughAcknowledgers(state, role, { able: acknowledgers, k, now });
-  const members = isSuspended ? [] : votersByZone.near.slice(maxLocalAcks);
-  const { silence } = role;
-  return silence && isEqualAsJson(silence.members, members) && silence.isSuspended === isSuspended
-    ? silence
-    : { members, since: round, isSuspended };
+    !hasEnoughAcknowledgers(state, role, { acknowledgers, requiredAcks, now });
+  const members = isSuspended ? [] : votersByZone.sameZone.slice(maxLocalAcks);
+  const { ackRestriction } = role;
+  return ackRestriction &&
+    isEqualAsJson(ackRestriction.members, members) &&
+    ackRestriction.isSuspended === isSuspended
+    ? ackRestriction
+    : { members, firstRound: round, isSuspended };
 }
 
 /**
@@ -88,21 +92,21 @@ function hasEnoughAcknowledgers(
   state: RaftState,
   role: LeaderRole,
   {
-    able: acknowledgers,
-    k,
+    acknowledgers,
+    requiredAcks,
     now,
-  }: { readonly able: readonly MemberId[]; readonly k: number; readonly now: number },
+  }: { readonly acknowledgers: readonly MemberId[]; readonly requiredAcks: number; readonly now: number },
 ): boolean {
   const since = now - 2 * state.tuning.electionMaxMs;
   const follows = (id: MemberId): boolean => {
     const peer = role.peers[id];
     const followedAt = peer?.followedAt ?? -Infinity;
-    if (role.silence?.isSuspended !== true) return Math.max(followedAt, role.electedAt) >= since;
+    if (role.ackRestriction?.isSuspended !== true) return Math.max(followedAt, role.electedAt) >= since;
     return (
       peer !== undefined && followedAt >= now - state.tuning.electionMinMs && isNearlyCaughtUp(state, peer)
     );
   };
-  return acknowledgers.filter(follows).length >= k;
+  return acknowledgers.filter(follows).length >= requiredAcks;
 }
 
 const isNearlyCaughtUp = ({ received }: RaftState, peer: PeerProgress): boolean =>
@@ -113,17 +117,18 @@ const isNearlyCaughtUp = ({ received }: RaftState, peer: PeerProgress): boolean 
  * received no heartbeat that would make it follow.
  */
 export function listPendingAckRestrictions(state: RaftState, now: number): readonly MemberId[] {
-  if (state.role.role !== "leader" || state.role.silence === undefined) return [];
-  const { silence, peers } = state.role;
-  return silence.members.filter((id) => {
+  if (state.role.role !== "leader" || state.role.ackRestriction === undefined) return [];
+  const { ackRestriction, peers } = state.role;
+  return ackRestriction.members.filter((id) => {
     const peer = peers[id];
-    const mayAcknowledge = peer !== undefined && (peer.round < silence.since || peer.acknowledging);
+    const mayAcknowledge =
+      peer !== undefined && (peer.round < ackRestriction.firstRound || peer.acknowledging);
     return mayAcknowledge && isMemberResponsive(state, id, now);
   });
 }
 
-export const mustNotAcknowledge = ({ silence }: LeaderRole, id: MemberId): boolean =>
-  silence?.members.includes(id) === true;
+export const mustNotAcknowledge = ({ ackRestriction }: LeaderRole, id: MemberId): boolean =>
+  ackRestriction?.members.includes(id) === true;
 
 /** Checks whether this member's receiver should acknowledge to the sender of the heartbeat (I6). */
 export const shouldAcknowledgeCommits = (state: RaftState, { silent = [] }: HeartbeatMessage): boolean =>
@@ -134,14 +139,14 @@ export const shouldAcknowledgeCommits = (state: RaftState, { silent = [] }: Hear
  * suspended.
  */
 export const listVotersInOtherZones = (state: RaftState): readonly MemberId[] =>
-  state.role.role === "leader" && state.role.silence?.isSuspended === false
-    ? (groupVotersByZone(state)?.far ?? [])
+  state.role.role === "leader" && state.role.ackRestriction?.isSuspended === false
+    ? (groupVotersByZone(state)?.otherZones ?? [])
     : [];
 
 /** Checks whether writes must wait for this voter rather than continue without it. */
 export function isLastRequiredRemoteVoter(state: RaftState, id: MemberId): boolean {
   const votersByZone = state.intent?.zones?.rule === "required" ? groupVotersByZone(state) : undefined;
-  return votersByZone !== undefined && votersByZone.far.every((one) => one === id);
+  return votersByZone !== undefined && votersByZone.otherZones.every((one) => one === id);
 }
 
 /**
@@ -150,7 +155,7 @@ export function isLastRequiredRemoteVoter(state: RaftState, id: MemberId): boole
  */
 export function isWaitingForOtherZone(state: RaftState, now: number): boolean {
   const { role, durable, intent } = state;
-  if (role.role !== "leader" || !role.silence || intent?.zones?.rule !== "required") return false;
+  if (role.role !== "leader" || !role.ackRestriction || intent?.zones?.rule !== "required") return false;
   const { config } = durable;
   const acknowledgers = config ? listDataVoters(config).filter((id) => !mustNotAcknowledge(role, id)) : [];
   const since = now - 2 * state.tuning.electionMaxMs;
@@ -167,10 +172,10 @@ export function buildZoneDurabilityStatus(state: RaftState, now: number): ZoneDu
   const votersByZone = groupVotersByZone(state);
   if (!votersByZone) return { is: "impossible", members: [] };
   const names = (ids: readonly MemberId[]): string[] => ids.map(getInstanceName);
-  if (role.silence?.isSuspended) return { is: "suspended", members: names(votersByZone.far) };
-  if (isWaitingForOtherZone(state, now)) return { is: "waits", members: names(votersByZone.far) };
+  if (role.ackRestriction?.isSuspended) return { is: "suspended", members: names(votersByZone.otherZones) };
+  if (isWaitingForOtherZone(state, now)) return { is: "waits", members: names(votersByZone.otherZones) };
   const late = listPendingAckRestrictions(state, now);
-  return role.silence === undefined || late.length > 0
+  return role.ackRestriction === undefined || late.length > 0
     ? { is: "begins", members: names(late) }
-    : { is: "kept", members: names(votersByZone.far) };
+    : { is: "kept", members: names(votersByZone.otherZones) };
 }

@@ -24,7 +24,7 @@ function buildLeader(third: Partial<PeerProgress>, role: Partial<LeaderRole> = {
 }
 
 const getThrottle = (state: RaftState, now: number, delayMs: number) =>
-  updateCatchUpThrottle(NO_CATCH_UP_THROTTLE, state, { now, askedMs: delayMs }).slowed;
+  updateCatchUpThrottle(NO_CATCH_UP_THROTTLE, state, { now, configuredDelayMs: delayMs }).activeThrottle;
 
 /**
  * Returns the instances that writes are throttled for after `seconds` at 1,000 commits per second. The third
@@ -34,11 +34,11 @@ function simulateDefaultThrottle(seconds: number, { fromS = 0, change = (state: 
   let catchUp = NO_CATCH_UP_THROTTLE;
   for (let ms = 0; ms <= seconds * 1_000; ms += 200) {
     const now = SAMPLE_NOW_MS + ms;
-    const state = buildLeader({ answeredAt: now, ...(ms < fromS * 1_000 && { health: health(0) }) });
+    const state = buildLeader({ lastReplyAt: now, ...(ms < fromS * 1_000 && { health: health(0) }) });
     const seen = { ...state, observedAt: now, received: `aaaaaaaa-0000-4000-8000-000000000001:1-${ms + 1}` };
-    catchUp = updateCatchUpThrottle(catchUp, change(seen), { now, askedMs: undefined });
+    catchUp = updateCatchUpThrottle(catchUp, change(seen), { now, configuredDelayMs: undefined });
   }
-  return catchUp.slowed?.instances;
+  return catchUp.activeThrottle?.instances;
 }
 
 test("by default, writes are throttled for 30 s after a lagging voter rejoins", () => {
@@ -60,9 +60,9 @@ test("by default, writes are not throttled for a voter that lags later, or with 
 });
 
 test("a configured delay throttles writes for a lagging voter, and the primary reports it", () => {
-  const catchUp = getThrottle(buildLeader({}), SAMPLE_NOW_MS, 20);
-  expect(catchUp).toEqual({ delayMs: 20, instances: ["x-2"] });
-  expect(describeRaftPhase(buildLeader({}), { catchUp })).toBe(
+  const writeThrottle = getThrottle(buildLeader({}), SAMPLE_NOW_MS, 20);
+  expect(writeThrottle).toEqual({ delayMs: 20, instances: ["x-2"] });
+  expect(describeRaftPhase(buildLeader({}), { writeThrottle })).toBe(
     "primary in term 7, open for writes; delaying commits by 20 ms so that x-2 can catch up (failover.catchUpDelay)",
   );
 });
@@ -71,8 +71,12 @@ test.each([
   ["the delay is 0", buildLeader({}), 0],
   ["the voter has caught up", buildLeader({ health: health(0) }), 20],
   ["the voter's applier has stopped", buildLeader({ health: health(4_000, false) }), 20],
-  ["the voter is receiving from another leader", buildLeader({ receiving: THREE_VOTER_CONFIG.term - 1 }), 20],
-  ["the voter is unresponsive", buildLeader({ answeredAt: SAMPLE_NOW_MS - 60_000 }), 20],
+  [
+    "the voter is receiving from another leader",
+    buildLeader({ receivingTerm: THREE_VOTER_CONFIG.term - 1 }),
+    20,
+  ],
+  ["the voter is unresponsive", buildLeader({ lastReplyAt: SAMPLE_NOW_MS - 60_000 }), 20],
   ["the leader is switching over", buildLeader({}, { phase: "quiescing" }), 20],
 ])("writes are not throttled when %s", (_why, state, delayMs) => {
   expect(getThrottle(state, SAMPLE_NOW_MS, delayMs)).toBeUndefined();

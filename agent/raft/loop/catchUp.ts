@@ -23,13 +23,13 @@ export interface ActiveWriteThrottle {
 
 export interface CatchUpThrottleState {
   /** When each voter started receiving from this leader. */
-  readonly since: Readonly<Record<MemberId, number>>;
-  readonly pace?: CommitThrottle;
+  readonly receivingSince: Readonly<Record<MemberId, number>>;
+  readonly commitThrottle?: CommitThrottle;
   /** Undefined if commits are not being delayed. */
-  readonly slowed?: ActiveWriteThrottle;
+  readonly activeThrottle?: ActiveWriteThrottle;
 }
 
-export const NO_CATCH_UP_THROTTLE: CatchUpThrottleState = { since: {} };
+export const NO_CATCH_UP_THROTTLE: CatchUpThrottleState = { receivingSince: {} };
 
 /**
  * `askedMs` is `spec.failover.catchUpDelay`. A voter whose applier has stopped is ignored, because throttling
@@ -38,28 +38,29 @@ export const NO_CATCH_UP_THROTTLE: CatchUpThrottleState = { since: {} };
 export function updateCatchUpThrottle(
   before: CatchUpThrottleState,
   state: RaftState,
-  { now, askedMs }: { readonly now: number; readonly askedMs: number | undefined },
+  { now, configuredDelayMs }: { readonly now: number; readonly configuredDelayMs: number | undefined },
 ): CatchUpThrottleState {
   const { role, durable } = state;
   if (role.role !== "leader" || role.phase !== "open") return NO_CATCH_UP_THROTTLE;
   const following = listOtherVoters(state).filter(
-    (id) => role.peers[id]?.receiving === durable.term && isMemberResponsive(state, id, now),
+    (id) => role.peers[id]?.receivingTerm === durable.term && isMemberResponsive(state, id, now),
   );
-  const since = Object.fromEntries(following.map((id) => [id, before.since[id] ?? now]));
+  const receivingSince = Object.fromEntries(following.map((id) => [id, before.receivingSince[id] ?? now]));
   const behind = following.filter(
     (id) => role.peers[id]?.health?.serving === true && role.peers[id].health.lagMs > THROTTLE_ABOVE_LAG_MS,
   );
-  if (askedMs !== undefined) return { since, slowed: buildThrottle(behind, askedMs) };
+  if (configuredDelayMs !== undefined)
+    return { receivingSince, activeThrottle: buildThrottle(behind, configuredDelayMs) };
   // With `topology: async`, the user has chosen commits that never wait for a replica.
   const rejoined = isAsyncCluster(state)
     ? []
-    : behind.filter((id) => now - (since[id] ?? now) < MAX_AUTO_THROTTLE_MS);
-  if (rejoined.length === 0 || state.observedAt === undefined) return { since };
-  const pace = adjustCommitThrottle(before.pace, {
-    at: state.observedAt,
+    : behind.filter((id) => now - (receivingSince[id] ?? now) < MAX_AUTO_THROTTLE_MS);
+  if (rejoined.length === 0 || state.observedAt === undefined) return { receivingSince };
+  const commitThrottle = adjustCommitThrottle(before.commitThrottle, {
+    sampledAt: state.observedAt,
     commits: countGtids(parseGtidSet(state.received)),
   });
-  return { since, pace, slowed: buildThrottle(rejoined, pace.delayMs) };
+  return { receivingSince, commitThrottle, activeThrottle: buildThrottle(rejoined, commitThrottle.delayMs) };
 }
 
 const buildThrottle = (members: readonly MemberId[], delayMs: number): ActiveWriteThrottle | undefined =>

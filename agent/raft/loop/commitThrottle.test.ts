@@ -9,7 +9,7 @@ function simulateThrottle(rateAt: (delayMs: number) => number) {
   let throttle: CommitThrottle | undefined;
   let commits = 0;
   return Array.from({ length: 50 }, (_, poll) => {
-    throttle = adjustCommitThrottle(throttle, { at: poll * 200, commits: Math.round(commits) });
+    throttle = adjustCommitThrottle(throttle, { sampledAt: poll * 200, commits: Math.round(commits) });
     commits += 200 * rateAt(throttle.delayMs);
     return { share: rateAt(throttle.delayMs) / rateAt(0), delayMs: throttle.delayMs };
   });

@@ -11,15 +11,15 @@ const MAX_DELAY_MS = 50;
 const MIN_COMMITS_PER_MS = 0.1;
 
 export interface CommitCountSample {
-  readonly at: number;
+  readonly sampledAt: number;
   readonly commits: number;
 }
 
 export interface CommitThrottle {
   /** The sample at which the current delay started. */
-  readonly from: CommitCountSample;
+  readonly startSample: CommitCountSample;
   /** The unthrottled commits per millisecond. Undefined while it is being measured. */
-  readonly free?: number;
+  readonly baselineCommitsPerMs?: number;
   readonly delayMs: number;
 }
 
@@ -27,15 +27,20 @@ export function adjustCommitThrottle(
   throttle: CommitThrottle | undefined,
   sample: CommitCountSample,
 ): CommitThrottle {
-  if (throttle === undefined) return { from: sample, delayMs: 0 };
-  const { from, free, delayMs } = throttle;
-  if (sample.at - from.at < (free === undefined ? BASELINE_MS : STEP_MS)) return throttle;
-  const rate = (sample.commits - from.commits) / (sample.at - from.at);
-  if (free === undefined)
+  if (throttle === undefined) return { startSample: sample, delayMs: 0 };
+  const { startSample, baselineCommitsPerMs, delayMs } = throttle;
+  if (sample.sampledAt - startSample.sampledAt < (baselineCommitsPerMs === undefined ? BASELINE_MS : STEP_MS))
+    return throttle;
+  const rate = (sample.commits - startSample.commits) / (sample.sampledAt - startSample.sampledAt);
+  if (baselineCommitsPerMs === undefined)
     return rate < MIN_COMMITS_PER_MS
-      ? { from: sample, delayMs: 0 }
-      : { from: sample, free: rate, delayMs: 1 / rate };
+      ? { startSample: sample, delayMs: 0 }
+      : { startSample: sample, baselineCommitsPerMs: rate, delayMs: 1 / rate };
   // If the time lost per commit is proportional to the delay, this factor halves the throughput.
-  const growth = rate < free ? Math.min(2, rate / (free - rate)) : 2;
-  return { from: sample, free, delayMs: Math.min(MAX_DELAY_MS, Math.max(1 / free, delayMs * growth)) };
+  const growth = rate < baselineCommitsPerMs ? Math.min(2, rate / (baselineCommitsPerMs - rate)) : 2;
+  return {
+    startSample: sample,
+    baselineCommitsPerMs,
+    delayMs: Math.min(MAX_DELAY_MS, Math.max(1 / baselineCommitsPerMs, delayMs * growth)),
+  };
 }

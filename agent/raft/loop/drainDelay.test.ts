@@ -26,8 +26,8 @@ interface Conditions {
   graceMs?: number;
   deletionGraceMs?: number;
   shutdownLimitMs: number;
-  askedMs?: number;
-  isWorthIt: boolean;
+  configuredDelayMs?: number;
+  canSwitchOver: boolean;
   replicas: readonly Replica[];
   /** The number of transactions that the primary has executed. */
   commits: number;
@@ -37,7 +37,13 @@ interface Conditions {
 /** Simulates a pod that starts terminating at time 0. The conditions in `later` apply after 3.2 s. */
 async function simulate(first: Partial<Conditions>, later: Partial<Conditions> = {}) {
   const limits = { graceMs: 120_000, deletionGraceMs: 120_000, shutdownLimitMs: 115_000 };
-  const conditions: Conditions = { ...limits, isWorthIt: true, replicas: [CURRENT], commits: 1, ...first };
+  const conditions: Conditions = {
+    ...limits,
+    canSwitchOver: true,
+    replicas: [CURRENT],
+    commits: 1,
+    ...first,
+  };
   const ends: number[] = [];
   let reads = 0;
   let successor: string | undefined;
@@ -47,20 +53,20 @@ async function simulate(first: Partial<Conditions>, later: Partial<Conditions> =
     return applied.length === 0 ? "" : `${UUID}:1-${applied.length}`;
   };
   const delay = new NodeDrainDelay({
-    graceMs: () => Promise.resolve((reads++, conditions.graceMs)),
+    getEvictionGraceMs: () => Promise.resolve((reads++, conditions.graceMs)),
     deletionGraceMs: () => Promise.resolve(conditions.deletionGraceMs),
     shutdownLeftMs: () => conditions.shutdownLimitMs - Date.now(),
-    getConfiguredDelayMs: () => conditions.askedMs,
-    canSwitchOver: () => conditions.isWorthIt,
+    getConfiguredDelayMs: () => conditions.configuredDelayMs,
+    canSwitchOver: () => conditions.canSwitchOver,
     listCandidates: () =>
       conditions.replicas.map(({ lagMs = 0, canCatchUp = true }, at) => ({
         instance: `shop-${at + 1}`,
         lagMs,
         canCatchUp,
       })),
-    executed: {
-      own: () => Promise.resolve(`${UUID}:1-${conditions.commits}`),
-      of: (instance) => Promise.resolve(readExecuted(instance)),
+    gtidsReader: {
+      readLocal: () => Promise.resolve(`${UUID}:1-${conditions.commits}`),
+      readPeer: (instance) => Promise.resolve(readExecuted(instance)),
     },
     async drainClients() {
       if (conditions.drain) await sleep(conditions.drain.ms);
@@ -75,17 +81,17 @@ async function simulate(first: Partial<Conditions>, later: Partial<Conditions> =
   });
   void delay.onPodTerminating();
   await vi.advanceTimersByTimeAsync(3_200);
-  const [told, phase] = [delay.ms, delay.describeCatchUpWait()];
+  const [reportedDelayMs, phase] = [delay.delayMs, delay.describeCatchUpWait()];
   Object.assign(conditions, later);
   delay.onStateChange();
   await vi.advanceTimersByTimeAsync(120_000);
-  expect([delay.ms, delay.describeCatchUpWait(), vi.getTimerCount()]).toEqual([undefined, "", 0]);
-  return { ends, told, reads, phase, successor };
+  expect([delay.delayMs, delay.describeCatchUpWait(), vi.getTimerCount()]).toEqual([undefined, "", 0]);
+  return { ends, reportedDelayMs, reads, phase, successor };
 }
 
 async function simulateTermination(first: Partial<Conditions>, later: Partial<Conditions> = {}) {
-  const { ends, told, reads } = await simulate(first, later);
-  return { ends, told, reads };
+  const { ends, reportedDelayMs, reads } = await simulate(first, later);
+  return { ends, reportedDelayMs, reads };
 }
 
 /** Simulates a deletion without an eviction, by default while neither replica makes progress. */
@@ -97,27 +103,31 @@ async function simulateDeletion(first: Partial<Conditions>, later: Partial<Condi
 
 test.each([
   ["for 15 s by default", {}, 15_000],
-  ["for the configured delay", { askedMs: 40_000 }, 40_000],
+  ["for the configured delay", { configuredDelayMs: 40_000 }, 40_000],
   ["until a minute of its grace period is left", { graceMs: 70_000 }, 10_000],
-  ["until 30 s before the supervisor's limit", { askedMs: 60_000, shutdownLimitMs: 50_000 }, 20_000],
+  [
+    "until 30 s before the supervisor's limit",
+    { configuredDelayMs: 60_000, shutdownLimitMs: 50_000 },
+    20_000,
+  ],
 ])("an evicted primary keeps serving %s", async (_what, conditions, ms) => {
-  expect(await simulateTermination(conditions)).toMatchObject({ ends: [ms], told: ms });
+  expect(await simulateTermination(conditions)).toMatchObject({ ends: [ms], reportedDelayMs: ms });
 });
 
 test.each([
   ["the pod is not being evicted", { graceMs: 0 }, 1],
   ["the grace period is a minute or less", { graceMs: 60_000 }, 1],
   ["the API server does not respond", { graceMs: undefined }, 1],
-  ["the configured delay is 0", { askedMs: 0 }, 0],
-  ["no switchover is possible", { isWorthIt: false }, 0],
+  ["the configured delay is 0", { configuredDelayMs: 0 }, 0],
+  ["no switchover is possible", { canSwitchOver: false }, 0],
 ])("the shutdown starts immediately if %s", async (_what, conditions, reads) => {
-  expect(await simulateTermination(conditions)).toEqual({ ends: [0], told: undefined, reads });
+  expect(await simulateTermination(conditions)).toEqual({ ends: [0], reportedDelayMs: undefined, reads });
 });
 
 test.each([
-  ["ends early if the member stops being the primary", { isWorthIt: false }, 3_200],
+  ["ends early if the member stops being the primary", { canSwitchOver: false }, 3_200],
   ["ends early if the grace period is shortened", { graceMs: 1_000 }, 3_500],
-  ["ends early if it is set to 0", { askedMs: 0 }, 3_500],
+  ["ends early if it is set to 0", { configuredDelayMs: 0 }, 3_500],
   ["continues if the API server stops responding", { graceMs: undefined }, 15_000],
 ])("the drain delay %s", async (_what, later, at) => {
   expect((await simulateTermination({}, later)).ends).toEqual([at]);
@@ -133,7 +143,11 @@ test("a deleted primary waits for a replica that shows no lag yet, and switches 
 
 test("an evicted primary waits for a replica after the drain delay", async () => {
   const conditions = { graceMs: 120_000, replicas: [busyUntil(50_000)] };
-  expect(await simulateDeletion(conditions)).toMatchObject({ endsAfterS: 50, told: 15_000, phase: "" });
+  expect(await simulateDeletion(conditions)).toMatchObject({
+    endsAfterS: 50,
+    reportedDelayMs: 15_000,
+    phase: "",
+  });
 });
 
 test("the primary also waits for a long transaction that was committed during the wait", async () => {
@@ -148,7 +162,7 @@ test.each<[string, Partial<Conditions>, string | undefined]>([
   ["there is no replica", { replicas: [] }, undefined],
   ["the grace period is unknown", { deletionGraceMs: undefined }, undefined],
   ["the grace period is needed for the shutdown", { deletionGraceMs: 29_000 }, undefined],
-  ["the drain delay is 0", { askedMs: 0 }, undefined],
+  ["the drain delay is 0", { configuredDelayMs: 0 }, undefined],
 ])("a deleted primary does not wait if %s", async (_what, conditions, successor) => {
   expect(await simulateDeletion(conditions)).toMatchObject({ endsAfterS: 0, successor, phase: "" });
 });
@@ -160,7 +174,7 @@ test.each<[string, Partial<Conditions>, Partial<Conditions>, number]>([
   ["when a second deletion shortens the grace period", {}, { deletionGraceMs: 1_000 }, 3],
   ["at the known limit if the API server stops responding", {}, { deletionGraceMs: undefined }, 85],
   ["when the replicas stop too", {}, { replicas: [{ ...NEVER, canCatchUp: false }] }, 3],
-  ["when the member stops being the primary", {}, { isWorthIt: false }, 3],
+  ["when the member stops being the primary", {}, { canSwitchOver: false }, 3],
   [
     "at the limit if a replica keeps reporting too much lag",
     { replicas: [{ ...CURRENT, lagMs: 3_000 }] },
@@ -191,11 +205,11 @@ test.each([
   ["is applying", {}, true],
   ["has a stopped applier", { health: { serving: false, lagMs: 9_000, address: "" } }, false],
   ["is shutting down", { canVote: false }, false],
-  ["is not receiving", { receiving: 0 }, false],
-  ["does not respond", { answeredAt: -10_000 }, false],
+  ["is not receiving", { receivingTerm: 0 }, false],
+  ["does not respond", { lastReplyAt: -10_000 }, false],
 ])("the primary knows whether a replica can catch up that %s", (_what, change, canCatchUp) => {
   const health = { serving: true, lagMs: 9_000, address: "" };
-  const peer = { id: "shop-1.b", answeredAt: 0, receiving: 4, canVote: true, health, ...change };
+  const peer = { id: "shop-1.b", lastReplyAt: 0, receivingTerm: 4, canVote: true, health, ...change };
   const config = { voters: ["shop-0.a", "shop-1.b", "shop-2.w"], witnesses: ["shop-2.w"] };
   const state = {
     role: { role: "leader", peers: { [peer.id]: peer } },

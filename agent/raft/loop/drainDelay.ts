@@ -40,12 +40,12 @@ const POLL_INTERVAL_MS = 500;
 
 export interface DrainDelayDependencies extends Omit<TerminationLimits, "now"> {
   /** Returns the grace period of an evicted pod: 0 if it is not being evicted, or undefined if unknown. */
-  readonly graceMs: () => Promise<number | undefined>;
+  readonly getEvictionGraceMs: () => Promise<number | undefined>;
   readonly getConfiguredDelayMs: () => number | undefined;
   /** Checks that this member is the open primary and that another member could take over. */
   readonly canSwitchOver: () => boolean;
   readonly listCandidates: () => readonly SuccessorCandidate[];
-  readonly executed: ExecutedGtidsReader;
+  readonly gtidsReader: ExecutedGtidsReader;
   /**
    * Prepares the clients for a switchover to `to`, or by default to the best replica. Returns the replica whose
    * readers have left, if there is one. Never rejects.
@@ -53,7 +53,7 @@ export interface DrainDelayDependencies extends Omit<TerminationLimits, "now"> {
   readonly drainClients: (to: string | undefined) => Promise<string | undefined>;
   /** Starts the member's shutdown, with a switchover to `to` if it is given. */
   readonly shutDown: (to: string | undefined) => void;
-  readonly clock: Pick<ClockPort, "now" | "after">;
+  readonly clock: Pick<ClockPort, "now" | "runAfter">;
   readonly log: AgentLogger;
 }
 
@@ -65,9 +65,13 @@ export function listSuccessorCandidates(state: RaftState, now: number): Successo
   const others = listDataVoters(durable.config).filter((id) => id !== durable.memberId);
   return others.map((id) => {
     const instance = getInstanceName(id);
-    const { follows, serving, lagMs = Infinity } = readers.find((one) => one.instance === instance) ?? {};
+    const {
+      isReplicating,
+      serving,
+      lagMs = Infinity,
+    } = readers.find((one) => one.instance === instance) ?? {};
     // A replica does not serve if its applier has stopped, and cannot vote if it is shutting down.
-    const canCatchUp = follows === true && serving === true && role.peers[id]?.canVote === true;
+    const canCatchUp = isReplicating === true && serving === true && role.peers[id]?.canVote === true;
     return { instance, lagMs, canCatchUp };
   });
 }
@@ -75,11 +79,11 @@ export function listSuccessorCandidates(state: RaftState, now: number): Successo
 /** Delays the member's shutdown after the notice that its pod is terminating. */
 export class NodeDrainDelay {
   /** The total drain delay, or undefined if it is not running. */
-  ms: number | undefined;
+  delayMs: number | undefined;
   private isWaiting = false;
   private grace: RemainingGracePeriod | undefined;
   /** The lagging replicas that the switchover is waiting for. */
-  private awaited: readonly string[] = [];
+  private laggingReplicas: readonly string[] = [];
   private successor: string | undefined;
 
   constructor(private readonly ports: DrainDelayDependencies) {}
@@ -90,11 +94,11 @@ export class NodeDrainDelay {
     const { getConfiguredDelayMs, canSwitchOver, deletionGraceMs, shutdownLeftMs, clock } = this.ports;
     this.grace ??= new RemainingGracePeriod({ deletionGraceMs, shutdownLeftMs, now: clock.now });
     if (getConfiguredDelayMs() !== 0 && canSwitchOver() && (await this.waitForDelay())) {
-      this.ms = undefined;
+      this.delayMs = undefined;
       await runWithinGracePeriod(() => this.prepareSwitchover(), {
         target: this.grace,
         minGraceMs: SHUTDOWN_RESERVE_MS,
-        isWanted: () => this.isWaiting && getConfiguredDelayMs() !== 0,
+        shouldContinue: () => this.isWaiting && getConfiguredDelayMs() !== 0,
       });
     }
     this.shutDown();
@@ -106,9 +110,9 @@ export class NodeDrainDelay {
 
   /** Returns text to append to the member's phase, which is empty unless it is waiting for a replica. */
   describeCatchUpWait(): string {
-    if (!this.isWaiting || this.awaited.length === 0) return "";
-    const seconds = Math.max(0, Math.ceil(((this.grace?.leftMs() ?? 0) - SHUTDOWN_RESERVE_MS) / 1_000));
-    return `; the pod is terminating, and the switchover waits up to ${seconds} s for ${this.awaited.join(" or ")} to catch up`;
+    if (!this.isWaiting || this.laggingReplicas.length === 0) return "";
+    const seconds = Math.max(0, Math.ceil(((this.grace?.remainingMs() ?? 0) - SHUTDOWN_RESERVE_MS) / 1_000));
+    return `; the pod is terminating, and the switchover waits up to ${seconds} s for ${this.laggingReplicas.join(" or ")} to catch up`;
   }
 
   private async prepareSwitchover(): Promise<void> {
@@ -123,46 +127,50 @@ export class NodeDrainDelay {
     this.successor = (await this.waitForReplica(drained)) ?? drained;
   }
 
-  private async waitForReplica(preferred?: string): Promise<string | undefined> {
-    const { listCandidates, executed, clock, log } = this.ports;
+  private async waitForReplica(preferredInstance?: string): Promise<string | undefined> {
+    const { listCandidates, gtidsReader, clock, log } = this.ports;
     const successor = await waitForSuccessor({
       listCandidates,
-      executed,
-      preferred,
+      gtidsReader,
+      preferredInstance,
       maxLagMs: MAX_SWITCHOVER_LAG_MS,
-      isWanted: () => this.isWaiting,
+      shouldContinue: () => this.isWaiting,
       onWaiting: (instances) => {
-        if (this.awaited.length === 0)
+        if (this.laggingReplicas.length === 0)
           log.info(
             { instances },
             "the pod is terminating; delaying the switchover until a replica has caught up",
           );
-        this.awaited = instances;
+        this.laggingReplicas = instances;
       },
       now: clock.now,
     });
-    this.awaited = [];
+    this.laggingReplicas = [];
     return successor;
   }
 
   /** Returns false if the grace period is unknown or the shutdown has already started. */
   private async waitForDelay(): Promise<boolean> {
-    const { graceMs, getConfiguredDelayMs: askedMs, shutdownLeftMs, clock, log } = this.ports;
-    const began = clock.now();
+    const { getEvictionGraceMs, getConfiguredDelayMs, shutdownLeftMs, clock, log } = this.ports;
+    const startedAt = clock.now();
     const limitMs = shutdownLeftMs() - SHUTDOWN_RESERVE_MS;
-    let grace = await graceMs();
+    let grace = await getEvictionGraceMs();
     while (this.isWaiting && grace !== undefined) {
-      const ms = Math.min(askedMs() ?? DEFAULT_DELAY_MS, grace - MYSQLD_STOP_RESERVE_MS, Math.floor(limitMs));
-      const leftMs = began + ms - clock.now();
+      const ms = Math.min(
+        getConfiguredDelayMs() ?? DEFAULT_DELAY_MS,
+        grace - MYSQLD_STOP_RESERVE_MS,
+        Math.floor(limitMs),
+      );
+      const leftMs = startedAt + ms - clock.now();
       if (leftMs <= 0) return true;
-      if (this.ms === undefined)
+      if (this.delayMs === undefined)
         log.info(
           { ms },
           "the pod is being evicted; delaying the switchover until the node's other pods have moved",
         );
-      this.ms = ms;
-      await new Promise<void>((done) => clock.after(Math.min(leftMs, POLL_INTERVAL_MS), done));
-      if (leftMs > POLL_INTERVAL_MS) grace = (await graceMs()) ?? grace;
+      this.delayMs = ms;
+      await new Promise<void>((done) => clock.runAfter(Math.min(leftMs, POLL_INTERVAL_MS), done));
+      if (leftMs > POLL_INTERVAL_MS) grace = (await getEvictionGraceMs()) ?? grace;
     }
     return false;
   }
@@ -170,9 +178,12 @@ export class NodeDrainDelay {
   private shutDown(): void {
     if (!this.isWaiting) return;
     this.isWaiting = false;
-    this.ms = undefined;
-    if (this.awaited.length > 0)
-      this.ports.log.warn({ instances: this.awaited }, "shutting down although no replica has caught up");
+    this.delayMs = undefined;
+    if (this.laggingReplicas.length > 0)
+      this.ports.log.warn(
+        { instances: this.laggingReplicas },
+        "shutting down although no replica has caught up",
+      );
     this.ports.shutDown(this.successor);
   }
 }

@@ -4,25 +4,25 @@ import { buildAnnouncementEvent } from "./eventTexts";
 
 test("a failed mysqld action emits no event, and long GTID sets are truncated", () => {
   expect(
-    buildAnnouncementEvent({ what: "VerbFailed", verb: "clone", reason: "x" }, "shop-0"),
+    buildAnnouncementEvent({ type: "VerbFailed", verb: "clone", reason: "x" }, "shop-0"),
   ).toBeUndefined();
   const announcement: RaftAnnouncement = {
-    what: "TransactionsDiscarded",
+    type: "TransactionsDiscarded",
     gtids: "u:1,".repeat(500),
-    kept: "",
+    savedCopyMessage: "",
   };
   expect(buildAnnouncementEvent(announcement, "shop-0")?.message.length).toBeLessThan(500);
 });
 
 test("events list the discarded GTIDs and where they were saved", () => {
-  const fate = { gtids: "u:1", kept: "kept in discarded/x.binlog" };
-  expect(buildAnnouncementEvent({ what: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
+  const fate = { gtids: "u:1", savedCopyMessage: "kept in discarded/x.binlog" };
+  expect(buildAnnouncementEvent({ type: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
     type: "Warning",
     reason: "TransactionsDiscarded",
     message:
       "shop-0 is being cloned, which discards transactions that are not on the primary: u:1; kept in discarded/x.binlog",
   });
-  expect(buildAnnouncementEvent({ what: "Rewound", ...fate }, "shop-0")?.message).toMatch(
+  expect(buildAnnouncementEvent({ type: "Rewound", ...fate }, "shop-0")?.message).toMatch(
     /: u:1; kept in discarded/,
   );
 });
@@ -32,7 +32,7 @@ test.each([
   ["leader-silent", "Warning", "FailedOver"],
 ])("an election with the cause %s is recorded as %s %s", (cause, type, reason) => {
   const announcement = {
-    what: "FailedOver",
+    type: "FailedOver",
     term: 2,
     reason: "the previous primary stopped responding",
   } as const;
@@ -43,8 +43,8 @@ test.each([
 test.each([
   ["FailedOver", "the previous primary stopped responding"],
   ["SwitchedOver", "planned switchover"],
-] as const)("%s after several elections gives the original cause of the outage", (what, reason) => {
-  expect(buildAnnouncementEvent({ what, term: 4, reason }, "shop-0", { term: 4, reason: "stalled" })).toEqual(
+] as const)("%s after several elections gives the original cause of the outage", (type, reason) => {
+  expect(buildAnnouncementEvent({ type, term: 4, reason }, "shop-0", { term: 4, reason: "stalled" })).toEqual(
     {
       type: "Warning",
       reason: "FailedOver",

@@ -10,11 +10,11 @@ import type { KubernetesEventText } from "../../topology/dependencies";
 const MAX_GTIDS_LENGTH = 400;
 const MAX_REASON_LENGTH = 400;
 
-type AnnouncedReason = Exclude<RaftAnnouncement["what"], "VerbFailed">;
-type EventAnnouncement = RaftAnnouncement & { readonly what: AnnouncedReason };
+type AnnouncedReason = Exclude<RaftAnnouncement["type"], "VerbFailed">;
+type EventAnnouncement = RaftAnnouncement & { readonly type: AnnouncedReason };
 type MessageBuilders = {
   readonly [W in AnnouncedReason]: (
-    announcement: RaftAnnouncement & { readonly what: W },
+    announcement: RaftAnnouncement & { readonly type: W },
     instance: string,
   ) => string;
 };
@@ -33,10 +33,10 @@ const MESSAGE_BUILDERS: MessageBuilders = {
     `${instance} accepted a switchover request but had to cancel it: ${reason}`,
   Fenced: ({ term, reason }, instance) =>
     `${instance} stopped accepting writes in term ${term}: ${reason.slice(0, MAX_REASON_LENGTH)}`,
-  Rewound: ({ gtids, kept }, instance) =>
-    `${instance} discarded unacknowledged transactions in order to rejoin: ${truncateGtids(gtids)}${formatSavedCopy(kept)}`,
-  TransactionsDiscarded: ({ gtids, kept }, instance) =>
-    `${instance} is being cloned, which discards transactions that are not on the primary: ${truncateGtids(gtids)}${formatSavedCopy(kept)}`,
+  Rewound: ({ gtids, savedCopyMessage }, instance) =>
+    `${instance} discarded unacknowledged transactions in order to rejoin: ${truncateGtids(gtids)}${formatSavedCopy(savedCopyMessage)}`,
+  TransactionsDiscarded: ({ gtids, savedCopyMessage }, instance) =>
+    `${instance} is being cloned, which discards transactions that are not on the primary: ${truncateGtids(gtids)}${formatSavedCopy(savedCopyMessage)}`,
   Diverged: ({ gtids }, instance) =>
     `${instance} has errant transactions that are not on the primary and were not caused by a crash: ${truncateGtids(gtids)}; see docs/recover.md`,
   Cloned: ({ donor }, instance) => `${instance} was cloned from ${getInstanceName(donor)}`,
@@ -49,10 +49,10 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   MemberJoined: ({ member, term }) => `${getInstanceName(member)} joined the cluster in term ${term}`,
   MemberRemoved: ({ member, term }) =>
     `${getInstanceName(member)} was removed from the cluster's voters in term ${term}`,
-  Recovered: ({ clusterId, former }, instance) =>
+  Recovered: ({ clusterId, formerClusterId }, instance) =>
     `Recovered from quorum loss: ${instance} is now the only member of cluster ${clusterId}. ` +
-    `Transactions that existed only on the other members of cluster ${former} are lost.`,
-  WritesBlocked: ({ by }, instance) => `Writes on ${instance} are waiting for ${by}`,
+    `Transactions that existed only on the other members of cluster ${formerClusterId} are lost.`,
+  WritesBlocked: ({ blocker }, instance) => `Writes on ${instance} are waiting for ${blocker}`,
 };
 
 /** Returns undefined for announcements that are only logged. `election` is the last one that this member won. */
@@ -61,16 +61,16 @@ export function buildAnnouncementEvent(
   instance: string,
   election?: Pick<FailoverRecord, "term" | "reason">,
 ): KubernetesEventText | undefined {
-  if (announcement.what === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
+  if (announcement.type === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
   const reported = applyRecordedReason(announcement, election);
   // TypeScript cannot infer that the index and the announcement have the same kind.
-  const text = MESSAGE_BUILDERS[reported.what] as (
+  const text = MESSAGE_BUILDERS[reported.type] as (
     announcement: RaftAnnouncement,
     instance: string,
   ) => string;
   return {
-    type: EVENT_TYPE_BY_REASON[reported.what],
-    reason: reported.what,
+    type: EVENT_TYPE_BY_REASON[reported.type],
+    reason: reported.type,
     message: text(reported, instance),
   };
 }
@@ -83,13 +83,13 @@ function applyRecordedReason(
   announcement: EventAnnouncement,
   election: Pick<FailoverRecord, "term" | "reason"> | undefined,
 ): EventAnnouncement {
-  if (announcement.what !== "FailedOver" && announcement.what !== "SwitchedOver") return announcement;
+  if (announcement.type !== "FailedOver" && announcement.type !== "SwitchedOver") return announcement;
   if (election?.term !== announcement.term) return announcement;
   if (election.reason === "restart")
-    return { ...announcement, what: "PrimaryElected", reason: "after a restart" };
+    return { ...announcement, type: "PrimaryElected", reason: "after a restart" };
   const reason = FAILURE_TEXTS[election.reason];
   if (reason === undefined || announcement.reason.includes(reason)) return announcement;
-  return { ...announcement, what: "FailedOver", reason };
+  return { ...announcement, type: "FailedOver", reason };
 }
 
 const formatTakeover = (instance: string, term: number, reason: string): string =>

@@ -15,16 +15,16 @@ export function summariseRaftMember(state: RaftState): MemberSummary {
     epoch: durable.term,
     leadership: getLeadershipStage(role),
     stage: getElectionStage(state),
-    writers: leader === undefined ? [] : [leader],
-    answeredAt: role.role === "follower" && Number.isFinite(role.answeredAt) ? role.answeredAt : undefined,
-    isLeaderOpen: role.role === "follower" && role.heard?.open === true,
+    knownLeaders: leader === undefined ? [] : [leader],
+    lastReplyAt: role.role === "follower" && Number.isFinite(role.lastReplyAt) ? role.lastReplyAt : undefined,
+    isLeaderOpen: role.role === "follower" && role.lastHeartbeat?.open === true,
     leaseUntil: getLeaseEnd(state),
     isMysqldDown: state.mysqld !== "running",
-    electionCause: role.role === "follower" ? state.ballot?.request.cause : role.cause,
-    cause: role.role === "leader" ? role.cause : undefined,
+    electionCause: role.role === "follower" ? state.pendingVote?.request.cause : role.cause,
+    promotionCause: role.role === "leader" ? role.cause : undefined,
     mayWrite: role.role === "leader" || state.writable,
-    handsOver: role.role === "leader" && role.turn !== undefined,
-    isEnding: state.shuttingDown,
+    isSwitchingOver: role.role === "leader" && role.pendingSwitchover !== undefined,
+    isShuttingDown: state.shuttingDown,
     configuration: buildConfiguration(state),
     servesReads: isServingAsReplica(state),
     lagMs: health.lagMs,
@@ -47,9 +47,9 @@ function getLeadershipStage(role: RaftRole): LeadershipStage {
     case "follower":
       return "none";
     case "preCandidate":
-      return "asks";
+      return "preCandidate";
     case "candidate":
-      return "stands";
+      return "candidate";
     case "leader":
       if (role.phase === "open") return "open";
       return role.phase === "quiescing" ? "ending" : "won";

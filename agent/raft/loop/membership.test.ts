@@ -30,13 +30,13 @@ describe("selecting a switchover target", () => {
     },
     {
       name: "the target is unresponsive",
-      state: withB({ answeredAt: SAMPLE_NOW_MS - 5_000 }),
+      state: withB({ lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
       to: "x-1",
       reason: "x-1 has not responded for 5.0 s",
     },
     {
       name: "the target is not following",
-      state: withB({ receiving: 0 }),
+      state: withB({ receivingTerm: 0 }),
       to: "x-1",
       reason: "x-1 is not replicating from the primary yet",
     },
@@ -72,7 +72,7 @@ describe("selecting a switchover target", () => {
     },
     {
       name: "the target is still joining",
-      state: sampleLeaderState({}, { state: { observers: [{ id: "x-3.d", dataless: false }] } }),
+      state: sampleLeaderState({}, { state: { nonVoters: [{ id: "x-3.d", dataless: false }] } }),
       to: "x-3",
       reason: "x-3 is not a voter yet",
     },
@@ -90,7 +90,7 @@ describe("selecting a switchover target", () => {
     },
     {
       name: "no voter is eligible",
-      state: withB({ receiving: 0 }),
+      state: withB({ receivingTerm: 0 }),
       reason: "x-1 is not replicating from the primary yet; x-2 has not responded since the last election",
     },
   ];
@@ -125,7 +125,7 @@ test("only the leader reports its peers, including unresponsive ones", () => {
     { peers: { [MEMBER_B]: samplePeerState(MEMBER_B, { health: health(40) }) } },
     {
       durable: { config: { ...THREE_VOTER_CONFIG, witnesses: [MEMBER_C] } },
-      state: { observers: [{ id: "r-0.e", dataless: false }] },
+      state: { nonVoters: [{ id: "r-0.e", dataless: false }] },
     },
   );
   expect(buildPeerStatuses(state, SAMPLE_NOW_MS)).toEqual([
@@ -145,7 +145,12 @@ test("only the leader reports its peers, including unresponsive ones", () => {
 });
 
 test("a membership change reports when its stage started and what it is waiting for", () => {
-  const change = { kind: "add", member: "x-3.d", stage: "holding", since: SAMPLE_NOW_MS - 2_000 } as const;
+  const change = {
+    kind: "add",
+    member: "x-3.d",
+    stage: "holding",
+    stageStartedAt: SAMPLE_NOW_MS - 2_000,
+  } as const;
   expect(buildMembershipChangeStatus(sampleLeaderState({ change }), SAMPLE_NOW_MS, 10_000)).toEqual({
     kind: "add",
     member: "x-3.d",
@@ -158,7 +163,8 @@ test("a membership change reports when its stage started and what it is waiting 
 
 test("only the leader reports why a membership change has not started", () => {
   const reasonIn = (state: RaftState): string | undefined =>
-    buildRaftStatusReport({ state, now: SAMPLE_NOW_MS, wall: 10_000, gateOpen: true, snapshot: {} }).waitsFor;
+    buildRaftStatusReport({ state, now: SAMPLE_NOW_MS, wallClockMs: 10_000, gateOpen: true, snapshot: {} })
+      .waitsFor;
   const members = ["x-0", "x-1", "x-2", "x-3"].map((name) => ({ name, role: "voter" }) as const);
   const wanted = { clusterId: RAFT_CLUSTER_ID, members, initialised: true };
   const waiting = sampleLeaderState({}, { state: { intent: wanted } });

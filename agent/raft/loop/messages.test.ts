@@ -8,7 +8,7 @@ const uuids = (count: number): string[] =>
 
 const refusal = (message: RaftMessage): unknown => {
   const parsed = parseRaftMessage(JSON.parse(JSON.stringify(message)), RAFT_CLUSTER_ID);
-  return "refused" in parsed ? parsed.refused : undefined;
+  return "reason" in parsed ? parsed.reason : undefined;
 };
 
 describe("the list of server UUIDs, which grows with each rewind and clone,", () => {

@@ -22,7 +22,7 @@ export const getMessageCoalescingKey = ({ type }: RaftMessage): string | undefin
 
 export type RaftMessageParseResult =
   | { readonly message: RaftMessage }
-  | { readonly refused: string; readonly status: 400 | 409 };
+  | { readonly reason: string; readonly status: 400 | 409 };
 
 /**
  * Returns the message in `body`, or an HTTP status and the reason for rejecting it. `clusterId` is this
@@ -31,13 +31,13 @@ export type RaftMessageParseResult =
 export function parseRaftMessage(body: unknown, clusterId: string): RaftMessageParseResult {
   const type = typeof body === "object" && body !== null ? (body as Partial<RaftMessage>).type : undefined;
   if (typeof type !== "string" || !Object.hasOwn(RAFT_MESSAGE_SCHEMAS, type))
-    return { refused: `unknown message type: ${JSON.stringify(type)?.slice(0, 60)}`, status: 400 };
+    return { reason: `unknown message type: ${JSON.stringify(type)?.slice(0, 60)}`, status: 400 };
   const message = parseWireMessage(RAFT_MESSAGE_SCHEMAS[type], body);
-  if (typeof message === "string") return { refused: `${type}: ${message}`, status: 400 };
+  if (typeof message === "string") return { reason: `${type}: ${message}`, status: 400 };
   // Votes from another cluster must not count.
   if (clusterId !== "" && message.clusterId !== "" && message.clusterId !== clusterId)
     return {
-      refused: `the ${type} message is from cluster ${message.clusterId}, but this is cluster ${clusterId}`,
+      reason: `the ${type} message is from cluster ${message.clusterId}, but this is cluster ${clusterId}`,
       status: 409,
     };
   return { message };

@@ -9,20 +9,20 @@ import type { MemberId, RaftState } from "../core/types";
  * `now` is monotonic time in milliseconds.
  */
 export function buildPeerStatuses(
-  { role, durable, observers }: RaftState,
+  { role, durable, nonVoters }: RaftState,
   now: number,
 ): readonly PeerStatus[] | undefined {
   if (role.role !== "leader" || durable.config === undefined) return undefined;
   const { voters, witnesses } = durable.config;
   const buildStatus = (memberId: MemberId, peerRole: PeerStatus["role"]): PeerStatus => {
     const peer = role.peers[memberId];
-    const answered = peer !== undefined && Number.isFinite(peer.answeredAt);
+    const answered = peer !== undefined && Number.isFinite(peer.lastReplyAt);
     return {
       memberId,
       name: getInstanceName(memberId),
       role: peerRole,
-      answeredMsAgo: answered ? Math.max(0, Math.round(now - peer.answeredAt)) : undefined,
-      receiving: peer?.receiving === durable.term,
+      answeredMsAgo: answered ? Math.max(0, Math.round(now - peer.lastReplyAt)) : undefined,
+      receiving: peer?.receivingTerm === durable.term,
       canVote: peer?.canVote,
       lagMs: peerRole === "witness" ? undefined : peer?.health?.lagMs,
     };
@@ -30,7 +30,7 @@ export function buildPeerStatuses(
   const others = voters.filter((id) => id !== durable.memberId);
   return [
     ...others.map((id) => buildStatus(id, witnesses.includes(id) ? "witness" : "voter")),
-    ...observers.filter(({ id }) => !voters.includes(id)).map(({ id }) => buildStatus(id, "learner")),
+    ...nonVoters.filter(({ id }) => !voters.includes(id)).map(({ id }) => buildStatus(id, "learner")),
   ];
 }
 
@@ -40,8 +40,9 @@ export function buildMembershipChangeStatus(
   now: number,
   wall: number,
 ): MembershipChange | undefined {
-  if (role.role !== "leader" || role.change === undefined || role.change.kind === "guard") return undefined;
-  const { kind, member, stage, since } = role.change;
-  const at = new Date(wall - (now - since)).toISOString();
+  if (role.role !== "leader" || role.change === undefined || role.change.kind === "enableSemiSync")
+    return undefined;
+  const { kind, member, stage, stageStartedAt } = role.change;
+  const at = new Date(wall - (now - stageStartedAt)).toISOString();
   return { kind, member, stage, since: at, waitsFor: describeConfigChangeWait(role.change) };
 }

@@ -10,7 +10,7 @@ export interface MemberPhaseDetails {
   /** The replication lag from mysqld's snapshot. */
   readonly lagMs?: number;
   /** The cause of the lag. */
-  readonly lagsFor?: string;
+  readonly lagCause?: string;
   /** The configured delay of a delayed replica. */
   readonly delayMs?: number;
   /** mysqld has not caught up since it started. */
@@ -18,17 +18,17 @@ export interface MemberPhaseDetails {
   /** mysqld is rejecting clients. */
   readonly offline?: boolean;
   /** MySQL's error, if the receiver or applier is not running. */
-  readonly broken?: string;
+  readonly replicationError?: string;
   /** On a primary: its lease has expired, and it is trying to renew it. */
   readonly isLeaseExpired?: boolean;
   /** On a healthy primary: since when (RFC 3339) all writers have been waiting, and for what. */
-  readonly blocked?: { readonly since: string; readonly by: string };
+  readonly writesBlocked?: { readonly since: string; readonly by: string };
   /** On a primary: the replicas that writes are throttled for. */
-  readonly catchUp?: ActiveWriteThrottle;
+  readonly writeThrottle?: ActiveWriteThrottle;
   /** On a primary whose pod is being evicted: how long it keeps serving. */
   readonly drainDelayMs?: number;
   /** Describes the clients that are rejected because no connection is free. */
-  readonly crowd?: string;
+  readonly connectionLimitMessage?: string;
 }
 
 /** MySQL's errors are truncated, because the rest quotes the statement from the binary log. */
@@ -61,8 +61,8 @@ export function describeRaftPhase(state: RaftState, details: MemberPhaseDetails 
   return describeFollower(state, role, details);
 }
 
-const describeRejectedClients = ({ crowd }: MemberPhaseDetails): string =>
-  crowd === undefined ? "" : `; ${crowd}`;
+const describeRejectedClients = ({ connectionLimitMessage }: MemberPhaseDetails): string =>
+  connectionLimitMessage === undefined ? "" : `; ${connectionLimitMessage}`;
 
 const describeRebuildPolicy = ({ intent }: RaftState): string =>
   intent?.rebuildDiverged === true ? ", which is attempted once per hour (failover.onDivergence)" : "";
@@ -70,7 +70,7 @@ const describeRebuildPolicy = ({ intent }: RaftState): string =>
 function describeLeader(
   state: RaftState,
   role: LeaderRole,
-  { blocked, catchUp, drainDelayMs, isLeaseExpired }: MemberPhaseDetails,
+  { writesBlocked, writeThrottle, drainDelayMs, isLeaseExpired }: MemberPhaseDetails,
 ): string {
   const term = state.durable.term;
   const k = state.durable.config?.k ?? 0;
@@ -91,16 +91,16 @@ function describeLeader(
     case "open":
       if (isLeaseExpired)
         return `primary in term ${term}, but clients are paused because its lease has expired; waiting for a majority to renew it`;
-      return `primary in term ${term}, open for writes${describeChange(role)}${describeBlockedWrites(blocked)}${describeThrottle(catchUp)}${describeEviction(drainDelayMs)}`;
+      return `primary in term ${term}, open for writes${describeChange(role)}${describeBlockedWrites(writesBlocked)}${describeThrottle(writeThrottle)}${describeEviction(drainDelayMs)}`;
     case "quiescing":
       return `switching over${role.transferTo ? ` to ${role.transferTo}` : ""} in term ${term}; waiting for pending commits to finish`;
   }
 }
 
-const describeBlockedWrites = (blocked: MemberPhaseDetails["blocked"]): string =>
+const describeBlockedWrites = (blocked: MemberPhaseDetails["writesBlocked"]): string =>
   blocked === undefined ? "" : `; since ${blocked.since}, writes have been waiting for ${blocked.by}`;
 
-const describeThrottle = (catchUp: MemberPhaseDetails["catchUp"]): string =>
+const describeThrottle = (catchUp: MemberPhaseDetails["writeThrottle"]): string =>
   catchUp === undefined
     ? ""
     : `; delaying commits by ${Math.ceil(catchUp.delayMs)} ms so that ${catchUp.instances.join(", ")} can catch up (failover.catchUpDelay)`;
@@ -113,12 +113,12 @@ const describeEviction = (ms: number | undefined): string =>
 function describeChange({ change }: LeaderRole): string {
   if (change === undefined) return "";
   const name = getInstanceName(change.member);
-  const what = {
+  const descriptions = {
     add: `adding voter ${name}`,
     remove: `removing voter ${name}`,
-    guard: "enabling semi-synchronous replication",
+    enableSemiSync: "enabling semi-synchronous replication",
   };
-  return `; ${what[change.kind]}: waiting for ${describeConfigChangeWait(change)}`;
+  return `; ${descriptions[change.kind]}: waiting for ${describeConfigChangeWait(change)}`;
 }
 
 function describeJoining(state: RaftState): string {
@@ -171,7 +171,7 @@ function describeMysqld(state: RaftState): string | undefined {
       return "starting mysqld";
     case "down":
       if (state.durable.cloning) return describeUnusableData(state);
-      if (state.deadlines.recover !== undefined)
+      if (state.deadlines.leaderWait !== undefined)
         return "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none";
       return isWitness(state) ? undefined : "mysqld is down and about to be started";
     case "running":
@@ -192,29 +192,29 @@ const describeFailedPromotion = (state: RaftState): string =>
   state.promotionFailures === undefined ? "" : `; ${getStartOrPromotionError(state)}`;
 
 function describeFollower(state: RaftState, role: FollowerRole, details: MemberPhaseDetails): string {
-  const { durable, ballot } = state;
-  if (ballot)
-    return `handling a vote request from ${getInstanceName(ballot.request.from)} in term ${ballot.request.term}`;
+  const { durable, pendingVote } = state;
+  if (pendingVote)
+    return `handling a vote request from ${getInstanceName(pendingVote.request.from)} in term ${pendingVote.request.term}`;
   if (role.leader === undefined) return describeLeaderless(state);
   const leader = getInstanceName(role.leader);
   if (isWitness(state)) return `witness; connected to ${leader}, the primary in term ${durable.term}`;
-  if (role.follow === "asked") return `pointing replication to ${leader}`;
-  if (role.follow === "no") return `waiting to start replication from ${leader}`;
+  if (role.followStatus === "requested") return `pointing replication to ${leader}`;
+  if (role.followStatus === "no") return `waiting to start replication from ${leader}`;
   if (state.isCorrupt === true)
     return `its data is corrupt; replicating from ${leader} and voting, but rejecting clients`;
   return describeReplica(leader, durable.abstain, details);
 }
 
 function describeReplica(leader: string, isAbstaining: boolean, details: MemberPhaseDetails): string {
-  const { lagMs, lagsFor, delayMs = 0, broken } = details;
-  if (broken !== undefined)
-    return `replication from ${leader} failed and is being retried: ${broken.slice(0, MAX_ERROR_LENGTH)}`;
+  const { lagMs, lagCause, delayMs = 0, replicationError } = details;
+  if (replicationError !== undefined)
+    return `replication from ${leader} failed and is being retried: ${replicationError.slice(0, MAX_ERROR_LENGTH)}`;
   if (delayMs > 0)
     return `replicating from ${leader} with a configured delay of ${(delayMs / 1000).toFixed(0)} s`;
   const lag = lagMs === undefined || lagMs < 1000 ? "" : `, ${(lagMs / 1000).toFixed(1)} s behind`;
   const abstains = isAbstaining ? "; cannot be elected until it has caught up" : "";
-  const why = lagsFor === undefined ? "" : `; ${lagsFor}`;
-  return `replicating from ${leader}${lag}${why}${describeReadiness(details)}${abstains}${describeRejectedClients(details)}`;
+  const causeText = lagCause === undefined ? "" : `; ${lagCause}`;
+  return `replicating from ${leader}${lag}${causeText}${describeReadiness(details)}${abstains}${describeRejectedClients(details)}`;
 }
 
 function describeReadiness({ catchingUp, offline }: MemberPhaseDetails): string {

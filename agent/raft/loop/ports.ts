@@ -56,18 +56,18 @@ export interface ClockPort {
   /** Returns monotonic time in milliseconds. */
   now(): number;
   /** Returns a random number in [0, 1). */
-  chance(): number;
+  random(): number;
   /** Checks whether the process has recently waited a long time for a CPU. */
   isCpuStarved?(now: number): boolean;
   /** Calls `callback` after `ms`. Returns a function that cancels the timer. */
-  after(ms: number, callback: () => void): () => void;
+  runAfter(ms: number, callback: () => void): () => void;
 }
 
 export const systemClock: ClockPort = {
   now: () => performance.now(),
-  chance: () => Math.random(),
+  random: () => Math.random(),
   isCpuStarved: createCpuStarvationDetector(readRunQueueMs),
-  after(ms, callback) {
+  runAfter(ms, callback) {
     const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);
   },

@@ -10,8 +10,8 @@ export function listRaftReaders(
 ): readonly ReadEndpointCandidate[] {
   if (role.role !== "leader") return [];
   const maxReplyAgeMs = 2 * tuning.electionMaxMs;
-  return Object.values(role.peers).flatMap(({ id, answeredAt, health, receiving }) => {
-    if (health === undefined || now - answeredAt > maxReplyAgeMs) return [];
+  return Object.values(role.peers).flatMap(({ id, lastReplyAt, health, receivingTerm }) => {
+    if (health === undefined || now - lastReplyAt > maxReplyAgeMs) return [];
     const { address, node, serving, lagMs } = health;
     return [
       {
@@ -20,7 +20,7 @@ export function listRaftReaders(
         node,
         serving,
         lagMs,
-        follows: receiving === durable.term,
+        isReplicating: receivingTerm === durable.term,
       },
     ];
   });

@@ -51,20 +51,20 @@ function voter(change: Partial<RaftState> & { readonly on?: Partial<DurableRaftS
 const follower = (change: Partial<FollowerRole> = {}): FollowerRole => ({
   role: "follower",
   leader: "shop-1.b",
-  answeredAt: 900,
-  patienceMs: 600,
-  follow: "done",
+  lastReplyAt: 900,
+  votePromiseMs: 600,
+  followStatus: "done",
   ...change,
 });
 const leader = (phase: LeaderRole["phase"], change: Partial<LeaderRole> = {}): LeaderRole =>
   sampleLeaderRole({ phase, leaseUntil: 1500, peers: {}, ...change });
 const vote = sampleVoteRequest({ from: "shop-2.c", term: 4 });
 
-const phases: { name: string; state: RaftState; lagMs?: number; says: string }[] = [
+const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage: string }[] = [
   {
     name: "no intent",
     state: voter({ on: { config: undefined } }),
-    says: "waiting for the initial configuration from the controller",
+    expectedMessage: "waiting for the initial configuration from the controller",
   },
   {
     name: "bootstrap",
@@ -73,64 +73,65 @@ const phases: { name: string; state: RaftState; lagMs?: number; says: string }[]
       intent,
       hellos: { "shop-1": { id: "shop-1.b", empty: true, dataless: false, at: 0 } },
     }),
-    says: "waiting for shop-2 to form the new cluster",
+    expectedMessage: "waiting for shop-2 to form the new cluster",
   },
   {
     name: "bootstrap, mysqld not up",
     state: voter({ on: { config: undefined }, intent, mysqld: "starting" }),
-    says: "initialising the data directory and starting mysqld",
+    expectedMessage: "initialising the data directory and starting mysqld",
   },
   {
     name: "bootstrap from a backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true }, restored: true }),
-    says: "forming the new cluster from the restored backup",
+    expectedMessage: "forming the new cluster from the restored backup",
   },
   {
     name: "bootstrap from a missing backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true } }),
-    says: "waiting for the cluster's initial backup to be restored onto this volume",
+    expectedMessage: "waiting for the cluster's initial backup to be restored onto this volume",
   },
   {
     name: "new member",
     state: voter({ on: { config: undefined }, intent: { ...intent, initialised: true } }),
-    says: "waiting for the primary to add this member to the cluster",
+    expectedMessage: "waiting for the primary to add this member to the cluster",
   },
-  { name: "following", state: voter({ role: follower() }), says: "replicating from shop-1" },
+  { name: "following", state: voter({ role: follower() }), expectedMessage: "replicating from shop-1" },
   {
     name: "lagging",
     state: voter({ role: follower() }),
     lagMs: 12_340,
-    says: "replicating from shop-1, 12.3 s behind",
+    expectedMessage: "replicating from shop-1, 12.3 s behind",
   },
   {
     name: "re-pointing",
-    state: voter({ role: follower({ follow: "asked" }) }),
-    says: "pointing replication to shop-1",
+    state: voter({ role: follower({ followStatus: "requested" }) }),
+    expectedMessage: "pointing replication to shop-1",
   },
   {
     name: "not following yet",
-    state: voter({ role: follower({ follow: "no" }) }),
-    says: "waiting to start replication from shop-1",
+    state: voter({ role: follower({ followStatus: "no" }) }),
+    expectedMessage: "waiting to start replication from shop-1",
   },
   {
     name: "leaderless",
     state: voter({ role: follower({ leader: undefined }) }),
-    says: "no primary is reachable yet",
+    expectedMessage: "no primary is reachable yet",
   },
   {
     name: "data lost",
     state: voter({ mysqld: "starting", dataLost: true }),
-    says: "the data directory is missing or empty, and no other voter has a copy; unavailable until you put the data back",
+    expectedMessage:
+      "the data directory is missing or empty, and no other voter has a copy; unavailable until you put the data back",
   },
   {
     name: "abstaining",
     state: voter({ role: follower(), on: { abstain: true } }),
-    says: "replicating from shop-1; cannot be elected until it has caught up",
+    expectedMessage: "replicating from shop-1; cannot be elected until it has caught up",
   },
   {
     name: "voting",
-    state: voter({ role: follower(), ballot: { request: vote, stage: "stopping" } }),
-    says: "handling a vote request from shop-2 in term 4",
+    state: voter({ role: follower(), pendingVote: { request: vote, stage: "stopping" } }),
+    expectedMessage: "handling a vote request from shop-2 in term 4",
   },
   {
     name: "witness",
@@ -139,7 +140,7 @@ const phases: { name: string; state: RaftState; lagMs?: number; says: string }[]
       mysqld: "down",
       on: { config: { ...config, witnesses: ["shop-0.a"] } },
     }),
-    says: "witness; connected to shop-1, the primary in term 3",
+    expectedMessage: "witness; connected to shop-1, the primary in term 3",
   },
   {
     name: "pre-candidate",
@@ -148,12 +149,12 @@ const phases: { name: string; state: RaftState; lagMs?: number; says: string }[]
         role: "preCandidate",
         term: 4,
         votes: ["shop-0.a"],
-        transfer: 0,
+        transferTerm: 0,
         cause: "leader-silent",
-        since: 0,
+        startedAt: 0,
       },
     }),
-    says: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
+    expectedMessage: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
   },
   {
     name: "candidate",
@@ -162,54 +163,62 @@ const phases: { name: string; state: RaftState; lagMs?: number; says: string }[]
         role: "candidate",
         term: 4,
         votes: ["shop-0.a"],
-        transfer: 0,
+        transferTerm: 0,
         cause: "leader-silent",
-        since: 0,
+        startedAt: 0,
       },
     }),
-    says: "requesting votes to become primary in term 4 (1 of 2 votes)",
+    expectedMessage: "requesting votes to become primary in term 4 (1 of 2 votes)",
   },
   {
     name: "draining",
     state: voter({ role: leader("draining") }),
-    says: "elected in term 3; applying its relay log",
+    expectedMessage: "elected in term 3; applying its relay log",
   },
   {
     name: "arming",
     state: voter({ role: leader("arming") }),
-    says: "elected in term 3; enabling semi-synchronous replication",
+    expectedMessage: "elected in term 3; enabling semi-synchronous replication",
   },
   {
     name: "gathering",
     state: voter({ role: leader("gathering") }),
-    says: "elected in term 3; waiting for 1 replica to connect",
+    expectedMessage: "elected in term 3; waiting for 1 replica to connect",
   },
   {
     name: "barrier",
     state: voter({ role: leader("barrier"), on: { config: { ...config, k: 2 } } }),
-    says: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
+    expectedMessage: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
   },
   {
     name: "leasing",
     state: voter({ role: leader("leasing") }),
-    says: "elected in term 3; waiting for a majority to confirm its lease",
+    expectedMessage: "elected in term 3; waiting for a majority to confirm its lease",
   },
   {
     name: "opening",
     state: voter({ role: leader("opening") }),
-    says: "elected in term 3; opening for writes",
+    expectedMessage: "elected in term 3; opening for writes",
   },
-  { name: "open", state: voter({ role: leader("open") }), says: "primary in term 3, open for writes" },
+  {
+    name: "open",
+    state: voter({ role: leader("open") }),
+    expectedMessage: "primary in term 3, open for writes",
+  },
   {
     name: "quiescing",
     state: voter({ role: leader("quiescing", { transferTo: "shop-2" }), shuttingDown: true }),
-    says: "switching over to shop-2 in term 3; waiting for pending commits to finish",
+    expectedMessage: "switching over to shop-2 in term 3; waiting for pending commits to finish",
   },
-  { name: "shutting down", state: voter({ role: follower(), shuttingDown: true }), says: "shutting down" },
+  {
+    name: "shutting down",
+    state: voter({ role: follower(), shuttingDown: true }),
+    expectedMessage: "shutting down",
+  },
   {
     name: "diverged",
     state: voter({ role: follower(), on: { quarantined: "u:1-3" } }),
-    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
+    expectedMessage: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
   },
   {
     name: "diverged, with automatic rebuilds",
@@ -217,47 +226,57 @@ const phases: { name: string; state: RaftState; lagMs?: number; says: string }[]
       ...voter({ role: follower(), on: { quarantined: "u:1-3" } }),
       intent: { clusterId: "c", members: [], initialised: true, rebuildDiverged: true },
     },
-    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt, which is attempted once per hour (failover.onDivergence)",
+    expectedMessage:
+      "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt, which is attempted once per hour (failover.onDivergence)",
   },
-  { name: "cloning", state: voter({ mysqld: "cloning" }), says: "cloning data from another member" },
+  {
+    name: "cloning",
+    state: voter({ mysqld: "cloning" }),
+    expectedMessage: "cloning data from another member",
+  },
   {
     name: "rewinding",
     state: voter({ mysqld: "rewinding" }),
-    says: "discarding transactions that are not on the new primary before starting mysqld",
+    expectedMessage: "discarding transactions that are not on the new primary before starting mysqld",
   },
-  { name: "starting", state: voter({ mysqld: "starting" }), says: "starting mysqld" },
-  { name: "down", state: voter({ mysqld: "down" }), says: "mysqld is down and about to be started" },
+  { name: "starting", state: voter({ mysqld: "starting" }), expectedMessage: "starting mysqld" },
+  {
+    name: "down",
+    state: voter({ mysqld: "down" }),
+    expectedMessage: "mysqld is down and about to be started",
+  },
   {
     name: "failed start",
     state: voter({ mysqld: "down", startError: "mysqld ended while starting: unknown variable 'x=1'" }),
-    says: "mysqld ended while starting: unknown variable 'x=1'; retrying",
+    expectedMessage: "mysqld ended while starting: unknown variable 'x=1'; retrying",
   },
   {
     name: "failed promotion",
     state: voter({
       role: { ...follower(), leader: undefined },
-      promotionFailures: { reason: "no", times: 3, until: 9 },
+      promotionFailures: { reason: "no", count: 3, retryAt: 9 },
     }),
-    says: "no primary is reachable yet; was elected primary but failed to open for writes: no",
+    expectedMessage: "no primary is reachable yet; was elected primary but failed to open for writes: no",
   },
   {
     name: "ex-primary",
-    state: voter({ mysqld: "down", deadlines: { recover: 2000 } }),
-    says: "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none",
+    state: voter({ mysqld: "down", deadlines: { leaderWait: 2000 } }),
+    expectedMessage:
+      "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none",
   },
 ];
 
 test("the phase quotes MySQL's replication error", () => {
-  const broken = "Error 'Table 't' already exists' on query. Default database: 'app'.";
-  expect(describeRaftPhase(voter({ role: follower() }), { broken })).toBe(
+  const replicationError = "Error 'Table 't' already exists' on query. Default database: 'app'.";
+  expect(describeRaftPhase(voter({ role: follower() }), { replicationError })).toBe(
     "replication from shop-1 failed and is being retried: Error 'Table 't' already exists' on query. Default database: 'app'.",
   );
 });
 
 test("a primary's phase says what is blocking writes, and since when", () => {
   const by = "the global read lock of connection 99 (root from localhost)";
-  const blocked = { since: "2026-12-21T14:02:07.000Z", by };
-  expect(describeRaftPhase(voter({ role: leader("open") }), { blocked })).toBe(
+  const writesBlocked = { since: "2026-12-21T14:02:07.000Z", by };
+  expect(describeRaftPhase(voter({ role: leader("open") }), { writesBlocked })).toBe(
     `primary in term 3, open for writes; since 2026-12-21T14:02:07.000Z, writes have been waiting for ${by}`,
   );
 });
@@ -278,14 +297,14 @@ test("the phase of a single instance that lost its data names the read replicas 
 });
 
 test("a replica's phase gives the amount and the cause of its lag", () => {
-  const behind = { lagMs: 12_340, lagsFor: "waits for table shop.orders" };
+  const behind = { lagMs: 12_340, lagCause: "waits for table shop.orders" };
   expect(describeRaftPhase(voter({ role: follower() }), behind)).toBe(
     "replicating from shop-1, 12.3 s behind; waits for table shop.orders",
   );
 });
 
-test.each(phases)("describes the member's phase: $name", ({ state, lagMs, says }) => {
-  expect(describeRaftPhase(state, { lagMs })).toBe(says);
+test.each(phases)("describes the member's phase: $name", ({ state, lagMs, expectedMessage }) => {
+  expect(describeRaftPhase(state, { lagMs })).toBe(expectedMessage);
 });
 
 describe("serving state, readiness and role", () => {
@@ -338,7 +357,7 @@ describe("serving state, readiness and role", () => {
     { name: "follower", state: voter({ role: follower() }), primary: false, replica: true, role: "replica" },
     {
       name: "re-pointing",
-      state: voter({ role: follower({ follow: "asked" }) }),
+      state: voter({ role: follower({ followStatus: "requested" }) }),
       primary: false,
       replica: false,
       role: "replica",
@@ -391,10 +410,11 @@ test("a rejoined replica is not ready until it has caught up", () => {
 });
 
 test("only the leader reports the number of responsive voters", () => {
-  const peer = (id: string, answeredAt: number): PeerProgress => samplePeer(id, { answeredAt, receiving: 3 });
+  const peer = (id: string, lastReplyAt: number): PeerProgress =>
+    samplePeer(id, { lastReplyAt, receivingTerm: 3 });
   const peers = { "shop-1.b": peer("shop-1.b", 900), "shop-2.c": peer("shop-2.c", 300) };
-  const statusOf = (state: RaftState): MemberStatus => {
-    const input = { state, now: 1000, wall: 1_800_000_000_000, gateOpen: true, snapshot: {} };
+  const buildStatus = (state: RaftState): MemberStatus => {
+    const input = { state, now: 1000, wallClockMs: 1_800_000_000_000, gateOpen: true, snapshot: {} };
     return buildMemberStatus({
       member: summariseRaftMember(state),
       report: buildRaftStatusReport(input),
@@ -406,10 +426,10 @@ test("only the leader reports the number of responsive voters", () => {
       history: EMPTY_MEMBER_HISTORY,
       pid: 1,
       rssBytes: 2,
-      certificates: "",
+      certificatesDigest: "",
     });
   };
-  expect(statusOf(voter({ role: leader("open", { peers }) }))).toMatchObject({
+  expect(buildStatus(voter({ role: leader("open", { peers }) }))).toMatchObject({
     name: "shop-0",
     memberId: "shop-0.a",
     role: "primary",
@@ -420,7 +440,7 @@ test("only the leader reports the number of responsive voters", () => {
     quorum: { voters: 3, needed: 2, alive: 2 },
     configuration: { term: 3, version: 1, voters, witnesses: [], k: 1 },
   });
-  expect(statusOf(voter({ role: follower() }))).toMatchObject({
+  expect(buildStatus(voter({ role: follower() }))).toMatchObject({
     leader: "shop-1.b",
     quorum: undefined,
   });
@@ -442,19 +462,23 @@ test.each([
   ["holds", 1_499, voters, "open for writes"],
   ["has expired", 1_500, voters, "clients are paused because its lease has expired"],
   ["belongs to the only voter", 9_000, ["shop-0.a"], "open for writes"],
-])("the phase of a primary whose lease %s", (...[, now, ids, says]) => {
+])("the phase of a primary whose lease %s", (...[, now, ids, expectedMessage]) => {
   const state = voter({ role: leader("open"), on: { config: { ...config, voters: ids } } });
-  const input = { state, now, wall: 0, gateOpen: true, snapshot: {} as never };
-  expect(buildRaftStatusReport(input).phase).toContain(says);
+  const input = { state, now, wallClockMs: 0, gateOpen: true, snapshot: {} as never };
+  expect(buildRaftStatusReport(input).phase).toContain(expectedMessage);
 });
 
 describe("the history learns the cause of an outage from the core's transitions", () => {
   function record(before: RaftState, event: RaftEvent, now: number) {
-    const [after] = step(before, event, { now, chance: 0 });
+    const [after] = step(before, event, { now, random: 0 });
     expect(after.role).not.toBe(before.role); // The runner records only changes of role.
     const history = { ...EMPTY_MEMBER_HISTORY, lastPrimary: { id: "shop-1.b", epoch: 3 } };
     const members = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
-    return recordLeadershipTransition(history, { ...members, now, wall: new Date(now).toISOString() });
+    return recordLeadershipTransition(history, {
+      ...members,
+      now,
+      wallClockTime: new Date(now).toISOString(),
+    });
   }
 
   test("on a voter", () => {
@@ -475,6 +499,6 @@ describe("the history learns the cause of an outage from the core's transitions"
 });
 
 test.each([true, false])("the summary says whether the leader is open: %s", (open) => {
-  const state = voter({ role: follower({ heard: { open } as never }) });
+  const state = voter({ role: follower({ lastHeartbeat: { open } as never }) });
   expect(summariseRaftMember(state).isLeaderOpen).toBe(open);
 });

@@ -22,39 +22,43 @@ import type { ServingStateInput } from "./serving";
 
 export interface RaftStatusInput extends ServingStateInput {
   /** The same instant as `now`, as Unix time in milliseconds. */
-  readonly wall: number;
+  readonly wallClockMs: number;
   readonly snapshot: MysqldSnapshot;
-  readonly catchUp?: ActiveWriteThrottle;
+  readonly writeThrottle?: ActiveWriteThrottle;
   readonly drainDelayMs?: number;
 }
 
 export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusReport {
-  const { state, now, wall, snapshot, delayMs = 0, catchingUp } = input;
-  const { lagMs, lagsFor, offline, crowd } = snapshot;
-  const blocked = buildWritesBlockedStatus(snapshot);
+  const { state, now, wallClockMs, snapshot, delayMs = 0, catchingUp } = input;
+  const { lagMs, lagCause, offline, connectionLimitMessage } = snapshot;
+  const writesBlocked = buildWritesBlockedStatus(snapshot);
   const details = {
     lagMs,
-    lagsFor,
+    lagCause,
     delayMs,
     catchingUp,
     offline,
-    broken: getReplicationError(snapshot),
+    replicationError: getReplicationError(snapshot),
     isLeaseExpired: isLeaseExpired(input),
-    blocked,
-    crowd,
+    writesBlocked,
+    connectionLimitMessage,
   };
   return {
     closed: state.intent?.stopped === true && !mayStillAcceptWrites(state),
-    membership: buildMembershipChangeStatus(state, now, wall),
+    membership: buildMembershipChangeStatus(state, now, wallClockMs),
     waitsFor: describeMembershipWait(state, now),
     secondZone: buildZoneDurabilityStatus(state, now),
     lossy: (state.role.role === "leader" && isAsyncCluster(state)) || undefined,
     peers: buildPeerStatuses(state, now),
-    phase: describeRaftPhase(state, { ...details, catchUp: input.catchUp, drainDelayMs: input.drainDelayMs }),
+    phase: describeRaftPhase(state, {
+      ...details,
+      writeThrottle: input.writeThrottle,
+      drainDelayMs: input.drainDelayMs,
+    }),
     cause: getStartOrPromotionError(state),
     mysqld: getMysqldState(state),
     waitsForOthers: isMysqldStartDeferred(state) || undefined,
-    writesBlocked: blocked,
+    writesBlocked,
     errant: state.durable.quarantined,
     quorum: buildQuorumStatus(input),
     delayMs: delayMs > 0 ? delayMs : undefined,
@@ -70,8 +74,8 @@ function getReplicationError({ replication }: MysqldSnapshot): string | undefine
   return receiver === "Yes" && applier === "Yes" ? undefined : error;
 }
 
-function buildWritesBlockedStatus({ blocked }: MysqldSnapshot): MemberStatus["writesBlocked"] {
-  return blocked && { since: new Date(blocked.since).toISOString(), by: blocked.by };
+function buildWritesBlockedStatus({ writesBlocked }: MysqldSnapshot): MemberStatus["writesBlocked"] {
+  return writesBlocked && { since: new Date(writesBlocked.since).toISOString(), by: writesBlocked.blocker };
 }
 
 function getMysqldState(state: RaftState): MysqldState {
@@ -86,7 +90,7 @@ function buildQuorumStatus({ state, now }: ServingStateInput): MemberStatus["quo
   if (role.role !== "leader" || !durable.config) return undefined;
   const voters = durable.config.voters;
   const fresh = (id: string): boolean =>
-    id === durable.memberId || (role.peers[id]?.answeredAt ?? -Infinity) > now - tuning.electionMinMs;
+    id === durable.memberId || (role.peers[id]?.lastReplyAt ?? -Infinity) > now - tuning.electionMinMs;
   return {
     voters: voters.length,
     needed: computeElectionQuorum(voters.length),

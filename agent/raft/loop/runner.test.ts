@@ -14,10 +14,10 @@ const send = (to: string): RaftAction => ({ do: "send", to, message: hello });
 interface RunnerFixture {
   readonly runner: RaftRunner;
   /** The calls that the ports received, in order. */
-  readonly seen: string[];
+  readonly calls: string[];
   readonly timers: { ms: number; fire: () => void; cancelled: boolean }[];
-  readonly fatal: unknown[];
-  saved(): void;
+  readonly fatalErrors: unknown[];
+  finishSave(): void;
   now: number;
   /** How long the publisher reports the node proxies to be busy. */
   proxiesBusyMs: number;
@@ -28,33 +28,33 @@ function createFixture(
   script: readonly (readonly [Partial<RaftState>, readonly RaftAction[]])[],
   deadlines: (number | undefined)[] = [],
 ): RunnerFixture {
-  const seen: string[] = [];
+  const calls: string[] = [];
   const timers: RunnerFixture["timers"] = [];
-  const fatal: unknown[] = [];
+  const fatalErrors: unknown[] = [];
   const lines = [...script];
   const pending: (() => void)[] = [];
   const mysql = {
-    start: (term, verb) => seen.push(`verb ${verb.verb} ${term}`),
-    supersede: (term) => seen.push(`supersede ${term}`),
-    beat: (until) => seen.push(`beat ${until}`),
-    watchdog: (armed) => {
-      seen.push(`watchdog ${armed}`);
+    start: (term, verb) => calls.push(`verb ${verb.name} ${term}`),
+    supersede: (term) => calls.push(`supersede ${term}`),
+    renewLease: (until) => calls.push(`beat ${until}`),
+    setWatchdogArmed: (armed) => {
+      calls.push(`watchdog ${armed}`);
       return new Promise<void>((resolve) => pending.push(resolve));
     },
   } satisfies Partial<MysqldActionPort>;
   const result: RunnerFixture = {
-    seen,
+    calls,
     timers,
-    fatal,
+    fatalErrors,
     now: 1000,
     proxiesBusyMs: 0,
-    saved: () => pending.shift()?.(),
+    finishSave: () => pending.shift()?.(),
     runner: undefined as never,
   };
   const clock: ClockPort = {
     now: () => result.now,
-    chance: () => 0.5,
-    after(ms, fire) {
+    random: () => 0.5,
+    runAfter(ms, fire) {
       const timer = { ms, fire, cancelled: false };
       timers.push(timer);
       return () => void (timer.cancelled = true);
@@ -63,7 +63,7 @@ function createFixture(
   const runner = createRaftRunner(start, {
     core: {
       step: (state, event: RaftEvent) => {
-        seen.push(`step ${event.type}`);
+        calls.push(`step ${event.type}`);
         const line = lines.shift();
         if (!line) throw new Error("bug: no line for the event");
         return [{ ...state, ...line[0] }, line[1]];
@@ -72,23 +72,23 @@ function createFixture(
     },
     store: {
       save: (durable) => {
-        seen.push(`save ${durable.term}`);
+        calls.push(`save ${durable.term}`);
         return new Promise<void>((resolve) => pending.push(resolve));
       },
     },
     mysql: mysql as unknown as MysqldActionPort,
-    peers: { send: (to) => seen.push(`send ${to}`), sendByName: (to) => seen.push(`sendByName ${to}`) },
+    peers: { send: (to) => calls.push(`send ${to}`), sendByName: (to) => calls.push(`sendByName ${to}`) },
     publisher: {
-      publishPrimary: (term) => seen.push(`publish ${term}`),
-      announce: (told) => seen.push(`tell ${told.what}`),
-      follow: () => undefined,
-      busyMs: () => result.proxiesBusyMs,
+      publishPrimary: (term) => calls.push(`publish ${term}`),
+      announce: (told) => calls.push(`tell ${told.type}`),
+      onMemberChange: () => undefined,
+      getProxyDelayMs: () => result.proxiesBusyMs,
     },
-    gate: { open: (term) => seen.push(`gate open ${term}`), close: () => seen.push("gate close") },
+    gate: { open: (term) => calls.push(`gate open ${term}`), close: () => calls.push("gate close") },
     clock,
     log: silentLog,
-    exit: (clean) => Promise.resolve(void seen.push(`exit ${clean}`)),
-    fatal: (error) => fatal.push(error),
+    exit: (clean) => Promise.resolve(void calls.push(`exit ${clean}`)),
+    onFatalError: (error) => fatalErrors.push(error),
   });
   return Object.assign(result, { runner });
 }
@@ -96,42 +96,42 @@ function createFixture(
 const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("I3, I4: later messages and events wait until the state is on disk", async () => {
-  const { runner, seen, saved } = createFixture([
+  const { runner, calls, finishSave } = createFixture([
     [{}, [send("a"), { do: "persist", durable: { ...start.durable, term: 7 } }, send("b")]],
     [{}, [send("c")]],
   ]);
   runner.post({ type: "timer" });
   runner.post({ type: "shutdown" });
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "send a", "save 7"]);
-  saved();
+  expect(calls).toEqual(["step timer", "send a", "save 7"]);
+  finishSave();
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "send a", "save 7", "send b", "step shutdown", "send c"]);
+  expect(calls).toEqual(["step timer", "send a", "save 7", "send b", "step shutdown", "send c"]);
 });
 
 test("only a switchover is deferred until the Services can be updated without delay", async () => {
-  const made = createFixture([
+  const fixture = createFixture([
     [{}, []],
     [{}, []],
   ]);
-  const { runner, seen, timers } = made;
-  made.proxiesBusyMs = 700;
+  const { runner, calls, timers } = fixture;
+  fixture.proxiesBusyMs = 700;
   runner.post({ type: "transfer", reason: "asked for" });
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen).toEqual(["step timer"]);
+  expect(calls).toEqual(["step timer"]);
   expect(timers.map(({ ms }) => ms)).toEqual([700]);
   timers[0]?.fire();
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "step transfer"]);
+  expect(calls).toEqual(["step timer", "step transfer"]);
 });
 
 test("a mysqld action is started in order but not awaited", async () => {
-  const { runner, seen } = createFixture([
+  const { runner, calls } = createFixture([
     [
       {},
       [
-        { do: "verb", term: 3, verb: { verb: "stopReceiver" } },
+        { do: "mysqld", term: 3, mysqldAction: { name: "stopReceiver" } },
         send("b"),
         { do: "closeGate" },
         { do: "lease", until: 9 },
@@ -140,40 +140,40 @@ test("a mysqld action is started in order but not awaited", async () => {
   ]);
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "verb stopReceiver 3", "send b", "gate close", "beat 9"]);
+  expect(calls).toEqual(["step timer", "verb stopReceiver 3", "send b", "gate close", "beat 9"]);
 });
 
 test("I7: arming the watchdog is awaited before mysqld opens, but disarming is not awaited", async () => {
-  const { runner, seen, saved } = createFixture([
+  const { runner, calls, finishSave } = createFixture([
     [
       {},
       [
         { do: "watchdog", armed: true },
-        { do: "verb", term: 3, verb: { verb: "open" } },
+        { do: "mysqld", term: 3, mysqldAction: { name: "open" } },
       ],
     ],
     [{}, [{ do: "watchdog", armed: false }, send("b")]],
   ]);
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "watchdog true"]);
-  saved();
+  expect(calls).toEqual(["step timer", "watchdog true"]);
+  finishSave();
   await flushEventLoop();
-  expect(seen.slice(2)).toEqual(["verb open 3"]);
+  expect(calls.slice(2)).toEqual(["verb open 3"]);
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen.slice(3)).toEqual(["step timer", "watchdog false", "send b"]);
+  expect(calls.slice(3)).toEqual(["step timer", "watchdog false", "send b"]);
 });
 
 test("a higher term kills older statements before any action", async () => {
-  const { runner, seen } = createFixture([[{ durable: { ...start.durable, term: 4 } }, [send("b")]]]);
+  const { runner, calls } = createFixture([[{ durable: { ...start.durable, term: 4 } }, [send("b")]]]);
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen).toEqual(["step timer", "supersede 4", "send b"]);
+  expect(calls).toEqual(["step timer", "supersede 4", "send b"]);
 });
 
 test("the runner keeps one timer for the next deadline and resets it only when the deadline changes", async () => {
-  const w = createFixture(
+  const harness = createFixture(
     [
       [{}, []],
       [{}, []],
@@ -182,26 +182,26 @@ test("the runner keeps one timer for the next deadline and resets it only when t
     ],
     [1150, 1150, 1200, undefined],
   );
-  w.runner.post({ type: "timer" });
-  w.runner.post({ type: "timer" });
+  harness.runner.post({ type: "timer" });
+  harness.runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(w.timers.map(({ ms }) => ms)).toEqual([150]);
-  w.now = 1100;
-  w.runner.post({ type: "timer" });
+  expect(harness.timers.map(({ ms }) => ms)).toEqual([150]);
+  harness.now = 1100;
+  harness.runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(w.timers.map(({ ms, cancelled }) => [ms, cancelled])).toEqual([
+  expect(harness.timers.map(({ ms, cancelled }) => [ms, cancelled])).toEqual([
     [150, true],
     [100, false],
   ]);
-  w.now = 1200;
-  w.timers[1]?.fire();
+  harness.now = 1200;
+  harness.timers[1]?.fire();
   await flushEventLoop();
-  expect(w.seen.length).toBe(4);
-  expect(w.timers.length).toBe(2);
+  expect(harness.calls.length).toBe(4);
+  expect(harness.timers.length).toBe(2);
 });
 
 test("publishing opens the gate, and the loop keeps running while mysqld stops", async () => {
-  const { runner, seen } = createFixture([
+  const { runner, calls } = createFixture([
     [
       {},
       [
@@ -215,18 +215,18 @@ test("publishing opens the gate, and the loop keeps running while mysqld stops",
   await flushEventLoop();
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(seen.slice(0, 4)).toEqual(["step timer", "gate open 5", "publish 5", "exit true"]);
-  expect(seen.slice(4)).toEqual(["step timer", "send the leader"]);
+  expect(calls.slice(0, 4)).toEqual(["step timer", "gate open 5", "publish 5", "exit true"]);
+  expect(calls.slice(4)).toEqual(["step timer", "send the leader"]);
 });
 
 test("an exception in the core is fatal and stops all further processing", async () => {
-  const { runner, seen, fatal } = createFixture([]);
+  const { runner, calls, fatalErrors } = createFixture([]);
   runner.post({ type: "timer" });
   await flushEventLoop();
   runner.post({ type: "timer" });
   await flushEventLoop();
-  expect(fatal).toHaveLength(1);
-  expect(seen).toEqual(["step timer"]);
+  expect(fatalErrors).toHaveLength(1);
+  expect(calls).toEqual(["step timer"]);
 });
 
 test("the history records the duration of each election phase and the previous primary", async () => {
@@ -235,12 +235,18 @@ test("the history records the duration of each election phase and the previous p
       role: { role: "leader", phase, peers: {}, cause: "leader-silent", reason: "the leader was silent" },
     }) as unknown as Partial<RaftState>;
   const follower = {
-    role: { role: "follower", leader: "shop-1.bbbb", answeredAt: 900, follow: "done", heard: { open: true } },
+    role: {
+      role: "follower",
+      leader: "shop-1.bbbb",
+      lastReplyAt: 900,
+      followStatus: "done",
+      lastHeartbeat: { open: true },
+    },
   } as Partial<RaftState>;
   const candidate = {
-    role: { role: "preCandidate", term: 1, votes: [], transfer: 0, cause: "leader-silent", since: 0 },
+    role: { role: "preCandidate", term: 1, votes: [], transferTerm: 0, cause: "leader-silent", startedAt: 0 },
   } as Partial<RaftState>;
-  const w = createFixture([
+  const harness = createFixture([
     [follower, []],
     [candidate, []],
     [leader("draining"), []],
@@ -248,11 +254,11 @@ test("the history records the duration of each election phase and the previous p
     [leader("open"), []],
   ]);
   for (const now of [1000, 1700, 1710, 1750, 1800]) {
-    w.now = now;
-    w.runner.post({ type: "timer" });
+    harness.now = now;
+    harness.runner.post({ type: "timer" });
     await flushEventLoop();
   }
-  const { lastFailover, outageMs, electionsStarted, electionsWon } = w.runner.history();
+  const { lastFailover, outageMs, electionsStarted, electionsWon } = harness.runner.history();
   expect(lastFailover).toMatchObject({ from: "shop-1.bbbb", to: "shop-0.aaaa", reason: "leader-silent" });
   expect(lastFailover?.phasesMs).toEqual({ preCandidate: 10, draining: 40, opening: 50, total: 100 });
   expect({ outageMs, electionsStarted, electionsWon }).toEqual({

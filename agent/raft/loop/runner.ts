@@ -47,16 +47,16 @@ export interface RaftRunnerPorts {
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
-  readonly fatal: (error: unknown) => void;
+  readonly onFatalError: (error: unknown) => void;
   /** Observes every event and action, for metrics. */
-  readonly watch?: RaftRunnerObserver;
+  readonly observer?: RaftRunnerObserver;
   /** Called after each step that changed the state, so it must be cheap. */
   readonly onState?: (state: RaftState) => void;
 }
 
 export interface RaftRunnerObserver {
-  event(event: RaftEvent): void;
-  action(action: RaftAction): void;
+  onEvent(event: RaftEvent): void;
+  onAction(action: RaftAction): void;
 }
 
 export interface RaftRunner {
@@ -102,8 +102,8 @@ class RaftEventLoop implements RaftRunner {
   ) {}
 
   post(event: RaftEvent): void {
-    const waitMs = isDeferrable(event) ? this.ports.publisher.busyMs() : 0;
-    if (waitMs > 0) this.ports.clock.after(waitMs, () => this.enqueue(event));
+    const waitMs = isDeferrable(event) ? this.ports.publisher.getProxyDelayMs() : 0;
+    if (waitMs > 0) this.ports.clock.runAfter(waitMs, () => this.enqueue(event));
     else this.enqueue(event);
   }
 
@@ -114,7 +114,7 @@ class RaftEventLoop implements RaftRunner {
     this.running = true;
     this.drain().catch((error: unknown) => {
       this.stop();
-      this.ports.fatal(error);
+      this.ports.onFatalError(error);
     });
   }
 
@@ -145,24 +145,24 @@ class RaftEventLoop implements RaftRunner {
   }
 
   private async handle(event: RaftEvent): Promise<void> {
-    const { core, clock, mysql, watch, publisher } = this.ports;
+    const { core, clock, mysql, observer, publisher } = this.ports;
     const now = clock.now();
     this.workingSince = now;
-    watch?.event(event);
+    observer?.onEvent(event);
     const before = this.state;
-    const input = { now, chance: clock.chance(), isCpuStarved: clock.isCpuStarved?.(now) === true };
+    const input = { now, random: clock.random(), isCpuStarved: clock.isCpuStarved?.(now) === true };
     const [after, actions] = core.step(before, event, input);
     this.state = after;
     if (after.durable.term > before.durable.term) mysql.supersede(after.durable.term);
     this.recordTransition(before, after, now);
     for (const action of actions) {
       if (this.stopped) return;
-      watch?.action(action);
+      observer?.onAction(action);
       const pending = this.execute(action, before.durable);
       if (pending) await pending; // Yield only for actions that must complete first.
     }
     if (before !== after) {
-      publisher.follow();
+      publisher.onMemberChange();
       this.ports.onState?.(after);
     }
     this.scheduleTimer();
@@ -170,23 +170,23 @@ class RaftEventLoop implements RaftRunner {
   }
 
   /** Waits for a write of the state. Only keep-alive messages are exchanged in the meantime. */
-  private async save(saved: Promise<void>, stored: DurableRaftState): Promise<void> {
+  private async save(saved: Promise<void>, previousState: DurableRaftState): Promise<void> {
     const { clock, log } = this.ports;
     const startedAt = clock.now();
-    let readCount = 0;
+    let readEventCount = 0;
     const keepAlive = (): void => {
       if (this.stopped) return;
-      const save = { stored, startedAt, queue: this.queue, readCount };
+      const save = { previousState, startedAt, queue: this.queue, readEventCount };
       const [state, actions] = stepWhileSaving(this.state, save, {
         now: clock.now(),
-        chance: clock.chance(),
+        random: clock.random(),
       });
       this.state = state;
-      readCount = this.queue.length;
-      for (const action of actions) void this.execute(action, stored);
-      cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
+      readEventCount = this.queue.length;
+      for (const action of actions) void this.execute(action, previousState);
+      cancelPoll = clock.runAfter(SAVE_POLL_MS, keepAlive);
     };
-    let cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
+    let cancelPoll = clock.runAfter(SAVE_POLL_MS, keepAlive);
     await saved.finally(() => cancelPoll());
     const ms = Math.round(clock.now() - startedAt);
     if (ms > SLOW_DISK_MS)
@@ -203,10 +203,10 @@ class RaftEventLoop implements RaftRunner {
         return void peers.send(action.to, action.message);
       case "sendByName":
         return void peers.sendByName(action.to, action.message);
-      case "verb":
-        return this.startMysqldAction(action.term, action.verb);
+      case "mysqld":
+        return this.startMysqldAction(action.term, action.mysqldAction);
       case "lease":
-        return void mysql.beat(action.until);
+        return void mysql.renewLease(action.until);
       case "suspend":
         return this.suspendMysqld();
       case "probeVoters":
@@ -217,7 +217,7 @@ class RaftEventLoop implements RaftRunner {
         gate.open(action.term);
         return void publisher.publishPrimary(action.term);
       case "publishAhead":
-        return void publisher.publishAhead(action.term);
+        return void publisher.publishBeforeSwitchover(action.term);
       case "closeGate":
         return void gate.close();
       case "announce":
@@ -239,30 +239,33 @@ class RaftEventLoop implements RaftRunner {
     silentSince,
   }: Extract<RaftAction, { do: "probeVoters" }>): Promise<void> {
     const results = await Promise.all(voters.map((id) => this.ports.peers.probe(id, timeoutMs)));
-    const listening = voters.filter((_, index) => results[index] === "listening");
-    const refusing = voters.filter((_, index) => results[index] === "refusing");
-    this.ports.log.info({ listening, refusing }, "probed the voters because a heartbeat was late");
-    this.post({ type: "votersProbed", silentSince, listening, refusing });
+    const listeningVoters = voters.filter((_, index) => results[index] === "listening");
+    const refusingVoters = voters.filter((_, index) => results[index] === "refusing");
+    this.ports.log.info(
+      { listening: listeningVoters, refusing: refusingVoters },
+      "probed the voters because a heartbeat was late",
+    );
+    this.post({ type: "votersProbed", silentSince, listeningVoters, refusingVoters });
   }
 
   /** The loop keeps running so that the member responds to its leader while mysqld stops. */
   private exit(clean: boolean): undefined {
     this.ports.exit(clean).catch((error: unknown) => {
       this.stop();
-      this.ports.fatal(error);
+      this.ports.onFatalError(error);
     });
     return undefined;
   }
 
-  private startMysqldAction(term: RaftTerm, verb: MysqldAction): undefined {
-    this.ports.log.info({ verb: verb.verb, term }, "starting a mysqld action");
-    this.ports.mysql.start(term, verb);
+  private startMysqldAction(term: RaftTerm, mysqldAction: MysqldAction): undefined {
+    this.ports.log.info({ verb: mysqldAction.name, term }, "starting a mysqld action");
+    this.ports.mysql.start(term, mysqldAction);
     return undefined;
   }
 
   /** Arming is awaited because mysqld may open only while the watchdog is active (I7). */
   private setWatchdog(armed: boolean): Promise<void> | undefined {
-    const done = this.ports.mysql.watchdog(armed);
+    const done = this.ports.mysql.setWatchdogArmed(armed);
     if (armed) return done;
     done.catch((error: unknown) =>
       this.ports.log.warn({ error: getErrorMessage(error) }, "failed to disarm the watchdog"),
@@ -272,7 +275,7 @@ class RaftEventLoop implements RaftRunner {
 
   private announce(action: Extract<RaftAction, { do: "announce" }>): undefined {
     const { log, publisher } = this.ports;
-    log.info({ event: action.event }, `event ${action.event.what}`);
+    log.info({ event: encodeAnnouncementForLog(action.event) }, `event ${action.event.type}`);
     this.electionHistory = withDiscarded(this.electionHistory, action.event);
     publisher.announce(action.event);
     return undefined;
@@ -284,7 +287,7 @@ class RaftEventLoop implements RaftRunner {
       this.electionHistory = recordLeadershipTransition(this.electionHistory, {
         ...transition,
         now,
-        wall: new Date().toISOString(),
+        wallClockTime: new Date().toISOString(),
       });
     }
     const term = after.durable.term;
@@ -310,17 +313,28 @@ class RaftEventLoop implements RaftRunner {
       this.timer = undefined;
       this.post({ type: "timer" });
     };
-    this.timer = { at, cancel: clock.after(Math.max(0, at - clock.now()), fire) };
+    this.timer = { at, cancel: clock.runAfter(Math.max(0, at - clock.now()), fire) };
   }
 }
 
 /** Records the transactions that a rewind or clone discarded. */
 function withDiscarded(history: MemberHistory, announcement: RaftAnnouncement): MemberHistory {
-  if (announcement.what !== "Rewound" && announcement.what !== "TransactionsDiscarded") return history;
-  const how = announcement.what === "Rewound" ? "rewind" : "clone";
+  if (announcement.type !== "Rewound" && announcement.type !== "TransactionsDiscarded") return history;
+  const how = announcement.type === "Rewound" ? "rewind" : "clone";
   return recordDiscardedTransactions(history, {
     at: new Date().toISOString(),
     gtids: announcement.gtids,
     how,
   });
 }
+
+/** The keys under which released agents log an announcement's fields. */
+const LOG_KEYS: Readonly<Record<string, string>> = {
+  type: "what",
+  blocker: "by",
+  savedCopyMessage: "kept",
+  formerClusterId: "former",
+};
+
+const encodeAnnouncementForLog = (announcement: RaftAnnouncement): object =>
+  Object.fromEntries(Object.entries(announcement).map(([key, value]) => [LOG_KEYS[key] ?? key, value]));

@@ -33,7 +33,7 @@ export function isServingAsReplica(state: RaftState): boolean {
 }
 
 function isFollowing({ role, durable }: RaftState): boolean {
-  const done = role.role === "follower" && role.leader !== undefined && role.follow === "done";
+  const done = role.role === "follower" && role.leader !== undefined && role.followStatus === "done";
   return done && durable.quarantined === "";
 }
 

@@ -9,7 +9,7 @@ export function buildSurvivorState(state: RaftState, now: number): SurvivorState
   const { durable } = state;
   const { lastTerm, received } = buildLogSummary(durable, state.received);
   return {
-    obstacle: findRecoveryBlocker(state, now),
+    blocker: findRecoveryBlocker(state, now),
     waitsForOthers: isMysqldStartDeferred(state) && isVoter(state),
     received,
     lastEpoch: lastTerm,
@@ -17,10 +17,10 @@ export function buildSurvivorState(state: RaftState, now: number): SurvivorState
   };
 }
 
-function findRecoveryBlocker(state: RaftState, now: number): SurvivorState["obstacle"] {
+function findRecoveryBlocker(state: RaftState, now: number): SurvivorState["blocker"] {
   const { config, memberId } = state.durable;
-  const refusal = findQuorumRecoveryBlocker(state, now);
-  if (refusal !== undefined || config?.voters.includes(memberId)) return refusal;
+  const blocker = findQuorumRecoveryBlocker(state, now);
+  if (blocker !== undefined || config?.voters.includes(memberId)) return blocker;
   return {
     reason: `${getInstanceName(memberId)} is not a voter and may be missing transactions; choose a voting instance for the recovery`,
   };

@@ -3,8 +3,8 @@ import type { RaftState } from "../core/types";
 import type { DataSwapReadiness } from "../../topology/topology";
 
 export const getDataSwapReadiness = (state: RaftState): DataSwapReadiness => ({
-  whyOpen: findSwapBlocker(state),
-  ledLast: state.durable.ledTerm === state.durable.term,
+  blockedReason: findSwapBlocker(state),
+  wasLastLeader: state.durable.ledTerm === state.durable.term,
 });
 
 /** A primary that has stepped down counts until its fence has finished. */

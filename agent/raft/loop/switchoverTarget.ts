@@ -29,8 +29,8 @@ export function selectRaftSwitchoverTarget(
   const eligible = voters.filter((name) => findTargetBlocker(state, name, now) === undefined);
   const best = eligible.sort((a, b) => getLagMs(state, a) - getLagMs(state, b))[0];
   if (best === undefined) {
-    const why = voters.map((name) => findTargetBlocker(state, name, now)).join("; ");
-    return { reason: why === "" ? "there is no other voter to switch over to" : why };
+    const blockers = voters.map((name) => findTargetBlocker(state, name, now)).join("; ");
+    return { reason: blockers === "" ? "there is no other voter to switch over to" : blockers };
   }
   const reason = findSwitchoverBlocker(state, best, now);
   return reason === undefined ? { to: best } : { reason };
@@ -44,11 +44,11 @@ function findTargetBlocker(state: RaftState, name: string, now: number): string 
   if (config?.witnesses.includes(id)) return `${name} is a witness and has no data`;
   const peer = findPeer(state, name);
   if (peer === undefined) return `${name} has not responded since the last election`;
-  const silentMs = now - peer.answeredAt;
+  const silentMs = now - peer.lastReplyAt;
   if (silentMs >= state.tuning.electionMinMs)
     return `${name} has not responded for ${formatSeconds(silentMs)}`;
   if (peer.isCorrupt === true) return `${name} has corrupt data`;
-  if (peer.receiving !== term) return `${name} is not replicating from the primary yet`;
+  if (peer.receivingTerm !== term) return `${name} is not replicating from the primary yet`;
   if (peer.abstain) return `${name} cannot be elected until it has caught up`;
   return findLagBlocker(name, peer.health?.lagMs ?? 0);
 }
@@ -60,10 +60,10 @@ export function findLagBlocker(name: string, lagMs: number): string | undefined 
   return undefined;
 }
 
-function describeNonVoter({ observers, intent, durable }: RaftState, name: string): string {
-  const wanted = intent?.members.find((member) => member.name === name);
-  if (wanted?.role === "learner") return `${name} is a read replica and cannot become the primary`;
-  if (wanted !== undefined || observers.some(({ id }) => getInstanceName(id) === name))
+function describeNonVoter({ nonVoters, intent, durable }: RaftState, name: string): string {
+  const intended = intent?.members.find((member) => member.name === name);
+  if (intended?.role === "learner") return `${name} is a read replica and cannot become the primary`;
+  if (intended !== undefined || nonVoters.some(({ id }) => getInstanceName(id) === name))
     return `${name} is not a voter yet`;
   const voters = (durable.config?.voters ?? []).map(getInstanceName).join(", ");
   return `${name} is not an instance of this cluster; its voters are ${voters}`;

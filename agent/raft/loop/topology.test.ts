@@ -12,17 +12,17 @@ const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediat
 
 /** Creates a member without a cluster, whose mysqld never completes an action. */
 function member(intent?: ClusterIntent) {
-  const seen: string[] = [];
+  const calls: string[] = [];
   const delays: number[] = [];
   let listener: (event: RaftEvent) => void = () => undefined;
   const quiet = (): void => undefined;
   const mysql = {
-    listen: (hears: typeof listener) => {
-      listener = hears;
-      seen.push("hears mysqld");
+    listen: (onEvent: typeof listener) => {
+      listener = onEvent;
+      calls.push("hears mysqld");
     },
     inspect: () => {
-      seen.push("inspects");
+      calls.push("inspects");
       return Promise.resolve({ mysqld: "down", writable: false, unsafeData: false });
     },
     snapshot: () => ({}),
@@ -30,10 +30,10 @@ function member(intent?: ClusterIntent) {
     throttleCommits: quiet,
     setLeaderGtids: quiet,
     expectReceivers: quiet,
-    start: (_term: number, { verb }: { verb: string }) => void seen.push(verb),
+    start: (_term: number, { name }: { name: string }) => void calls.push(name),
     supersede: quiet,
-    beat: quiet,
-    watchdog: () => Promise.resolve(),
+    renewLease: quiet,
+    setWatchdogArmed: () => Promise.resolve(),
   };
   const saved: DurableRaftState[] = [];
   const topology = createRaftTopology({
@@ -41,30 +41,35 @@ function member(intent?: ClusterIntent) {
     dataless: false,
     store: {
       durable: createDurableRaftState("x-0.a"),
-      restored: false,
+      isRestored: false,
       save: (durable) => Promise.resolve(void saved.push(durable)),
     },
     mysql: mysql as unknown as RaftTopologyOptions["mysql"],
     peers: { send: quiet, sendByName: quiet, recordSender: quiet, learnAddresses: quiet },
-    publications: { publishPrimary: quiet, announce: quiet, busyMs: () => 0, follow: quiet },
+    topologyPublisher: {
+      publishPrimary: quiet,
+      announce: quiet,
+      getProxyDelayMs: () => 0,
+      onMemberChange: quiet,
+    },
     drainGraceMs: () => Promise.resolve(0),
-    traffic: { message: quiet, verb: quiet },
+    metricsRecorder: { recordMessage: quiet, recordAction: quiet },
     intent: () => intent,
-    clock: { now: () => 1_000, chance: () => 0.5, after: () => quiet },
+    clock: { now: () => 1_000, random: () => 0.5, runAfter: () => quiet },
     log: silentLog,
     exit: () => Promise.resolve(),
-    fatal: (error) => {
+    onFatalError: (error) => {
       throw error;
     },
   });
-  return { topology, seen, delays };
+  return { topology, seen: calls, delays };
 }
 
 test("the topology subscribes to mysqld's events and inspects mysqld before anything else", async () => {
-  const { topology, seen } = member();
+  const { topology, seen: calls } = member();
   await topology.start();
   await flushEventLoop();
-  expect(seen.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);
+  expect(calls.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);
   expect(topology.report().phase).toBe("waiting for the initial configuration from the controller");
 });
 

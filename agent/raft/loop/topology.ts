@@ -51,18 +51,18 @@ import { createRaftMetricsObserver } from "./traffic";
 
 export interface RaftTopologyOptions extends Pick<
   DrainDelayDependencies,
-  "deletionGraceMs" | "shutdownLeftMs" | "executed"
+  "deletionGraceMs" | "shutdownLeftMs" | "gtidsReader"
 > {
   readonly instance: string;
   /** True for a witness, which has no mysqld and no data. */
   readonly dataless: boolean;
-  readonly store: Pick<AgentStateStore, "durable" | "restored" | "save">;
+  readonly store: Pick<AgentStateStore, "durable" | "isRestored" | "save">;
   readonly mysql: MysqldActionPort & ReplicationDelayControl;
   readonly peers: Pick<PeerNetwork, "send" | "sendByName" | "probe" | "recordSender" | "learnAddresses">;
-  readonly publications: TopologyPublisher;
-  readonly drainGraceMs: DrainDelayDependencies["graceMs"];
+  readonly topologyPublisher: TopologyPublisher;
+  readonly drainGraceMs: DrainDelayDependencies["getEvictionGraceMs"];
   readonly clientDrain?: TopologyClientDrain;
-  readonly traffic: TopologyMetricsRecorder;
+  readonly metricsRecorder: TopologyMetricsRecorder;
   /** Returns the latest intent from the controller. */
   readonly intent: () => ClusterIntent | undefined;
   readonly clock: ClockPort;
@@ -70,7 +70,7 @@ export interface RaftTopologyOptions extends Pick<
   /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
   /** Logs an internal error and exits the process. */
-  readonly fatal: (error: unknown) => void;
+  readonly onFatalError: (error: unknown) => void;
 }
 
 /** The defaults of `spec.failover`, which apply until the first intent arrives. */
@@ -93,21 +93,21 @@ class RaftTopology implements ReplicationTopology {
   private drainsBeforeExit = false;
   private catchUp = NO_CATCH_UP_THROTTLE;
   private isCorrupt = false;
-  private readonly handOverIfPossible = createCorruptionHandOver({
+  private readonly switchOverIfPossible = createCorruptionHandOver({
     topology: this,
     isAutomatic: () => this.options.intent()?.autoFailover === true,
     now: () => this.options.clock.now(),
   });
 
   constructor(private readonly options: RaftTopologyOptions) {
-    const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
+    const { store, dataless, instance, peers, topologyPublisher, metricsRecorder, clock, mysql } = options;
     this.drainDelay = new NodeDrainDelay({
-      graceMs: options.drainGraceMs,
+      getEvictionGraceMs: options.drainGraceMs,
       getConfiguredDelayMs: () => options.intent()?.drainDelayMs,
       canSwitchOver: () => isReplaceablePrimary(this.runner.snapshot()),
       deletionGraceMs: options.deletionGraceMs,
       shutdownLeftMs: options.shutdownLeftMs,
-      executed: options.executed,
+      gtidsReader: options.gtidsReader,
       listCandidates: () => listSuccessorCandidates(this.runner.snapshot(), clock.now()),
       drainClients: (to) => this.drainTerminatingPrimary(to),
       shutDown: (to) => this.shutDown(to),
@@ -115,7 +115,7 @@ class RaftTopology implements ReplicationTopology {
       log: options.log,
     });
     const first = createInitialRaftState(store.durable, DEFAULT_TUNING, dataless);
-    this.runner = createRaftRunner(store.restored ? { ...first, restored: true } : first, {
+    this.runner = createRaftRunner(store.isRestored ? { ...first, restored: true } : first, {
       ...options,
       core: { step, getNextTimerDeadline },
       gate: this.gate,
@@ -130,22 +130,22 @@ class RaftTopology implements ReplicationTopology {
         probe: (member, timeoutMs) => peers.probe(member, timeoutMs),
       },
       publisher: {
-        publishPrimary: (term) => publications.publishPrimary(term),
-        publishAhead: (term) => publications.publishAhead(term),
-        busyMs: () => publications.busyMs(),
-        follow: () => publications.follow(),
+        publishPrimary: (term) => topologyPublisher.publishPrimary(term),
+        publishBeforeSwitchover: (term) => topologyPublisher.publishBeforeSwitchover(term),
+        getProxyDelayMs: () => topologyPublisher.getProxyDelayMs(),
+        onMemberChange: () => topologyPublisher.onMemberChange(),
         announce: (announcement) => {
           const event = buildAnnouncementEvent(announcement, instance, this.runner.history().lastFailover);
-          if (event) publications.announce(event);
+          if (event) topologyPublisher.announce(event);
         },
       },
-      watch: createRaftMetricsObserver(traffic, clock.now),
+      observer: createRaftMetricsObserver(metricsRecorder, clock.now),
       onState: (state) => {
         this.drainDelay.onStateChange();
         mysql.setDelay(this.getReplicationDelayMs(state));
-        const askedMs = options.intent()?.catchUpDelayMs;
-        this.catchUp = updateCatchUpThrottle(this.catchUp, state, { now: clock.now(), askedMs });
-        mysql.throttleCommits(this.catchUp.slowed?.delayMs);
+        const configuredDelayMs = options.intent()?.catchUpDelayMs;
+        this.catchUp = updateCatchUpThrottle(this.catchUp, state, { now: clock.now(), configuredDelayMs });
+        mysql.throttleCommits(this.catchUp.activeThrottle?.delayMs);
       },
     });
   }
@@ -167,12 +167,12 @@ class RaftTopology implements ReplicationTopology {
     const isCorrupt = this.options.mysql.snapshot().corruption !== undefined;
     if (isCorrupt !== this.isCorrupt) this.runner.post({ type: "corruption", isCorrupt });
     this.isCorrupt = isCorrupt;
-    if (isCorrupt) this.handOverIfPossible();
+    if (isCorrupt) this.switchOverIfPossible();
   }
 
   private onPodTerminating(): void {
-    const { mayWrite, writers } = this.member();
-    this.drainsBeforeExit = !mayWrite && writers.length > 0;
+    const { mayWrite, knownLeaders } = this.member();
+    this.drainsBeforeExit = !mayWrite && knownLeaders.length > 0;
     void this.drainDelay.onPodTerminating();
   }
 
@@ -197,10 +197,10 @@ class RaftTopology implements ReplicationTopology {
     const snapshot = this.options.mysql.snapshot();
     const report = buildRaftStatusReport({
       ...this.captureServingState(),
-      wall: Date.now(),
+      wallClockMs: Date.now(),
       snapshot,
-      catchUp: this.catchUp.slowed,
-      drainDelayMs: this.drainDelay.ms,
+      writeThrottle: this.catchUp.activeThrottle,
+      drainDelayMs: this.drainDelay.delayMs,
     });
     return { ...report, phase: report.phase + this.drainDelay.describeCatchUpWait() };
   }
@@ -222,11 +222,11 @@ class RaftTopology implements ReplicationTopology {
   }
 
   applyIntent(intent: ClusterIntent): void {
-    const { clusterId, formerClusterIds: former, members, initialised, timing, autoFailover } = intent;
+    const { clusterId, formerClusterIds, members, initialised, timing, autoFailover } = intent;
     const { stopped, rebuildDiverged, restored, zones, lossy } = intent;
     const tuning = computeElectionTuning(timing, autoFailover);
     const policy = { stopped, rebuildDiverged, restored, zones, lossy, tuning };
-    this.runner.post({ type: "intent", clusterId, former, members, initialised, ...policy });
+    this.runner.post({ type: "intent", clusterId, formerClusterIds, members, initialised, ...policy });
   }
 
   receiveMessage(
@@ -236,7 +236,7 @@ class RaftTopology implements ReplicationTopology {
     const { peers, mysql } = this.options;
     const { durable, intent } = this.runner.snapshot();
     const parsed = parseRaftMessage(body, durable.clusterId || (intent?.clusterId ?? ""));
-    if ("refused" in parsed) return parsed;
+    if ("reason" in parsed) return parsed;
     const { message } = parsed;
     peers.recordSender(message.from, address, membersPort);
     if (message.type === "heartbeat") {
@@ -254,7 +254,7 @@ class RaftTopology implements ReplicationTopology {
     return selectRaftSwitchoverTarget(this.runner.snapshot(), to, this.options.clock.now());
   }
 
-  transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
+  startSwitchover({ to, reason }: { readonly to?: string; readonly reason: string }): void {
     const { clientDrain } = this.options;
     const begin = (): void => this.runner.post({ type: "transfer", to, reason });
     if (to === undefined || clientDrain === undefined) return begin();
@@ -271,8 +271,8 @@ class RaftTopology implements ReplicationTopology {
 
   readonly recovery: QuorumLossRecovery = {
     getSurvivorState: () => buildSurvivorState(this.runner.snapshot(), this.options.clock.now()),
-    begin: () => this.runner.post({ type: "recoveryPlanned" }),
-    continueAs: (clusterId) => this.runner.post({ type: "recover", clusterId }),
+    startDeferredMysqld: () => this.runner.post({ type: "recoveryPlanned" }),
+    becomeSoleMember: (clusterId) => this.runner.post({ type: "recover", clusterId }),
   };
 
   busySince(): number | undefined {

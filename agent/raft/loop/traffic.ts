@@ -26,28 +26,29 @@ const ACTION_BY_RESULT: Readonly<
 };
 
 function getCompletedAction(event: RaftEvent): MysqldActionName | undefined {
-  if (event.type === "failed") return event.verb;
+  if (event.type === "failed") return event.actionName;
   return ACTION_BY_RESULT[event.type as keyof typeof ACTION_BY_RESULT];
 }
 
 /** `now` returns monotonic time in milliseconds. */
 export function createRaftMetricsObserver(
-  traffic: TopologyMetricsRecorder,
+  recorder: TopologyMetricsRecorder,
   now: () => number,
 ): RaftRunnerObserver {
   const startedAt = new Map<MysqldActionName, number>();
   return {
-    event(event) {
-      if (event.type === "message") traffic.message(event.message.type, "in");
-      const verb = getCompletedAction(event);
-      const since = verb && startedAt.get(verb);
-      if (verb === undefined || since === undefined) return;
-      startedAt.delete(verb);
-      traffic.verb(verb, event.type === "failed" ? "failed" : "ok", (now() - since) / 1000);
+    onEvent(event) {
+      if (event.type === "message") recorder.recordMessage(event.message.type, "in");
+      const actionName = getCompletedAction(event);
+      const since = actionName && startedAt.get(actionName);
+      if (actionName === undefined || since === undefined) return;
+      startedAt.delete(actionName);
+      recorder.recordAction(actionName, event.type === "failed" ? "failed" : "ok", (now() - since) / 1000);
     },
-    action(action) {
-      if (action.do === "verb") startedAt.set(action.verb.verb, now());
-      if (action.do === "send" || action.do === "sendByName") traffic.message(action.message.type, "out");
+    onAction(action) {
+      if (action.do === "mysqld") startedAt.set(action.mysqldAction.name, now());
+      if (action.do === "send" || action.do === "sendByName")
+        recorder.recordMessage(action.message.type, "out");
     },
   };
 }

@@ -22,9 +22,9 @@ const MIN_ACTIVITY = 1_000;
 
 export interface ApplierProgressSample {
   readonly executed: string;
-  readonly work: number;
+  readonly innodbActivity: number;
   /** When the sample was taken, in monotonic milliseconds. */
-  readonly at: number;
+  readonly sampledAt: number;
 }
 
 /** Returns the new sample if it shows progress, and `last` otherwise. */
@@ -33,5 +33,7 @@ export function updateApplierProgress(
   sample: ApplierProgressSample,
 ): ApplierProgressSample {
   if (last === undefined) return sample;
-  return sample.executed !== last.executed || sample.work - last.work >= MIN_ACTIVITY ? sample : last;
+  return sample.executed !== last.executed || sample.innodbActivity - last.innodbActivity >= MIN_ACTIVITY
+    ? sample
+    : last;
 }

@@ -9,14 +9,14 @@ export const APPLIER_RESTART_BACKOFF = { initialMs: 1_000, maxMs: 60_000 } as co
 
 export interface ApplierRestartState {
   /** The number of consecutive restarts. */
-  readonly tries: number;
+  readonly restartCount: number;
   /** When the next restart is due, in monotonic milliseconds. Undefined while the applier is running. */
   readonly dueAt?: number;
   /** Since when the applier has been running, in monotonic milliseconds. */
-  readonly runsSince?: number;
+  readonly runningSince?: number;
 }
 
-export const NO_APPLIER_RESTARTS: ApplierRestartState = { tries: 0 };
+export const NO_APPLIER_RESTARTS: ApplierRestartState = { restartCount: 0 };
 
 export interface ApplierObservation {
   /** Monotonic milliseconds. */
@@ -32,13 +32,13 @@ export function planApplierRestart(
   state: ApplierRestartState,
   { now, failed }: ApplierObservation,
 ): [ApplierRestartState, boolean] {
-  const { tries, dueAt, runsSince = now } = state;
+  const { restartCount, dueAt, runningSince = now } = state;
   if (!failed) {
     // The count is reset only once the applier has run for as long as its next delay would be.
-    const isFixed = now - runsSince >= computeDelayMs(tries);
-    return [isFixed ? NO_APPLIER_RESTARTS : { tries, runsSince }, false];
+    const isFixed = now - runningSince >= computeDelayMs(restartCount);
+    return [isFixed ? NO_APPLIER_RESTARTS : { restartCount, runningSince }, false];
   }
-  if (dueAt === undefined) return [{ tries, dueAt: now + computeDelayMs(tries) }, false];
+  if (dueAt === undefined) return [{ restartCount, dueAt: now + computeDelayMs(restartCount) }, false];
   if (now < dueAt) return [state, false];
-  return [{ tries: tries + 1 }, true];
+  return [{ restartCount: restartCount + 1 }, true];
 }

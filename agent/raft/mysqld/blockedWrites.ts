@@ -21,7 +21,7 @@ export interface WriteBlocker {
   /** When writes became blocked, in Unix milliseconds. */
   readonly since: number;
   /** A noun phrase that can follow "waiting for". */
-  readonly by: string;
+  readonly blocker: string;
 }
 
 export interface ObservedWriteWait {
@@ -31,7 +31,7 @@ export interface ObservedWriteWait {
    * A lock is blocking the probe, and no commit is waiting for replicas. A lock may itself wait for such a
    * commit.
    */
-  readonly isLock: boolean;
+  readonly isBlockedByLock: boolean;
 }
 
 /** A wait of a second needs no explanation. */
@@ -67,7 +67,7 @@ export const WRITE_BLOCKING_LOCK_QUERY = `SELECT t.processlist_id id, t.processl
 
 export class BlockedWritesWatcher {
   private since: number | undefined;
-  private sending: CommitSendProgress | undefined;
+  private sendProgress: CommitSendProgress | undefined;
   private blocked: WriteBlocker | undefined;
   private inspectedAt = -Infinity;
   private busy = false;
@@ -85,12 +85,12 @@ export class BlockedWritesWatcher {
   }
 
   /** When the blocking commit last made progress, in monotonic milliseconds, or -Infinity if it has not. */
-  get movedAt(): number {
-    return this.sending?.movedAt ?? -Infinity;
+  get lastProgressAt(): number {
+    return this.sendProgress?.lastProgressAt ?? -Infinity;
   }
 
   /** The monitor calls this on every poll while the primary is open. */
-  watch({ since, isLock }: ObservedWriteWait): void {
+  watch({ since, isBlockedByLock }: ObservedWriteWait): void {
     // A later start time means that the previous wait has ended and a new one has begun.
     if (since === undefined || (this.since !== undefined && since > this.since)) this.reset();
     this.since = since;
@@ -104,14 +104,14 @@ export class BlockedWritesWatcher {
       return;
     this.inspectedAt = now;
     this.busy = true;
-    const inspection = isLock ? this.inspectLock(since) : this.inspectCommits(since);
+    const inspection = isBlockedByLock ? this.inspectLock(since) : this.inspectCommits(since);
     // A failed inspection counts as no progress.
     void inspection.catch(() => undefined).finally(() => (this.busy = false));
   }
 
   /** Call this when no writer is waiting or this member is no longer the primary. */
   reset(): void {
-    this.since = this.sending = this.blocked = undefined;
+    this.since = this.sendProgress = this.blocked = undefined;
     this.inspectedAt = -Infinity;
     this.hasEmittedEvent = false;
   }
@@ -123,10 +123,14 @@ export class BlockedWritesWatcher {
       QUERY_TIMEOUT_MS,
     );
     if (this.since !== since) return;
-    this.sending = updateCommitSendProgress(this.sending, sent.map(parseSentRow), performance.now());
+    this.sendProgress = updateCommitSendProgress(
+      this.sendProgress,
+      sent.map(parseSentRow),
+      performance.now(),
+    );
     this.report(
       since,
-      describeBlockingCommit(list, await readAgentUsernames(this.server), getMaxBytesSent(this.sending)),
+      describeBlockingCommit(list, await readAgentUsernames(this.server), getMaxBytesSent(this.sendProgress)),
     );
   }
 
@@ -138,13 +142,13 @@ export class BlockedWritesWatcher {
     this.report(Math.min(since, earlier), describeBlockingLock(row));
   }
 
-  private report(since: number, by: string): void {
+  private report(since: number, blocker: string): void {
     const ms = performance.now() - since;
     if (ms < REPORT_AFTER_MS) return;
-    this.blocked = { since: this.blocked?.since ?? Date.now() - ms, by };
+    this.blocked = { since: this.blocked?.since ?? Date.now() - ms, blocker };
     if (this.hasEmittedEvent || ms < EMIT_EVENT_AFTER_MS) return;
     this.hasEmittedEvent = true;
-    this.emitEvent(by);
+    this.emitEvent(blocker);
   }
 }
 
@@ -160,12 +164,12 @@ const describeConnection = (id: unknown, user: unknown, host: unknown): string =
 /** Describes the commit that has waited longest, because the others are queued behind it. */
 export function describeBlockingCommit(
   list: readonly SqlRow[],
-  own: readonly string[],
+  ownUsers: readonly string[],
   bytes: number,
 ): string {
   const waitingClients = list.filter((row) => {
     const one = parseProcesslistRow(row);
-    return countSessionsWaitingForAcks([one]) > 0 && selectClientSessions([one], own).length > 0;
+    return countSessionsWaitingForAcks([one]) > 0 && selectClientSessions([one], ownUsers).length > 0;
   });
   const [first] = [...waitingClients].sort((a, b) => Number(b["Time"]) - Number(a["Time"]));
   const sent = bytes < 1e6 ? "" : ` (${Math.round(bytes / 1e6)} MB sent so far)`;
@@ -176,6 +180,6 @@ export function describeBlockingCommit(
 
 export function describeBlockingLock(row: SqlRow | undefined): string {
   if (row === undefined) return "a lock held by an unknown session";
-  const what = row["type"] === "TABLE" ? "the lock on the table porpoise.nudge" : "the global read lock";
-  return `${what} of ${describeConnection(row["id"], row["user"], row["host"])}`;
+  const lock = row["type"] === "TABLE" ? "the lock on the table porpoise.nudge" : "the global read lock";
+  return `${lock} of ${describeConnection(row["id"], row["user"], row["host"])}`;
 }

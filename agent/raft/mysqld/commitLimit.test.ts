@@ -24,17 +24,17 @@ test.each([
   { name: "is unlimited without replicas", free: Infinity, limit: 18_446_744_073_709_547_520 },
   { name: "is the user's limit without replicas", free: Infinity, asked: GB, limit: GB },
   { name: "is lowered as the volume fills", free: 8 * GB, last: 3 * GB, limit: 2 * GB },
-])("the commit size limit $name", ({ free, last, asked, limit }) => {
-  expect(computeCommitSizeLimit(free, { last, asked })).toBe(limit);
+])("the commit size limit $name", ({ free, last: lastLimitBytes, asked: userLimitBytes, limit }) => {
+  expect(computeCommitSizeLimit(free, { lastLimitBytes, userLimitBytes })).toBe(limit);
 });
 
 test.each(["18446744073709551615", "no number"])(
   "ignores the invalid user commit size limit %s, so that the primary can still open",
   (text) => {
-    const asked = Number(text);
-    expect(buildSetCommitSizeLimitSql(computeCommitSizeLimit(Infinity, { asked })!)).toBe(
+    const userLimitBytes = Number(text);
+    expect(buildSetCommitSizeLimitSql(computeCommitSizeLimit(Infinity, { userLimitBytes })!)).toBe(
       REMOVE_COMMIT_SIZE_LIMIT_SQL,
     );
-    expect(computeCommitSizeLimit(2 ** 32, { asked })).toBe(2 ** 30);
+    expect(computeCommitSizeLimit(2 ** 32, { userLimitBytes })).toBe(2 ** 30);
   },
 );

@@ -24,16 +24,19 @@ const BLOCK_BYTES = 4_096;
  * are no replicas, and `asked` is the user's own limit.
  */
 export function computeCommitSizeLimit(
-  free: number,
-  { last, asked }: { readonly last?: number; readonly asked?: number },
+  freeBytes: number,
+  { lastLimitBytes, userLimitBytes }: { readonly lastLimitBytes?: number; readonly userLimitBytes?: number },
 ): number | undefined {
   // A value that MySQL rejects would prevent the primary from opening. The comparison also filters out NaN.
   const maxBytes = Math.min(
-    free / 4,
-    asked !== undefined && asked < MAX_LIMIT_BYTES ? asked : MAX_LIMIT_BYTES,
+    freeBytes / 4,
+    userLimitBytes !== undefined && userLimitBytes < MAX_LIMIT_BYTES ? userLimitBytes : MAX_LIMIT_BYTES,
   );
   const limit = Math.max(BLOCK_BYTES, Math.floor(maxBytes / BLOCK_BYTES) * BLOCK_BYTES);
-  if (last === undefined) return limit;
-  const isClose = maxBytes === asked ? limit === last : Math.abs(limit - last) <= last * MIN_RELATIVE_CHANGE;
+  if (lastLimitBytes === undefined) return limit;
+  const isClose =
+    maxBytes === userLimitBytes
+      ? limit === lastLimitBytes
+      : Math.abs(limit - lastLimitBytes) <= lastLimitBytes * MIN_RELATIVE_CHANGE;
   return isClose ? undefined : limit;
 }

@@ -13,7 +13,7 @@ function createFollower(admission: ReaderAdmission, isOpen = false) {
   };
   const readers = new FollowerReaders({
     gate: { decide: () => state.admission, poll: () => Promise.resolve(state.admission) },
-    following: () => state.following,
+    getFollowedTerm: () => state.following,
     isOpen: () => state.isOpen,
     runBetweenActions: (_message, work) => void lane(work).catch(() => undefined),
     open: set(true),

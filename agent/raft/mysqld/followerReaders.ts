@@ -5,7 +5,7 @@ import type { LateWriterGate, ReaderAdmission } from "../../mysqld/clients/lateW
 export interface FollowerReadersDependencies {
   readonly gate: Pick<LateWriterGate, "decide" | "poll">;
   /** The term whose leader the receiver is connected to. Undefined while an action is changing that. */
-  readonly following: () => RaftTerm | undefined;
+  readonly getFollowedTerm: () => RaftTerm | undefined;
   /** Whether mysqld accepted clients when it was last observed. */
   readonly isOpen: () => boolean;
   /** Runs work between the actions on the receiver, and logs its errors with `failureMessage`. */
@@ -18,7 +18,7 @@ export class FollowerReaders {
   /** True from the start of a `follow` action until any other action takes charge of mysqld. */
   private isActive = false;
   /** mysqld may be closed because of the gate, so this class must open it. */
-  private isHeld = false;
+  private mayBeClosed = false;
   private isBusy = false;
 
   constructor(private readonly dependencies: FollowerReadersDependencies) {}
@@ -30,7 +30,7 @@ export class FollowerReaders {
   }
 
   onFollowed(): void {
-    this.isHeld ||= this.dependencies.gate.decide() !== "admit";
+    this.mayBeClosed ||= this.dependencies.gate.decide() !== "admit";
   }
 
   /** Leaves mysqld alone until the next `follow`. */
@@ -44,13 +44,13 @@ export class FollowerReaders {
     const { gate, isOpen, open, close } = this.dependencies;
     this.isBusy = true;
     const admission = await gate.poll();
-    if (admission !== "admit") this.isHeld = true;
+    if (admission !== "admit") this.mayBeClosed = true;
     if (admission === "reject" && isOpen())
       await this.runIfStillDue("reject", "failed to turn on offline_mode for late writers", close);
-    if (admission === "admit" && this.isHeld)
+    if (admission === "admit" && this.mayBeClosed)
       await this.runIfStillDue("admit", "failed to turn off offline_mode for readers", async () => {
         await open();
-        this.isHeld = false;
+        this.mayBeClosed = false;
       });
     this.isBusy = false;
   }
@@ -61,8 +61,9 @@ export class FollowerReaders {
     failureMessage: string,
     work: () => Promise<unknown>,
   ): Promise<void> {
-    const { gate, following, runBetweenActions } = this.dependencies;
-    const isDue = (): boolean => this.isActive && following() !== undefined && gate.decide() === admission;
+    const { gate, getFollowedTerm, runBetweenActions } = this.dependencies;
+    const isDue = (): boolean =>
+      this.isActive && getFollowedTerm() !== undefined && gate.decide() === admission;
     if (!isDue()) return Promise.resolve();
     return new Promise((done) =>
       runBetweenActions(failureMessage, async () => {

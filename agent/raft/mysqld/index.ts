@@ -79,22 +79,23 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     this.runner = new MysqldActionRunner(this.server, this.monitor, (event) => this.onActionEnd(event));
     this.readers = new FollowerReaders({
       gate: this.server.lateWriters,
-      following: () => this.observer.following,
+      getFollowedTerm: () => this.observer.followedTerm,
       isOpen: () => this.observer.snapshot.offline === false,
       runBetweenActions: (failureMessage, work) => this.runner.runInReceiverLane(failureMessage, work),
       open: () => this.server.session("aside").query(DISABLE_OFFLINE_MODE_SQL),
-      close: () => closeMysqldToClients(this.server, "aside", this.server.limits.readOnlyMs),
+      close: () => closeMysqldToClients(this.server, "aside", this.server.limits.readOnlyTimeoutMs),
     });
     pollOnSharedTimer(() => void this.readers.poll());
   }
 
-  start(term: RaftTerm, verb: MysqldAction): void {
-    if (verb.verb !== "readReceived" && verb.verb !== "closeAhead") this.observer.following = undefined;
-    if (verb.verb === "follow") this.readers.onFollow();
-    else if (verb.verb !== "readReceived") this.readers.pause();
-    this.runner.start(term, verb);
-    if (verb.verb === "stopReceiver" && verb.awaits !== undefined)
-      prefetchPromotionChecks(this.server, term, verb.awaits);
+  start(term: RaftTerm, action: MysqldAction): void {
+    if (action.name !== "readReceived" && action.name !== "closeAhead")
+      this.observer.followedTerm = undefined;
+    if (action.name === "follow") this.readers.onFollow();
+    else if (action.name !== "readReceived") this.readers.pause();
+    this.runner.start(term, action);
+    if (action.name === "stopReceiver" && action.awaitedGtids !== undefined)
+      prefetchPromotionChecks(this.server, term, action.awaitedGtids);
   }
 
   supersede(term: RaftTerm): void {
@@ -111,10 +112,10 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     if (state.kind === "serve") await this.adoptRunningMysqld();
     const isFenced = state.kind === "serve" && (await fenceIfStartupUnfinished(this.server, this.monitor));
     const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
-    const unsafeData = mayHaveLostUnflushedData(this.options.host.host, this.server.currentHost);
+    const unsafeData = mayHaveLostUnflushedData(this.options.hostState.bootRecord, this.server.currentHost);
     const writable = running && !isFenced && (state.armed || (await this.mayBeWritable()));
     // I7: a disarmed watchdog may still hold an unlimited lease from the previous agent. Disarming clears it.
-    if (!state.armed) await this.watchdog(false);
+    if (!state.armed) await this.setWatchdogArmed(false);
     // Start observing here, because a running mysqld may be fenced and reused without a restart.
     if (running) this.observer.start();
     // `started` must be the first event the core sees.
@@ -123,18 +124,18 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     return { mysqld: running ? "running" : "down", writable, unsafeData: unsafeData && !running, canSuspend };
   }
 
-  beat(untilMs: number): void {
-    this.server.supervisor.beat(Math.max(0, untilMs - performance.now()));
+  renewLease(untilMs: number): void {
+    this.server.supervisor.renewLease(Math.max(0, untilMs - performance.now()));
   }
 
   suspend(): void {
     this.server.supervisor.suspend(this.server.runningPid);
   }
 
-  override async stop(how: { clean: boolean; limitMs?: number }): Promise<void> {
+  override async stop(options: { clean: boolean; limitMs?: number }): Promise<void> {
     this.monitor.stop();
     this.observer.stop();
-    await super.stop(how);
+    await super.stop(options);
   }
 
   protected openTerm(): LeadershipEpoch | undefined {
@@ -145,8 +146,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     return this.observer.snapshot;
   }
 
-  protected runSerialised(what: string, work: (session: MysqlSession) => Promise<void>): void {
-    this.runner.runInReceiverLane(what, work);
+  protected runSerialised(failureMessage: string, work: (session: MysqlSession) => Promise<void>): void {
+    this.runner.runInReceiverLane(failureMessage, work);
   }
 
   protected beforeStop(): Promise<void> {
@@ -157,20 +158,27 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     return stopReplicationThreads(this.server.session("stopReceiver"), this.server.session("stopper"));
   }
 
-  setLeaderGtids(term: RaftTerm, held: string): void {
-    this.observer.heard = { term, held, at: performance.now() };
+  setLeaderGtids(term: RaftTerm, gtids: string): void {
+    this.observer.leaderReport = { term, gtids, at: performance.now() };
   }
 
   expectReceivers(): void {
-    this.server.hasOpenTurn = true;
+    this.server.hasPendingRepoint = true;
     this.observer.rotateLongBinlog();
   }
 
   override snapshot(): MysqldSnapshot {
-    const { waiting, waits, blocked } = this.monitor;
+    const { waitingCommits, acknowledgementWaits, writesBlocked } = this.monitor;
     const writeProbe = this.openTerm() === undefined ? undefined : this.monitor.writeProbe.status;
     const externalAcknowledgers = this.guard.report;
-    return { ...super.snapshot(), waiting, waits, blocked, writeProbe, externalAcknowledgers };
+    return {
+      ...super.snapshot(),
+      waitingCommits,
+      acknowledgementWaits,
+      writesBlocked,
+      writeProbe,
+      externalAcknowledgers,
+    };
   }
 
   setDelay(delayMs: number): void {
@@ -188,14 +196,14 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
 
   private restartApplier(error: string): void {
     // A statement that is not atomic may have left part of its effects behind.
-    if (!containsGtidText(this.observer.snapshot.executed ?? "", this.replayAfterPowerLoss)) {
+    if (!containsGtidText(this.observer.snapshot.executedGtids ?? "", this.replayAfterPowerLoss)) {
       this.options.log("the replication applier failed after a power loss; cloning the data", { error });
       return this.emit({ type: "rebuild" });
     }
     this.options.log("the replication applier stopped with an error; restarting it", { error });
     this.runner.runInReceiverLane("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
-      if (this.observer.following === undefined) return;
+      if (this.observer.followedTerm === undefined) return;
       // Account changes keep failing until a restart has repaired the grant tables.
       if (await needsAccountRepair(this.server, session)) await this.server.kill();
       else await session.query(START_APPLIER_SQL);
@@ -204,11 +212,11 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
 
   /** Never rejects, because an unreachable mysqld must still be fenced. */
   private async adoptRunningMysqld(): Promise<void> {
-    this.server.logins.markUnknown();
+    this.server.loginHold.markUnknown();
     const createTimeoutError = (): Error => new Error("mysqld is not responding");
     const ended = withTimeout(
       this.server.killPreviousAgentSessions(),
-      this.server.limits.readOnlyMs,
+      this.server.limits.readOnlyTimeoutMs,
       createTimeoutError,
     );
     await ended.catch((error: unknown) =>
@@ -226,7 +234,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private async mayBeWritable(): Promise<boolean> {
     const sql = "SELECT @@global.super_read_only ro, @@global.rpl_semi_sync_source_enabled semi";
     try {
-      const row = await this.server.session("control").row(sql, this.server.limits.readOnlyMs);
+      const row = await this.server.session("control").row(sql, this.server.limits.readOnlyTimeoutMs);
       return Number(row["ro"]) !== 1 || Number(row["semi"]) !== 0;
     } catch (error) {
       this.options.log("failed to check whether mysqld is writable; assuming that it is", {
@@ -244,7 +252,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       this.optionManager.set();
     }
     if (event.type === "followed") {
-      this.observer.following = event.term;
+      this.observer.followedTerm = event.term;
       this.readers.onFollowed();
     }
     if (event.type === "dataRecovered") this.replayAfterPowerLoss = event.leaderGtids;
@@ -260,8 +268,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   }
 
   private onOpened(term: RaftTerm): void {
-    this.opened(term === this.switchoverTerm ? CLIENT_HEAD_START_MS : 0);
-    if (this.server.wholeIn !== term) return;
+    this.onPrimaryOpened(term === this.switchoverTerm ? CLIENT_HEAD_START_MS : 0);
+    if (this.server.fullyAppliedTerm !== term) return;
     const stop = async (session: MysqlSession): Promise<void> => {
       if (this.monitor.openTerm === term) await session.query(`${STOP_APPLIER_SQL} FOR CHANNEL ''`);
     };
@@ -304,7 +312,7 @@ async function fenceIfStartupUnfinished(
   }
   await server.withoutExitReports(
     () =>
-      new Promise((resolve) => new MysqldActionRunner(server, monitor, resolve).start(0, { verb: "fence" })),
+      new Promise((resolve) => new MysqldActionRunner(server, monitor, resolve).start(0, { name: "fence" })),
   );
   await server.supervisor.request({ do: "arm", armed: false });
   return true;

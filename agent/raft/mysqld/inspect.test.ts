@@ -51,7 +51,7 @@ const supervisor = (mysqld: object = { pid: 7, kind: "serve", armed: true }): Pr
     });
   });
 
-function createAgentMysqld(readOnlyMs = 100, relaxed = false) {
+function createAgentMysqld(readOnlyTimeoutMs = 100, relaxed = false) {
   const at = (name: string): string => join(directory, name);
   const options: Partial<ManagedMysqldOptions> = {
     bootId: "boot",
@@ -59,17 +59,17 @@ function createAgentMysqld(readOnlyMs = 100, relaxed = false) {
       socket: at("mysqld"),
       supervisorSocket: at("supervisor"),
       datadir: at("mysql"),
-      run: directory,
-      discarded: "",
+      runDirectory: directory,
+      discardedDirectory: "",
       userConfig: "",
     },
     secrets: () => Promise.resolve({ system: { username: "porpoise", password: "" } }),
-    host: {
-      host: { bootId: "boot", running: true, relaxed },
+    hostState: {
+      bootRecord: { bootId: "boot", running: true, relaxed },
       mustHaveData: true,
       saveHost: () => Promise.resolve(),
     },
-    limits: { readOnlyMs, observeMs: 60_000 },
+    limits: { readOnlyTimeoutMs, observeIntervalMs: 60_000 },
     log: () => undefined,
   };
   return createRaftMysqld(options as ManagedMysqldOptions);
@@ -108,7 +108,7 @@ test("an unresponsive mysqld does not delay the agent's start", async () => {
 test("waits for the fencing sessions, and opens the failover sessions in the background", async () => {
   const calls: string[] = [];
   const server = {
-    limits: { readOnlyMs: 100 },
+    limits: { readOnlyTimeoutMs: 100 },
     openSessions: (purposes: readonly string[]) => Promise.resolve(void calls.push(...purposes)),
     keepSessions: (of: string) => void calls.push(of),
   };

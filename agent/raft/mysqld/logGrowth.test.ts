@@ -13,16 +13,16 @@ const applySamples = (...all: readonly string[]): BinlogGrowth | undefined =>
   );
 
 test.each([
-  { name: "nothing is written", seen: ["500", "500", "500-"], seconds: 0 },
+  { name: "nothing is written", samples: ["500", "500", "500-"], seconds: 0 },
   {
     name: "it hangs after many small commits",
-    seen: ["100", "120", "140-"],
+    samples: ["100", "120", "140-"],
     seconds: 0,
   },
-  { name: "a 300 MB commit blocks all others", seen: ["100", "100", "250-", "400-", "400-"], seconds: 75 },
-  { name: "a 300 MB commit began between two samples", seen: ["100", "400", "400-"], seconds: 75 },
-  { name: "the large commit has completed", seen: ["100", "400-", "400", "400"], seconds: 0 },
-  { name: "a large commit goes to a new file", seen: ["127", "127", "80-"], seconds: 20 },
-])("the disk gets $seconds extra seconds when $name", ({ seen, seconds }) => {
-  expect(computeLargeCommitGraceMs(applySamples(...seen))).toBe(seconds * 1_000);
+  { name: "a 300 MB commit blocks all others", samples: ["100", "100", "250-", "400-", "400-"], seconds: 75 },
+  { name: "a 300 MB commit began between two samples", samples: ["100", "400", "400-"], seconds: 75 },
+  { name: "the large commit has completed", samples: ["100", "400-", "400", "400"], seconds: 0 },
+  { name: "a large commit goes to a new file", samples: ["127", "127", "80-"], seconds: 20 },
+])("the disk gets $seconds extra seconds when $name", ({ samples, seconds }) => {
+  expect(computeLargeCommitGraceMs(applySamples(...samples))).toBe(seconds * 1_000);
 });

@@ -9,8 +9,8 @@ import { resolve } from "node:path";
 /** The size of the newest binary log. */
 export interface BinlogGrowth {
   /** The size when commits last completed. Later bytes may not be on disk yet. */
-  readonly before: number;
-  readonly bytes: number;
+  readonly committedBytes: number;
+  readonly currentBytes: number;
 }
 
 /**
@@ -27,17 +27,17 @@ const MIN_BYTES_PER_SECOND = 4 * 2 ** 20;
  */
 export function updateBinlogGrowth(
   last: BinlogGrowth | undefined,
-  bytes: number,
+  currentBytes: number,
   hasCommitted: boolean,
 ): BinlogGrowth {
-  if (last === undefined) return { before: bytes, bytes };
-  const isNewFile = bytes < last.bytes;
-  if (isNewFile) return { before: 0, bytes };
-  return { before: hasCommitted ? last.bytes : last.before, bytes };
+  if (last === undefined) return { committedBytes: currentBytes, currentBytes };
+  const isNewFile = currentBytes < last.currentBytes;
+  if (isNewFile) return { committedBytes: 0, currentBytes };
+  return { committedBytes: hasCommitted ? last.currentBytes : last.committedBytes, currentBytes };
 }
 
 export function computeLargeCommitGraceMs(growth: BinlogGrowth | undefined): number {
-  const grown = growth === undefined ? 0 : growth.bytes - growth.before;
+  const grown = growth === undefined ? 0 : growth.currentBytes - growth.committedBytes;
   return grown < LARGE_BYTES ? 0 : (grown / MIN_BYTES_PER_SECOND) * 1_000;
 }
 

@@ -17,21 +17,27 @@ const WAIT_OPTIONS = { timeout: 10_000 };
 /**
  * Starts monitoring an open primary and waits for the first status query. The test decides when to respond.
  */
-async function startMonitor(armedWith: number) {
+async function startMonitor(requiredAcks: number) {
   let answer: (rows: readonly SqlRow[]) => void = () => undefined;
   const kill = vi.fn(() => Promise.resolve());
   const query = vi.fn(() => new Promise<readonly SqlRow[]>((resolve) => (answer = resolve)));
   const server = {
-    armedWith,
-    barrierBegun: false,
-    limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
+    requiredAcks,
+    hasBarrierStarted: false,
+    limits: {
+      monitorIntervalMs: 1,
+      nudgeAfterMs: 75,
+      probeIntervalMs: 5_000,
+      stallTimeoutMs: 10_000,
+      diskFullTimeoutMs: 1_000,
+    },
     options: { log: () => undefined, paths: { datadir: "/" } },
     session: () => ({ query, batch: async () => [await query()], abort: () => undefined }),
     kill,
   };
   const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
   monitor.start(3);
-  monitor.opened();
+  monitor.onOpened();
   await vi.waitFor(() => expect(query).toHaveBeenCalled(), WAIT_OPTIONS);
   return {
     server,
@@ -62,17 +68,23 @@ test.each([
   { name: "does not kill mysqld if semi-sync is meant to be off", asked: 0, answered: 0, kills: 0 },
 ])("$name", async ({ asked: before, answered, kills }) => {
   const { server, kill, answers } = await startMonitor(before);
-  server.armedWith = answered;
+  server.requiredAcks = answered;
   await answers(off);
   expect(kill).toHaveBeenCalledTimes(kills);
 });
 
 test("reports an unresponsive primary as stalled, once", async () => {
   const server = {
-    armedWith: 1,
-    barrierBegun: false,
+    requiredAcks: 1,
+    hasBarrierStarted: false,
     options: { log: () => undefined, paths: { datadir: "/" } },
-    limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 40, fullMs: 1_000 },
+    limits: {
+      monitorIntervalMs: 1,
+      nudgeAfterMs: 75,
+      probeIntervalMs: 5_000,
+      stallTimeoutMs: 40,
+      diskFullTimeoutMs: 1_000,
+    },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
   const emit = vi.fn();
@@ -80,7 +92,7 @@ test("reports an unresponsive primary as stalled, once", async () => {
   monitor.start(3);
   await new Promise((resolve) => setTimeout(resolve, 60));
   expect(emit, "a primary that has not opened yet is subject to other timeouts").not.toHaveBeenCalled();
-  monitor.opened();
+  monitor.onOpened();
   await vi.waitFor(() => expect(emit).toHaveBeenCalled(), WAIT_OPTIONS);
   await new Promise((resolve) => setTimeout(resolve, 60));
   monitor.stop();
@@ -99,10 +111,16 @@ test.each([
   }));
   const used = new Set<string>();
   const server = {
-    armedWith: 1,
-    barrierBegun: true,
+    requiredAcks: 1,
+    hasBarrierStarted: true,
     options: { log: () => undefined, paths: { datadir: "/" } },
-    limits: { monitorMs: 50, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
+    limits: {
+      monitorIntervalMs: 50,
+      nudgeAfterMs: 75,
+      probeIntervalMs: 5_000,
+      stallTimeoutMs: 10_000,
+      diskFullTimeoutMs: 1_000,
+    },
     session(purpose: string) {
       used.add(purpose);
       return { query: async () => on, batch: async () => [on], abort: () => undefined };
@@ -110,7 +128,7 @@ test.each([
   };
   const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
   monitor.start(3);
-  monitor.opened();
+  monitor.onOpened();
   await vi.advanceTimersByTimeAsync(CLIENT_HEAD_START_MS - 1);
   expect([...used]).toEqual(["monitor", ...early]);
   await vi.advanceTimersByTimeAsync(50);
@@ -132,10 +150,16 @@ describe("when a client's lock blocks the probe", () => {
       { Variable_name: `${STATUS}wait_sessions`, Value: "0" },
     ];
     const server = {
-      armedWith: 1,
-      barrierBegun: false,
+      requiredAcks: 1,
+      hasBarrierStarted: false,
       options: { log: () => undefined, paths: { datadir: join(directory, "mysql") } },
-      limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5, stalledMs: 200, fullMs: 200 },
+      limits: {
+        monitorIntervalMs: 1,
+        nudgeAfterMs: 75,
+        probeIntervalMs: 5,
+        stallTimeoutMs: 200,
+        diskFullTimeoutMs: 200,
+      },
       session: (purpose: string) => ({
         query: () => new Promise(() => undefined),
         batch: () =>
@@ -148,7 +172,7 @@ describe("when a client's lock blocks the probe", () => {
     const emit = vi.fn();
     const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
     monitor.start(3);
-    monitor.opened();
+    monitor.onOpened();
     return { monitor, emit };
   }
 
@@ -174,9 +198,9 @@ test("the time for which the agent was paused does not count as a stall of mysql
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
   const server = {
-    armedWith: 0,
+    requiredAcks: 0,
     options: { log: () => undefined, paths: { datadir: "/" } },
-    limits: { monitorMs: 1_000, stalledMs: 10_000, fullMs: 10_000 },
+    limits: { monitorIntervalMs: 1_000, stallTimeoutMs: 10_000, diskFullTimeoutMs: 10_000 },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
   const emit = vi.fn();
@@ -188,7 +212,7 @@ test("the time for which the agent was paused does not count as a stall of mysql
     }
   };
   monitor.start(3);
-  monitor.opened();
+  monitor.onOpened();
   await pollAt([1, 30]);
   expect(emit).not.toHaveBeenCalled();
   await pollAt([32, 34, 36, 38, 40]);

@@ -46,8 +46,8 @@ export class PrimaryHealthMonitor {
   readonly writeProbe: WriteProbe;
   private term: RaftTerm = 0;
   /** When the probe that has not committed yet was started. */
-  private probeAt: number | undefined;
-  private probedAt = -Infinity;
+  private pendingProbeAt: number | undefined;
+  private lastProbeAt = -Infinity;
   /** Since when another session's lock has blocked the probe. */
   private lockedAt: number | undefined;
   private unresponsiveSince: number | undefined;
@@ -56,7 +56,7 @@ export class PrimaryHealthMonitor {
   /** The end of the agent's last pause. A stall of mysqld is measured from then at the earliest. */
   private resumedAt = -Infinity;
   /** The free bytes on the volume at the last check. */
-  private free = Infinity;
+  private freeBytes = Infinity;
   private diskCheckedAt = -Infinity;
   private binlogPath: string | undefined;
   private growth: BinlogGrowth | undefined;
@@ -64,8 +64,8 @@ export class PrimaryHealthMonitor {
   private hasCommitted = false;
   private readonly blockedWrites: BlockedWritesWatcher;
   /** The commit size limit that was last set, in bytes. */
-  private limit: number | undefined;
-  private limiting = false;
+  private commitLimitBytes: number | undefined;
+  private isSettingLimit = false;
   private timer: NodeJS.Timeout | undefined;
   private state: SemiSyncNudgeState = INITIAL_NUDGE_STATE;
   private isOpen = false;
@@ -73,7 +73,7 @@ export class PrimaryHealthMonitor {
   private busy = false;
   /** Nudges that have not committed yet, by slot. */
   private readonly pendingNudges = new Set<number>();
-  private last: SemiSyncStatus | undefined;
+  private lastStatus: SemiSyncStatus | undefined;
 
   constructor(
     private readonly server: MysqldServer,
@@ -81,22 +81,22 @@ export class PrimaryHealthMonitor {
     private readonly guard: Pick<ExternalSemiSyncGuard, "check" | "reset">,
   ) {
     this.writeProbe = new WriteProbe(server);
-    this.blockedWrites = new BlockedWritesWatcher(server, (by) =>
-      this.emit({ type: "blocked", term: this.term, by }),
+    this.blockedWrites = new BlockedWritesWatcher(server, (blocker) =>
+      this.emit({ type: "blocked", term: this.term, blocker }),
     );
   }
 
   /** The number of waiting commits at the last poll. */
-  get waiting(): number | undefined {
-    return this.timer === undefined ? undefined : this.last?.waiting;
+  get waitingCommits(): number | undefined {
+    return this.timer === undefined ? undefined : this.lastStatus?.waitingSessions;
   }
 
-  get waits(): SemiSyncStatus["waits"] {
-    return this.timer === undefined ? undefined : this.last?.waits;
+  get acknowledgementWaits(): SemiSyncStatus["acknowledgementWaits"] {
+    return this.timer === undefined ? undefined : this.lastStatus?.acknowledgementWaits;
   }
 
   /** What is blocking all writes, if anything. */
-  get blocked(): WriteBlocker | undefined {
+  get writesBlocked(): WriteBlocker | undefined {
     return this.blockedWrites.current;
   }
 
@@ -105,8 +105,8 @@ export class PrimaryHealthMonitor {
     return this.isOpen && !this.server.quiesced ? this.term : undefined;
   }
 
-  private get isFull(): boolean {
-    return this.free < MIN_FREE_BYTES;
+  private get isDiskFull(): boolean {
+    return this.freeBytes < MIN_FREE_BYTES;
   }
 
   start(term: RaftTerm): void {
@@ -114,17 +114,17 @@ export class PrimaryHealthMonitor {
     this.stallReportedAt = -Infinity;
     if (this.timer !== undefined) return;
     this.state = INITIAL_NUDGE_STATE;
-    this.probeAt =
+    this.pendingProbeAt =
       this.unresponsiveSince =
       this.lockedAt =
       this.binlogPath =
       this.growth =
-      this.limit =
+      this.commitLimitBytes =
         undefined;
     this.awakeAt = performance.now();
-    this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
-    this.free = Infinity;
-    this.readFree().catch(() => undefined);
+    this.timer = setInterval(() => void this.tick(), this.server.limits.monitorIntervalMs);
+    this.freeBytes = Infinity;
+    this.readFreeBytes().catch(() => undefined);
   }
 
   /**
@@ -132,33 +132,34 @@ export class PrimaryHealthMonitor {
    * write.
    */
   buildInitialLimitSql(): string[] {
-    this.limit = this.computeLimit(undefined);
-    return this.limit === undefined ? [] : [buildSetCommitSizeLimitSql(this.limit)];
+    this.commitLimitBytes = this.computeLimit(undefined);
+    return this.commitLimitBytes === undefined ? [] : [buildSetCommitSizeLimitSql(this.commitLimitBytes)];
   }
 
   /** From here on, semi-sync must stay on and the probe must commit. */
-  opened(): void {
+  onOpened(): void {
     this.isOpen = true;
     this.openedAt = performance.now();
     // This many replicas have acknowledged the barrier, so they need no nudge.
     if (this.state === INITIAL_NUDGE_STATE)
-      this.state = { ...INITIAL_NUDGE_STATE, clients: this.server.armedWith };
+      this.state = { ...INITIAL_NUDGE_STATE, clients: this.server.requiredAcks };
   }
 
   stop(): void {
     clearInterval(this.timer);
     this.timer = undefined;
-    if (this.isOpen) this.server.ledUntil = performance.now();
+    if (this.isOpen) this.server.writableUntil = performance.now();
     this.isOpen = false;
     this.blockedWrites.reset();
     this.guard.reset();
     this.writeProbe.stop();
-    this.probeAt = undefined;
+    this.pendingProbeAt = undefined;
     // The site session could reopen a mysqld that is being fenced.
     if (isSourceOrReplicaCluster(this.server))
       this.server.session(SITE_SESSION_NAME).abort(new Error("this member is no longer the primary"));
     // On a replica the limit would stop the applier.
-    if (this.limiting) this.server.session("limit").abort(new Error("this member is no longer the primary"));
+    if (this.isSettingLimit)
+      this.server.session("limit").abort(new Error("this member is no longer the primary"));
     for (const slot of this.pendingNudges)
       this.server.session(`nudge${slot}`).abort(new Error("this member is no longer the primary"));
   }
@@ -172,7 +173,7 @@ export class PrimaryHealthMonitor {
     this.detectAgentPause(performance.now());
     if (this.busy) return;
     this.busy = true;
-    const { armedWith } = this.server;
+    const { requiredAcks } = this.server;
     const queriedAt = performance.now();
     try {
       const [rows = [], replicas] = await this.server
@@ -182,8 +183,8 @@ export class PrimaryHealthMonitor {
       if (this.timer === undefined) return;
       const status = parseSemiSyncStatus(rows);
       const fingerprint = JSON.stringify([status.clients, replicas]);
-      void this.guard.check({ fingerprint, isEnforced: status.on });
-      await this.onStatus(status, armedWith);
+      void this.guard.check({ fingerprint, isEnforced: status.isEnabled });
+      await this.onStatus(status, requiredAcks);
     } catch (error) {
       this.unresponsiveSince ??= queriedAt;
       if (this.timer !== undefined) await this.onFailure(error);
@@ -214,8 +215,8 @@ export class PrimaryHealthMonitor {
    * @param armedWithAtQuery k when the query was sent. A response from before semi-sync was enabled is stale.
    */
   private async onStatus(status: SemiSyncStatus, armedWithAtQuery: number): Promise<void> {
-    this.last = status;
-    if (this.isOpen && armedWithAtQuery > 0 && this.server.armedWith > 0 && !status.on) {
+    this.lastStatus = status;
+    if (this.isOpen && armedWithAtQuery > 0 && this.server.requiredAcks > 0 && !status.isEnabled) {
       this.stop();
       this.server.options.log(
         "semi-sync was turned off on the primary; killing mysqld so that it cannot confirm unreplicated commits",
@@ -224,18 +225,18 @@ export class PrimaryHealthMonitor {
     }
     const [state, write] = planSemiSyncNudge(this.state, status, {
       now: performance.now(),
-      nudgeMs: this.server.limits.nudgeMs,
+      nudgeMs: this.server.limits.nudgeAfterMs,
     });
-    this.hasCommitted ||= state.acknowledged !== this.state.acknowledged;
+    this.hasCommitted ||= state.acknowledgedCommits !== this.state.acknowledgedCommits;
     this.state = state;
-    if (write && this.server.barrierBegun) this.nudge();
+    if (write && this.server.hasBarrierStarted) this.nudge();
     if (this.isOpen && performance.now() - this.openedAt >= CLIENT_HEAD_START_MS) {
       this.checkDisk();
       this.probe();
-      const { probeAt, lockedAt } = this;
+      const { pendingProbeAt, lockedAt } = this;
       this.blockedWrites.watch({
-        since: earliest(state.stalledAt, probeAt, lockedAt),
-        isLock: lockedAt !== undefined && state.stalledAt === undefined,
+        since: earliest(state.stalledAt, pendingProbeAt, lockedAt),
+        isBlockedByLock: lockedAt !== undefined && state.stalledAt === undefined,
       });
     }
     this.reportIfStalled();
@@ -248,14 +249,14 @@ export class PrimaryHealthMonitor {
     const now = performance.now();
     if (now - this.diskCheckedAt < DISK_CHECK_INTERVAL_MS) return;
     this.diskCheckedAt = now;
-    void this.readFree()
+    void this.readFreeBytes()
       .then(() => this.limitCommits())
       .catch(() => undefined);
     this.measureBinlog(this.server.options.paths.datadir).catch(() => undefined);
   }
 
-  private async readFree(): Promise<void> {
-    this.free = await readFreeDiskBytes(this.server.options.paths.datadir);
+  private async readFreeBytes(): Promise<void> {
+    this.freeBytes = await readFreeDiskBytes(this.server.options.paths.datadir);
   }
 
   /**
@@ -263,31 +264,34 @@ export class PrimaryHealthMonitor {
    * waits.
    */
   private async measureBinlog(datadir: string): Promise<void> {
-    const { hasCommitted: passed } = this;
+    const { hasCommitted } = this;
     this.hasCommitted = false;
-    if (passed || this.probeAt !== undefined || this.binlogPath === undefined)
+    if (hasCommitted || this.pendingProbeAt !== undefined || this.binlogPath === undefined)
       this.binlogPath = await findNewestBinlogPath(datadir);
     const { size } = await stat(this.binlogPath);
-    this.growth = updateBinlogGrowth(this.growth, size, passed);
+    this.growth = updateBinlogGrowth(this.growth, size, hasCommitted);
   }
 
   /** Without replicas, a transaction need not fit on any other volume, so only the user's limit applies. */
-  private computeLimit(last: number | undefined): number | undefined {
-    const { armedWith, askedCommitLimit: asked } = this.server;
-    return computeCommitSizeLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
+  private computeLimit(lastLimitBytes: number | undefined): number | undefined {
+    const { requiredAcks, userCommitLimitBytes: userLimitBytes } = this.server;
+    return computeCommitSizeLimit(requiredAcks > 0 ? this.freeBytes : Infinity, {
+      lastLimitBytes,
+      userLimitBytes,
+    });
   }
 
   private async limitCommits(): Promise<void> {
-    const limit = this.computeLimit(this.limit);
-    if (limit === undefined || this.server.armedWith < 0 || !this.isOpen || this.limiting) return;
-    this.limiting = true;
-    this.limit = limit;
+    const limit = this.computeLimit(this.commitLimitBytes);
+    if (limit === undefined || this.server.requiredAcks < 0 || !this.isOpen || this.isSettingLimit) return;
+    this.isSettingLimit = true;
+    this.commitLimitBytes = limit;
     try {
       await this.server.session("limit").query(buildSetCommitSizeLimitSql(limit), QUERY_TIMEOUT_MS);
     } catch {
-      this.limit = undefined; // The next disk check tries again.
+      this.commitLimitBytes = undefined; // The next disk check tries again.
     } finally {
-      this.limiting = false;
+      this.isSettingLimit = false;
     }
   }
 
@@ -297,14 +301,14 @@ export class PrimaryHealthMonitor {
    */
   private probe(): void {
     const now = performance.now();
-    const isUrgent = this.isFull || this.lockedAt !== undefined;
+    const isUrgent = this.isDiskFull || this.lockedAt !== undefined;
     if (
-      this.probeAt !== undefined ||
-      now - this.probedAt < (isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeMs)
+      this.pendingProbeAt !== undefined ||
+      now - this.lastProbeAt < (isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeIntervalMs)
     )
       return;
-    this.probedAt = this.probeAt = now;
-    void this.runProbe(now).finally(() => (this.probeAt = undefined));
+    this.lastProbeAt = this.pendingProbeAt = now;
+    void this.runProbe(now).finally(() => (this.pendingProbeAt = undefined));
   }
 
   /**
@@ -335,17 +339,17 @@ export class PrimaryHealthMonitor {
   }
 
   private isStalled(now: number): boolean {
-    const { stalledMs, fullMs } = this.server.limits;
-    const limitMs = this.isOpen && this.isFull ? fullMs : stalledMs;
+    const { stallTimeoutMs, diskFullTimeoutMs } = this.server.limits;
+    const limitMs = this.isOpen && this.isDiskFull ? diskFullTimeoutMs : stallTimeoutMs;
     if (now - this.resumedAt < limitMs) return false;
-    const { movedAt } = this.blockedWrites;
+    const { lastProgressAt } = this.blockedWrites;
     // A large commit that is sent to replicas holds up the probe, too.
     const isLate = (since = Infinity, moreMs = 0): boolean =>
-      now - Math.max(since, movedAt) >= limitMs + moreMs;
-    const diskMs = this.isFull ? 0 : computeLargeCommitGraceMs(this.growth);
+      now - Math.max(since, lastProgressAt) >= limitMs + moreMs;
+    const diskMs = this.isDiskFull ? 0 : computeLargeCommitGraceMs(this.growth);
     return (
       isLate(this.state.stalledAt) ||
-      isLate(this.probeAt, diskMs) ||
+      isLate(this.pendingProbeAt, diskMs) ||
       now - (this.unresponsiveSince ?? Infinity) >= limitMs
     );
   }
@@ -379,10 +383,10 @@ export function parseSemiSyncStatus(rows: readonly SqlRow[]): SemiSyncStatus {
   );
   const value = (name: string): string => values.get(`rpl_semi_sync_source_${name}`) ?? "";
   return {
-    on: value("status") === "ON",
+    isEnabled: value("status") === "ON",
     clients: Number(value("clients")),
-    waiting: Number(value("wait_sessions")),
-    acknowledged: Number(value("yes_tx")),
-    waits: { count: Number(value("tx_waits")), seconds: Number(value("tx_wait_time")) / 1e6 },
+    waitingSessions: Number(value("wait_sessions")),
+    acknowledgedCommits: Number(value("yes_tx")),
+    acknowledgementWaits: { count: Number(value("tx_waits")), seconds: Number(value("tx_wait_time")) / 1e6 },
   };
 }

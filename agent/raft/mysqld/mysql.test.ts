@@ -256,7 +256,7 @@ test("a timeout error quotes the statement without its password", () => {
 function simulateNudges(polls: Partial<SemiSyncStatus>[]): number[] {
   let state: SemiSyncNudgeState = { ...INITIAL_NUDGE_STATE, clients: 2 };
   return polls.flatMap((poll, at) => {
-    const status = { on: true, clients: 2, waiting: 0, acknowledged: 0, ...poll };
+    const status = { isEnabled: true, clients: 2, waitingSessions: 0, acknowledgedCommits: 0, ...poll };
     const [next, nudge] = planSemiSyncNudge(state, status, { now: at * 50, nudgeMs: 75 });
     state = next;
     return nudge ? [at * 50] : [];
@@ -265,12 +265,14 @@ function simulateNudges(polls: Partial<SemiSyncStatus>[]): number[] {
 const times = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
 
 test("does not nudge while no commit is waiting or acknowledgements are arriving", () => {
-  expect(simulateNudges(times(10, { waiting: 0 }))).toEqual([]);
-  expect(simulateNudges(times(10, 0).map((_, at) => ({ waiting: 1, acknowledged: at })))).toEqual([]);
+  expect(simulateNudges(times(10, { waitingSessions: 0 }))).toEqual([]);
+  expect(
+    simulateNudges(times(10, 0).map((_, at) => ({ waitingSessions: 1, acknowledgedCommits: at }))),
+  ).toEqual([]);
 });
 
 test("nudges a stalled commit with increasing delays", () => {
-  expect(simulateNudges(times(30, { waiting: 1 }))).toEqual([100, 250, 550, 1150]);
+  expect(simulateNudges(times(30, { waitingSessions: 1 }))).toEqual([100, 250, 550, 1150]);
 });
 
 test("nudges immediately when the number of semi-sync clients changes", () => {
@@ -278,5 +280,5 @@ test("nudges immediately when the number of semi-sync clients changes", () => {
 });
 
 test("does not nudge if no semi-sync client is connected", () => {
-  expect(simulateNudges(times(20, { waiting: 1, clients: 0 }))).toEqual([]);
+  expect(simulateNudges(times(20, { waitingSessions: 1, clients: 0 }))).toEqual([]);
 });

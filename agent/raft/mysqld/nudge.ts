@@ -10,19 +10,19 @@ import { computeBackoffMs } from "../../../utils/backoff";
 import type { AcknowledgementWaits } from "../../mysqld/snapshot";
 
 export interface SemiSyncStatus {
-  readonly on: boolean;
+  readonly isEnabled: boolean;
   readonly clients: number;
   /** The number of waiting sessions. MySQL counts one per group commit. */
-  readonly waiting: number;
+  readonly waitingSessions: number;
   /** Grows with each acknowledged commit. */
-  readonly acknowledged: number;
+  readonly acknowledgedCommits: number;
   /** The number and total duration of waits since mysqld started. */
-  readonly waits?: AcknowledgementWaits;
+  readonly acknowledgementWaits?: AcknowledgementWaits;
 }
 
 export interface SemiSyncNudgeState {
   readonly clients: number;
-  readonly acknowledged: number;
+  readonly acknowledgedCommits: number;
   /** Since when commits have waited without progress. Undefined if none is waiting. */
   readonly stalledAt?: number;
   readonly nudgedAt: number;
@@ -32,7 +32,7 @@ export interface SemiSyncNudgeState {
 
 export const INITIAL_NUDGE_STATE: SemiSyncNudgeState = {
   clients: 0,
-  acknowledged: 0,
+  acknowledgedCommits: 0,
   nudgedAt: -Infinity,
   nudges: 0,
 };
@@ -48,11 +48,17 @@ export function planSemiSyncNudge(
   { now, nudgeMs }: { readonly now: number; readonly nudgeMs: number },
 ): readonly [SemiSyncNudgeState, nudge: boolean] {
   const changed = status.clients !== state.clients;
-  const progress = status.acknowledged !== state.acknowledged || status.waiting === 0;
-  const stalledAt = status.waiting === 0 ? undefined : progress ? now : (state.stalledAt ?? now);
+  const progress = status.acknowledgedCommits !== state.acknowledgedCommits || status.waitingSessions === 0;
+  const stalledAt = status.waitingSessions === 0 ? undefined : progress ? now : (state.stalledAt ?? now);
   const nudges = progress ? 0 : state.nudges;
-  const next = { ...state, clients: status.clients, acknowledged: status.acknowledged, stalledAt, nudges };
-  if (status.clients === 0 || (status.waiting === 0 && !changed)) return [next, false];
+  const next = {
+    ...state,
+    clients: status.clients,
+    acknowledgedCommits: status.acknowledgedCommits,
+    stalledAt,
+    nudges,
+  };
+  if (status.clients === 0 || (status.waitingSessions === 0 && !changed)) return [next, false];
   // Nudges are repeated, because a nudge can lose its acknowledgement too.
   const wait = computeBackoffMs({ initialMs: nudgeMs, maxMs: 16 * nudgeMs }, nudges);
   const since = Math.max(stalledAt ?? now, state.nudgedAt);

@@ -37,9 +37,9 @@ export class ReplicationObserver {
   private stopPolling: (() => void) | undefined;
   private busy = false;
   /** The member is healthy and nothing was written since the previous poll, so the next poll is skipped. */
-  private isCalm = false;
+  private skipsNextPoll = false;
   private restarts: ApplierRestartState = NO_APPLIER_RESTARTS;
-  private file: BinlogRotationState | undefined;
+  private binlogRotation: BinlogRotationState | undefined;
   private rotating = false;
   private readonly usage: MysqldUsageSampler;
   private readonly lagCause: LagCauseDetector;
@@ -48,7 +48,7 @@ export class ReplicationObserver {
   constructor(
     private readonly server: MysqldServer,
     private readonly emit: (event: RaftEvent) => void,
-    private readonly restart: (error: string) => void,
+    private readonly restartApplier: (error: string) => void,
   ) {
     this.lagCause = new LagCauseDetector(server);
     this.usage = new MysqldUsageSampler(server);
@@ -58,59 +58,59 @@ export class ReplicationObserver {
    * The term whose leader the receiver is connected to. Undefined while an action is changing the receiver,
    * or if it should stay stopped.
    */
-  following: RaftTerm | undefined;
+  followedTerm: RaftTerm | undefined;
 
   /** The GTIDs that the leader last reported, and when, in monotonic milliseconds. */
-  heard: { readonly term: RaftTerm; readonly held: string; readonly at: number } | undefined;
+  leaderReport: { readonly term: RaftTerm; readonly gtids: string; readonly at: number } | undefined;
 
   start(): void {
-    this.stopPolling ??= pollOnSharedTimer(() => void this.tick(), this.server.limits.observeMs);
+    this.stopPolling ??= pollOnSharedTimer(() => void this.tick(), this.server.limits.observeIntervalMs);
   }
 
   stop(): void {
     this.stopPolling?.();
     this.stopPolling = undefined;
-    this.following = undefined;
+    this.followedTerm = undefined;
     this.lag = UNKNOWN_REPLICATION_LAG;
     this.snapshot = {};
-    this.file = undefined;
+    this.binlogRotation = undefined;
     this.usage.reset();
   }
 
   /** Ensures that the next poll is not skipped. */
   markChanged(): void {
-    this.isCalm = false;
+    this.skipsNextPoll = false;
   }
 
   /** Call this when other members are about to replicate from this one. */
   rotateLongBinlog(): void {
-    if (this.following !== undefined) this.rotateBinlogIfDue(MIN_TRANSACTIONS_FOR_ROTATION);
+    if (this.followedTerm !== undefined) this.rotateBinlogIfDue(MIN_TRANSACTIONS_FOR_ROTATION);
   }
 
   private async tick(): Promise<void> {
-    const { isCalm } = this;
-    this.isCalm = false;
-    if (this.busy || isCalm) return;
+    const { skipsNextPoll } = this;
+    this.skipsNextPoll = false;
+    if (this.busy || skipsNextPoll) return;
     this.busy = true;
     try {
       const session = this.server.session("observe");
-      const { following } = this;
-      const [channels = [], [seen] = []] = await session.batch(
+      const { followedTerm } = this;
+      const [channels = [], [stateRow] = []] = await session.batch(
         ["SHOW REPLICA STATUS", STATE_QUERY],
         QUERY_TIMEOUT_MS,
       );
       const status = findDefaultChannel(channels);
-      if (this.stopPolling === undefined || seen === undefined) return;
-      this.updateSnapshot(status, seen);
+      if (this.stopPolling === undefined || stateRow === undefined) return;
+      this.updateSnapshot(status, stateRow);
       const lost = await this.isReceiverLost(status);
       // The loss is reported once. A receiver that shows "Connecting" retries automatically.
-      if (following !== undefined && following === this.following && lost) {
-        this.following = undefined;
-        this.emit({ type: "receiverLost", term: following, purged: hasSourcePurgedBinlogs(status) });
+      if (followedTerm !== undefined && followedTerm === this.followedTerm && lost) {
+        this.followedTerm = undefined;
+        this.emit({ type: "receiverLost", term: followedTerm, purged: hasSourcePurgedBinlogs(status) });
       }
-      if (following !== undefined && following === this.following) {
+      if (followedTerm !== undefined && followedTerm === this.followedTerm) {
         this.restartApplierIfDue(status);
-        this.rotateBinlogIfDue(this.server.limits.logTransactions);
+        this.rotateBinlogIfDue(this.server.limits.maxBinlogTransactions);
       }
       await this.usage.sampleIfDue();
     } catch {
@@ -132,7 +132,7 @@ export class ReplicationObserver {
   private hasSourcePortChanged(status: SqlRow | undefined): boolean {
     const { source, options } = this.server;
     if (source === undefined || status === undefined) return false;
-    return Number(status["Source_Port"]) !== options.locate(source).port;
+    return Number(status["Source_Port"]) !== options.resolveAddress(source).port;
   }
 
   /** MySQL retries indefinitely, even with a password that has been rotated twice since. */
@@ -142,55 +142,55 @@ export class ReplicationObserver {
     return password !== this.server.receiverPassword;
   }
 
-  private updateSnapshot(status: SqlRow | undefined, seen: SqlRow): void {
-    const executed = stripGtidWhitespace(seen["executed"]);
-    const received = computeReceivedGtids({
+  private updateSnapshot(status: SqlRow | undefined, stateRow: SqlRow): void {
+    const executedGtids = stripGtidWhitespace(stateRow["executed"]);
+    const receivedGtids = computeReceivedGtids({
       retrieved: stripGtidWhitespace(status?.["Retrieved_Gtid_Set"]),
-      executed,
+      executed: executedGtids,
     });
-    const readOnly = Number(seen["readOnly"]) === 1;
-    const offline = Number(seen["offline"]) === 1;
+    const readOnly = Number(stateRow["readOnly"]) === 1;
+    const offline = Number(stateRow["offline"]) === 1;
     // After a clone, the lag samples of the old data no longer apply.
-    if (String(seen["uuid"]) !== this.snapshot.serverUuid) this.lag = UNKNOWN_REPLICATION_LAG;
+    if (String(stateRow["uuid"]) !== this.snapshot.serverUuid) this.lag = UNKNOWN_REPLICATION_LAG;
     this.lag = updateReplicationLag(this.lag, {
       at: performance.now(),
       connected: status?.["Replica_IO_Running"] === "Yes",
       writable: !readOnly,
-      received: parseGtidSet(received),
-      executed: parseGtidSet(executed),
+      received: parseGtidSet(receivedGtids),
+      executed: parseGtidSet(executedGtids),
       behindSeconds: Number(status?.["Seconds_Behind_Source"] ?? 0),
       source: this.getSourceReport(),
     });
-    const { ms, caughtUp } = this.lag;
+    const { lagMs: ms, caughtUp } = this.lag;
     const lagMs = readOnly ? ms : undefined;
     // A delayed replica accepts direct queries, but is in no Service and is never a donor.
     const serving = !offline && (!readOnly || isChannelRunning(status)) && this.server.delayMs === 0;
-    this.isCalm = serving && received === this.snapshot.executed;
+    this.skipsNextPoll = serving && receivedGtids === this.snapshot.executedGtids;
     this.snapshot = {
-      version: String(seen["version"]),
-      serverUuid: String(seen["uuid"]),
-      executed,
-      received,
-      purged: stripGtidWhitespace(seen["purged"]),
+      version: String(stateRow["version"]),
+      serverUuid: String(stateRow["uuid"]),
+      executedGtids,
+      receivedGtids,
+      purgedGtids: stripGtidWhitespace(stateRow["purged"]),
       lagMs,
-      lagsFor: this.lagCause.getCause(lagMs, this.server.delayMs),
+      lagCause: this.lagCause.getCause(lagMs, this.server.delayMs),
       caughtUp,
       readOnly,
       offline,
-      ...this.usage.last,
+      ...this.usage.lastSample,
       sourcePort: status && Number(status["Source_Port"]),
       replication: summariseReplication(status),
     };
     const { address, node } = this.server.options;
     const health = { serving, lagMs: lagMs ?? 0, address, node };
-    this.emit({ type: "observed", received, executed, health });
+    this.emit({ type: "observed", received: receivedGtids, executed: executedGtids, health });
   }
 
   private getSourceReport(): ReplicationLagObservation["source"] {
-    const { heard, lag } = this;
+    const { leaderReport, lag } = this;
     if (lag.connection?.caughtUp === true) return undefined; // The report is needed only to catch up.
-    return heard !== undefined && heard.term === this.following
-      ? { at: heard.at, held: parseGtidSet(heard.held) }
+    return leaderReport !== undefined && leaderReport.term === this.followedTerm
+      ? { at: leaderReport.at, gtids: parseGtidSet(leaderReport.gtids) }
       : undefined;
   }
 
@@ -198,7 +198,7 @@ export class ReplicationObserver {
     const failed = status?.["Replica_SQL_Running"] === "No" && Number(status["Last_SQL_Errno"]) !== 0;
     const [restarts, start] = planApplierRestart(this.restarts, { now: performance.now(), failed });
     this.restarts = restarts;
-    if (start) this.restart(redactMysqlError(status?.["Last_SQL_Error"]));
+    if (start) this.restartApplier(redactMysqlError(status?.["Last_SQL_Error"]));
   }
 
   /**
@@ -207,9 +207,9 @@ export class ReplicationObserver {
    * statements.
    */
   private rotateBinlogIfDue(transactions: number): void {
-    const executed = countGtids(parseGtidSet(this.snapshot.executed ?? ""));
-    const [file, rotate] = planBinlogRotation(this.file, executed, transactions);
-    this.file = file;
+    const executed = countGtids(parseGtidSet(this.snapshot.executedGtids ?? ""));
+    const [file, rotate] = planBinlogRotation(this.binlogRotation, executed, transactions);
+    this.binlogRotation = file;
     if (!rotate || this.rotating) return;
     this.rotating = true;
     void this.server

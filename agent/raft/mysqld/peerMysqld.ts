@@ -113,5 +113,8 @@ async function connectWithAccount(
     agentTls === undefined
       ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
-  return { connection: await connectToMysqld({ ...options.locate(member), user, password, ssl }), password };
+  return {
+    connection: await connectToMysqld({ ...options.resolveAddress(member), user, password, ssl }),
+    password,
+  };
 }

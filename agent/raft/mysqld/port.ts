@@ -11,7 +11,7 @@ export interface MysqldActionPort extends MysqldProcessControl {
    * Starts an action for `term`. Its result or failure reaches the listener exactly once as an event, and is
    * never thrown. Actions of the same kind run one after the other.
    */
-  start(term: RaftTerm, verb: MysqldAction): void;
+  start(term: RaftTerm, action: MysqldAction): void;
   /** Kills the statements of terms before `term`. Their actions end as `failed`. */
   supersede(term: RaftTerm): void;
   /** Registers the only listener for action results, `mysqldExited`, `mysqldReady` and `observed`. */
@@ -24,11 +24,11 @@ export interface MysqldActionPort extends MysqldProcessControl {
     readonly canSuspend?: boolean;
   }>;
   /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock, and resumes mysqld. */
-  beat(untilMs: number): void;
+  renewLease(untilMs: number): void;
   /** Suspends mysqld until the next `beat`. Call this only if `inspect` has reported `canSuspend`. */
   suspend(): void;
   /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
-  setLeaderGtids(term: RaftTerm, held: GtidText): void;
+  setLeaderGtids(term: RaftTerm, gtids: GtidText): void;
   /** Other members are about to repoint to this one, and a long binary log would delay them (rotation.ts). */
   expectReceivers(): void;
 }

@@ -11,7 +11,7 @@
  */
 export interface BinlogRotationState {
   /** The number of executed transactions when the file was started or first seen. */
-  readonly from: number;
+  readonly transactionsAtStart: number;
 }
 
 /** Scanning this many transactions takes about as long as a rotation. */
@@ -23,6 +23,9 @@ export function planBinlogRotation(
   executed: number,
   limit: number,
 ): readonly [BinlogRotationState, rotate: boolean] {
-  if (file === undefined || executed < file.from) return [{ from: executed }, false];
-  return executed - file.from < limit ? [file, false] : [{ from: executed }, true];
+  if (file === undefined || executed < file.transactionsAtStart)
+    return [{ transactionsAtStart: executed }, false];
+  return executed - file.transactionsAtStart < limit
+    ? [file, false]
+    : [{ transactionsAtStart: executed }, true];
 }

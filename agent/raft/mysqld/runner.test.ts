@@ -21,19 +21,19 @@ function createFakeServer(runningPid: number | undefined): MysqldServer {
 }
 
 test.each([
-  { name: "reports a running mysqld as ready", pid: 7, told: ["mysqldReady"] },
+  { name: "reports a running mysqld as ready", pid: 7, expectedEvents: ["mysqldReady"] },
   {
     name: "reports the exit of a mysqld that died while it was being reported as ready",
     pid: undefined,
-    told: ["mysqldReady", "mysqldExited"],
+    expectedEvents: ["mysqldReady", "mysqldExited"],
   },
-])("$name", async ({ pid, told }) => {
+])("$name", async ({ pid, expectedEvents }) => {
   const events: RaftEvent[] = [];
   const runner = new MysqldActionRunner(createFakeServer(pid), {} as PrimaryHealthMonitor, (event) =>
     events.push(event),
   );
-  runner.start(0, { verb: "startMysqld" });
-  await expect.poll(() => events.map(({ type }) => type), { timeout: 10_000 }).toEqual(told);
+  runner.start(0, { name: "startMysqld" });
+  await expect.poll(() => events.map(({ type }) => type), { timeout: 10_000 }).toEqual(expectedEvents);
 });
 
 test("does not cancel a completed action, which would close its session", async () => {
@@ -43,19 +43,28 @@ test("does not cancel a completed action, which would close its session", async 
     query: () => Promise.resolve([]),
     abort: () => void aborted.push(purpose),
   });
-  const logins = { hold: () => Promise.resolve(), rejectClients: () => Promise.reject(new Error("enough")) };
+  const loginHold = {
+    hold: () => Promise.resolve(),
+    rejectClients: () => Promise.reject(new Error("enough")),
+  };
   const options = { secrets: () => Promise.resolve({ system: { username: "u", password: "p" } }) };
-  const server = { session, logins, options, limits: {}, waitForKilledStatements: () => Promise.resolve() };
+  const server = {
+    session,
+    loginHold,
+    options,
+    limits: {},
+    waitForKilledStatements: () => Promise.resolve(),
+  };
   const ends: string[] = [];
   const runner = new MysqldActionRunner(
     server as unknown as MysqldServer,
     {} as PrimaryHealthMonitor,
     ({ type }) => {
       ends.push(type);
-      if (type === "closedAhead") runner.start(1, { verb: "follow" } as MysqldAction);
+      if (type === "closedAhead") runner.start(1, { name: "follow" } as MysqldAction);
     },
   );
-  runner.start(1, { verb: "closeAhead" });
+  runner.start(1, { name: "closeAhead" });
   await expect.poll(() => ends, { timeout: 10_000 }).toEqual(["closedAhead", "failed"]);
   expect(aborted).toEqual([]);
 });
@@ -64,17 +73,17 @@ test.each([
   { verb: "startMysqld", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
   { verb: "rewind", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
   { verb: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
-])("classifies a failed $verb as $reason by the error's type", async ({ verb, error, reason }) => {
+])("classifies a failed $verb as $reason by the error's type", async ({ verb: name, error, reason }) => {
   const fail = (): Promise<never> => Promise.reject(error);
   const server = Object.assign(createFakeServer(undefined), {
     readProcessState: () => Promise.resolve({}),
     waitUntilExited: () => Promise.resolve(),
-    options: { paths: {}, host: {} },
+    options: { paths: {}, hostState: {} },
     userConfig: fail,
     keyring: { loadBinlogKeys: fail },
   });
   const event = await new Promise((resolve) =>
-    new MysqldActionRunner(server, {} as PrimaryHealthMonitor, resolve).start(0, { verb } as MysqldAction),
+    new MysqldActionRunner(server, {} as PrimaryHealthMonitor, resolve).start(0, { name } as MysqldAction),
   );
   expect(event).toMatchObject({ type: "failed", reason: error.message });
   expect(server.startErrorReason).toBe(reason);

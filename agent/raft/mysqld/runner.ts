@@ -42,7 +42,7 @@ interface RunningAction {
   readonly name: MysqldActionName;
   readonly term: RaftTerm;
   readonly abort: AbortController;
-  ended: Promise<void>;
+  completion: Promise<void>;
 }
 
 export class MysqldActionRunner {
@@ -59,12 +59,17 @@ export class MysqldActionRunner {
   start(term: RaftTerm, action: MysqldAction): void {
     // Cancel when the new action is requested, not when it starts, so that a cancelled one cannot start in
     // between.
-    for (const other of this.running) if (CANCELS[action.verb]?.includes(other.name)) this.cancel(other);
-    const lane = getLane(action.verb);
+    for (const other of this.running) if (CANCELS[action.name]?.includes(other.name)) this.cancel(other);
+    const lane = getLane(action.name);
     const before = this.lanes.get(lane) ?? Promise.resolve();
-    const running: RunningAction = { name: action.verb, term, abort: new AbortController(), ended: before };
-    running.ended = before.then(() => this.run(running, action));
-    this.lanes.set(lane, running.ended);
+    const running: RunningAction = {
+      name: action.name,
+      term,
+      abort: new AbortController(),
+      completion: before,
+    };
+    running.completion = before.then(() => this.run(running, action));
+    this.lanes.set(lane, running.completion);
     this.running.add(running);
   }
 
@@ -90,7 +95,7 @@ export class MysqldActionRunner {
   async cancelFollow(): Promise<void> {
     const following = [...this.running].filter(({ name }) => name === "follow");
     for (const running of following) this.cancel(running);
-    await Promise.all(following.map(({ ended }) => ended));
+    await Promise.all(following.map(({ completion }) => completion));
   }
 
   /** The actions that are running or queued, for the status. */
@@ -114,7 +119,7 @@ export class MysqldActionRunner {
     const earlier = all
       .slice(0, all.indexOf(current))
       .filter(({ name }) => CANCELS[current.name]?.includes(name));
-    await Promise.all(earlier.map(({ ended }) => ended));
+    await Promise.all(earlier.map(({ completion }) => completion));
     await this.server.waitForKilledStatements();
   }
 
@@ -135,16 +140,16 @@ export class MysqldActionRunner {
       if (name === "rewind" || name === "recoverData" || name === "clone")
         this.server.startErrorReason = classifyMysqldStartError(error);
       const lost = error instanceof DataDirectoryLostError && { dataLost: true as const };
-      events = { type: "failed", term, verb: name, reason: getErrorMessage(error), ...lost };
+      events = { type: "failed", term, actionName: name, reason: getErrorMessage(error), ...lost };
     }
     // Remove the action before emitting its result. The next action would otherwise cancel it and close its
     // session.
     this.running.delete(running);
-    const ends = [events].flat();
-    for (const event of ends) this.emit(event);
+    const results = [events].flat();
+    for (const event of results) this.emit(event);
     // An agent that was paused can receive the last response and mysqld's exit together. The core ignores an
     // exit that arrives before `mysqldReady`, so repeat it.
-    if (ends.some(({ type }) => type === "mysqldReady") && this.server.runningPid === undefined)
+    if (results.some(({ type }) => type === "mysqldReady") && this.server.runningPid === undefined)
       this.emit({ type: "mysqldExited" });
   }
 
@@ -161,19 +166,19 @@ export class MysqldActionRunner {
       monitor,
       term: running.term,
       session,
-      check: () => this.throwIfSuperseded(running),
+      throwIfSuperseded: () => this.throwIfSuperseded(running),
       query: async (sql) => {
         const rows = await session.query(sql);
         this.throwIfSuperseded(running);
         return rows;
       },
       batch: async (statements) => {
-        const answers = await session.batch(statements);
+        const results = await session.batch(statements);
         this.throwIfSuperseded(running);
-        return answers;
+        return results;
       },
       emit: this.emit,
-      othersEnded: () => this.waitForCancelledActions(running),
+      waitForCancelledActions: () => this.waitForCancelledActions(running),
     };
   }
 }

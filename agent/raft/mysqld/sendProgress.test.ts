@@ -24,7 +24,7 @@ function applySamples(
 }
 
 test("bytes sent before the wait began are not progress", () => {
-  expect(applySamples({ b: ["7", 900 * MB] })?.movedAt).toBeUndefined();
+  expect(applySamples({ b: ["7", 900 * MB] })?.lastProgressAt).toBeUndefined();
 });
 
 test("bytes sent to any replica are progress", () => {
@@ -33,20 +33,21 @@ test("bytes sent to any replica are progress", () => {
     { b: ["7", 900 * MB], c: ["8", 912 * MB] },
     { b: ["7", 900 * MB], c: ["8", 924 * MB] },
   );
-  expect(sending?.movedAt).toBe(2_000);
+  expect(sending?.lastProgressAt).toBe(2_000);
   expect(getMaxBytesSent(sending as CommitSendProgress)).toBe(24 * MB);
 });
 
 test("heartbeats on an idle replication connection are not progress", () => {
   const beats = Array.from({ length: 60 }, (_, second) => ({ b: ["7", 900 * MB + second * 120] as const }));
-  expect(applySamples(...beats)?.movedAt).toBeUndefined();
+  expect(applySamples(...beats)?.lastProgressAt).toBeUndefined();
 });
 
 test("resending to a reconnected replica is progress only beyond its previous maximum", () => {
   const before = [{ b: ["7", 0] }, { b: ["7", 100 * MB] }] as const;
-  expect(applySamples(...before, { b: ["9", 5 * MB] }, { b: ["9", 99 * MB] })?.movedAt).toBe(1_000);
+  expect(applySamples(...before, { b: ["9", 5 * MB] }, { b: ["9", 99 * MB] })?.lastProgressAt).toBe(1_000);
   expect(
-    applySamples(...before, { b: ["9", 5 * MB] }, { b: ["9", 100 * MB + MIN_SEND_PROGRESS_BYTES] })?.movedAt,
+    applySamples(...before, { b: ["9", 5 * MB] }, { b: ["9", 100 * MB + MIN_SEND_PROGRESS_BYTES] })
+      ?.lastProgressAt,
   ).toBe(3_000);
 });
 
@@ -56,9 +57,9 @@ test("sending to a slower replica is progress even after a faster one has discon
     { b: ["7", 200 * MB], c: ["8", 50 * MB] },
     { c: ["8", 60 * MB] },
   );
-  expect(sending?.movedAt).toBe(2_000);
+  expect(sending?.lastProgressAt).toBe(2_000);
 });
 
 test("all bytes sent to a replica that connects during the wait are progress", () => {
-  expect(applySamples({}, { b: ["7", MB] })?.movedAt).toBe(1_000);
+  expect(applySamples({}, { b: ["7", MB] })?.lastProgressAt).toBe(1_000);
 });

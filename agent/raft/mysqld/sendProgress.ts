@@ -17,15 +17,15 @@ export interface BytesSentToReplica {
 interface ReplicaProgress {
   readonly connection: string;
   /** The connection's byte count when the wait began. */
-  readonly before: number;
+  readonly initialBytes: number;
   /** The most bytes sent over any one connection since then. */
-  readonly most: number;
+  readonly maxSentBytes: number;
 }
 
 export interface CommitSendProgress {
   readonly replicas: ReadonlyMap<string, ReplicaProgress>;
   /** When progress was last seen, in monotonic milliseconds. */
-  readonly movedAt?: number;
+  readonly lastProgressAt?: number;
 }
 
 /**
@@ -41,19 +41,24 @@ export function updateCommitSendProgress(
   now: number,
 ): CommitSendProgress {
   const replicas = new Map(last?.replicas);
-  let movedAt = last?.movedAt;
+  let lastProgressAt = last?.lastProgressAt;
   for (const { replica, connection, bytes } of sent) {
     const known = replicas.get(replica);
     // Everything sent over a connection that was opened during the wait counts towards it.
-    const before = known?.connection === connection ? known.before : last === undefined ? bytes : 0;
-    const most = known?.most ?? 0;
-    const hasProgressed = bytes - before >= most + MIN_SEND_PROGRESS_BYTES;
-    replicas.set(replica, { connection, before, most: hasProgressed ? bytes - before : most });
-    if (hasProgressed) movedAt = now;
+    const initialBytes =
+      known?.connection === connection ? known.initialBytes : last === undefined ? bytes : 0;
+    const most = known?.maxSentBytes ?? 0;
+    const hasProgressed = bytes - initialBytes >= most + MIN_SEND_PROGRESS_BYTES;
+    replicas.set(replica, {
+      connection,
+      initialBytes,
+      maxSentBytes: hasProgressed ? bytes - initialBytes : most,
+    });
+    if (hasProgressed) lastProgressAt = now;
   }
-  return { replicas, movedAt };
+  return { replicas, lastProgressAt };
 }
 
 /** Returns the most bytes that any one replica has been sent since the wait began. */
 export const getMaxBytesSent = ({ replicas }: CommitSendProgress): number =>
-  Math.max(0, ...[...replicas.values()].map(({ most }) => most));
+  Math.max(0, ...[...replicas.values()].map(({ maxSentBytes }) => maxSentBytes));

@@ -20,9 +20,9 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     onLost: (error) => log("lost the connection to the supervisor", { error: error.message }),
   });
   return {
-    start(term, { verb }) {
+    start(term, { name: actionName }) {
       const reason = "a witness has no mysqld";
-      setImmediate(() => listener({ type: "failed", term, verb, reason }));
+      setImmediate(() => listener({ type: "failed", term, actionName, reason }));
     },
     supersede: () => undefined,
     listen: (next) => void (listener = next),
@@ -30,26 +30,26 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
       await supervisor.request({ do: "state" });
       return { mysqld: "down", writable: false, unsafeData: false };
     },
-    beat: () => undefined,
+    renewLease: () => undefined,
     suspend: () => undefined,
-    watchdog: () => Promise.resolve(),
+    setWatchdogArmed: () => Promise.resolve(),
     setLeaderGtids: () => undefined,
     expectReceivers: () => undefined,
     stop: () => Promise.resolve(),
     findLongTransactions: () => Promise.resolve(undefined),
     snapshot: () => ({}),
     applyOnlineConfig: () => undefined,
-    declare: () => "a witness has no mysqld",
+    setDesiredAccounts: () => "a witness has no mysqld",
     inspectAccounts: () => Promise.reject(new Error("a witness has no accounts")),
-    declared: () => ({ isComplete: false, users: [], databases: [] }),
+    getAccountsReport: () => ({ isComplete: false, users: [], databases: [] }),
     addPasswords: () => 0,
-    tables: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },
-    about: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
-    often: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
+    verificationSession: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },
+    diagnosticsSession: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
+    persistentSession: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
     explain: () => Promise.resolve({ noPlan: "a witness has no mysqld" }),
     listOwnUsers: () => Promise.resolve([]),
     isExcludedLogin: () => false,
-    async setOutput(settings) {
+    async setLogFormat(settings) {
       await supervisor.request({ do: "output", settings }).catch(() => undefined);
     },
     checkUpgrade: () => Promise.resolve([]),

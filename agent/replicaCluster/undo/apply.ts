@@ -38,13 +38,19 @@ const buildBinlogStatement = (...events: readonly Buffer[]): string =>
 export async function rollBackRowChanges(
   session: MysqlSession,
   changes: readonly RowChangeEvent[],
-  { first, keys }: { readonly first: string; readonly keys: BinlogKeyLookup | undefined },
+  {
+    initialStatement,
+    keys,
+  }: { readonly initialStatement: string; readonly keys: BinlogKeyLookup | undefined },
 ): Promise<void> {
   try {
     const [oldest] = changes;
     if (oldest)
       await session.query(await withBinlog(oldest.file, keys, readFormatDescription), BATCH_TIMEOUT_MS);
-    await session.batch([RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, "BEGIN", first], BATCH_TIMEOUT_MS);
+    await session.batch(
+      [RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, "BEGIN", initialStatement],
+      BATCH_TIMEOUT_MS,
+    );
     for (const batch of batchInReverse(changes)) {
       const statement = await withBinlog(batch[0].file, keys, (log) => buildInverseStatement(log, batch));
       await session.batch([CONNECTION_GUARD.check, statement], BATCH_TIMEOUT_MS);
@@ -75,11 +81,11 @@ function* batchInReverse(changes: readonly RowChangeEvent[]): Generator<Batch> {
 
 async function buildInverseStatement(log: BinlogFileReader, batch: Batch): Promise<string> {
   const { from: start } = batch.at(-1) ?? batch[0];
-  const bytes = await log.read(start - log.base, batch[0].to - start);
+  const bytes = await log.read(start - log.baseOffset, batch[0].to - start);
   return buildBinlogStatement(
-    ...batch.flatMap(({ from, to, map }) => [
-      map,
-      invertRowEvent(bytes.subarray(from - start, to - start), map),
+    ...batch.flatMap(({ from, to, tableMap }) => [
+      tableMap,
+      invertRowEvent(bytes.subarray(from - start, to - start), tableMap),
     ]),
   );
 }

@@ -25,16 +25,16 @@ import type { SqlRow } from "../../mysqld/connections/session";
 import { isRowEventType, mayHaveUnloggedCascades, ROW_EVENT_HEADER_BYTES } from "./invertRowEvent";
 
 export interface RowChangeEvent extends BinlogRange {
-  readonly map: Buffer;
+  readonly tableMap: Buffer;
 }
 
 export interface RollbackPlan {
   /** Oldest first. */
   readonly changes: readonly RowChangeEvent[];
   /** The transactions that change no user data. */
-  readonly idle: GtidSet;
+  readonly noOpGtids: GtidSet;
   /** The first reason why the transactions cannot be rolled back, as a complete clause. */
-  readonly obstacle?: string | undefined;
+  readonly blocker?: string | undefined;
 }
 
 /** Finds the tables whose changes cascade to other tables. */
@@ -44,7 +44,7 @@ export const SELECT_FOREIGN_KEY_RULES_SQL =
 export interface RollbackPlanContext {
   readonly keys?: BinlogKeyLookup | undefined;
   readonly accounts: InternalAccountNames;
-  readonly cascades: readonly SqlRow[];
+  readonly cascadingForeignKeys: readonly SqlRow[];
 }
 
 /** The agent keeps the position of every row event in memory, but the contents of only one at a time. */
@@ -64,9 +64,11 @@ export async function buildRollbackPlan(
     try {
       const log = await openBinlogReader(handle, file, context.keys);
       for (let at = from; at < to;) {
-        const { type, length } = parseBinlogEventHeader(await log.read(at - log.base, EVENT_HEADER_BYTES));
+        const { type, length } = parseBinlogEventHeader(
+          await log.read(at - log.baseOffset, EVENT_HEADER_BYTES),
+        );
         const event = await log.read(
-          at - log.base,
+          at - log.baseOffset,
           Math.min(length, isRowEventType(type) ? ROW_EVENT_HEADER_BYTES : READ_BYTES),
         );
         planner.addEvent(event, { file, from: at, to: at + length });
@@ -97,10 +99,10 @@ const UNSUPPORTED_EVENTS: Readonly<Record<number, string>> = {
 /** Consumes events in binary log order. */
 export class RollbackPlanner {
   private readonly changes: RowChangeEvent[] = [];
-  private readonly idle: string[] = [];
+  private readonly noOpGtids: string[] = [];
   /** Table maps by table ID. Identical maps share one buffer. */
-  private readonly maps = new Map<number, Buffer>();
-  private obstacle: string | undefined;
+  private readonly tableMaps = new Map<number, Buffer>();
+  private blocker: string | undefined;
   private gtid = "";
 
   constructor(private readonly context: Omit<RollbackPlanContext, "keys">) {}
@@ -110,7 +112,7 @@ export class RollbackPlanner {
     const type = event.readUInt8(4);
     if (type === BINLOG_EVENT.gtid || type === BINLOG_EVENT.taggedGtid) {
       this.gtid = parseGtidEvent(type, event.subarray(EVENT_HEADER_BYTES));
-      this.idle.push(this.gtid);
+      this.noOpGtids.push(this.gtid);
     } else if (type === BINLOG_EVENT.tableMap) this.onMap(event);
     else if (isRowEventType(type)) this.onRows(event, range);
     else if (type === BINLOG_EVENT.query) this.onStatement(readQueryText(event).trim());
@@ -119,20 +121,25 @@ export class RollbackPlanner {
   }
 
   end(): RollbackPlan {
-    return { changes: this.changes, idle: parseGtidSet(formatGtidList(this.idle)), obstacle: this.obstacle };
+    return {
+      changes: this.changes,
+      noOpGtids: parseGtidSet(formatGtidList(this.noOpGtids)),
+      blocker: this.blocker,
+    };
   }
 
   private onMap(event: Buffer): void {
     const number = event.readUIntLE(EVENT_HEADER_BYTES, 6);
     const body = (of: Buffer): Buffer => of.subarray(EVENT_HEADER_BYTES, -4);
-    const known = this.maps.get(number);
-    if (known === undefined || !body(known).equals(body(event))) this.maps.set(number, Buffer.from(event));
+    const known = this.tableMaps.get(number);
+    if (known === undefined || !body(known).equals(body(event)))
+      this.tableMaps.set(number, Buffer.from(event));
   }
 
   private onRows(event: Buffer, range: BinlogRange): void {
-    const map = this.maps.get(event.readUIntLE(EVENT_HEADER_BYTES, 6));
-    if (map === undefined) return this.recordBlocker("a row event without a table map");
-    const table = readMappedTableName(map);
+    const tableMap = this.tableMaps.get(event.readUIntLE(EVENT_HEADER_BYTES, 6));
+    if (tableMap === undefined) return this.recordBlocker("a row event without a table map");
+    const table = readMappedTableName(tableMap);
     // Rows of porpoise.site stay as the history of writers. They do not collide with the other cluster's
     // rows.
     if (CLUSTER_LOCAL_TABLES.has(table) || table === "porpoise.site") return;
@@ -143,29 +150,29 @@ export class RollbackPlanner {
     if (this.changes.length >= MAX_ROW_EVENTS)
       return this.recordBlocker(`row events beyond the rollback limit of ${MAX_ROW_EVENTS} in total`);
     this.markAsChangingData();
-    this.changes.push({ ...range, map });
+    this.changes.push({ ...range, tableMap });
   }
 
   private hasCascadingKey(table: string, type: number): boolean {
     const rule = type === BINLOG_EVENT.update ? "onUpdate" : "onDelete";
     const isCascading = (row: SqlRow): boolean =>
       row["parent"] === table && /^(CASCADE|SET)/.test(String(row[rule]));
-    return type !== BINLOG_EVENT.insert && this.context.cascades.some(isCascading);
+    return type !== BINLOG_EVENT.insert && this.context.cascadingForeignKeys.some(isCascading);
   }
 
   /** Reports only the statement's first keywords, because the rest may contain values or a password hash. */
   private onStatement(text: string): void {
     if (NO_OP_STATEMENT.test(text) || isInternalAccountStatement(text, this.context.accounts)) return;
-    const [words = "another statement"] = /^[a-z]+(\s+[a-z]+\b(?!'))?/i.exec(text) ?? [];
-    this.recordBlocker(words.toUpperCase());
+    const [keywords = "another statement"] = /^[a-z]+(\s+[a-z]+\b(?!'))?/i.exec(text) ?? [];
+    this.recordBlocker(keywords.toUpperCase());
   }
 
   private markAsChangingData(): void {
-    if (this.idle.at(-1) === this.gtid) this.idle.pop();
+    if (this.noOpGtids.at(-1) === this.gtid) this.noOpGtids.pop();
   }
 
-  private recordBlocker(what: string): void {
+  private recordBlocker(description: string): void {
     this.markAsChangingData();
-    this.obstacle ??= `transaction ${this.gtid} contains ${what}`;
+    this.blocker ??= `transaction ${this.gtid} contains ${description}`;
   }
 }

@@ -59,12 +59,12 @@ test.each<[string, Buffer[], string | undefined, number]>([
   ["rejects an XA transaction", [statement("XA START X'31',X'',1")], "contains XA START", 0],
   ["rejects a compressed transaction", [event(40)], "(binlog_transaction_compression)", 0],
 ])("the rollback planner %s", (_, events, end, idle) => {
-  const cascades = [{ parent: "app.parents", onUpdate: "NO ACTION", onDelete: "SET NULL" }];
-  const planner = new RollbackPlanner({ accounts: ["porpoise"], cascades });
+  const cascadingForeignKeys = [{ parent: "app.parents", onUpdate: "NO ACTION", onDelete: "SET NULL" }];
+  const planner = new RollbackPlanner({ accounts: ["porpoise"], cascadingForeignKeys });
   for (const one of [GTID, ...events]) planner.addEvent(one, { file: "", from: 0, to: one.length });
   const plan = planner.end();
-  expect(plan.obstacle?.slice(-(end?.length ?? 0))).toBe(end);
-  expect(countGtids(plan.idle)).toBe(idle);
+  expect(plan.blocker?.slice(-(end?.length ?? 0))).toBe(end);
+  expect(countGtids(plan.noOpGtids)).toBe(idle);
 });
 
 test("inverting a row event swaps and reverses its images, and rejects partial row images", () => {

@@ -11,7 +11,7 @@ const createState = () => ({
   epoch: 1,
   leadership: "open",
   mayWrite: false,
-  answeredAt: undefined as number | undefined,
+  lastReplyAt: undefined as number | undefined,
   graceMs: 120_000 as number | undefined,
   readers: ["shop-1", "shop-2"],
   connections: 3,
@@ -53,7 +53,13 @@ describe("the drain before a switchover", () => {
       topology: {
         member: () => state as unknown as MemberSummary,
         readers: () =>
-          state.readers.map((instance) => ({ instance, ip: "", serving: true, lagMs: 0, follows: true })),
+          state.readers.map((instance) => ({
+            instance,
+            ip: "",
+            serving: true,
+            lagMs: 0,
+            isReplicating: true,
+          })),
       },
       target: { deletionGraceMs },
       proxies: { arePrepared: () => state.arePrepared },
@@ -138,12 +144,12 @@ describe("the drain of a terminating replica", () => {
       ...shared,
       self: { instance: "shop-1", ip: "10.0.0.1" },
       mysql: {
-        about: { runBatch: () => Promise.resolve(state.calls.push("query")).then(() => []) },
+        diagnosticsSession: { runBatch: () => Promise.resolve(state.calls.push("query")).then(() => []) },
         listOwnUsers: () => Promise.resolve([]),
         snapshot: () => ({ offline: state.offline }),
       },
       target: {
-        lateMs: 1_500,
+        routingDelayMs: 1_500,
         deletionGraceMs,
         slices: {
           read: () => Promise.resolve({ term: 1, version: "1", ips: state.endpoints }),
@@ -168,7 +174,7 @@ describe("the drain of a terminating replica", () => {
     ["the API server does not respond", { graceMs: undefined }],
     ["the cluster is stopping", { stopped: true }],
     ["mysqld is already offline", { offline: true }],
-    ["the primary has failed", { answeredAt: 0 }],
+    ["the primary has failed", { lastReplyAt: 0 }],
   ])("takes no time if %s", async (_, change) => {
     Object.assign(state, change);
     expect(await resultAfter(0, createDrain().beforeStop())).toBeUndefined();

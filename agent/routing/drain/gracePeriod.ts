@@ -8,7 +8,7 @@ const POLL_INTERVAL_MS = 500;
 export interface GracePeriodConditions {
   readonly target: Pick<EndpointPublishTarget, "deletionGraceMs">;
   readonly minGraceMs: number;
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
 }
 
 /**
@@ -17,10 +17,10 @@ export interface GracePeriodConditions {
  */
 export async function runWithinGracePeriod<T>(
   work: () => Promise<T>,
-  { target, minGraceMs, isWanted }: GracePeriodConditions,
+  { target, minGraceMs, shouldContinue }: GracePeriodConditions,
 ): Promise<T | undefined> {
   let running: Promise<{ readonly value: T }> | undefined;
-  while (isWanted() && ((await target.deletionGraceMs()) ?? 0) >= minGraceMs) {
+  while (shouldContinue() && ((await target.deletionGraceMs()) ?? 0) >= minGraceMs) {
     running ??= work().then((value) => ({ value }));
     const result = await Promise.race([running, sleep(POLL_INTERVAL_MS)]);
     if (result) return result.value;
@@ -50,11 +50,11 @@ export class RemainingGracePeriod {
   /** Rereads the grace period. If that fails, the last known one still applies. */
   async deletionGraceMs(): Promise<number> {
     this.totalMs = (await this.limits.deletionGraceMs()) ?? this.totalMs;
-    return this.leftMs();
+    return this.remainingMs();
   }
 
   /** Returns 0 while the grace period is unknown. */
-  leftMs(): number {
+  remainingMs(): number {
     const { shutdownLeftMs, now } = this.limits;
     return Math.max(0, Math.min(this.startedAt + (this.totalMs ?? 0) - now(), shutdownLeftMs()));
   }

@@ -25,9 +25,9 @@ const MIN_GRACE_MS = 30_000;
 
 export interface ReplicaDrainDependencies {
   readonly self: Pick<PublishedEndpoint, "instance" | "ip">;
-  readonly mysql: Pick<MemberMysqld, "about" | "listOwnUsers" | "snapshot">;
-  readonly target: Pick<EndpointPublishTarget, "slices" | "lateMs" | "deletionGraceMs">;
-  readonly member: () => Pick<MemberSummary, "mayWrite" | "answeredAt">;
+  readonly mysql: Pick<MemberMysqld, "diagnosticsSession" | "listOwnUsers" | "snapshot">;
+  readonly target: Pick<EndpointPublishTarget, "slices" | "routingDelayMs" | "deletionGraceMs">;
+  readonly member: () => Pick<MemberSummary, "mayWrite" | "lastReplyAt">;
   readonly intent: () => ClusterIntent | undefined;
   /** Monotonic ms. */
   readonly now: () => number;
@@ -46,8 +46,8 @@ export class ReplicaDrain {
   async closeConnections(): Promise<DrainResponse> {
     const { target, log } = this.dependencies;
     await this.waitForEndpointRemoval();
-    await sleep(target.lateMs);
-    const limits = { limitMs: CLOSE_TIMEOUT_MS, stallMs: CLOSE_TIMEOUT_MS };
+    await sleep(target.routingDelayMs);
+    const limits = { timeoutMs: CLOSE_TIMEOUT_MS, stallTimeoutMs: CLOSE_TIMEOUT_MS };
     const result = await closeSessionsWhenIdle(await this.openPort(), limits);
     log.info(result, "drained the replica's client connections");
     return { connections: result.busy };
@@ -56,15 +56,15 @@ export class ReplicaDrain {
   /** Ends early if the primary fails, because the election may need this member to restart. Never rejects. */
   async beforeStop(): Promise<void> {
     const { mysql, target, member, intent, now, log } = this.dependencies;
-    const isWanted = (): boolean => {
+    const shouldContinue = (): boolean => {
       const { stopped, timing } = intent() ?? {};
-      const hasLeader = now() - (member().answeredAt ?? now()) < (timing?.electionTimeoutMs ?? 0);
+      const hasLeader = now() - (member().lastReplyAt ?? now()) < (timing?.electionTimeoutMs ?? 0);
       return hasLeader && stopped !== true && mysql.snapshot().offline === false;
     };
     await runWithinGracePeriod(() => this.closeConnections(), {
       target,
       minGraceMs: MIN_GRACE_MS,
-      isWanted,
+      shouldContinue,
     }).catch((error: unknown) =>
       log.warn({ error: getErrorMessage(error) }, "failed to drain client connections"),
     );
@@ -85,7 +85,7 @@ export class ReplicaDrain {
       ownUsers: await mysql.listOwnUsers(),
       async batch(statements) {
         if (member().mayWrite) throw new Error("this member has become the primary");
-        return mysql.about.runBatch(statements, QUERY_TIMEOUT_MS);
+        return mysql.diagnosticsSession.runBatch(statements, QUERY_TIMEOUT_MS);
       },
     };
   }

@@ -26,9 +26,9 @@ export interface SuccessorCandidate {
 
 export interface ExecutedGtidsReader {
   /** Returns this member's set, including its latest commit. @throws if mysqld does not respond */
-  own(): Promise<GtidText>;
+  readLocal(): Promise<GtidText>;
   /** Returns another member's set, which may be slightly out of date. @throws if it does not respond */
-  of(instance: string): Promise<GtidText>;
+  readPeer(instance: string): Promise<GtidText>;
 }
 
 export function createExecutedGtidsReader(
@@ -36,25 +36,25 @@ export function createExecutedGtidsReader(
   fetchStatus: (instance: string) => Promise<Pick<MemberStatus, "executed">>,
 ): ExecutedGtidsReader {
   return {
-    async own() {
+    async readLocal() {
       const [rows] = await mysqld.runBatch(["SELECT @@global.gtid_executed executed"], QUERY_TIMEOUT_MS);
       return stripGtidWhitespace(rows?.[0]?.["executed"]);
     },
-    of: async (instance) => (await fetchStatus(instance)).executed ?? "",
+    readPeer: async (instance) => (await fetchStatus(instance)).executed ?? "",
   };
 }
 
 export interface SuccessorWaitDependencies {
   readonly listCandidates: () => readonly SuccessorCandidate[];
-  readonly executed: ExecutedGtidsReader;
+  readonly gtidsReader: ExecutedGtidsReader;
   /**
    * The replica to choose if several have caught up. It is given longer than the others to report that, because
    * its readers have already left.
    */
-  readonly preferred?: string;
+  readonly preferredInstance?: string;
   /** A replica that needs longer than this to execute the primary's transactions has not caught up. */
   readonly maxLagMs: number;
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
   /** Called repeatedly with the replicas that are being waited for, once it is clear that they all lag. */
   readonly onWaiting: (instances: readonly string[]) => void;
   /** Monotonic ms. */
@@ -66,12 +66,12 @@ export interface SuccessorWaitDependencies {
  * replica if the choice matters, because another one has not caught up. Never rejects.
  */
 export async function waitForSuccessor(dependencies: SuccessorWaitDependencies): Promise<string | undefined> {
-  const { listCandidates, executed, maxLagMs, now } = dependencies;
+  const { listCandidates, gtidsReader, maxLagMs, now } = dependencies;
   while (listAwaited(dependencies).length > 0) {
-    const goal = await executed.own().catch(() => undefined);
-    if (goal === undefined) break;
+    const targetGtids = await gtidsReader.readLocal().catch(() => undefined);
+    if (targetGtids === undefined) break;
     const since = now();
-    const caughtUp = await waitUntilExecuted(goal, dependencies);
+    const caughtUp = await waitUntilExecuted(targetGtids, dependencies);
     // After a long wait, the commits made in the meantime may be another backlog.
     if (now() - since <= maxLagMs) return caughtUp.length < listCandidates().length ? caughtUp[0] : undefined;
   }
@@ -79,25 +79,30 @@ export async function waitForSuccessor(dependencies: SuccessorWaitDependencies):
 }
 
 /** Lists the replicas that are worth waiting for, starting with the least lag. */
-function listAwaited({ listCandidates, isWanted }: SuccessorWaitDependencies): SuccessorCandidate[] {
-  if (!isWanted()) return [];
+function listAwaited({ listCandidates, shouldContinue }: SuccessorWaitDependencies): SuccessorCandidate[] {
+  if (!shouldContinue()) return [];
   return listCandidates()
     .filter(({ canCatchUp }) => canCatchUp)
     .sort((a, b) => a.lagMs - b.lagMs);
 }
 
 /** Returns the first replicas to execute `goal` with little lag, or none if there is nothing to wait for. */
-async function waitUntilExecuted(goal: GtidText, dependencies: SuccessorWaitDependencies): Promise<string[]> {
-  const { executed, preferred, maxLagMs, onWaiting, now } = dependencies;
+async function waitUntilExecuted(
+  targetGtids: GtidText,
+  dependencies: SuccessorWaitDependencies,
+): Promise<string[]> {
+  const { gtidsReader, preferredInstance, maxLagMs, onWaiting, now } = dependencies;
   const since = now();
   const hasCaughtUp = async ({ instance, lagMs }: SuccessorCandidate): Promise<boolean> =>
-    lagMs <= maxLagMs && containsGtidSet(parseGtidSet(await executed.of(instance)), parseGtidSet(goal));
+    lagMs <= maxLagMs &&
+    containsGtidSet(parseGtidSet(await gtidsReader.readPeer(instance)), parseGtidSet(targetGtids));
   for (let awaited = listAwaited(dependencies); awaited.length > 0; awaited = listAwaited(dependencies)) {
     const instances = awaited.map(({ instance }) => instance);
     const results = await Promise.all(awaited.map((one) => hasCaughtUp(one).catch(() => false)));
     const caughtUp = instances.filter((_, at) => results[at]);
-    if (preferred !== undefined && caughtUp.includes(preferred)) return [preferred];
-    const awaitsPreferred = instances.some((one) => one === preferred) && now() - since < PREFERRED_WAIT_MS;
+    if (preferredInstance !== undefined && caughtUp.includes(preferredInstance)) return [preferredInstance];
+    const awaitsPreferred =
+      instances.some((one) => one === preferredInstance) && now() - since < PREFERRED_WAIT_MS;
     if (caughtUp.length > 0 && !awaitsPreferred) return caughtUp;
     const hasBacklog = now() - since > maxLagMs || awaited.every(({ lagMs }) => lagMs > maxLagMs);
     if (hasBacklog) onWaiting(instances);

@@ -47,13 +47,13 @@ interface SwitchoverPlan {
   /** Infinite until the drain has finished. */
   expiresAt: number;
   /** The instance that is kept out of the read endpoints. */
-  withdrawn?: string;
+  withdrawnInstance?: string;
   preparesProxies?: boolean;
 }
 
 export class SwitchoverDrain {
   private plan: SwitchoverPlan | undefined;
-  private running = Promise.resolve(false);
+  private currentDrain = Promise.resolve(false);
 
   constructor(private readonly dependencies: SwitchoverDrainDependencies) {}
 
@@ -78,28 +78,34 @@ export class SwitchoverDrain {
   readers(): readonly ReadEndpointCandidate[] {
     const readers = this.dependencies.topology.readers();
     if (!this.isPlanned()) return readers;
-    return readers.map((one) => (one.instance === this.plan?.withdrawn ? { ...one, serving: false } : one));
+    return readers.map((one) =>
+      one.instance === this.plan?.withdrawnInstance ? { ...one, serving: false } : one,
+    );
   }
 
   /**
    * `closing` is the target, if its promotion disconnects its readers. Returns false if the leadership ended in
    * the meantime. Never rejects, because a failed drain must not prevent the switchover.
    */
-  run(closing?: string): Promise<boolean> {
-    if (!this.isRunning()) this.running = this.drain(closing);
-    return this.running;
+  run(targetToDrain?: string): Promise<boolean> {
+    if (!this.isRunning()) this.currentDrain = this.drain(targetToDrain);
+    return this.currentDrain;
   }
 
   /** Like `run`, for a terminating pod. Returns the instance whose readers have left, if there is one. */
-  async beforeStop(closing?: string): Promise<string | undefined> {
+  async beforeStop(targetToDrain?: string): Promise<string | undefined> {
     const { target, topology } = this.dependencies;
     // If the other members are stopping too, commits are about to lose their acknowledgements.
-    const isWanted = (): boolean => topology.readers().some(({ serving }) => serving);
-    await runWithinGracePeriod(() => this.run(closing), { target, minGraceMs: MIN_GRACE_MS, isWanted });
-    return this.isPlanned() ? this.plan?.withdrawn : undefined;
+    const shouldContinue = (): boolean => topology.readers().some(({ serving }) => serving);
+    await runWithinGracePeriod(() => this.run(targetToDrain), {
+      target,
+      minGraceMs: MIN_GRACE_MS,
+      shouldContinue,
+    });
+    return this.isPlanned() ? this.plan?.withdrawnInstance : undefined;
   }
 
-  private async drain(closing: string | undefined): Promise<boolean> {
+  private async drain(targetToDrain: string | undefined): Promise<boolean> {
     const { topology, proxies, hasLongTransactions, needsInsertHolds, onChange, now, log } =
       this.dependencies;
     const startedAt = now();
@@ -110,9 +116,12 @@ export class SwitchoverDrain {
     const hadLongTransactions = hasLongTransactions();
     plan.preparesProxies = !proxies.arePrepared() && !(await needsInsertHolds());
     onChange();
-    if (closing !== undefined)
-      await this.drainTarget(plan, closing).catch((error: unknown) =>
-        log.warn({ to: closing, error: getErrorMessage(error) }, "failed to drain the switchover target"),
+    if (targetToDrain !== undefined)
+      await this.drainTarget(plan, targetToDrain).catch((error: unknown) =>
+        log.warn(
+          { to: targetToDrain, error: getErrorMessage(error) },
+          "failed to drain the switchover target",
+        ),
       );
     while (plan.preparesProxies && mayWait(PROXY_TIMEOUT_MS) && !proxies.arePrepared()) await sleep(POLL_MS);
     // The caller has accepted the loss of earlier work, but not of work that began during the drain.
@@ -121,7 +130,7 @@ export class SwitchoverDrain {
         await sleep(LONG_WORK_POLL_MS);
     plan.expiresAt = now() + PLAN_EXPIRY_MS;
     log.info(
-      { ms: Math.round(now() - startedAt), drained: plan.withdrawn },
+      { ms: Math.round(now() - startedAt), drained: plan.withdrawnInstance },
       "prepared clients for a switchover",
     );
     return isCurrent();
@@ -133,7 +142,7 @@ export class SwitchoverDrain {
     // Readers that fell back to this member would be disconnected a second time.
     if (serving.every(({ instance }) => instance === to)) return;
     if ((await requestDrain(to, "GET")).connections === 0) return;
-    plan.withdrawn = to;
+    plan.withdrawnInstance = to;
     onChange();
     await requestDrain(to, "POST");
     await sleep(RECONNECT_MS);

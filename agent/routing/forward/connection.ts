@@ -11,7 +11,10 @@ const POLL_INTERVAL_MS = 10;
 export class ForwardedConnection {
   private server: Socket | undefined;
   /** The side that sent data last, and when. If it was the client, a statement is awaiting its response. */
-  private last: { readonly by: "client" | "server"; readonly at: number } = { by: "client", at: 0 };
+  private lastTraffic: { readonly sender: "client" | "server"; readonly sentAt: number } = {
+    sender: "client",
+    sentAt: 0,
+  };
 
   /** `client` must be paused, with nothing read from it yet. */
   constructor(private readonly client: Socket) {
@@ -52,12 +55,12 @@ export class ForwardedConnection {
   }
 
   private isQuiet(): boolean {
-    return this.last.by === "server" && performance.now() - this.last.at >= QUIET_MS;
+    return this.lastTraffic.sender === "server" && performance.now() - this.lastTraffic.sentAt >= QUIET_MS;
   }
 
-  private watch(socket: Socket, by: "client" | "server"): void {
+  private watch(socket: Socket, sender: "client" | "server"): void {
     socket.on("error", () => this.destroy());
-    socket.on("data", () => (this.last = { by, at: performance.now() }));
-    if (by === "client") socket.pause(); // Adding a data listener resumes the socket.
+    socket.on("data", () => (this.lastTraffic = { sender, sentAt: performance.now() }));
+    if (sender === "client") socket.pause(); // Adding a data listener resumes the socket.
   }
 }

@@ -39,16 +39,20 @@ async function serve(host: string, port: number, name: string): Promise<Server> 
 interface Client {
   readonly socket: Socket;
   /** Returns everything that the client has received. */
-  heard(): string;
+  receivedText(): string;
   readonly closed: Promise<unknown>;
 }
 
 function connectClient(host: string, port: number, from?: string): Client {
-  let heard = "";
+  let receivedText = "";
   const socket = connect({ host, port, localAddress: from });
-  socket.on("data", (chunk) => (heard += String(chunk))).on("error", () => undefined);
+  socket.on("data", (chunk) => (receivedText += String(chunk))).on("error", () => undefined);
   cleanups.push(() => socket.destroy());
-  return { socket, heard: () => heard, closed: new Promise((resolve) => socket.once("close", resolve)) };
+  return {
+    socket,
+    receivedText: () => receivedText,
+    closed: new Promise((resolve) => socket.once("close", resolve)),
+  };
 }
 
 /** Retries until the port has a listener. */
@@ -62,83 +66,83 @@ async function connectWithRetry(port: number): Promise<Client> {
 
 interface Fixture {
   readonly port: number;
-  readonly former: Server;
+  readonly formerPrimary: Server;
   forward(options?: Partial<ClientForwardingOptions>): Promise<number>;
 }
 
 async function createFixture(): Promise<Fixture> {
-  const former = await serve(FORMER, 0, "former");
-  const { port } = former.address() as AddressInfo;
+  const formerPrimary = await serve(FORMER, 0, "former");
+  const { port } = formerPrimary.address() as AddressInfo;
   await serve(NEXT, port, "next");
   const options: ClientForwardingOptions = {
     host: FORMER,
     port,
-    self: FORMER,
+    ownAddress: FORMER,
     readPrimaryAddresses: () => Promise.resolve([NEXT]),
     isWritablePrimary: () => Promise.resolve(true),
-    members: [],
-    lateMs: 400,
-    successorMs: 10_000,
+    memberAddresses: [],
+    routingDelayMs: 400,
+    newPrimaryTimeoutMs: 10_000,
     log: silentLog,
   };
-  return { port, former, forward: (other) => forwardClientsToNewPrimary({ ...options, ...other }) };
+  return { port, formerPrimary, forward: (other) => forwardClientsToNewPrimary({ ...options, ...other }) };
 }
 
 test("forwards new clients to the new primary as soon as mysqld releases its port", async () => {
-  const { port, former, forward } = await createFixture();
+  const { port, formerPrimary, forward } = await createFixture();
   const forwarded = forward();
   const early = connectClient(FORMER, port);
-  await vi.waitFor(() => expect(early.heard()).toBe("former;"), WAIT_OPTIONS);
+  await vi.waitFor(() => expect(early.receivedText()).toBe("former;"), WAIT_OPTIONS);
   early.socket.destroy();
-  former.close();
+  formerPrimary.close();
   const client = await connectWithRetry(port);
   client.socket.write("insert");
-  await vi.waitFor(() => expect(client.heard()).toBe("next;next did insert;"), WAIT_OPTIONS);
+  await vi.waitFor(() => expect(client.receivedText()).toBe("next;next did insert;"), WAIT_OPTIONS);
   await client.closed;
   expect(await forwarded).toBe(1);
 });
 
 test("briefly holds clients that connect before the new primary is known and writable", async () => {
-  const { port, former, forward } = await createFixture();
-  former.close();
-  let leadsTo = [FORMER];
-  let looks = 0;
+  const { port, formerPrimary, forward } = await createFixture();
+  formerPrimary.close();
+  let primaryAddresses = [FORMER];
+  let polls = 0;
   let isOpen = false;
   const forwarded = forward({
     isWritablePrimary: () => Promise.resolve(isOpen),
     readPrimaryAddresses: () => {
-      looks += 1;
-      return looks === 1
+      polls += 1;
+      return polls === 1
         ? Promise.reject(new Error("the API server is unavailable"))
-        : Promise.resolve(leadsTo);
+        : Promise.resolve(primaryAddresses);
     },
   });
   const early = await connectWithRetry(port);
   await early.closed;
-  expect(early.heard()).toBe("");
-  leadsTo = [NEXT];
+  expect(early.receivedText()).toBe("");
+  primaryAddresses = [NEXT];
   await vi.waitFor(async () => {
     const greeted = await connectWithRetry(port);
     greeted.socket.write("too early");
     await greeted.closed;
-    expect(greeted.heard()).toBe("next;");
+    expect(greeted.receivedText()).toBe("next;");
   }, WAIT_OPTIONS);
   expect(receivedStatements).toEqual([]);
   isOpen = true;
   await vi.waitFor(async () => {
     const client = await connectWithRetry(port);
     await Promise.race([client.closed, once(client.socket, "data")]);
-    expect(client.heard()).toBe("next;");
+    expect(client.receivedText()).toBe("next;");
   }, WAIT_OPTIONS);
   await forwarded;
 });
 
 test("delivers the response to every forwarded statement before closing", async () => {
-  const { port, former, forward } = await createFixture();
-  former.close();
-  const forwarded = forward({ lateMs: 1_000 });
+  const { port, formerPrimary, forward } = await createFixture();
+  formerPrimary.close();
+  const forwarded = forward({ routingDelayMs: 1_000 });
   const client = await connectWithRetry(port);
-  const answers = (): number => client.heard().split("did slow;").length - 1;
+  const answers = (): number => client.receivedText().split("did slow;").length - 1;
   while (!client.socket.destroyed) {
     const before = answers();
     client.socket.write("slow");
@@ -150,25 +154,25 @@ test("delivers the response to every forwarded statement before closing", async 
 });
 
 test("never forwards a member, which would replicate from an unexpected source", async () => {
-  const { port, former, forward } = await createFixture();
-  former.close();
+  const { port, formerPrimary, forward } = await createFixture();
+  formerPrimary.close();
   const member = "127.83.0.3";
-  const forwarded = forward({ members: [member] });
+  const forwarded = forward({ memberAddresses: [member] });
   await connectWithRetry(port);
   const replica = connectClient(FORMER, port, member);
   await replica.closed;
-  expect(replica.heard()).toBe("");
+  expect(replica.receivedText()).toBe("");
   expect(await forwarded).toBe(1);
 });
 
 test("stops forwarding in time if there is no new primary or mysqld keeps its port", async () => {
-  const { port, former, forward } = await createFixture();
-  const none = { readPrimaryAddresses: () => Promise.resolve([FORMER]), successorMs: 100 };
-  expect(await forward({ lateMs: 50 })).toBe(0);
-  former.close();
+  const { port, formerPrimary, forward } = await createFixture();
+  const none = { readPrimaryAddresses: () => Promise.resolve([FORMER]), newPrimaryTimeoutMs: 100 };
+  expect(await forward({ routingDelayMs: 50 })).toBe(0);
+  formerPrimary.close();
   const forwarded = forward(none);
   const client = await connectWithRetry(port);
   await client.closed;
-  expect(client.heard()).toBe("");
+  expect(client.receivedText()).toBe("");
   expect(await forwarded).toBe(0);
 });

@@ -17,7 +17,7 @@ export interface ClientForwardingOptions {
   readonly host?: string;
   readonly port: number;
   /** This pod's own address. */
-  readonly self: string;
+  readonly ownAddress: string;
   /** Returns the current endpoint addresses of the primary Service. @throws if they cannot be read. */
   readonly readPrimaryAddresses: () => Promise<readonly string[]>;
   /** Checks whether the member at this address is a writable primary. Never throws. */
@@ -25,11 +25,11 @@ export interface ClientForwardingOptions {
   /**
    * The members' addresses. Members are never forwarded, because a replica must know which source it uses.
    */
-  readonly members: readonly string[];
+  readonly memberAddresses: readonly string[];
   /** How long clients may still arrive here after the Service has changed. */
-  readonly lateMs: number;
+  readonly routingDelayMs: number;
   /** How long to wait for the new primary. */
-  readonly successorMs: number;
+  readonly newPrimaryTimeoutMs: number;
   readonly log: AgentLogger;
 }
 
@@ -49,13 +49,13 @@ const LISTEN_RETRY_MS = 5;
 
 /** Forwards clients until kube-proxy has caught up, and returns how many were forwarded. Never throws. */
 export async function forwardClientsToNewPrimary(options: ClientForwardingOptions): Promise<number> {
-  const { port, lateMs, log } = options;
+  const { port, routingDelayMs, log } = options;
   const connections: ForwardedConnection[] = [];
   const successorFound = findNewPrimary(options);
   const opened = successorFound.then((address) => waitUntilWritable(options, address));
   const server = createServer({ pauseOnConnect: true }, (client) => {
     const from = (client.remoteAddress ?? "").replace(/^::ffff:/, "");
-    if (options.members.includes(from)) return void client.destroy();
+    if (options.memberAddresses.includes(from)) return void client.destroy();
     const connection = new ForwardedConnection(client);
     connections.push(connection);
     const timer = setTimeout(() => connection.destroy(), MAX_CLIENT_HOLD_MS);
@@ -69,7 +69,7 @@ export async function forwardClientsToNewPrimary(options: ClientForwardingOption
       connection.open();
     });
   });
-  const taking = takePort(server, options);
+  const portBinding = takePort(server, options);
   const successor = await successorFound;
   await opened;
   if (successor !== undefined) {
@@ -77,9 +77,9 @@ export async function forwardClientsToNewPrimary(options: ClientForwardingOption
       { successor, waiting: connections.length },
       "forwarding clients to the new primary until kube-proxy has updated its routes",
     );
-    await sleep(lateMs);
+    await sleep(routingDelayMs);
   }
-  taking.giveUp();
+  portBinding.cancel();
   server.close();
   await Promise.all(connections.map((connection) => connection.close()));
   return successor === undefined ? 0 : connections.length;
@@ -87,11 +87,14 @@ export async function forwardClientsToNewPrimary(options: ClientForwardingOption
 
 /** Returns the Service's first endpoint other than this pod, or undefined on timeout. */
 function findNewPrimary({
-  self,
-  readPrimaryAddresses: leadsTo,
-  successorMs,
+  ownAddress,
+  readPrimaryAddresses,
+  newPrimaryTimeoutMs,
 }: ClientForwardingOptions): Promise<string | undefined> {
-  return poll(async () => (await leadsTo().catch(() => [])).find((address) => address !== self), successorMs);
+  return poll(
+    async () => (await readPrimaryAddresses().catch(() => [])).find((address) => address !== ownAddress),
+    newPrimaryTimeoutMs,
+  );
 }
 
 /** A client that logs in before the new primary is writable is rejected and must reconnect. */
@@ -115,14 +118,14 @@ async function poll<T>(read: () => Promise<T | undefined>, limitMs: number): Pro
 }
 
 /** Starts listening as soon as mysqld releases the port. */
-function takePort(server: Server, { host, port }: ClientForwardingOptions): { giveUp(): void } {
+function takePort(server: Server, { host, port }: ClientForwardingOptions): { cancel(): void } {
   let timer: NodeJS.Timeout | undefined;
   let isActive = true;
   const listen = (): void => void (isActive && server.listen(port, host));
   server.on("error", () => (timer = setTimeout(listen, LISTEN_RETRY_MS)));
   listen();
   return {
-    giveUp() {
+    cancel() {
       isActive = false;
       clearTimeout(timer);
     },

@@ -21,7 +21,7 @@ export interface StoredEndpointSlice {
   /** The addresses that an agent of an earlier release published without their node. */
   readonly ipsWithoutNode?: readonly string[];
   /** A message for the user if the slice does not belong to this cluster. */
-  readonly foreign?: string;
+  readonly ownershipConflict?: string;
 }
 
 export interface EndpointSliceStore {
@@ -56,24 +56,24 @@ const MAX_CONFLICTS = 5;
  * Writes slices conditionally. It caches their last known state, so that a failover needs only one request.
  */
 export class ConditionalSliceWriter {
-  private readonly seen = new Map<PublishedServiceName, StoredEndpointSlice | undefined>();
+  private readonly cachedSlices = new Map<PublishedServiceName, StoredEndpointSlice | undefined>();
 
-  constructor(private readonly port: EndpointSliceStore) {}
+  constructor(private readonly store: EndpointSliceStore) {}
 
   /** Never throws. */
   async write(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
     try {
       return await this.attempt(request);
     } catch (error) {
-      this.seen.delete(request.service); // The stored state is now unknown.
+      this.cachedSlices.delete(request.service); // The stored state is now unknown.
       return { result: "unreachable", reason: getErrorMessage(error) };
     }
   }
 
   /** Rereads the slice, which also keeps the connection alive. @throws if the store is unreachable. */
   async refresh(service: PublishedServiceName): Promise<StoredEndpointSlice | undefined> {
-    const slice = await this.port.read(service);
-    this.seen.set(service, slice);
+    const slice = await this.store.read(service);
+    this.cachedSlices.set(service, slice);
     return slice;
   }
 
@@ -85,11 +85,15 @@ export class ConditionalSliceWriter {
   async withdraw(service: PublishedServiceName, ip: string): Promise<boolean> {
     for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
       const slice = await this.refresh(service);
-      if (slice?.foreign !== undefined || slice?.ips.length !== 1 || slice.ips[0] !== ip) return false;
+      if (slice?.ownershipConflict !== undefined || slice?.ips.length !== 1 || slice.ips[0] !== ip)
+        return false;
       const { term, clusterId, version } = slice;
-      const emptied = await this.port.write({ service, term, clusterId, leader: "", endpoints: [] }, version);
+      const emptied = await this.store.write(
+        { service, term, clusterId, leader: "", endpoints: [] },
+        version,
+      );
       if (emptied === "conflict") continue;
-      this.seen.set(service, emptied);
+      this.cachedSlices.set(service, emptied);
       return true;
     }
     return false;
@@ -97,15 +101,15 @@ export class ConditionalSliceWriter {
 
   private async attempt(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
     const { service } = request;
-    let cached = this.seen.has(service);
-    let current = cached ? this.seen.get(service) : await this.refresh(service);
+    let cached = this.cachedSlices.has(service);
+    let current = cached ? this.cachedSlices.get(service) : await this.refresh(service);
     for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
       const decided = decideSliceWrite(current, request);
       // Never skip a write on the evidence of the cache alone, which may be stale.
       if (decided !== "write" && !cached) return decided;
-      const written = decided === "write" ? await this.port.write(request, current?.version) : "conflict";
+      const written = decided === "write" ? await this.store.write(request, current?.version) : "conflict";
       if (written !== "conflict") {
-        this.seen.set(service, written);
+        this.cachedSlices.set(service, written);
         return { result: "written" };
       }
       current = await this.refresh(service);
@@ -123,7 +127,8 @@ export function decideSliceWrite(
   request: PublishEndpointsRequest,
 ): "write" | EndpointPublishOutcome {
   if (current === undefined) return "write";
-  if (current.foreign !== undefined) return { result: "foreign", reason: current.foreign };
+  if (current.ownershipConflict !== undefined)
+    return { result: "foreign", reason: current.ownershipConflict };
   const { clusterId, formerClusterIds = [] } = request;
   if (current.clusterId !== undefined && clusterId !== undefined && current.clusterId !== clusterId)
     return formerClusterIds.includes(current.clusterId)

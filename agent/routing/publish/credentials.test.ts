@@ -40,7 +40,7 @@ beforeEach(async () => {
     instance: "shop-0",
     host: "127.0.0.1",
     port: (server.address() as AddressInfo).port,
-    serviceAccount: directory,
+    serviceAccountDirectory: directory,
     timeoutMs: 5_000,
   });
   expect(await read()).toBeUndefined();

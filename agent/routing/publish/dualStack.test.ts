@@ -15,7 +15,7 @@ import type { EndpointPublishTarget } from "./target";
 
 const TERM = 3;
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
-const place = { cluster: "shop", namespace: "retail", podIp: self.ip };
+const context = { cluster: "shop", namespace: "retail", podIp: self.ip };
 
 test.each([
   ["primary.second", "shop-primary.second", "shop-primary"],
@@ -24,7 +24,7 @@ test.each([
 ])("%s is the slice %s of Service %s", (service, name, of) => {
   const slice = (ips: string[]) => {
     const endpoints = ips.map((ip) => ({ ...self, ip }));
-    return buildEndpointSlice({ service, term: TERM, leader: "shop-0.a", endpoints }, place, undefined);
+    return buildEndpointSlice({ service, term: TERM, leader: "shop-0.a", endpoints }, context, undefined);
   };
   const metadata = { name, labels: { "kubernetes.io/service-name": of } };
   expect(slice(["fd00::1"])).toMatchObject({ metadata, addressType: "IPv6" });
@@ -64,8 +64,8 @@ let publisher: EndpointPublisher | undefined;
 
 beforeEach(async () => {
   ({ api, directory } = await startFakeApiServer("second"));
-  const where = { host: "127.0.0.1", port: api.port, serviceAccount: directory, timeoutMs: 1_000 };
-  target = await createKubePublishTarget({ ...place, pod: self.pod, instance: self.instance, ...where });
+  const where = { host: "127.0.0.1", port: api.port, serviceAccountDirectory: directory, timeoutMs: 1_000 };
+  target = await createKubePublishTarget({ ...context, pod: self.pod, instance: self.instance, ...where });
 });
 afterEach(async () => {
   publisher?.close();
@@ -81,8 +81,8 @@ test("a new leader publishes both primary slices and empties both when its pod t
   api.podIPs = { "shop-0-0": ["10.0.0.1", "fd00::1"], "shop-1-0": ["10.0.0.2", "fd00::2"] };
   const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
   const other = samplePeerState("shop-1.b", {
-    answeredAt: performance.now() + 60_000,
-    receiving: TERM,
+    lastReplyAt: performance.now() + 60_000,
+    receivingTerm: TERM,
     health: { serving: true, lagMs: 0, address: "10.0.0.2", node: "node-b" },
   });
   const state: RaftState = {
@@ -106,9 +106,9 @@ test("a new leader publishes both primary slices and empties both when its pod t
     topology: createFakeRaftTopology(() => state, { now }),
     publishViaPeer: async () => ({ result: "unreachable", reason: "none" }),
   });
-  api.touch("shop-primary", 2, "10.0.0.9");
-  api.touch("shop-primary.second", 2, "fd00::9");
-  const follow = setInterval(() => publisher?.follow(), 50);
+  api.overwriteSlice("shop-primary", 2, "10.0.0.9");
+  api.overwriteSlice("shop-primary.second", 2, "fd00::9");
+  const follow = setInterval(() => publisher?.onMemberChange(), 50);
   publisher.publishPrimary(TERM);
   await vi.waitFor(
     () => {

@@ -13,11 +13,14 @@ export const toSecondFamilySliceKey = (service: PublishedServiceName): Published
 
 /** The Service that a slice is for, and whether it is the second one. */
 export function parseSliceKey(service: PublishedServiceName): {
-  readonly of: PublishedServiceName;
-  readonly isSecond: boolean;
+  readonly serviceName: PublishedServiceName;
+  readonly isSecondFamily: boolean;
 } {
-  const isSecond = service.endsWith(SECOND_FAMILY_SUFFIX);
-  return { of: isSecond ? service.slice(0, -SECOND_FAMILY_SUFFIX.length) : service, isSecond };
+  const isSecondFamily = service.endsWith(SECOND_FAMILY_SUFFIX);
+  return {
+    serviceName: isSecondFamily ? service.slice(0, -SECOND_FAMILY_SUFFIX.length) : service,
+    isSecondFamily,
+  };
 }
 
 /** The delay before retrying a pod whose addresses could not be read. */
@@ -26,23 +29,23 @@ const RETRY_MS = 1_000;
 interface KnownAddress {
   readonly ip: string;
   /** Undefined if the pod has no second address or it could not be read. */
-  readonly second?: string;
+  readonly secondFamilyIp?: string;
   /** True until the first response arrives. */
-  readonly isAsked?: true;
+  readonly isPending?: true;
   /**
    * Expiry in monotonic milliseconds. It is Infinity after a successful read, since pod addresses never
    * change.
    */
-  readonly until: number;
+  readonly expiresAt: number;
 }
 
 /** Caches each pod's address in the second IP family, as read from the API server. */
 export class DualStackAddressCache {
-  private readonly known = new Map<string, KnownAddress>();
+  private readonly addressesByPod = new Map<string, KnownAddress>();
 
   constructor(
     /** Returns undefined if the pod has no second address. @throws if that is not known yet. */
-    private readonly read: (endpoint: PublishedEndpoint) => Promise<string | undefined>,
+    private readonly readSecondAddress: (endpoint: PublishedEndpoint) => Promise<string | undefined>,
     private readonly now: () => number,
   ) {}
 
@@ -52,21 +55,21 @@ export class DualStackAddressCache {
    */
   translateEndpoints(endpoints: readonly PublishedEndpoint[]): PublishedEndpoint[] | undefined {
     const all = endpoints.map((endpoint) => ({ endpoint, known: this.lookUp(endpoint) }));
-    if (all.some(({ known }) => known.isAsked)) return undefined;
-    return all.flatMap(({ endpoint, known: { second } }) =>
-      second === undefined ? [] : [{ ...endpoint, ip: second }],
+    if (all.some(({ known }) => known.isPending)) return undefined;
+    return all.flatMap(({ endpoint, known: { secondFamilyIp } }) =>
+      secondFamilyIp === undefined ? [] : [{ ...endpoint, ip: secondFamilyIp }],
     );
   }
 
   private lookUp(endpoint: PublishedEndpoint): KnownAddress {
     const { pod, ip } = endpoint;
-    const found = this.known.get(pod);
-    if (found?.ip === ip && found.until > this.now()) return found;
-    const pending: KnownAddress = { ip, until: Infinity, ...(found?.ip !== ip && { isAsked: true }) };
-    this.known.set(pod, pending);
-    void this.read(endpoint).then(
-      (second) => this.known.set(pod, { ip, second, until: Infinity }),
-      () => this.known.set(pod, { ip, until: this.now() + RETRY_MS }),
+    const found = this.addressesByPod.get(pod);
+    if (found?.ip === ip && found.expiresAt > this.now()) return found;
+    const pending: KnownAddress = { ip, expiresAt: Infinity, ...(found?.ip !== ip && { isPending: true }) };
+    this.addressesByPod.set(pod, pending);
+    void this.readSecondAddress(endpoint).then(
+      (secondFamilyIp) => this.addressesByPod.set(pod, { ip, secondFamilyIp, expiresAt: Infinity }),
+      () => this.addressesByPod.set(pod, { ip, expiresAt: this.now() + RETRY_MS }),
     );
     return pending;
   }

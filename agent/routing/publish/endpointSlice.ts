@@ -39,8 +39,10 @@ export interface EndpointSliceContext {
 
 /** A slice is named after its Service. The slice for the second IP family has a derived name. */
 export function getEndpointSliceName(cluster: string, service: PublishedServiceName): string {
-  const { of, isSecond } = parseSliceKey(service);
-  return isSecond ? resourceNames.secondSlice(getServiceName(cluster, of)) : getServiceName(cluster, of);
+  const { serviceName, isSecondFamily } = parseSliceKey(service);
+  return isSecondFamily
+    ? resourceNames.secondSlice(getServiceName(cluster, serviceName))
+    : getServiceName(cluster, serviceName);
 }
 
 function getServiceName(cluster: string, service: PublishedServiceName): string {
@@ -58,10 +60,10 @@ export function buildEndpointSlice(
 ): object {
   const { cluster, namespace, podIp } = context;
   const name = getEndpointSliceName(cluster, request.service);
-  const { of, isSecond } = parseSliceKey(request.service);
+  const { serviceName, isSecondFamily } = parseSliceKey(request.service);
   const { endpoints, draining = [] } = request;
   const [first] = [...endpoints, ...draining];
-  const isOfIPv6 = first === undefined ? isIPv6(podIp) !== isSecond : isIPv6(first.ip);
+  const isOfIPv6 = first === undefined ? isIPv6(podIp) !== isSecondFamily : isIPv6(first.ip);
   return {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -70,7 +72,7 @@ export function buildEndpointSlice(
       namespace,
       resourceVersion: version,
       labels: {
-        "kubernetes.io/service-name": getServiceName(cluster, of),
+        "kubernetes.io/service-name": getServiceName(cluster, serviceName),
         [MANAGED_BY]: MANAGER,
         [LABEL.cluster]: cluster,
       },
@@ -118,7 +120,7 @@ export function parseEndpointSlice(object: unknown, cluster: string): StoredEndp
     ips: listIps(({ conditions }) => conditions?.ready !== false),
     drainingIps: listIps(({ conditions }) => conditions?.ready === false),
     ipsWithoutNode: listIps(({ nodeName }) => nodeName === undefined),
-    foreign: describeOwnershipConflict(metadata ?? {}, cluster),
+    ownershipConflict: describeOwnershipConflict(metadata ?? {}, cluster),
   };
 }
 

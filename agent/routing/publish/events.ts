@@ -21,7 +21,7 @@ export async function recordEventWithRetries(
   shouldRetry: () => boolean,
 ): Promise<void> {
   const id = randomBytes(8).toString("hex");
-  if (target.syncMs > 0) await sleep(INITIAL_DELAY_MS);
+  if (target.proxySyncMs > 0) await sleep(INITIAL_DELAY_MS);
   for (let tries = 1; tries <= MAX_ATTEMPTS && shouldRetry(); tries += 1) {
     try {
       return await target.recordEvent(event, id);

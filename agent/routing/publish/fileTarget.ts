@@ -25,8 +25,8 @@ export async function createFilePublishTarget(
 ): Promise<EndpointPublishTarget> {
   await mkdir(directory, { recursive: true });
   return {
-    syncMs: 0,
-    lateMs: 1_500, // As on Kubernetes, clients see a change late.
+    proxySyncMs: 0,
+    routingDelayMs: 1_500, // As on Kubernetes, clients see a change late.
     slices: createFileSliceStore(directory),
     secondAddress: () => Promise.resolve(undefined),
     drainGraceMs: () => Promise.resolve(0),
@@ -75,9 +75,9 @@ function toStoredSlice(file: EndpointSliceFile): StoredEndpointSlice {
 
 const writeJsonFile = (file: string, content: object): Promise<void> =>
   replaceFileAtomically(file, JSON.stringify(content), {
-    synced: "nothing",
+    durability: "nothing",
     mode: 0o644,
-    temporary: `${file}.${process.pid}.tmp`, // Members share the folder.
+    temporaryPath: `${file}.${process.pid}.tmp`, // Members share the folder.
   });
 
 async function withLock<T>(file: string, work: () => Promise<T>): Promise<T> {

@@ -18,20 +18,21 @@ const request: PublishEndpointsRequest = {
   leader: "shop-0.a",
   endpoints: [self],
 };
-const place = { cluster: "shop", namespace: "retail", podIp: self.ip };
+const context = { cluster: "shop", namespace: "retail", podIp: self.ip };
 /** Long enough for a slow machine. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
 const findConflict = (metadata: object): string | undefined =>
   parseEndpointSlice({ metadata: { name: "shop-primary", resourceVersion: "1", ...metadata } }, "shop")
-    .foreign;
+    .ownershipConflict;
 const cluster = (name: string) => ({ "porpoise.dev/cluster": name });
 const owned = (name: string) => [{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name, uid: "u" }];
 
 test("a slice written by one of the cluster's agents belongs to the cluster, whatever its cluster ID", () => {
   for (const clusterId of [undefined, "before", "after"])
     expect(
-      parseEndpointSlice(buildEndpointSlice({ ...request, clusterId }, place, "1"), "shop").foreign,
+      parseEndpointSlice(buildEndpointSlice({ ...request, clusterId }, context, "1"), "shop")
+        .ownershipConflict,
     ).toBeUndefined();
 });
 
@@ -54,20 +55,22 @@ test.each([
   {
     name: "created manually",
     metadata: { labels: { "kubernetes.io/service-name": "shop-primary" } },
-    says: /^EndpointSlice shop-primary is not managed by Porpoise \(it has no label porpoise.dev\/cluster: shop\) and was not modified.* Delete it/,
+    expectedMessage:
+      /^EndpointSlice shop-primary is not managed by Porpoise \(it has no label porpoise.dev\/cluster: shop\) and was not modified.* Delete it/,
   },
   {
     name: "owned by a cluster that has a pool of this name",
     metadata: { labels: cluster("sho"), annotations: { "porpoise.dev/term": "2" } },
-    says: /belongs to cluster sho and was not modified.* Use a different name for one of the two clusters/,
+    expectedMessage:
+      /belongs to cluster sho and was not modified.* Use a different name for one of the two clusters/,
   },
   {
     name: "has another owner reference",
     metadata: { ownerReferences: owned("other") },
-    says: /is not managed by Porpoise/,
+    expectedMessage: /is not managed by Porpoise/,
   },
-])("reports an ownership conflict for a slice: $name", ({ metadata, says }) => {
-  expect(findConflict(metadata)).toMatch(says);
+])("reports an ownership conflict for a slice: $name", ({ metadata, expectedMessage }) => {
+  expect(findConflict(metadata)).toMatch(expectedMessage);
 });
 
 afterEach(() => void vi.useRealTimers());
@@ -78,23 +81,23 @@ test("leaves a foreign slice unchanged, reports it once and publishes as soon as
     term: 0,
     version: "1",
     ips: ["10.9.9.9"],
-    foreign: "not ours",
+    ownershipConflict: "not ours",
   };
   const written: PublishEndpointsRequest[] = [];
   const events: KubernetesEventText[] = [];
   const logged: object[] = [];
   const target: EndpointPublishTarget = {
-    syncMs: 0,
-    lateMs: 0,
+    proxySyncMs: 0,
+    routingDelayMs: 0,
     slices: {
       read: (service) => Promise.resolve(service === "primary" ? stored : undefined),
-      write(wanted) {
-        written.push(wanted);
-        return Promise.resolve((stored = { term: wanted.term, version: "2", ips: [self.ip] }));
+      write(request) {
+        written.push(request);
+        return Promise.resolve((stored = { term: request.term, version: "2", ips: [self.ip] }));
       },
     },
     setRole: () => Promise.resolve(),
-    recordEvent: (note) => Promise.resolve(void events.push(note)),
+    recordEvent: (event) => Promise.resolve(void events.push(event)),
     close: () => undefined,
   };
   const quiet = (): void => undefined;
@@ -110,12 +113,12 @@ test("leaves a foreign slice unchanged, reports it once and publishes as soon as
     target,
     log,
     now: () => 0,
-    refreshEveryMs: 1_000,
+    refreshIntervalMs: 1_000,
     topology: createFakeRaftTopology(() => state, { now: () => 0 }),
     intent: () => ({ members: [{ name: "shop-1", role: "voter" }] }) as unknown as ClusterIntent,
     publishViaPeer: () => Promise.reject(new Error("nobody else may write it either")),
   });
-  publisher.follow();
+  publisher.onMemberChange();
   publisher.publishPrimary(state.durable.term);
   await vi.waitFor(() => expect(logged).toEqual([{ term: 7, reason: "not ours" }]), WAIT_OPTIONS);
   await vi.advanceTimersByTimeAsync(1_000);

@@ -38,7 +38,7 @@ export interface KubePublishTargetOptions {
   readonly host: string;
   readonly port: number;
   /** The directory that contains `token` and `ca.crt`. */
-  readonly serviceAccount: string;
+  readonly serviceAccountDirectory: string;
   /** The request timeout for an API server of normal speed. */
   readonly timeoutMs: number;
 }
@@ -59,28 +59,28 @@ const SHUTDOWN_REQUEST_TIMEOUT_MS = 500;
 export async function createKubePublishTarget(
   options: KubePublishTargetOptions,
 ): Promise<EndpointPublishTarget> {
-  const credentials = await ServiceAccountCredentials.open(options.serviceAccount);
-  const newAgent = (): https.Agent =>
+  const credentials = await ServiceAccountCredentials.open(options.serviceAccountDirectory);
+  const createHttpsAgent = (): https.Agent =>
     new https.Agent({ keepAlive: true, ca: credentials.ca, maxSockets: 4, scheduling: "lifo" });
-  const client = createHttpsClient({ port: options.port, newAgent, resetOnFailure: true });
+  const client = createHttpsClient({ port: options.port, createHttpsAgent, resetOnFailure: true });
   return new KubeTarget(options, credentials, client);
 }
 
 class KubeTarget implements EndpointPublishTarget {
-  readonly syncMs = PROXY_SYNC_MS;
-  readonly lateMs = PROXY_SYNC_MS + PROXY_WORK_MS;
+  readonly proxySyncMs = PROXY_SYNC_MS;
+  readonly routingDelayMs = PROXY_SYNC_MS + PROXY_WORK_MS;
   readonly slices: EndpointSliceStore;
   private clusterUid: string | undefined;
   /** The stored owner references of each slice. */
   private readonly owners = new Map<PublishedServiceName, readonly SliceOwnerReference[]>();
-  private limitMs: number;
+  private timeoutMs: number;
 
   constructor(
     private readonly options: KubePublishTargetOptions,
     private readonly credentials: ServiceAccountCredentials,
     private readonly client: HttpsClient,
   ) {
-    this.limitMs = options.timeoutMs;
+    this.timeoutMs = options.timeoutMs;
     this.slices = { read: (service) => this.read(service), write: (...args) => this.write(...args) };
   }
 
@@ -221,7 +221,7 @@ class KubeTarget implements EndpointPublishTarget {
       method === "PATCH" ? { "content-type": "application/merge-patch+json" } : {};
     const since = performance.now();
     const headers = { accept: "application/json", ...authorization, ...patch };
-    const request = { method, path, body: body && JSON.stringify(body), timeoutMs: this.limitMs, headers };
+    const request = { method, path, body: body && JSON.stringify(body), timeoutMs: this.timeoutMs, headers };
     try {
       const reply = await this.client.request(this.options.host, request);
       if (reply.status === 401) this.credentials.invalidate();
@@ -232,8 +232,8 @@ class KubeTarget implements EndpointPublishTarget {
     } finally {
       // The next timeout is twice the duration of this request, whether or not it succeeded.
       const { timeoutMs } = this.options;
-      const took = performance.now() - since;
-      this.limitMs = Math.min(Math.max(timeoutMs, 2 * took), MAX_TIMEOUT_FACTOR * timeoutMs);
+      const elapsedMs = performance.now() - since;
+      this.timeoutMs = Math.min(Math.max(timeoutMs, 2 * elapsedMs), MAX_TIMEOUT_FACTOR * timeoutMs);
     }
   }
 
@@ -247,9 +247,9 @@ class KubeTarget implements EndpointPublishTarget {
 }
 
 /** Returns the body of a successful response. @throws with the API server's message. */
-function expectOk({ status, body }: HttpsResponse, what: string): string {
+function expectOk({ status, body }: HttpsResponse, action: string): string {
   if (status >= 200 && status < 300) return body;
-  throw new Error(`${what}: the API server returned HTTP ${status}: ${parseErrorMessage(body)}`);
+  throw new Error(`${action}: the API server returned HTTP ${status}: ${parseErrorMessage(body)}`);
 }
 
 function parseErrorMessage(body: string): string {

@@ -33,7 +33,7 @@ beforeEach(async () => {
     instance: "shop-0",
     host: "127.0.0.1",
     port: api.port,
-    serviceAccount: directory,
+    serviceAccountDirectory: directory,
     timeoutMs: 5_000,
   });
   writer = new ConditionalSliceWriter(target.slices);
@@ -47,11 +47,11 @@ afterEach(async () => {
 const stored = () => api.slices.get("shop-primary")?.metadata["ownerReferences"];
 
 test("creates no slice without an owner, and reports the API server's error", async () => {
-  api.clusterFault = 403;
+  api.clusterErrorStatus = 403;
   const reason = "MySQLCluster shop: the API server returned HTTP 403: mysqlclusters is forbidden";
   expect(await writer.write(request(3))).toEqual({ result: "unreachable", reason });
   expect(api.slices.size).toBe(0);
-  api.clusterFault = undefined;
+  api.clusterErrorStatus = undefined;
   expect(await writer.write(request(3))).toEqual({ result: "written" });
   expect(stored()).toMatchObject([{ kind: "MySQLCluster", name: "shop", uid: "uid-1" }]);
 });
@@ -60,19 +60,19 @@ test("preserves a slice's owner references, even while the MySQLCluster cannot b
   const owners = [
     { apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name: "shop", uid: "uid-1", controller: true },
   ];
-  api.touch("shop-primary", 2, "10.0.0.9");
+  api.overwriteSlice("shop-primary", 2, "10.0.0.9");
   Object.assign(api.slices.get("shop-primary")?.metadata ?? {}, { ownerReferences: owners });
-  api.clusterFault = 403;
+  api.clusterErrorStatus = 403;
   expect(await writer.write(request(3))).toEqual({ result: "written" });
   expect(stored()).toEqual(owners);
-  api.clusterFault = undefined;
+  api.clusterErrorStatus = undefined;
   await writer.refresh("primary");
   expect(await writer.write(request(4))).toEqual({ result: "written" });
   expect(stored()).toEqual(owners);
 });
 
 test("restores the missing owner reference of a slice", async () => {
-  api.touch("shop-primary", 2, "10.0.0.9");
+  api.overwriteSlice("shop-primary", 2, "10.0.0.9");
   expect(await writer.write(request(3))).toEqual({ result: "written" });
   expect(stored()).toMatchObject([{ name: "shop", uid: "uid-1" }]);
 });

@@ -13,18 +13,18 @@ const MAX_PROXIES = 100;
 
 interface ProxyState {
   /** Time of the last poll, in monotonic milliseconds. */
-  readonly askedAt: number;
+  readonly polledAt: number;
   /** The last route sent to the proxy. */
-  readonly told?: Pick<AgentRoute, "tag" | "leads" | "plansSwitchover">;
+  readonly lastSentRoute?: Pick<AgentRoute, "tag" | "leads" | "plansSwitchover">;
   /** True if the proxy may still be sending writes to this member. */
-  readonly isOpen: boolean;
+  readonly maySendWrites: boolean;
   /** True if the proxy knows of the planned switchover and needs no more time. */
   readonly isPrepared: boolean;
 }
 
 export class ProxyPauseTracker {
   private readonly proxies = new Map<string, ProxyState>();
-  private readonly waiting = new Set<() => void>();
+  private readonly waiters = new Set<() => void>();
 
   /** `now` returns monotonic milliseconds. */
   constructor(private readonly now: () => number) {}
@@ -32,20 +32,20 @@ export class ProxyPauseTracker {
   recordPoll(name: string, after: string | undefined, isPreparing = false): void {
     this.removeExpired();
     if (!this.proxies.has(name) && this.proxies.size >= MAX_PROXIES) return;
-    const { told, isOpen = true } = this.proxies.get(name) ?? {};
-    const hasApplied = told !== undefined && told.tag === after;
+    const { lastSentRoute, maySendWrites = true } = this.proxies.get(name) ?? {};
+    const hasApplied = lastSentRoute !== undefined && lastSentRoute.tag === after;
     this.proxies.set(name, {
-      askedAt: this.now(),
-      isOpen: hasApplied ? told.leads : isOpen,
-      isPrepared: hasApplied && told.plansSwitchover === true && !isPreparing,
-      ...(told && { told }),
+      polledAt: this.now(),
+      maySendWrites: hasApplied ? lastSentRoute.leads : maySendWrites,
+      isPrepared: hasApplied && lastSentRoute.plansSwitchover === true && !isPreparing,
+      ...(lastSentRoute && { lastSentRoute }),
     });
-    for (const check of this.waiting) check();
+    for (const check of this.waiters) check();
   }
 
   recordResponse(name: string, { tag, leads, plansSwitchover }: AgentRoute): void {
     const proxy = this.proxies.get(name);
-    if (proxy) this.proxies.set(name, { ...proxy, told: { tag, leads, plansSwitchover } });
+    if (proxy) this.proxies.set(name, { ...proxy, lastSentRoute: { tag, leads, plansSwitchover } });
   }
 
   arePrepared(): boolean {
@@ -54,8 +54,8 @@ export class ProxyPauseTracker {
   }
 
   private removeExpired(): void {
-    for (const [name, { askedAt }] of this.proxies)
-      if (askedAt < this.now() - PROXY_EXPIRY_MS) this.proxies.delete(name);
+    for (const [name, { polledAt }] of this.proxies)
+      if (polledAt < this.now() - PROXY_EXPIRY_MS) this.proxies.delete(name);
   }
 
   /**
@@ -67,14 +67,14 @@ export class ProxyPauseTracker {
     await new Promise<void>((resolve) => {
       const end = (): void => {
         clearTimeout(timer);
-        this.waiting.delete(check);
+        this.waiters.delete(check);
         resolve();
       };
       const check = (): void => {
-        if ([...this.proxies.values()].every(({ isOpen }) => !isOpen)) end();
+        if ([...this.proxies.values()].every(({ maySendWrites }) => !maySendWrites)) end();
       };
       const timer = setTimeout(end, limitMs);
-      this.waiting.add(check);
+      this.waiters.add(check);
       check();
     });
     return true;

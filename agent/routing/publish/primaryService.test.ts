@@ -149,9 +149,9 @@ test.each([
 test("the marker exists from the member's publication until writers no longer arrive", async () => {
   const { watcher, routesAfter } = await startWatcher();
   await watcher.trackWrite(Promise.resolve());
-  watcher.forget();
+  watcher.clearMarker();
   expect(await routesAfter(2_000)).toBe("elsewhere");
   await vi.waitUntil(() => existsSync(markerFile), 10_000);
-  watcher.forget();
+  watcher.clearMarker();
   await vi.waitUntil(() => !existsSync(markerFile), 10_000);
 });

@@ -47,19 +47,19 @@ export interface PrimaryServiceReadInput {
   /** With `group.writers: all`, the Service is meant to route to members other than the leader. */
   readonly isMultiPrimary: boolean;
   /** The time since this member was last the leader, or since the agent started. */
-  readonly followerMs: number;
+  readonly sinceLeaderMs: number;
 }
 
 /** Returns the time between reads. In the remaining cases, the publisher's periodic read is enough. */
 export function getReadIntervalMs(input: PrimaryServiceReadInput): number {
   if (input.state.routes !== "here") return input.hasRead ? Infinity : READ_INTERVALS_MS.rare;
   if (input.isMultiPrimary) return READ_INTERVALS_MS.rare;
-  return input.followerMs < CLOSE_WATCH_MS ? READ_INTERVALS_MS.close : READ_INTERVALS_MS.steady;
+  return input.sinceLeaderMs < CLOSE_WATCH_MS ? READ_INTERVALS_MS.close : READ_INTERVALS_MS.steady;
 }
 
 export class PrimaryServiceWatcher implements PrimaryServicePort {
-  private current: PrimaryServiceState;
-  private readonly second: DualStackAddressCache;
+  private currentState: PrimaryServiceState;
+  private readonly secondAddresses: DualStackAddressCache;
   private readonly serialise = createSerialQueue();
   private pendingWrites = 0;
   private wroteAt = -Infinity;
@@ -72,8 +72,8 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
     private readonly options: PrimaryServiceWatcherOptions,
     private hasMarker: boolean,
   ) {
-    this.current = { routes: hasMarker ? "here" : "unknown" };
-    this.second = new DualStackAddressCache((pod) => options.target.secondAddress(pod), options.now);
+    this.currentState = { routes: hasMarker ? "here" : "unknown" };
+    this.secondAddresses = new DualStackAddressCache((pod) => options.target.secondAddress(pod), options.now);
   }
 
   /** Never rejects. A marker for another address is ignored, because a pod's address changes in a reboot. */
@@ -85,16 +85,16 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
   /** Starts reading the Service whenever this member is not the leader. Returns a function that stops it. */
   start(isLeader: () => boolean): () => void {
     const { intent, now } = this.options;
-    let ledAt = now();
+    let wasLeaderAt = now();
     const poll = (): void => {
       this.listOwnAddresses(); // Looks up the second address before it is needed.
-      if (isLeader()) return void (ledAt = now());
+      if (isLeader()) return void (wasLeaderAt = now());
       if (this.isReading || this.pendingWrites > 0 || now() - this.wroteAt < WRITE_SETTLE_MS) return;
       const intervalMs = getReadIntervalMs({
-        state: this.current,
+        state: this.currentState,
         hasRead: this.hasRead,
         isMultiPrimary: intent()?.writers === "all",
-        followerMs: now() - ledAt,
+        sinceLeaderMs: now() - wasLeaderAt,
       });
       if (now() - this.readAt >= intervalMs) void this.refresh();
     };
@@ -104,11 +104,11 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
   }
 
   state(): PrimaryServiceState {
-    return this.current;
+    return this.currentState;
   }
 
-  forget(): void {
-    if (this.current.routes === "elsewhere") this.setMarker(false);
+  clearMarker(): void {
+    if (this.currentState.routes === "elsewhere") this.setMarker(false);
   }
 
   /** Wraps each attempt to publish this member. One that reports a failure may still have taken effect. */
@@ -125,7 +125,7 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
 
   /** Call this when the primary's slice is seen to contain this pod's address. */
   recordRoutesHere(): void {
-    if (this.current.routes !== "here") this.current = { routes: "here" };
+    if (this.currentState.routes !== "here") this.currentState = { routes: "here" };
     this.setMarker(true);
   }
 
@@ -150,7 +150,7 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
       else if (this.pendingWrites === 0 && this.wroteAt === wroteAt) this.recordRoutesElsewhere();
     } catch (error) {
       this.assumeElsewhereIfUnknown();
-      if (this.current.routes !== "here" || this.hasWarned || intent()?.writers === "all") return;
+      if (this.currentState.routes !== "here" || this.hasWarned || intent()?.writers === "all") return;
       this.hasWarned = true;
       log.warn(
         { reason: getErrorMessage(error) },
@@ -165,27 +165,27 @@ export class PrimaryServiceWatcher implements PrimaryServicePort {
   /** @throws the error of the direct read if no member reaches the API server. */
   private async readDirectlyOrViaPeers(): Promise<readonly string[]> {
     const { self, intent, readViaPeer } = this.options;
-    const own = this.readAddresses();
-    const early = await Promise.race([own.catch(() => undefined), sleep(PEER_FALLBACK_DELAY_MS)]);
+    const directRead = this.readAddresses();
+    const early = await Promise.race([directRead.catch(() => undefined), sleep(PEER_FALLBACK_DELAY_MS)]);
     if (early !== undefined) return early;
-    const others = (intent()?.members ?? []).filter(({ name }) => name !== self.instance);
-    return Promise.any([own, ...others.map(({ name }) => readViaPeer(name))]).catch(() => own);
+    const peers = (intent()?.members ?? []).filter(({ name }) => name !== self.instance);
+    return Promise.any([directRead, ...peers.map(({ name }) => readViaPeer(name))]).catch(() => directRead);
   }
 
   private listOwnAddresses(): string[] {
     const { self, intent } = this.options;
-    const second = (intent()?.bothFamilies && this.second.translateEndpoints([self])) || [];
+    const second = (intent()?.bothFamilies && this.secondAddresses.translateEndpoints([self])) || [];
     return [self, ...second].map(({ ip }) => ip);
   }
 
   private recordRoutesElsewhere(): void {
-    if (this.current.routes !== "here") return this.assumeElsewhereIfUnknown();
-    this.current = { routes: "elsewhere", since: this.options.now() };
+    if (this.currentState.routes !== "here") return this.assumeElsewhereIfUnknown();
+    this.currentState = { routes: "elsewhere", since: this.options.now() };
     this.options.log.info({}, "the primary Service no longer routes to this member");
   }
 
   private assumeElsewhereIfUnknown(): void {
-    if (this.current.routes === "unknown") this.current = { routes: "elsewhere", since: -Infinity };
+    if (this.currentState.routes === "unknown") this.currentState = { routes: "elsewhere", since: -Infinity };
   }
 
   /** Nothing waits for the file, and it needs no flush, because the pod's address does not outlive the node. */

@@ -34,10 +34,10 @@ const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
 /** Long enough for a slow machine. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
-const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, answeredAt = 1000): PeerProgress =>
+const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, lastReplyAt = 1000): PeerProgress =>
   samplePeer(id, {
-    answeredAt,
-    receiving: 3,
+    lastReplyAt,
+    receivingTerm: 3,
     health: { serving: true, lagMs: 0, address: `10.0.0.${id.charCodeAt(5) - 46}`, ...change },
   });
 const leader = (peers: readonly PeerProgress[], phase: LeaderRole["phase"] = "open"): LeaderRole =>
@@ -66,7 +66,7 @@ beforeEach(async () => {
     instance: "shop-0",
     host: "127.0.0.1",
     port: api.port,
-    serviceAccount: directory,
+    serviceAccountDirectory: directory,
     timeoutMs: 1_000,
   });
 });
@@ -100,7 +100,7 @@ describe("conditional EndpointSlice writes", () => {
   });
 
   test("needs one request for a failover after a recent read", async () => {
-    api.touch("shop-primary", 2, "10.0.0.9");
+    api.overwriteSlice("shop-primary", 2, "10.0.0.9");
     const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
     api.requests.length = 0;
@@ -109,20 +109,20 @@ describe("conditional EndpointSlice writes", () => {
   });
 
   test("rereads after a conflict and overwrites a lower term", async () => {
-    api.touch("shop-primary", 1, "10.0.0.9");
+    api.overwriteSlice("shop-primary", 1, "10.0.0.9");
     const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
-    api.touch("shop-primary", 2, "10.0.0.8");
+    api.overwriteSlice("shop-primary", 2, "10.0.0.8");
     api.requests.length = 0;
     expect(await writer.write(request(3))).toEqual({ result: "written" });
     expect(api.requests).toEqual(["PUT shop-primary", "GET shop-primary", "PUT shop-primary"]);
   });
 
   test("never overwrites a higher term, even one written after the read", async () => {
-    api.touch("shop-primary", 2, "10.0.0.9");
+    api.overwriteSlice("shop-primary", 2, "10.0.0.9");
     const writer = new ConditionalSliceWriter(target.slices);
     await writer.refresh("primary");
-    api.touch("shop-primary", 4, "10.0.0.2");
+    api.overwriteSlice("shop-primary", 4, "10.0.0.2");
     expect(await writer.write(request(3))).toEqual({ result: "superseded", term: 4 });
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });
@@ -130,7 +130,7 @@ describe("conditional EndpointSlice writes", () => {
   test("rereads the slice before skipping a write", async () => {
     const writer = new ConditionalSliceWriter(target.slices);
     await writer.write(request(3));
-    api.touch("shop-primary", 3, "10.0.0.7"); // A third party edits the slice but keeps the term.
+    api.overwriteSlice("shop-primary", 3, "10.0.0.7"); // A third party edits the slice but keeps the term.
     expect(await writer.write(request(3))).toEqual({ result: "written" });
     expect(api.slices.get("shop-primary")?.endpoints).toMatchObject([{ addresses: ["10.0.0.1"] }]);
     expect(await writer.write(request(3))).toEqual({ result: "same" });
@@ -145,7 +145,7 @@ describe("conditional EndpointSlice writes", () => {
   });
 
   test.each([0, 500, 403])("reports the API server as unreachable on status %d", async (fault) => {
-    api.fault = fault;
+    api.errorStatus = fault;
     expect(await new ConditionalSliceWriter(target.slices).write(request(3))).toMatchObject({
       result: "unreachable",
     });
@@ -155,22 +155,22 @@ describe("conditional EndpointSlice writes", () => {
 interface Fixture {
   state: RaftState;
   /** How many milliseconds the publisher's clock is ahead of the real one. */
-  ahead: number;
-  readonly logged: string[];
-  readonly asked: string[];
+  clockOffsetMs: number;
+  readonly logMessages: string[];
+  readonly contactedPeers: string[];
   readonly publisher: EndpointPublisher;
 }
 
 function startPublisher(
   start: RaftState,
-  askPeer: (instance: string) => Promise<EndpointPublishOutcome>,
+  publishViaPeer: (instance: string) => Promise<EndpointPublishOutcome>,
   intent?: ClusterIntent,
 ): Fixture {
-  const fields = { state: start, ahead: 0, asked: [], logged: [] };
+  const fields = { state: start, clockOffsetMs: 0, contactedPeers: [], logMessages: [] };
   const fixture = fields as unknown as Fixture & { publisher: EndpointPublisher };
-  const note = (_fields: object, message: string): void => void fixture.logged.push(message);
-  const log: AgentLogger = { debug: note, info: note, warn: note, error: note };
-  const now = (): number => performance.now() + fixture.ahead;
+  const logMessage = (_fields: object, message: string): void => void fixture.logMessages.push(message);
+  const log: AgentLogger = { debug: logMessage, info: logMessage, warn: logMessage, error: logMessage };
+  const now = (): number => performance.now() + fixture.clockOffsetMs;
   fixture.publisher = createEndpointPublisher({
     self,
     target,
@@ -183,10 +183,10 @@ function startPublisher(
         members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name, role: "voter" })),
       } as unknown as ClusterIntent),
     publishViaPeer: (instance) => {
-      fixture.asked.push(instance);
-      return askPeer(instance);
+      fixture.contactedPeers.push(instance);
+      return publishViaPeer(instance);
     },
-    refreshEveryMs: 60_000,
+    refreshIntervalMs: 60_000,
   });
   publishers.push(fixture.publisher);
   return fixture;
@@ -200,12 +200,12 @@ function startLeaderWithPool() {
   const members = [{ name: "shop-0" }, { name: "shop-1", pool: "eu" }];
   const intent = { members, maxLagMs: 1000, usePrimary: "never" } as unknown as ClusterIntent;
   const fixture = startPublisher(leading(3), noPeer, intent);
-  fixture.publisher.follow();
-  fixture.ahead = 1_050; // The replicas have had time to repoint to the new leader.
+  fixture.publisher.onMemberChange();
+  fixture.clockOffsetMs = 1_050; // The replicas have had time to repoint to the new leader.
   return {
     report(health?: Partial<PeerProgress["health"]>): void {
       fixture.state = leading(3, leader(health ? [peer("shop-1.b", health, Infinity)] : []));
-      fixture.publisher.follow();
+      fixture.publisher.onMemberChange();
     },
     listEndpoints: (name: string): readonly V1Endpoint[] => api.slices.get(name)?.endpoints ?? [],
   };
@@ -214,30 +214,30 @@ function startLeaderWithPool() {
 describe("the publisher", () => {
   test("reports kube-proxy as busy for a second after a change", async () => {
     const fixture = startPublisher(leading(3), noPeer);
-    expect(fixture.publisher.busyMs()).toBe(0);
+    expect(fixture.publisher.getProxyDelayMs()).toBe(0);
     fixture.publisher.publishPrimary(3);
-    await vi.waitFor(() => expect(fixture.publisher.busyMs()).toBeGreaterThan(0), WAIT_OPTIONS);
-    expect(fixture.publisher.busyMs()).toBeLessThanOrEqual(1000);
-    fixture.ahead += 1000;
-    expect(fixture.publisher.busyMs()).toBe(0);
+    await vi.waitFor(() => expect(fixture.publisher.getProxyDelayMs()).toBeGreaterThan(0), WAIT_OPTIONS);
+    expect(fixture.publisher.getProxyDelayMs()).toBeLessThanOrEqual(1000);
+    fixture.clockOffsetMs += 1000;
+    expect(fixture.publisher.getProxyDelayMs()).toBe(0);
   });
 
   test("writes through another member if the leader cannot reach the API server", async () => {
-    api.fault = 0;
-    const { publisher: one, asked } = startPublisher(leading(3), async (instance) =>
+    api.errorStatus = 0;
+    const { publisher: one, contactedPeers } = startPublisher(leading(3), async (instance) =>
       instance === "shop-1" ? { result: "unreachable", reason: "no" } : { result: "written" },
     );
     one.publishPrimary(3);
-    await vi.waitFor(() => expect(asked).toEqual(["shop-1", "shop-2"]), WAIT_OPTIONS);
+    await vi.waitFor(() => expect(contactedPeers).toEqual(["shop-1", "shop-2"]), WAIT_OPTIONS);
   });
 
   test("keeps retrying as leader until the API server is available", async () => {
-    api.fault = 503;
+    api.errorStatus = 503;
     const { publisher: one } = startPublisher(leading(3), noPeer);
     one.publishPrimary(3);
     await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), WAIT_OPTIONS);
     expect(api.slices.size).toBe(0);
-    api.fault = undefined;
+    api.errorStatus = undefined;
     await vi.waitFor(
       () =>
         expect(api.slices.get("shop-primary")?.metadata.annotations).toMatchObject({
@@ -250,12 +250,12 @@ describe("the publisher", () => {
   test("stops retrying when its term has ended", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     try {
-      api.fault = 503;
+      api.errorStatus = 503;
       const fixture = startPublisher(leading(3), noPeer);
       fixture.publisher.publishPrimary(3);
       await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), WAIT_OPTIONS);
-      fixture.state = leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" });
-      api.fault = undefined;
+      fixture.state = leading(4, { role: "follower", lastReplyAt: 0, votePromiseMs: 0, followStatus: "no" });
+      api.errorStatus = undefined;
       // Let each backoff expire, and give the request that follows time to complete.
       for (let trip = 0; trip < 40; trip += 1) {
         await vi.advanceTimersByTimeAsync(300);
@@ -268,11 +268,11 @@ describe("the publisher", () => {
   });
 
   test("does not reclaim the Service for a deposed leader", async () => {
-    api.touch("shop-primary", 5, "10.0.0.2");
-    const { publisher: one, logged } = startPublisher(leading(3), noPeer); // It does not yet know that it was deposed.
+    api.overwriteSlice("shop-primary", 5, "10.0.0.2");
+    const { publisher: one, logMessages } = startPublisher(leading(3), noPeer); // It does not yet know that it was deposed.
     one.publishPrimary(3);
     const given = "not publishing as primary: the EndpointSlice belongs to a later term or another cluster";
-    await vi.waitFor(() => expect(logged).toContain(given), WAIT_OPTIONS);
+    await vi.waitFor(() => expect(logMessages).toContain(given), WAIT_OPTIONS);
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });
 
@@ -280,20 +280,20 @@ describe("the publisher", () => {
     const fixture = startPublisher(leading(3), noPeer);
     const follow = (state: RaftState): void => {
       fixture.state = state;
-      fixture.publisher.follow();
+      fixture.publisher.onMemberChange();
     };
-    api.fault = 500;
+    api.errorStatus = 500;
     follow(leading(3));
     const patched = (): number => api.requests.filter((request) => request === "PATCH shop-0-0").length;
     await vi.waitFor(() => expect(patched()).toBeGreaterThan(0), WAIT_OPTIONS);
-    api.fault = undefined;
+    api.errorStatus = undefined;
     const labelled = (role: string | null): Promise<void> =>
       vi.waitFor(() => expect(api.labels).toEqual({ "porpoise.dev/role": role }), WAIT_OPTIONS);
     await labelled("primary");
     const before = patched();
-    follow(leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" }));
+    follow(leading(4, { role: "follower", lastReplyAt: 0, votePromiseMs: 0, followStatus: "no" }));
     follow(leading(5));
-    follow(leading(6, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" }));
+    follow(leading(6, { role: "follower", lastReplyAt: 0, votePromiseMs: 0, followStatus: "no" }));
     await labelled("replica");
     expect(patched() - before).toBe(1); // Nothing is written during an election.
     follow({ ...leading(4), durable: { ...leading(4).durable, quarantined: "u:1" } });
@@ -309,10 +309,10 @@ describe("the publisher", () => {
     fixture.publisher.publishPrimary(3);
     const follow = (state: RaftState): void => {
       fixture.state = state;
-      fixture.publisher.follow();
+      fixture.publisher.onMemberChange();
     };
     follow(both());
-    fixture.ahead = 1_050; // The replicas have had time to repoint to the new leader.
+    fixture.clockOffsetMs = 1_050; // The replicas have had time to repoint to the new leader.
     const ips = () => api.slices.get("shop-replicas")?.endpoints.flatMap(({ addresses }) => addresses);
     follow(both());
     await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.3", "10.0.0.4"]), WAIT_OPTIONS);
@@ -382,8 +382,8 @@ test("a reconciler applies only the latest value, one at a time, and retries fai
       applied.push(value);
       if (fail) throw new Error("no");
     },
-    same: (a, b) => a === b,
-    everyMs: 0,
+    isEqual: (a, b) => a === b,
+    minIntervalMs: 0,
     onError: () => undefined,
   });
   reconciler.setDesired(1);
@@ -424,7 +424,7 @@ test("the file target enforces conditional writes between agents that share it",
 });
 
 test("an IPv6 pod gets an IPv6 slice", () => {
-  const place = { cluster: "shop", namespace: "retail", podIp: "fd00::1" };
+  const context = { cluster: "shop", namespace: "retail", podIp: "fd00::1" };
   const none = { ...request(1), endpoints: [] }; // An IPv4 slice could not take IPv6 endpoints later.
-  expect(buildEndpointSlice(none, place, undefined)).toMatchObject({ addressType: "IPv6" });
+  expect(buildEndpointSlice(none, context, undefined)).toMatchObject({ addressType: "IPv6" });
 });

@@ -57,7 +57,7 @@ export interface EndpointPublisherOptions {
   /**
    * The interval between reads of the slices, which keep the connection alive and revert changes by others.
    */
-  readonly refreshEveryMs?: number;
+  readonly refreshIntervalMs?: number;
 }
 
 export interface EndpointPublisher extends TopologyPublisher {
@@ -106,23 +106,23 @@ export function createEndpointPublisher(options: EndpointPublisherOptions): Endp
 class TargetPublisher implements EndpointPublisher {
   private readonly writer: ConditionalSliceWriter;
   /** One reconciler for the replicas and one per pool, so that a failing slice does not delay the others. */
-  private readonly slices = new Map<string, ValueReconciler<PublishEndpointsRequest>>();
+  private readonly sliceReconcilers = new Map<string, ValueReconciler<PublishEndpointsRequest>>();
   /** The ready and draining endpoints that were last requested for each read Service. */
-  private readonly listed = new Map<string, readonly PublishedEndpoint[]>();
-  private readonly role: ValueReconciler<MemberRole>;
-  private readonly second: DualStackAddressCache;
-  private readonly refreshing: NodeJS.Timeout;
-  private publishing: LeadershipEpoch | undefined;
+  private readonly requestedEndpoints = new Map<string, readonly PublishedEndpoint[]>();
+  private readonly roleReconciler: ValueReconciler<MemberRole>;
+  private readonly secondAddresses: DualStackAddressCache;
+  private readonly refreshTimer: NodeJS.Timeout;
+  private publishingTerm: LeadershipEpoch | undefined;
   /** The last term that the primary's slice was written for. */
-  private written: LeadershipEpoch | undefined;
+  private writtenTerm: LeadershipEpoch | undefined;
   /** The addresses most recently requested for the primary's slice. */
-  private writers: readonly string[] = [];
+  private writerAddresses: readonly string[] = [];
   /** The reason why the last write of the primary's slice failed. */
-  private fault: { readonly term: LeadershipEpoch; readonly reason: string } | undefined;
-  private writtenAhead: LeadershipEpoch | undefined;
-  private publications = 0;
+  private lastWriteError: { readonly term: LeadershipEpoch; readonly reason: string } | undefined;
+  private prewrittenTerm: LeadershipEpoch | undefined;
+  private publicationCount = 0;
   /** The last term in which this member became writable, and when. */
-  private opened: { readonly term: LeadershipEpoch; readonly at: number } | undefined;
+  private writableSince: { readonly term: LeadershipEpoch; readonly at: number } | undefined;
   private candidacyTerm: LeadershipEpoch | undefined;
   /** An ownership conflict is logged on every attempt, but recorded as an event only once. */
   private readonly reportedConflicts = new Set<string>();
@@ -133,16 +133,22 @@ class TargetPublisher implements EndpointPublisher {
   constructor(private readonly options: EndpointPublisherOptions) {
     const { target, log } = options;
     this.writer = new ConditionalSliceWriter(target.slices);
-    this.second = new DualStackAddressCache((endpoint) => target.secondAddress(endpoint), options.now);
-    this.role = createValueReconciler({
+    this.secondAddresses = new DualStackAddressCache(
+      (endpoint) => target.secondAddress(endpoint),
+      options.now,
+    );
+    this.roleReconciler = createValueReconciler({
       apply: (role) => target.setRole(role),
-      same: (a, b) => a === b,
-      everyMs: 100,
-      settleMs: ROLE_SETTLE_MS,
+      isEqual: (a, b) => a === b,
+      minIntervalMs: 100,
+      debounceMs: ROLE_SETTLE_MS,
       onError: (error, tries) =>
         log.warn({ tries, reason: getErrorMessage(error) }, "failed to set the pod's role label; retrying"),
     });
-    this.refreshing = setInterval(() => void this.repairSlices(), options.refreshEveryMs ?? 15_000).unref();
+    this.refreshTimer = setInterval(
+      () => void this.repairSlices(),
+      options.refreshIntervalMs ?? 15_000,
+    ).unref();
     void this.repairSlices();
   }
 
@@ -150,25 +156,25 @@ class TargetPublisher implements EndpointPublisher {
     // This is called twice before the leader becomes writable. After that, the slice is checked again
     // regardless of earlier writes.
     const { leadership } = this.options.topology.member();
-    const isWritten = this.written === term || this.writtenAhead === term - 1;
-    if (this.publishing === term || (isWritten && leadership !== "open")) return;
-    this.publishing = term;
-    this.publications += 1;
+    const isWritten = this.writtenTerm === term || this.prewrittenTerm === term - 1;
+    if (this.publishingTerm === term || (isWritten && leadership !== "open")) return;
+    this.publishingTerm = term;
+    this.publicationCount += 1;
     const since = this.options.now();
     this.syncSecondFamily("primary", term, this.primaryEndpoints());
     void this.keepPublishing(term, since).finally(() => {
-      if (this.publishing === term) this.publishing = undefined;
+      if (this.publishingTerm === term) this.publishingTerm = undefined;
     });
   }
 
-  publishAhead(term: LeadershipEpoch): void {
+  publishBeforeSwitchover(term: LeadershipEpoch): void {
     const { self, topology, log, now } = this.options;
     const [member, since] = [topology.member(), now()];
-    this.publications += 1;
+    this.publicationCount += 1;
     const request = { service: "primary", ...identifyWriter(member), term, endpoints: [self] };
     void this.trackWrite(request, this.writer.write(request)).then(({ result }) => {
       // The slice of the second IP family is written only after the election.
-      if (result === "written" && !this.options.intent()?.bothFamilies) this.writtenAhead = term;
+      if (result === "written" && !this.options.intent()?.bothFamilies) this.prewrittenTerm = term;
       log.info({ term, result, ms: Math.round(now() - since) }, "published as the next primary");
     });
   }
@@ -177,11 +183,11 @@ class TargetPublisher implements EndpointPublisher {
     void recordEventWithRetries(event, this.options, () => !this.closed);
   }
 
-  follow(): void {
+  onMemberChange(): void {
     const member = this.options.topology.member();
     const { role, leadership, epoch } = member;
-    this.role.setDesired(role);
-    if (leadership === "stands" && this.candidacyTerm !== epoch && this.writtenAhead !== epoch - 1) {
+    this.roleReconciler.setDesired(role);
+    if (leadership === "candidate" && this.candidacyTerm !== epoch && this.prewrittenTerm !== epoch - 1) {
       this.candidacyTerm = epoch;
       // Prefetch the versions for the conditional write, which rereads them if this fails.
       const services = this.options.intent()?.bothFamilies
@@ -190,17 +196,17 @@ class TargetPublisher implements EndpointPublisher {
       for (const service of services) void this.writer.refresh(service).catch(() => undefined);
     }
     if (leadership !== "open") return;
-    if (this.opened?.term !== epoch) this.opened = { term: epoch, at: this.options.now() };
+    if (this.writableSince?.term !== epoch) this.writableSince = { term: epoch, at: this.options.now() };
     // During a switchover, replicas briefly stop serving while they repoint, and an endpoint change now would
     // delay the next one in kube-proxy.
-    if (member.handsOver === true) return;
+    if (member.isSwitchingOver === true) return;
     this.syncWriters(epoch);
     this.syncReplicas(member);
   }
 
-  busyMs(): number {
+  getProxyDelayMs(): number {
     const { target, now } = this.options;
-    return Math.max(0, this.changedAt + target.syncMs - now());
+    return Math.max(0, this.changedAt + target.proxySyncMs - now());
   }
 
   writeForPeer(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
@@ -208,17 +214,19 @@ class TargetPublisher implements EndpointPublisher {
   }
 
   getPublishError(): string | undefined {
-    return this.fault && this.isLeaderOfTerm(this.fault.term) ? this.fault.reason : undefined;
+    return this.lastWriteError && this.isLeaderOfTerm(this.lastWriteError.term)
+      ? this.lastWriteError.reason
+      : undefined;
   }
 
   async withdraw(): Promise<void> {
-    if (this.publications === 0) return;
+    if (this.publicationCount === 0) return;
     const { self, log, intent } = this.options;
     const empty = async (service: PublishedServiceName, ip: string): Promise<void> => {
       if (await this.writer.withdraw(service, ip))
         log.info({ service }, "removed this pod from the Service, which now has no endpoints");
     };
-    const [second] = (intent()?.bothFamilies && this.second.translateEndpoints([self])) || [];
+    const [second] = (intent()?.bothFamilies && this.secondAddresses.translateEndpoints([self])) || [];
     const others = ["primary", "replicas"].map(
       (service) => second && empty(toSecondFamilySliceKey(service), second.ip),
     );
@@ -228,9 +236,9 @@ class TargetPublisher implements EndpointPublisher {
 
   close(): void {
     this.closed = true;
-    clearInterval(this.refreshing);
-    for (const reconciler of this.slices.values()) reconciler.close();
-    this.role.close();
+    clearInterval(this.refreshTimer);
+    for (const reconciler of this.sliceReconcilers.values()) reconciler.close();
+    this.roleReconciler.close();
     this.options.target.close();
   }
 
@@ -241,71 +249,78 @@ class TargetPublisher implements EndpointPublisher {
 
   /** In multi-primary mode, the set of writers changes within a term. */
   private syncWriters(term: LeadershipEpoch): void {
-    if (this.written !== term || this.busyMs() > 0) return;
-    if (!hasSameEndpointIps(this.writers, this.primaryEndpoints())) this.publishPrimary(term);
+    if (this.writtenTerm !== term || this.getProxyDelayMs() > 0) return;
+    if (!hasSameEndpointIps(this.writerAddresses, this.primaryEndpoints())) this.publishPrimary(term);
   }
 
   private syncReplicas(member: MemberSummary): void {
     const { intent, self, now, topology } = this.options;
     const policy = intent();
-    if (!policy || !this.opened || now() - this.opened.at < REPLICAS_SETTLE_MS) return;
+    if (!policy || !this.writableSince || now() - this.writableSince.at < REPLICAS_SETTLE_MS) return;
     const { maxLagMs, usePrimary, members } = policy;
     const health = { readers: topology.readers(), maxLagMs };
-    const by = identifyWriter(member);
-    const wanted = members.map(({ name }) => name);
+    const writerIdentity = identifyWriter(member);
+    const desiredInstances = members.map(({ name }) => name);
     const services = new Map([
-      ["replicas", selectReplicaEndpoints({ ...health, self, usePrimary, wanted })],
+      ["replicas", selectReplicaEndpoints({ ...health, self, usePrimary, desiredInstances })],
       ...selectPoolEndpoints({ ...health, members }),
     ]);
     this.syncSecondFamily("primary", member.epoch, this.primaryEndpoints());
     const responding = [self, ...health.readers];
     for (const [service, endpoints] of services) {
-      const draining = selectDrainingEndpoints(this.listed.get(service) ?? [], endpoints, responding);
-      this.listed.set(service, [...endpoints, ...draining]);
-      this.getReconciler(service).setDesired({ service, ...by, endpoints, draining });
+      const draining = selectDrainingEndpoints(
+        this.requestedEndpoints.get(service) ?? [],
+        endpoints,
+        responding,
+      );
+      this.requestedEndpoints.set(service, [...endpoints, ...draining]);
+      this.getReconciler(service).setDesired({ service, ...writerIdentity, endpoints, draining });
       this.syncSecondFamily(service, member.epoch, endpoints, draining);
     }
     const secondFamilySlices = policy.bothFamilies
       ? ["primary", ...services.keys()].map(toSecondFamilySliceKey)
       : [];
     const kept = [...services.keys(), ...secondFamilySlices];
-    for (const service of this.slices.keys()) if (!kept.includes(service)) this.forget(service);
+    for (const service of this.sliceReconcilers.keys()) if (!kept.includes(service)) this.removePool(service);
   }
 
   /** Publishes the same pods for the second IP family, if any Service is dual-stack. */
   private syncSecondFamily(
-    of: string,
+    serviceName: string,
     term: LeadershipEpoch,
     ready: readonly PublishedEndpoint[],
     leaving: readonly PublishedEndpoint[] = [],
   ): void {
     if (!this.options.intent()?.bothFamilies) return;
-    const by = { ...identifyWriter(this.options.topology.member()), term };
-    const endpoints = this.second.translateEndpoints(ready);
-    const draining = this.second.translateEndpoints(leaving);
-    const service = toSecondFamilySliceKey(of);
-    if (endpoints) this.getReconciler(service).setDesired({ service, ...by, endpoints, draining });
+    const writerIdentity = { ...identifyWriter(this.options.topology.member()), term };
+    const endpoints = this.secondAddresses.translateEndpoints(ready);
+    const draining = this.secondAddresses.translateEndpoints(leaving);
+    const service = toSecondFamilySliceKey(serviceName);
+    if (endpoints)
+      this.getReconciler(service).setDesired({ service, ...writerIdentity, endpoints, draining });
   }
 
   private getReconciler(service: string): ValueReconciler<PublishEndpointsRequest> {
-    const reconciler = this.slices.get(service) ?? this.createSliceReconciler(service);
-    this.slices.set(service, reconciler);
+    const reconciler = this.sliceReconcilers.get(service) ?? this.createSliceReconciler(service);
+    this.sliceReconcilers.set(service, reconciler);
     return reconciler;
   }
 
   /** Stops reconciling a removed pool, so that its deleted slice is not recreated. */
-  private forget(pool: string): void {
-    this.slices.get(pool)?.close();
-    this.slices.delete(pool);
-    this.listed.delete(pool);
+  private removePool(pool: string): void {
+    this.sliceReconcilers.get(pool)?.close();
+    this.sliceReconcilers.delete(pool);
+    this.requestedEndpoints.delete(pool);
   }
 
   private createSliceReconciler(service: string): ValueReconciler<PublishEndpointsRequest> {
     return createValueReconciler<PublishEndpointsRequest>({
       apply: (request) => this.applyReplicas(request),
-      same: isDeepStrictEqual,
-      everyMs: REPLICAS_WRITE_INTERVAL_MS,
-      missingMs: ["primary", "replicas"].includes(parseSliceKey(service).of) ? 0 : POOL_REMOVAL_GRACE_MS,
+      isEqual: isDeepStrictEqual,
+      minIntervalMs: REPLICAS_WRITE_INTERVAL_MS,
+      reapplyDelayMs: ["primary", "replicas"].includes(parseSliceKey(service).serviceName)
+        ? 0
+        : POOL_REMOVAL_GRACE_MS,
       onError: (error) =>
         this.options.log.warn(
           { service, reason: getErrorMessage(error) },
@@ -324,9 +339,9 @@ class TargetPublisher implements EndpointPublisher {
 
   private async keepPublishing(term: LeadershipEpoch, since: number): Promise<void> {
     const { log, topology, now } = this.options;
-    if (this.writtenAhead === term - 1 && this.written !== term) await sleep(TERM_SETTLE_MS);
+    if (this.prewrittenTerm === term - 1 && this.writtenTerm !== term) await sleep(TERM_SETTLE_MS);
     const endpoints = this.primaryEndpoints();
-    this.writers = endpoints.map(({ ip }) => ip);
+    this.writerAddresses = endpoints.map(({ ip }) => ip);
     const request: PublishEndpointsRequest = {
       service: "primary",
       ...identifyWriter(topology.member()),
@@ -337,7 +352,7 @@ class TargetPublisher implements EndpointPublisher {
       const outcome = await this.writeDirectlyOrViaPeers(request);
       const ms = Math.round(now() - since);
       const reason = describeFailure(outcome);
-      this.fault = reason === undefined ? undefined : { term, reason };
+      this.lastWriteError = reason === undefined ? undefined : { term, reason };
       if (outcome.result === "superseded")
         return log.warn(
           { term, by: outcome.term, of: outcome.clusterId },
@@ -350,7 +365,7 @@ class TargetPublisher implements EndpointPublisher {
           "not publishing as primary: the EndpointSlice is not managed by this cluster",
         );
       if (outcome.result !== "unreachable") {
-        this.written = term;
+        this.writtenTerm = term;
         return log.info({ term, ms }, "published as primary");
       }
       log.warn({ term, ms, reason: outcome.reason }, "failed to write the primary's EndpointSlice; retrying");
@@ -372,14 +387,14 @@ class TargetPublisher implements EndpointPublisher {
 
   /** Writes directly or, if that fails or is slow, through whichever member reaches the API server first. */
   private async writeDirectlyOrViaPeers(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome> {
-    const { publishViaPeer: askPeer, intent, self, now } = this.options;
+    const { publishViaPeer, intent, self, now } = this.options;
     const write = writeSliceWithPeerFallback({
-      own: () => this.writer.write(request),
-      others: () =>
+      writeDirectly: () => this.writer.write(request),
+      writeViaPeers: () =>
         (intent()?.members ?? [])
           .filter(({ name }) => name !== self.instance)
-          .map(({ name }) => askPeer(name, request)),
-      isWanted: () => this.isLeaderOfTerm(request.term),
+          .map(({ name }) => publishViaPeer(name, request)),
+      isStillNeeded: () => this.isLeaderOfTerm(request.term),
     });
     const outcome = await this.trackWrite(request, write);
     if (outcome.result === "written") this.changedAt = now();
@@ -389,7 +404,7 @@ class TargetPublisher implements EndpointPublisher {
 
   private trackWrite<T>({ service }: PublishEndpointsRequest, write: Promise<T>): Promise<T> {
     const { primaryService } = this.options;
-    return primaryService && parseSliceKey(service).of === "primary"
+    return primaryService && parseSliceKey(service).serviceName === "primary"
       ? primaryService.trackWrite(write)
       : write;
   }
@@ -404,19 +419,19 @@ class TargetPublisher implements EndpointPublisher {
   /** Reads the slices and, on the leader, rewrites those that were changed or deleted. */
   private async repairSlices(): Promise<void> {
     try {
-      const before = this.publications;
+      const before = this.publicationCount;
       const primary = await this.readPrimarySlice();
       const { epoch: term } = this.options.topology.member();
-      if (this.options.intent()?.bothFamilies) this.second.translateEndpoints([this.options.self]); // Prefetch for an election.
+      if (this.options.intent()?.bothFamilies) this.secondAddresses.translateEndpoints([this.options.self]); // Prefetch for an election.
       // A follower only caches the versions that it would need as the next leader.
-      if (this.opened?.term !== term || !this.isLeaderOfTerm(term))
+      if (this.writableSince?.term !== term || !this.isLeaderOfTerm(term))
         return void (await this.writer.refresh("replicas"));
       // A read that overlapped a write may be stale.
-      const isOld = this.publishing !== undefined || this.publications !== before;
+      const isOld = this.publishingTerm !== undefined || this.publicationCount !== before;
       const isIntact = primary && isSliceUpToDate(primary, { term, endpoints: this.primaryEndpoints() });
-      if (isIntact) this.fault = undefined;
-      else if (!isOld && this.options.topology.member().handsOver !== true) this.publishPrimary(term);
-      for (const reconciler of this.slices.values())
+      if (isIntact) this.lastWriteError = undefined;
+      else if (!isOld && this.options.topology.member().isSwitchingOver !== true) this.publishPrimary(term);
+      for (const reconciler of this.sliceReconcilers.values())
         await reconciler.reapplyIfMissing((request) => this.isStored(request));
     } catch (error) {
       this.options.log.debug({ reason: getErrorMessage(error) }, "failed to read the EndpointSlices");
@@ -440,8 +455,8 @@ class TargetPublisher implements EndpointPublisher {
 function describeFailure(outcome: EndpointPublishOutcome): string | undefined {
   if ("reason" in outcome) return outcome.reason;
   if (outcome.result !== "superseded") return undefined;
-  const whose = outcome.clusterId === undefined ? "" : ` of cluster ${outcome.clusterId}`;
-  return `the EndpointSlice was written by the primary of term ${outcome.term}${whose}`;
+  const clusterSuffix = outcome.clusterId === undefined ? "" : ` of cluster ${outcome.clusterId}`;
+  return `the EndpointSlice was written by the primary of term ${outcome.term}${clusterSuffix}`;
 }
 
 /** Returns the request fields that identify the leader and its cluster. */

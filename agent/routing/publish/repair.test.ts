@@ -32,8 +32,8 @@ beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
   [stored, written, reports, desiredMembers] = [new Map(), [], [], members];
   const target: EndpointPublishTarget = {
-    syncMs: 0,
-    lateMs: 0,
+    proxySyncMs: 0,
+    routingDelayMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
       write(request: PublishEndpointsRequest) {
@@ -57,7 +57,7 @@ beforeEach(async () => {
     peers: Object.fromEntries(
       [MEMBER_A, MEMBER_B, "x-eu-0.e"].map((id, n) => {
         const health = { serving: true, lagMs: 0, address: `10.0.0.${n + 1}` };
-        return [id, samplePeerState(id, { answeredAt: Infinity, health })];
+        return [id, samplePeerState(id, { lastReplyAt: Infinity, health })];
       }),
     ),
   });
@@ -66,7 +66,7 @@ beforeEach(async () => {
     self,
     target,
     log: silentLog,
-    refreshEveryMs: REFRESH_INTERVAL_MS,
+    refreshIntervalMs: REFRESH_INTERVAL_MS,
     now,
     topology: createFakeRaftTopology(() => state, { now }),
     intent: () =>
@@ -77,7 +77,7 @@ beforeEach(async () => {
     },
     publishViaPeer: () => Promise.reject(new Error("not expected")),
   });
-  follow = () => publisher.follow();
+  follow = () => publisher.onMemberChange();
   publisher.publishPrimary(state.durable.term);
   follow();
   await vi.advanceTimersByTimeAsync(2_000);
@@ -93,13 +93,13 @@ afterEach(() => {
 const awaitRefresh = (): Promise<unknown> => vi.advanceTimersByTimeAsync(REFRESH_INTERVAL_MS);
 const getIps = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
 
-const changes: { what: string; change: (slice: StoredEndpointSlice) => StoredEndpointSlice | undefined }[] = [
-  { what: "deleted", change: () => undefined },
-  { what: "changed", change: (slice) => ({ ...slice, version: "90", ips: ["10.9.9.9"] }) },
-  { what: "reverted to an earlier term", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
+const changes: { name: string; change: (slice: StoredEndpointSlice) => StoredEndpointSlice | undefined }[] = [
+  { name: "deleted", change: () => undefined },
+  { name: "changed", change: (slice) => ({ ...slice, version: "90", ips: ["10.9.9.9"] }) },
+  { name: "reverted to an earlier term", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
 ];
 describe.each(["primary", "replicas", "eu"])("the %s EndpointSlice", (service) => {
-  test.each(changes)("is rewritten after it was $what", async ({ change }) => {
+  test.each(changes)("is rewritten after it was $name", async ({ change }) => {
     const before = getIps(service);
     const found = change(stored.get(service) as StoredEndpointSlice);
     if (found) stored.set(service, found);
@@ -138,6 +138,6 @@ test("the watcher of the primary Service learns of each write of that slice, and
   expect(reports.splice(0)).toEqual(["write"]);
   await awaitRefresh();
   expect(reports.splice(0)).toEqual(["seen"]);
-  publisher.publishAhead(99);
+  publisher.publishBeforeSwitchover(99);
   expect(reports).toEqual(["write"]);
 });

@@ -10,22 +10,22 @@ const reader = (instance: string, lagMs = 0): ReadEndpointCandidate => ({
   instance,
   lagMs,
   serving: true,
-  follows: true,
+  isReplicating: true,
   ip: `10.0.0.${Number(instance.at(-1)) + 1}`,
 });
 
 let state: {
   now: number;
-  leads: boolean;
-  serves: boolean;
+  isPrimary: boolean;
+  servesReads: boolean;
   epoch: number;
-  isEnding: boolean;
+  isShuttingDown: boolean;
   isOnline?: boolean;
 };
 let proxies: ProxyRouteNotifier;
 
 beforeEach(() => {
-  state = { now: 0, leads: false, serves: true, epoch: 3, isEnding: false };
+  state = { now: 0, isPrimary: false, servesReads: true, epoch: 3, isShuttingDown: false };
   const names = ["shop-0", "shop-1", "shop-2"];
   const intent = {
     maxLagMs: 10_000,
@@ -38,20 +38,20 @@ beforeEach(() => {
     self,
     topology: {
       member: () => ({ ...state, clusterId: "a", formerClusterIds: [] }) as unknown as MemberSummary,
-      canCommit: () => state.leads,
+      canCommit: () => state.isPrimary,
       readers: () => [reader("shop-2"), reader("shop-1", 60_000)],
     },
     intent: () => intent as unknown as ClusterIntent,
-    serves: () => state.serves,
+    servesReads: () => state.servesReads,
     acceptsReaders: () => state.isOnline === true,
-    others: () => ["10.0.0.3", "10.0.0.2"],
+    peerAddresses: () => ["10.0.0.3", "10.0.0.2"],
     now: () => state.now,
   });
 });
 
 const changeState = (change: Partial<typeof state>): void => {
   Object.assign(state, change);
-  proxies.follow();
+  proxies.onMemberChange();
 };
 
 test("a replica reports that it serves reads, and the addresses of the other members", async () => {
@@ -67,36 +67,36 @@ test("a member reports how many of its connections each pooling proxy may use", 
 
 test("a pending route poll resolves as soon as the member is elected", async () => {
   const { tag } = await proxies.poll(undefined);
-  const next = proxies.poll(tag, { holdMs: 60_000 });
+  const next = proxies.poll(tag, { longPollMs: 60_000 });
   changeState({}); // Nothing is new.
-  changeState({ leads: true, epoch: 4 });
+  changeState({ isPrimary: true, epoch: 4 });
   expect(await next).toMatchObject({ leads: true, term: 4, ip: "10.0.0.1" });
 });
 
 test("the leader lists the replicas only after they have had time to repoint", async () => {
-  changeState({ leads: true });
+  changeState({ isPrimary: true });
   const first = await proxies.poll(undefined);
   expect(first.readers).toBeUndefined();
-  const next = proxies.poll(first.tag, { holdMs: 60_000 });
+  const next = proxies.poll(first.tag, { longPollMs: 60_000 });
   changeState({ now: 1_000 });
   expect((await next).readers).toEqual([{ instance: "shop-2", ip: "10.0.0.3" }]);
 });
 
 test("a terminating member reports that it no longer serves reads", async () => {
   const { tag } = await proxies.poll(undefined);
-  const next = proxies.poll(tag, { holdMs: 60_000 });
-  changeState({ isEnding: true });
+  const next = proxies.poll(tag, { longPollMs: 60_000 });
+  changeState({ isShuttingDown: true });
   expect((await next).serves).toBe(false);
 });
 
 test("a route poll resolves after a timeout, so that proxies can detect an unresponsive agent", async () => {
   const { tag } = await proxies.poll(undefined);
-  expect((await proxies.poll(tag, { holdMs: 1 })).tag).toBe(tag);
+  expect((await proxies.poll(tag, { longPollMs: 1 })).tag).toBe(tag);
 });
 
 test("a replica whose mysqld stays online keeps its readers while it repoints, but not for longer", async () => {
   await proxies.poll(undefined);
-  changeState({ serves: false, isOnline: true, now: 500 });
+  changeState({ servesReads: false, isOnline: true, now: 500 });
   expect((await proxies.poll(undefined)).serves).toBe(true);
   changeState({ now: 2_000 });
   expect((await proxies.poll(undefined)).serves).toBe(false);

@@ -17,23 +17,23 @@ export interface ProxyRouteNotifierOptions {
   readonly topology: Pick<ReplicationTopology, "member" | "canCommit" | "readers">;
   readonly intent: () => ClusterIntent | undefined;
   /** True if clients may read from this member: it is replicating and within the lag limit. */
-  readonly serves: () => boolean;
+  readonly servesReads: () => boolean;
   /** True if mysqld is a replica that accepts clients, whether or not it is replicating. */
   readonly acceptsReaders?: () => boolean;
   readonly plansSwitchover?: () => boolean;
   /** Returns the addresses of the other agents. */
-  readonly others: () => readonly string[];
+  readonly peerAddresses: () => readonly string[];
   /** Monotonic ms. */
   readonly now: () => number;
-  readonly holders?: Pick<ProxyPauseTracker, "recordPoll" | "recordResponse">;
+  readonly pauseTracker?: Pick<ProxyPauseTracker, "recordPoll" | "recordResponse">;
 }
 
 export interface RoutePollOptions {
   /** The name of a proxy that can pause its clients (pauseProxies.ts). */
-  readonly holder?: string | undefined;
+  readonly proxyName?: string | undefined;
   /** The proxy needs more time before the planned switchover. */
   readonly isPreparing?: boolean;
-  readonly holdMs?: number;
+  readonly longPollMs?: number;
 }
 
 /**
@@ -50,22 +50,22 @@ const computeTag = (text: string): string => createHash("sha256").update(text).d
 
 export class ProxyRouteNotifier {
   /** The term in which this member is writable, and since when. */
-  private opened: { readonly term: number; readonly at: number } | undefined;
-  private servedAt = -Infinity;
-  private readonly waiting = new Set<(route: AgentRoute) => void>();
-  private last: { readonly text: string; readonly tag: string } | undefined;
+  private writableSince: { readonly term: number; readonly at: number } | undefined;
+  private servedReadsAt = -Infinity;
+  private readonly waiters = new Set<(route: AgentRoute) => void>();
+  private lastRoute: { readonly text: string; readonly tag: string } | undefined;
 
   constructor(private readonly options: ProxyRouteNotifierOptions) {}
 
   /** Call this whenever the member's state may have changed. It is cheap while no proxy is polling. */
-  follow(): void {
+  onMemberChange(): void {
     const leads = this.options.topology.canCommit();
     const { epoch: term } = this.options.topology.member();
-    if (!leads) this.opened = undefined;
-    else if (this.opened?.term !== term) this.opened = { term, at: this.options.now() };
-    if (this.waiting.size === 0) return;
+    if (!leads) this.writableSince = undefined;
+    else if (this.writableSince?.term !== term) this.writableSince = { term, at: this.options.now() };
+    if (this.waiters.size === 0) return;
     const route = this.buildRoute();
-    for (const notify of this.waiting) notify(route);
+    for (const notify of this.waiters) notify(route);
   }
 
   /**
@@ -75,16 +75,16 @@ export class ProxyRouteNotifier {
   async poll(
     after: string | undefined,
     {
-      holder,
+      proxyName,
       isPreparing,
-      holdMs = isPreparing ? PREPARING_POLL_MS : ROUTE_LONG_POLL_MS,
+      longPollMs = isPreparing ? PREPARING_POLL_MS : ROUTE_LONG_POLL_MS,
     }: RoutePollOptions = {},
   ): Promise<AgentRoute> {
-    const { holders } = this.options;
-    if (holder === undefined || !holders) return this.waitForChange(after, holdMs);
-    holders.recordPoll(holder, after, isPreparing);
-    const route = await this.waitForChange(after, holdMs);
-    holders.recordResponse(holder, route);
+    const { pauseTracker } = this.options;
+    if (proxyName === undefined || !pauseTracker) return this.waitForChange(after, longPollMs);
+    pauseTracker.recordPoll(proxyName, after, isPreparing);
+    const route = await this.waitForChange(after, longPollMs);
+    pauseTracker.recordResponse(proxyName, route);
     return route;
   }
 
@@ -94,21 +94,21 @@ export class ProxyRouteNotifier {
     return new Promise((resolve) => {
       const end = (route: AgentRoute): void => {
         clearTimeout(timer);
-        this.waiting.delete(notify);
+        this.waiters.delete(notify);
         resolve(route);
       };
       const notify = (route: AgentRoute): void => void (route.tag !== after && end(route));
       const timer = setTimeout(() => end(this.buildRoute()), holdMs);
-      this.waiting.add(notify);
+      this.waiters.add(notify);
     });
   }
 
   private buildRoute(): AgentRoute {
-    const { topology, self, others, plansSwitchover } = this.options;
-    const { clusterId, formerClusterIds, epoch: term, isEnding, handsOver } = topology.member();
+    const { topology, self, peerAddresses, plansSwitchover } = this.options;
+    const { clusterId, formerClusterIds, epoch: term, isShuttingDown, isSwitchingOver } = topology.member();
     const leads = topology.canCommit();
     // While the replicas repoint, proxies keep their previous list.
-    const readers = leads && handsOver !== true ? this.readers() : undefined;
+    const readers = leads && isSwitchingOver !== true ? this.readers() : undefined;
     const draining = readers ? this.listDrainingReaders() : [];
     const intent = this.options.intent();
     const poolSize = intent && computeProxyPoolSize(intent);
@@ -118,23 +118,23 @@ export class ProxyRouteNotifier {
       formerClusterIds,
       term,
       leads,
-      serves: !isEnding && this.servesReads(),
+      serves: !isShuttingDown && this.servesReads(),
       ip: self.ip,
       ...(readers && { readers }),
       ...(draining.length > 0 && { draining }),
       ...(plansSwitchover?.() === true && { plansSwitchover: true }),
       ...(poolSize !== undefined && { poolSize }),
-      others: [...others()].sort(),
+      others: [...peerAddresses()].sort(),
     };
     const text = JSON.stringify(fields);
-    if (this.last?.text !== text) this.last = { text, tag: computeTag(text) };
-    return { tag: this.last.tag, ...fields };
+    if (this.lastRoute?.text !== text) this.lastRoute = { text, tag: computeTag(text) };
+    return { tag: this.lastRoute.tag, ...fields };
   }
 
   private servesReads(): boolean {
-    const { serves, acceptsReaders, now } = this.options;
-    if (!serves()) return now() - this.servedAt < REPOINT_GRACE_MS && acceptsReaders?.() === true;
-    this.servedAt = now();
+    const { servesReads, acceptsReaders, now } = this.options;
+    if (!servesReads()) return now() - this.servedReadsAt < REPOINT_GRACE_MS && acceptsReaders?.() === true;
+    this.servedReadsAt = now();
     return true;
   }
 
@@ -147,10 +147,10 @@ export class ProxyRouteNotifier {
   private readers(): AgentRoute["readers"] {
     const { intent, self, topology, now } = this.options;
     const policy = intent();
-    if (!policy || !this.opened || now() - this.opened.at < SETTLE_MS) return undefined;
+    if (!policy || !this.writableSince || now() - this.writableSince.at < SETTLE_MS) return undefined;
     const { maxLagMs, usePrimary, members } = policy;
-    const wanted = members.map(({ name }) => name);
-    const input = { readers: topology.readers(), self, maxLagMs, usePrimary, wanted };
+    const desiredInstances = members.map(({ name }) => name);
+    const input = { readers: topology.readers(), self, maxLagMs, usePrimary, desiredInstances };
     return selectReplicaEndpoints(input).map(({ instance, ip }) => ({ instance, ip }));
   }
 }
@@ -161,11 +161,11 @@ export const withProxyNotifications = (
   proxies: ProxyRouteNotifier,
 ): TopologyPublisher => ({
   publishPrimary: (epoch) => publications.publishPrimary(epoch),
-  publishAhead: (epoch) => publications.publishAhead(epoch),
+  publishBeforeSwitchover: (epoch) => publications.publishBeforeSwitchover(epoch),
   announce: (event) => publications.announce(event),
-  busyMs: () => publications.busyMs(),
-  follow() {
-    proxies.follow();
-    publications.follow();
+  getProxyDelayMs: () => publications.getProxyDelayMs(),
+  onMemberChange() {
+    proxies.onMemberChange();
+    publications.onMemberChange();
   },
 });

@@ -14,10 +14,10 @@ import {
 import { buildEndpointSlice } from "./endpointSlice";
 
 const TERM = 3;
-const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, answeredAt = 1000): PeerProgress =>
+const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, lastReplyAt = 1000): PeerProgress =>
   samplePeer(id, {
-    answeredAt,
-    receiving: TERM,
+    lastReplyAt,
+    receivingTerm: TERM,
     health: { serving: true, lagMs: 0, address: "10.0.0.9", ...change },
   });
 
@@ -32,70 +32,76 @@ const buildReaders = (peers: readonly PeerProgress[], term = TERM): readonly Rea
   );
 
 describe("the replicas Service", () => {
-  type Case = Partial<ReplicaEndpointsInput> & { name: string; peers: PeerProgress[]; serve: string[] };
+  type Case = Partial<ReplicaEndpointsInput> & {
+    name: string;
+    peers: PeerProgress[];
+    expectedInstances: string[];
+  };
   const cases: Case[] = [
     {
       name: "excludes an instance that is being removed",
       peers: [peer("shop-1.b"), peer("shop-2.c")],
-      wanted: ["shop-0", "shop-1"],
-      serve: ["shop-1"],
+      desiredInstances: ["shop-0", "shop-1"],
+      expectedInstances: ["shop-1"],
     },
     {
       name: "includes all healthy replicas",
       peers: [peer("shop-2.c"), peer("shop-1.b")],
-      serve: ["shop-1", "shop-2"],
+      expectedInstances: ["shop-1", "shop-2"],
     },
     {
       name: "excludes a replica above the lag limit",
       peers: [peer("shop-1.b", { lagMs: 10_001 }), peer("shop-2.c", { lagMs: 10_000 })],
-      serve: ["shop-2"],
+      expectedInstances: ["shop-2"],
     },
     {
       name: "excludes a replica with unknown lag",
       peers: [peer("shop-1.b", { lagMs: Infinity })],
       usePrimary: "never",
-      serve: [],
+      expectedInstances: [],
     },
     {
       name: "excludes a replica that is not serving (I9)",
       peers: [peer("shop-1.b", { serving: false })],
       usePrimary: "never",
-      serve: [],
+      expectedInstances: [],
     },
     {
       name: "excludes an unresponsive replica",
       peers: [peer("shop-1.b", {}, -1500)],
       usePrimary: "never",
-      serve: [],
+      expectedInstances: [],
     },
     {
       name: "excludes a replica without an address",
       peers: [peer("shop-1.b", { address: "" })],
       usePrimary: "never",
-      serve: [],
+      expectedInstances: [],
     },
     {
       name: "does not fall back to the primary while a replica is serving",
       peers: [peer("shop-1.b")],
       usePrimary: "fallback",
-      serve: ["shop-1"],
+      expectedInstances: ["shop-1"],
     },
     {
       name: "falls back to the primary if no replica is serving",
       peers: [],
       usePrimary: "fallback",
-      serve: ["shop-0"],
+      expectedInstances: ["shop-0"],
     },
     {
       name: "includes the primary with usePrimary: always",
       peers: [peer("shop-1.b")],
       usePrimary: "always",
-      serve: ["shop-0", "shop-1"],
+      expectedInstances: ["shop-0", "shop-1"],
     },
   ];
-  test.each(cases)("$name", ({ peers, usePrimary = "fallback", wanted, serve }) => {
+  test.each(cases)("$name", ({ peers, usePrimary = "fallback", desiredInstances, expectedInstances }) => {
     const input = { readers: buildReaders(peers), self, maxLagMs: 10_000, usePrimary };
-    expect(selectReplicaEndpoints({ ...input, wanted }).map(({ instance }) => instance)).toEqual(serve);
+    expect(selectReplicaEndpoints({ ...input, desiredInstances }).map(({ instance }) => instance)).toEqual(
+      expectedInstances,
+    );
   });
 });
 
@@ -104,7 +110,7 @@ describe("a read replica pool's Service", () => {
     name: string;
     members: DesiredMember[];
     peers: PeerProgress[];
-    serve: Record<string, string[]>;
+    expectedInstances: Record<string, string[]>;
   }[] = [
     {
       name: "includes only the pool's own healthy members",
@@ -114,26 +120,26 @@ describe("a read replica pool's Service", () => {
         { name: "shop-us-0", role: "learner", pool: "us" },
       ],
       peers: [peer("shop-1.b"), peer("shop-eu-0.x"), peer("shop-us-0.y", { lagMs: 10_001 })],
-      serve: { eu: ["shop-eu-0"], us: [] },
+      expectedInstances: { eu: ["shop-eu-0"], us: [] },
     },
     {
       name: "includes a delayed replica as long as it replicates from this leader",
       members: [{ name: "shop-old-0", role: "learner", pool: "old", delayMs: 3_600_000 }],
       peers: [peer("shop-old-0.x", { serving: false, lagMs: 3_600_000 })],
-      serve: { old: ["shop-old-0"] },
+      expectedInstances: { old: ["shop-old-0"] },
     },
     {
       name: "excludes an unresponsive member",
       members: [{ name: "shop-eu-0", role: "learner", pool: "eu" }],
       peers: [peer("shop-eu-0.x", {}, -1500)],
-      serve: { eu: [] },
+      expectedInstances: { eu: [] },
     },
   ];
-  test.each(cases)("$name", ({ members, peers, serve }) => {
+  test.each(cases)("$name", ({ members, peers, expectedInstances }) => {
     const poolsIn = (term: number) =>
       selectPoolEndpoints({ readers: buildReaders(peers, term), members, maxLagMs: 10_000 });
     const named = [...poolsIn(TERM)].map(([pool, list]) => [pool, list.map((one) => one.instance)]);
-    expect(Object.fromEntries(named)).toEqual(serve);
+    expect(Object.fromEntries(named)).toEqual(expectedInstances);
     const elsewhere = poolsIn(TERM + 1);
     if (members.some(({ delayMs }) => delayMs)) expect([...elsewhere.values()].flat()).toEqual([]);
   });
@@ -157,8 +163,8 @@ test.each([
 
 test("a pool's slice has the name of its Service", () => {
   const request = { service: "reports", term: TERM, leader: "shop-0.a", endpoints: [] };
-  const place = { cluster: "shop", namespace: "retail", podIp: "10.0.0.1" };
-  const slice = buildEndpointSlice(request, place, undefined);
+  const context = { cluster: "shop", namespace: "retail", podIp: "10.0.0.1" };
+  const slice = buildEndpointSlice(request, context, undefined);
   expect(slice).toMatchObject({
     metadata: { name: "shop-reports", labels: { "kubernetes.io/service-name": "shop-reports" } },
   });
@@ -171,8 +177,15 @@ test.each([
 ])(
   "with writers: %s, the primary Service excludes lagging, read-only and removed members",
   (writers, expected) => {
-    const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9", node: "node-b" };
-    const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
+    const reader = {
+      serving: true,
+      isReplicating: true,
+      acceptsWrites: true,
+      lagMs: 0,
+      ip: "10.0.0.9",
+      node: "node-b",
+    };
+    const readers = [{}, { lagMs: 2_000 }, { acceptsWrites: false }, {}].map((more, at) => ({
       ...reader,
       instance: `shop-${at + 1}`,
       ...more,

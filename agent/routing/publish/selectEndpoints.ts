@@ -12,14 +12,14 @@ export interface ReplicaEndpointsInput {
   readonly maxLagMs: number;
   readonly usePrimary: ClusterIntent["usePrimary"];
   /** The desired instances, by default all. Others leave the Service before they are stopped. */
-  readonly wanted?: readonly string[];
+  readonly desiredInstances?: readonly string[];
 }
 
 /** Returns the endpoints of `<cluster>-replicas`, sorted by instance. */
 export function selectReplicaEndpoints(input: ReplicaEndpointsInput): readonly PublishedEndpoint[] {
-  const { readers, self, usePrimary, wanted, maxLagMs } = input;
+  const { readers, self, usePrimary, desiredInstances, maxLagMs } = input;
   const serving = readers
-    .filter(({ instance }) => wanted === undefined || wanted.includes(instance))
+    .filter(({ instance }) => desiredInstances === undefined || desiredInstances.includes(instance))
     .filter((reader) => reader.serving && reader.ip !== "" && reader.lagMs <= maxLagMs)
     .map(toEndpoint);
   const withPrimary = usePrimary === "always" || (usePrimary === "fallback" && serving.length === 0);
@@ -37,9 +37,9 @@ export function selectPrimaryEndpoints(
 ): readonly PublishedEndpoint[] {
   if (intent?.writers !== "all") return [self];
   const { members, maxLagMs } = intent;
-  const wanted = members.map(({ name }) => name);
-  const writing = readers().filter(({ writes }) => writes === true);
-  return selectReplicaEndpoints({ readers: writing, self, usePrimary: "always", wanted, maxLagMs });
+  const desiredInstances = members.map(({ name }) => name);
+  const writing = readers().filter(({ acceptsWrites }) => acceptsWrites === true);
+  return selectReplicaEndpoints({ readers: writing, self, usePrimary: "always", desiredInstances, maxLagMs });
 }
 
 export interface PoolEndpointsInput extends Pick<ReplicaEndpointsInput, "readers" | "maxLagMs"> {
@@ -62,7 +62,7 @@ export function selectPoolEndpoints({
       (reader) =>
         reader.instance === name &&
         reader.ip !== "" &&
-        (delayMs > 0 ? reader.follows : reader.serving && reader.lagMs <= maxLagMs),
+        (delayMs > 0 ? reader.isReplicating : reader.serving && reader.lagMs <= maxLagMs),
     );
     pools.set(pool, [...(pools.get(pool) ?? []), ...serving.map(toEndpoint)]);
   }

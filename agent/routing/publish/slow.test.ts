@@ -31,7 +31,7 @@ beforeEach(async () => {
     instance: self.instance,
     host: "127.0.0.1",
     port: api.port,
-    serviceAccount: directory,
+    serviceAccountDirectory: directory,
     timeoutMs: TIMEOUT_MS,
   });
 });
@@ -60,17 +60,17 @@ test("raises the timeout for a slow API server until the slice is written", asyn
 });
 
 test("does not duplicate an event that is retried after a timeout", async () => {
-  const note = { type: "Warning", reason: "FailedOver", message: "shop-0 took over" } as const;
-  await target.recordEvent(note, "a0");
+  const event = { type: "Warning", reason: "FailedOver", message: "shop-0 took over" } as const;
+  await target.recordEvent(event, "a0");
   api.delayMs = 1.5 * TIMEOUT_MS;
-  await expect(target.recordEvent(note, "a1")).rejects.toThrow();
-  while (await target.recordEvent(note, "a1").catch(() => true));
+  await expect(target.recordEvent(event, "a1")).rejects.toThrow();
+  while (await target.recordEvent(event, "a1").catch(() => true));
   expect(api.requests.filter((line) => line === "POST events").length).toBeGreaterThan(2);
   expect(api.events.map(({ metadata }) => metadata.name)).toEqual(["shop.a0", "shop.a1"]);
 });
 
 /** Publishes, and waits until it is done. */
-async function publish(askPeer: (instance: string) => Promise<EndpointPublishOutcome>): Promise<void> {
+async function publish(publishViaPeer: (instance: string) => Promise<EndpointPublishOutcome>): Promise<void> {
   const state = sampleLeaderState();
   const published: string[] = [];
   const info = (_fields: object, text: string): void => void published.push(text);
@@ -80,11 +80,11 @@ async function publish(askPeer: (instance: string) => Promise<EndpointPublishOut
     target,
     log: { ...silentLog, info },
     now,
-    refreshEveryMs: 60_000,
+    refreshIntervalMs: 60_000,
     topology: createFakeRaftTopology(() => state, { now }),
     intent: () =>
       ({ members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name })) }) as unknown as ClusterIntent,
-    publishViaPeer: askPeer,
+    publishViaPeer,
   });
   publisher.publishPrimary(state.durable.term);
   await vi.waitFor(() => expect(published).toEqual(["published as primary"]), 10_000);
@@ -92,18 +92,18 @@ async function publish(askPeer: (instance: string) => Promise<EndpointPublishOut
 const never = new Promise<EndpointPublishOutcome>(() => undefined);
 
 test("publishes through a peer that reaches the API server, without waiting for dead members", async () => {
-  api.fault = 0;
+  api.errorStatus = 0;
   await publish((instance) => (instance === "shop-1" ? never : Promise.resolve({ result: "written" })));
 });
 
 test("retries a failed write without waiting for a dead member's response", async () => {
-  api.fault = 503;
-  const asked: string[] = [];
+  api.errorStatus = 503;
+  const contactedPeers: string[] = [];
   await publish((instance) => {
-    asked.push(instance);
-    api.fault = undefined;
+    contactedPeers.push(instance);
+    api.errorStatus = undefined;
     return instance === "shop-1" ? never : Promise.reject(new Error("no route"));
   });
   expect(api.slices.get("shop-primary")).toBeDefined();
-  expect(asked).toEqual(["shop-1", "shop-2"]); // Each peer gets only one request.
+  expect(contactedPeers).toEqual(["shop-1", "shop-2"]); // Each peer gets only one request.
 });

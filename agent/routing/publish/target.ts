@@ -6,9 +6,9 @@ import type { EndpointSliceStore } from "./conditionalWrite";
 
 export interface EndpointPublishTarget {
   /** How long kube-proxy may delay a Service change that closely follows another (`minSyncPeriod`). */
-  readonly syncMs: number;
+  readonly proxySyncMs: number;
   /** For how long, in ms, clients may still reach the previous leader after a Service has changed. */
-  readonly lateMs: number;
+  readonly routingDelayMs: number;
   readonly slices: EndpointSliceStore;
   /** Returns the pod's address in the second IP family, if it has one. @throws if that is not known yet. */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;

@@ -24,8 +24,8 @@ beforeEach(() => {
   [stored, writeError] = [new Map(), undefined];
   let version = 0;
   const target: EndpointPublishTarget = {
-    syncMs: 0,
-    lateMs: 0,
+    proxySyncMs: 0,
+    routingDelayMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
       write(request: PublishEndpointsRequest, before) {
@@ -51,7 +51,7 @@ beforeEach(() => {
     self,
     target,
     log: silentLog,
-    refreshEveryMs: 60_000,
+    refreshIntervalMs: 60_000,
     now,
     topology: createFakeRaftTopology(() => state, { now }),
     intent: () => ({ members: [{ name: "x-0", role: "voter" }] }) as unknown as ClusterIntent,

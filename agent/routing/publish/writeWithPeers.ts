@@ -8,13 +8,13 @@ import type { EndpointPublishOutcome } from "./conditionalWrite";
 
 export interface PeerAssistedWriteOptions {
   /** Writes directly. */
-  readonly own: () => Promise<EndpointPublishOutcome>;
+  readonly writeDirectly: () => Promise<EndpointPublishOutcome>;
   /**
    * Sends the request to all peers concurrently, so that a dead one causes no delay. The promises may reject.
    */
-  readonly others: () => readonly Promise<EndpointPublishOutcome>[];
+  readonly writeViaPeers: () => readonly Promise<EndpointPublishOutcome>[];
   /** Returns false once the write is no longer needed. */
-  readonly isWanted: () => boolean;
+  readonly isStillNeeded: () => boolean;
 }
 
 /** How long the direct write may take before the peers are used. */
@@ -27,23 +27,23 @@ const RETRY_BACKOFF = { initialMs: 100, maxMs: 500 };
  * write is retried, one attempt at a time.
  */
 export async function writeSliceWithPeerFallback({
-  own,
-  others,
-  isWanted,
+  writeDirectly,
+  writeViaPeers,
+  isStillNeeded,
 }: PeerAssistedWriteOptions): Promise<EndpointPublishOutcome> {
-  const first = own();
+  const first = writeDirectly();
   const early = await Promise.race([first, sleep(PEER_FALLBACK_DELAY_MS)]);
   if (early !== undefined && early.result !== "unreachable") return early;
   let isAwaited = true;
   const end = (): void => void (isAwaited = false);
-  const peerWrite = Promise.any(others().map(rejectIfUnreachable));
+  const peerWrite = Promise.any(writeViaPeers().map(rejectIfUnreachable));
   peerWrite.then(end, end);
-  const shouldRetry = (): boolean => isAwaited && isWanted();
+  const shouldRetry = (): boolean => isAwaited && isStillNeeded();
   const retryDirectWrite = async (): Promise<EndpointPublishOutcome> => {
     let outcome = await first;
     for (let retries = 0; outcome.result === "unreachable" && shouldRetry(); retries += 1) {
       await sleep(computeBackoffMs(RETRY_BACKOFF, retries));
-      if (shouldRetry()) outcome = await own();
+      if (shouldRetry()) outcome = await writeDirectly();
     }
     return outcome;
   };
@@ -51,8 +51,8 @@ export async function writeSliceWithPeerFallback({
   return Promise.any([rejectIfUnreachable(directWrite), peerWrite]).catch(() => directWrite);
 }
 
-async function rejectIfUnreachable(answer: Promise<EndpointPublishOutcome>): Promise<EndpointPublishOutcome> {
-  const outcome = await answer;
+async function rejectIfUnreachable(write: Promise<EndpointPublishOutcome>): Promise<EndpointPublishOutcome> {
+  const outcome = await write;
   if (outcome.result === "unreachable") throw new Error(outcome.reason);
   return outcome;
 }

@@ -18,7 +18,7 @@ export function findSplitAddress(
 ): SplitAddress | undefined {
   if (!EXTRA_PROXY_PORTS[spec.proxy?.type ?? "none"].includes("split")) return undefined;
   // The fallback application host, `<c>-primary`, bypasses the proxy.
-  const isProxied = applicationHost === buildApplicationHosts(name, namespace, settings).front;
+  const isProxied = applicationHost === buildApplicationHosts(name, namespace, settings).main;
   const proxyHost = `${resourceNames.proxy(name)}.${namespace}.svc.${settings.clusterDomain}`;
   return { host: isProxied ? applicationHost : proxyHost, port: PROXY_PORTS.split };
 }

@@ -42,7 +42,7 @@ test.each([
   ["mysql://app:old@db.example.com:3306/app", "mysql://app:old@db.example.com:3306/app"],
   ["ask the DBA", "ask the DBA"],
 ])("updates the host and port only if the URL points to the cluster: %s", (before, after) =>
-  expect(updateUrlHost(before, { host: HOST, port: 13_306, own: [HOST, PRIMARY] })).toBe(after),
+  expect(updateUrlHost(before, { host: HOST, port: 13_306, clusterHosts: [HOST, PRIMARY] })).toBe(after),
 );
 
 test.each([
@@ -75,41 +75,41 @@ test("passwords with special characters round-trip through the URI", () => {
 const encodeBase64 = (text: string) => Buffer.from(text).toString("base64");
 
 test("a password change in the app Secret updates its URLs, unless the Secret is user-managed", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  const read = (key: string) => decodeSecretValue(w.kube.find<Secret>("Secret retail/shop-app"), key);
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const read = (key: string) => decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-app"), key);
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-app" };
-  await w.kube.patch(ref, { data: { password: encodeBase64("secret1\n") } });
-  await w.run();
+  await harness.kube.patch(ref, { data: { password: encodeBase64("secret1\n") } });
+  await harness.reconcile();
   expect(read("uri")).toBe(`mysql://app:secret1%0A@${HOST_AND_PORT}/app`);
   expect(read("jdbc-url")).toBe(`jdbc:mysql://${HOST_AND_PORT}/app?${JDBC_TLS_PARAMETERS.checked}`);
   expect(read("node-url")).toBe(`mysql://app:secret1%0A@${HOST_AND_PORT}/app?${MYSQL2_TLS_PARAMETER}`);
-  await w.kube.patch(ref, { metadata: { labels: null }, data: { password: encodeBase64("mine") } });
-  await w.run();
+  await harness.kube.patch(ref, { metadata: { labels: null }, data: { password: encodeBase64("mine") } });
+  await harness.reconcile();
   expect(read("uri")).toBe(`mysql://app:secret1%0A@${HOST_AND_PORT}/app`);
 });
 
 test("adds node-url to a Secret from an earlier release, unless its uri was customised", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  const read = (key: string) => decodeSecretValue(w.kube.find<Secret>("Secret retail/shop-app"), key);
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const read = (key: string) => decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-app"), key);
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-app" };
   const own = `mysql://app:x@${HOST_AND_PORT}/app?charset=utf8mb4`;
-  await w.kube.patch(ref, {
+  await harness.kube.patch(ref, {
     data: { "node-url": null, password: encodeBase64("x"), uri: encodeBase64(own) },
   });
-  await w.run();
+  await harness.reconcile();
   expect([read("uri"), read("node-url")]).toEqual([own, ""]);
-  await w.kube.patch(ref, { data: { uri: encodeBase64(`mysql://app:x@${HOST_AND_PORT}/app`) } });
-  await w.run();
+  await harness.kube.patch(ref, { data: { uri: encodeBase64(`mysql://app:x@${HOST_AND_PORT}/app`) } });
+  await harness.reconcile();
   expect(read("node-url")).toBe(`mysql://app:x@${HOST_AND_PORT}/app?${MYSQL2_TLS_PARAMETER}`);
 });
 
 const KEYS = ["host", "uri", "node-url", "jdbc-url"];
 
 /** Returns the distinct hosts in the app Secret. */
-const readSecretHosts = (w: ClusterTestHarness) => {
-  const secret = w.kube.find<Secret>("Secret retail/shop-app");
+const readSecretHosts = (harness: ClusterTestHarness) => {
+  const secret = harness.kube.find<Secret>("Secret retail/shop-app");
   const hosts = KEYS.map(
     (key) => /shop[\w-]*\.retail\.svc\.cluster\.local/.exec(decodeSecretValue(secret, key))?.[0],
   );
@@ -117,23 +117,23 @@ const readSecretHosts = (w: ClusterTestHarness) => {
 };
 
 test("the app Secret names the main Service, replacing the primary Service that earlier releases used", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  expect(readSecretHosts(w)).toEqual([HOST]);
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  expect(readSecretHosts(harness)).toEqual([HOST]);
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-app" };
   const data = KEYS.map((key) => {
-    const value = decodeSecretValue(w.kube.find<Secret>("Secret retail/shop-app"), key);
+    const value = decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-app"), key);
     return [key, encodeBase64(value.replace(HOST, PRIMARY))];
   });
-  await w.kube.patch(ref, { data: Object.fromEntries(data) });
-  expect(readSecretHosts(w)).toEqual([PRIMARY]);
-  await w.run();
-  expect(readSecretHosts(w)).toEqual([HOST]);
+  await harness.kube.patch(ref, { data: Object.fromEntries(data) });
+  expect(readSecretHosts(harness)).toEqual([PRIMARY]);
+  await harness.reconcile();
+  expect(readSecretHosts(harness)).toEqual([HOST]);
 });
 
 test("the app Secret names the primary Service if an unrelated Service has the cluster's name", async () => {
-  const w = new ClusterTestHarness();
-  w.kube.put({ apiVersion: "v1", kind: "Service", metadata: { name: "shop", namespace: "retail" } });
-  await w.createReadyCluster();
-  expect(readSecretHosts(w)).toEqual([PRIMARY]);
+  const harness = new ClusterTestHarness();
+  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata: { name: "shop", namespace: "retail" } });
+  await harness.createReadyCluster();
+  expect(readSecretHosts(harness)).toEqual([PRIMARY]);
 });

@@ -23,8 +23,8 @@ export function updateUriLogin(uri: string, login: ApplicationLogin): string {
   const url = parseUrl(uri);
   if (!url || url.username + url.password === "") return uri;
   const current = [url.username, url.password, url.pathname.slice(1)].map(decodeLeniently);
-  const wanted = [login.username, login.password, login.database];
-  if (current.every((one, at) => one === wanted[at])) return uri;
+  const desired = [login.username, login.password, login.database];
+  if (current.every((one, at) => one === desired[at])) return uri;
   return `${buildMysqlUri(login, url.host)}${url.search}`;
 }
 
@@ -46,12 +46,16 @@ export function updateJdbcUrlLogin(jdbc: string, login: ApplicationLogin): strin
 /** Sets the host and port of a URI or JDBC URL, but only if it points to one of the cluster's `own` hosts. */
 export function updateUrlHost(
   address: string,
-  { host, port, own }: { readonly host: string; readonly port: number; readonly own: readonly string[] },
+  {
+    host,
+    port,
+    clusterHosts,
+  }: { readonly host: string; readonly port: number; readonly clusterHosts: readonly string[] },
 ): string {
   const scheme = address.startsWith(JDBC_PREFIX) ? JDBC_PREFIX : "";
   const url = parseUrl(address.slice(scheme.length));
   const isUpToDate = url?.hostname === host && url.port === String(port);
-  if (!url || isUpToDate || !own.includes(url.hostname)) return address;
+  if (!url || isUpToDate || !clusterHosts.includes(url.hostname)) return address;
   [url.hostname, url.port] = [host, String(port)];
   return `${scheme}${url.href}`;
 }

@@ -4,9 +4,9 @@ import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness"
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 
 test("an app Secret restored from another namespace stops pointing at the original cluster", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  const read = () => w.kube.find<Secret>("Secret retail/shop-app")!;
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const read = () => harness.kube.find<Secret>("Secret retail/shop-app")!;
   const expected = read();
   const data = Object.fromEntries(
     Object.keys(expected.data!).map((key) => [
@@ -15,8 +15,8 @@ test("an app Secret restored from another namespace stops pointing at the origin
     ]),
   );
   const annotations = { ...expected.metadata.annotations, "porpoise.dev/namespace": "former" };
-  w.kube.put({ ...expected, metadata: { ...expected.metadata, annotations }, data } as Secret);
-  await w.run();
+  harness.kube.put({ ...expected, metadata: { ...expected.metadata, annotations }, data } as Secret);
+  await harness.reconcile();
   expect(decodeSecretValue(read(), "host")).toContain(".retail.svc");
   expect(read().data).toEqual(expected.data);
   expect(read().metadata.annotations?.["porpoise.dev/namespace"]).toBe("retail");

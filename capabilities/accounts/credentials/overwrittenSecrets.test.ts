@@ -5,35 +5,35 @@ import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/contro
 test.each(["shop-system", "shop-root", "shop-app"])(
   "Secret %s without its keys is named at once, and is not reported as a lost quorum when pods restart",
   async (name) => {
-    const w = new ClusterTestHarness();
-    await w.createReadyCluster();
-    const original = w.kube.find<Secret>(`Secret retail/${name}`)!;
-    w.kube.put({ ...original, data: {} } as Secret);
-    await w.run();
+    const harness = new ClusterTestHarness();
+    await harness.createReadyCluster();
+    const original = harness.kube.find<Secret>(`Secret retail/${name}`)!;
+    harness.kube.put({ ...original, data: {} } as Secret);
+    await harness.reconcile();
     const cause = { reason: "SecretIncomplete", message: expect.stringContaining(name) };
-    expect.soft(w.condition("Stalled")).toMatchObject(cause);
-    expect(w.condition("Available").status).toBe("True");
+    expect.soft(harness.condition("Stalled")).toMatchObject(cause);
+    expect(harness.condition("Available").status).toBe("True");
 
-    for (const member of SAMPLE_VOTER_NAMES) w.kube.objects.delete(`Pod retail/${member}-0`);
-    w.agents.members.clear();
-    await w.run();
-    expect(w.condition("Available")).toMatchObject({ ...cause, status: "False" });
-    expect(w.cluster().status?.phase).toBe("Failed");
+    for (const member of SAMPLE_VOTER_NAMES) harness.kube.objects.delete(`Pod retail/${member}-0`);
+    harness.agents.members.clear();
+    await harness.reconcile();
+    expect(harness.condition("Available")).toMatchObject({ ...cause, status: "False" });
+    expect(harness.cluster().status?.phase).toBe("Failed");
 
-    w.kube.put(original);
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    expect(w.condition("Ready").status).toBe("True");
+    harness.kube.put(original);
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    expect(harness.condition("Ready").status).toBe("True");
   },
 );
 
 test("restores the addresses in an app Secret that was overwritten with only the login", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  const original = w.kube.find<Secret>("Secret retail/shop-app")!;
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const original = harness.kube.find<Secret>("Secret retail/shop-app")!;
   const { username, password, database } = original.data ?? {};
-  w.kube.put({ ...original, data: { username, password, database } } as Secret);
-  await w.run();
-  expect(w.kube.find<Secret>("Secret retail/shop-app")?.data).toEqual(original.data);
+  harness.kube.put({ ...original, data: { username, password, database } } as Secret);
+  await harness.reconcile();
+  expect(harness.kube.find<Secret>("Secret retail/shop-app")?.data).toEqual(original.data);
 });

@@ -71,7 +71,7 @@ export async function reconcileCredentials(
   const annotations = writtenFor === namespace ? undefined : { [ANNOTATION.namespace]: namespace };
   const own = {
     ...endpoint,
-    own: [hosts.front, hosts.primary, former.front, former.primary],
+    clusterHosts: [hosts.main, hosts.primary, former.main, former.primary],
     formerReplicasHost: former.replicas,
   };
   const updated = { ...app, data: { ...app.data, ...login } };
@@ -88,12 +88,12 @@ export async function reconcileCredentials(
     }),
     updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
   ]);
-  const differs = describeLoginMismatch(name, { root, app }, logins);
-  const secrets = {
+  const sourceMismatch = describeLoginMismatch(name, { root, app }, logins);
+  const secretProblems = {
     ...findCredentialSecretProblems({ root, app, system }),
-    ...(differs !== undefined && { differs }),
+    ...(sourceMismatch !== undefined && { sourceMismatch }),
   };
-  return { applicationHost: endpoint.host, secrets };
+  return { applicationHost: endpoint.host, secretProblems };
 }
 
 /** Returns the application's user name and database from `spec.bootstrap.init`. */
@@ -122,12 +122,15 @@ async function updateManagedSecret(
 function buildAppSecretPatch(
   app: Secret,
   authority: string,
-  endpoint: ApplicationAddress & { readonly own: readonly string[]; readonly formerReplicasHost: string },
+  endpoint: ApplicationAddress & {
+    readonly clusterHosts: readonly string[];
+    readonly formerReplicasHost: string;
+  },
 ): Record<string, string> | undefined {
   const login = readLogin(app);
-  const isClusterHost = endpoint.own.includes(decodeSecretValue(app, "host"));
+  const isClusterHost = endpoint.clusterHosts.includes(decodeSecretValue(app, "host"));
   const address = (key: string): string => updateUrlHost(decodeSecretValue(app, key), endpoint);
-  const wanted = {
+  const desired = {
     "ca.crt": authority,
     ...(isClusterHost && { host: endpoint.host, port: String(endpoint.port) }),
     ...(decodeSecretValue(app, "replicas-host") === endpoint.formerReplicasHost && {
@@ -137,7 +140,7 @@ function buildAppSecretPatch(
     "node-url": updateUriLogin(address("node-url"), login) || deriveNodeUrl(address("uri"), login),
     "jdbc-url": updateJdbcUrlLogin(address("jdbc-url"), login),
   };
-  const changed = Object.entries({ ...wanted, ...buildLostAddressKeys(app, endpoint) }).filter(
+  const changed = Object.entries({ ...desired, ...buildLostAddressKeys(app, endpoint) }).filter(
     ([key, value]) => value !== "" && value !== decodeSecretValue(app, key),
   );
   if (changed.length === 0) return undefined;
@@ -168,10 +171,10 @@ function buildSplitKeysPatch(
   split: SplitAddress | undefined,
 ): Record<string, string | null> {
   const values = toSplitSecretValues(buildAppSecretValues({ ...endpoint, ...split }, readLogin(app), ""));
-  const wanted = Object.entries(values).map(
+  const desired = Object.entries(values).map(
     ([key, value]) => [key, split ? Buffer.from(value).toString("base64") : null] as const,
   );
-  return Object.fromEntries(wanted.filter(([key, value]) => value !== (app.data?.[key] ?? null)));
+  return Object.fromEntries(desired.filter(([key, value]) => value !== (app.data?.[key] ?? null)));
 }
 
 /**

@@ -9,12 +9,12 @@ import { reconcileCredentials } from "./reconcile";
 /** Its name is "accounts" because that is a released metric label value. */
 export const credentialsReconciler: Reconciler = {
   name: "accounts",
-  rights: [SECRET_PERMISSION],
+  permissions: [SECRET_PERMISSION],
   podsDependOnIt: true,
   reconcile: reconcileCredentials,
   conditions({ observed }) {
-    const lacking = observed.secrets?.lacking;
-    return lacking === undefined ? [] : [stalledCondition("SecretIncomplete", lacking)];
+    const missingKeys = observed.secretProblems?.missingKeys;
+    return missingKeys === undefined ? [] : [stalledCondition("SecretIncomplete", missingKeys)];
   },
   status: (facts) => ({
     linkAccount: getLinkAccount(facts),

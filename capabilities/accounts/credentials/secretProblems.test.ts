@@ -15,11 +15,11 @@ const buildUserSecret = (data: Record<string, string>) =>
   }) as KubeObject;
 
 test("reports Stalled when a Secret is missing a key that the pods need", async () => {
-  const w = new ClusterTestHarness();
-  w.kube.put(buildUserSecret({ password: "secret" }));
-  w.kube.put(buildSampleCluster());
-  await w.run();
-  expect(w.condition("Stalled")).toEqual({
+  const harness = new ClusterTestHarness();
+  harness.kube.put(buildUserSecret({ password: "secret" }));
+  harness.kube.put(buildSampleCluster());
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toEqual({
     status: "True",
     reason: "SecretIncomplete",
     message:
@@ -28,17 +28,17 @@ test("reports Stalled when a Secret is missing a key that the pods need", async 
 });
 
 test("reports a trailing line break in a user name but not in a password, and stays Ready", async () => {
-  const w = new ClusterTestHarness();
-  w.kube.put(buildUserSecret({ username: "app\n", password: "secret\n", database: "app" }));
-  await w.createReadyCluster();
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "False", reason: "Rejected" });
-  expect(w.condition("ConfigApplied").message).toMatch(
+  const harness = new ClusterTestHarness();
+  harness.kube.put(buildUserSecret({ username: "app\n", password: "secret\n", database: "app" }));
+  await harness.createReadyCluster();
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "False", reason: "Rejected" });
+  expect(harness.condition("ConfigApplied").message).toMatch(
     /Secret shop-app \(username\) has leading or trailing white space/,
   );
-  expect(w.condition("Ready").status).toBe("True");
-  expect(w.events("Refused")).toHaveLength(1);
-  w.kube.put(buildUserSecret({ username: "app", password: "secret\n", database: "app" }));
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  expect(w.condition("ConfigApplied").status).toBe("True");
+  expect(harness.condition("Ready").status).toBe("True");
+  expect(harness.events("Refused")).toHaveLength(1);
+  harness.kube.put(buildUserSecret({ username: "app", password: "secret\n", database: "app" }));
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied").status).toBe("True");
 });

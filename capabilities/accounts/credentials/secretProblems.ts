@@ -12,7 +12,7 @@ const NAME_KEYS: readonly string[] = ["username", "database"];
 
 export function findCredentialSecretProblems(
   secrets: Readonly<Record<keyof typeof REQUIRED_SECRET_KEYS, Secret>>,
-): ObservedClusterState["secrets"] {
+): ObservedClusterState["secretProblems"] {
   const listKeysWhere = (isWrong: (secret: Secret, key: string) => boolean): string[] =>
     (["root", "app", "system"] as const).flatMap((which) => {
       const secret = secrets[which];
@@ -26,10 +26,10 @@ export function findCredentialSecretProblems(
   );
   return {
     ...(missing.length > 0 && {
-      lacking: `Required keys are missing from Secret ${missing.join(", ")}. Add them so that the pods can start.`,
+      missingKeys: `Required keys are missing from Secret ${missing.join(", ")}. Add them so that the pods can start.`,
     }),
     ...(untrimmed.length > 0 && {
-      frayed:
+      malformedNames:
         `A name in Secret ${untrimmed.join(", ")} has leading or trailing white space, often left by echo or --from-file. ` +
         "MySQL uses the trimmed name, so logins with the Secret's value fail. Rewrite it with printf or --from-literal.",
     }),

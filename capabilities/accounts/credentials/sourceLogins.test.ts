@@ -6,9 +6,9 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 
-const app = (): Secret => w.kube.find<Secret>("Secret retail/shop-app")!;
+const app = (): Secret => harness.kube.find<Secret>("Secret retail/shop-app")!;
 
 async function reconcileInPhase(
   phase: string,
@@ -16,20 +16,23 @@ async function reconcileInPhase(
 ): Promise<void> {
   const annotations = { "porpoise.dev/cluster-id": "a" };
   const { spec, metadata } = buildSampleCluster(grant, { namespace: "east", uid: "east", annotations });
-  w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
+  harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
   const site = { phase, epoch: 0, writer: "a", isCurrent: true };
-  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
-  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
-  for (let runs = 0; runs < 2; runs++) await w.run();
+  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  for (let runs = 0; runs < 2; runs++) await harness.reconcile();
 }
 
 beforeEach(async () => {
-  w = new OperationTestHarness();
-  await w.createReadyCluster();
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
   for (const name of ["shop-system", "shop-agent", "shop-tls"])
-    w.kube.put({ ...w.kube.find<Secret>(`Secret retail/${name}`)!, metadata: { name, namespace: "east" } });
+    harness.kube.put({
+      ...harness.kube.find<Secret>(`Secret retail/${name}`)!,
+      metadata: { name, namespace: "east" },
+    });
   const data = { password: Buffer.from("theirs").toString("base64") };
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name: "shop-app", namespace: "east" },
@@ -57,31 +60,31 @@ test("a namespace that is only allowed does not receive the source's logins", as
 test("a revoked replica cluster gets neither the new password nor a link when its namespace is listed again", async () => {
   const approvals = [{ action: "replicate", cluster: "east/shop", approvedAt: "2026-01-01T00:00:00Z" }];
   const replica = {
-    ...w.cluster(),
-    spec: { ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } },
+    ...harness.cluster(),
+    spec: { ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } },
   };
-  w.kube.put({ ...replica, status: { ...replica.status, access: { approvals } } } as MySQLCluster);
+  harness.kube.put({ ...replica, status: { ...replica.status, access: { approvals } } } as MySQLCluster);
   await reconcileInPhase("follows", { allowedNamespaces: ["retail"] });
   expect(decodeSecretValue(app(), "password")).toBe("theirs");
-  expect(w.kube.find("Secret retail/shop-link")).toBeDefined();
+  expect(harness.kube.find("Secret retail/shop-link")).toBeDefined();
 
   await reconcileInPhase("follows", {});
   const data = { password: Buffer.from("changed").toString("base64") };
-  w.kube.put({ ...w.kube.find<Secret>("Secret east/shop-app")!, data } as Secret);
+  harness.kube.put({ ...harness.kube.find<Secret>("Secret east/shop-app")!, data } as Secret);
   await reconcileInPhase("follows", { allowedNamespaces: ["*"] });
   expect(decodeSecretValue(app(), "password")).toBe("theirs");
-  expect(w.kube.find("Secret retail/shop-link")).toBeUndefined();
-  expect(w.cluster().status?.replicaOf).toMatchObject({
+  expect(harness.kube.find("Secret retail/shop-link")).toBeUndefined();
+  expect(harness.cluster().status?.replicaOf).toMatchObject({
     state: "Stalled",
     message: expect.stringMatching(/a new approval: east\/shop stopped listing namespace retail/),
   });
 });
 
 test("a user-managed Secret is left unchanged, and the status reports the mismatch", async () => {
-  w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
+  harness.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
   await reconcileInPhase("follows");
   expect(decodeSecretValue(app(), "password")).not.toBe("theirs");
-  expect(w.cluster().status?.replicaOf?.secrets).toContain(
+  expect(harness.cluster().status?.replicaOf?.secrets).toContain(
     "Secret shop-app differs from the source cluster's",
   );
 });

@@ -51,8 +51,8 @@ export async function readSourceLogins({
   const source = await kube.get<MySQLCluster>(buildClusterRef(sourceRef));
   if (!source || findAccessDenial(cluster, "replicate", source)) return NO_LOGINS;
   const [app, root] = await Promise.all(
-    [resourceNames.appSecret, resourceNames.rootSecret].map((of) =>
-      readSecret(kube, sourceRef.namespace, of(sourceRef.name)),
+    [resourceNames.appSecret, resourceNames.rootSecret].map((getName) =>
+      readSecret(kube, sourceRef.namespace, getName(sourceRef.name)),
     ),
   );
   return collectLogins((account, key) => decodeSecretValue({ app, root }[account], key));

@@ -41,7 +41,12 @@ import { PasswordDistributor } from "./passwordDistributor";
 import { computeAccountRetryMs, classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
 
 /** Failed reconciles are retried with exponential backoff, from 2 s up to 5 min. */
-const QUEUE_OPTIONS = { parallel: 4, ofNamespace: 2, baseMs: 2_000, maxMs: 300_000 } as const;
+const QUEUE_OPTIONS = {
+  maxConcurrent: 4,
+  maxPerNamespace: 2,
+  baseBackoffMs: 2_000,
+  maxBackoffMs: 300_000,
+} as const;
 /**
  * Each reconcile is followed by a pause of `times` its duration, up to `maxMs`, so that changes are batched.
  * Otherwise, applying hundreds of resources in a row would compare all of them for each one, both in the
@@ -56,7 +61,7 @@ export interface AccountControllerDependencies {
   readonly agents: Pick<AgentClient, "accounts" | "putAccounts" | "putPasswords" | "inspectAccounts">;
   readonly log?: ControllerLogger;
   readonly settings: Pick<ControllerSettings, "clusterDomain">;
-  readonly rules: AccountResourceValidators;
+  readonly validators: AccountResourceValidators;
   /** Returns undefined if the cluster does not exist or Porpoise does not manage it. */
   readCluster(namespace: string, name: string): Promise<MySQLCluster | undefined>;
   now(): Date;
@@ -65,22 +70,22 @@ export interface AccountControllerDependencies {
 interface UserState {
   /** The UID of the MySQLUser. */
   readonly uid: string | undefined;
-  readonly inputs: string;
+  readonly cacheKey: string;
   /** The number of consecutive Kubernetes API failures for this user. */
   readonly failures: number;
-  readonly untilMs: number;
-  readonly prepared: UserSecretsResult;
+  readonly expiresAtMs: number;
+  readonly secretsResult: UserSecretsResult;
 }
 
 interface UserTask {
   readonly user: UserResource;
-  readonly place: ClusterAccountContext;
+  readonly access: ClusterAccountContext;
   readonly cluster: MySQLCluster | undefined;
-  readonly replicated?: ReplicatedLogin;
+  readonly replicatedLogin?: ReplicatedLogin;
 }
 
 export class AccountController {
-  readonly places = new ClusterAccountRegistry((cluster) => this.enqueue(cluster));
+  readonly clusterRegistry = new ClusterAccountRegistry((cluster) => this.enqueue(cluster));
   private readonly resources = new AccountResourceCache();
   private readonly queue: WorkQueue;
   private readonly hasChanged = createStatusUpdateFilter();
@@ -90,26 +95,26 @@ export class AccountController {
   /** The password hashes that MySQL has, by user. */
   private readonly appliedHashes = new Map<string, ReadonlySet<string>>();
   /** The time of the last reported drift correction, by resource. */
-  private readonly corrections = new Map<string, string>();
+  private readonly lastCorrectionTimes = new Map<string, string>();
   /** Clusters with account settings of their own, which are reconciled even without resources. */
   private readonly clustersWithSettings = new Set<string>();
   /** When the pause after each cluster's last reconcile ends, by performance.now(). */
-  private readonly pauses = new Map<string, number>();
+  private readonly pauseEndsMs = new Map<string, number>();
   private readonly startedAt: string;
   private readonly passwordDistributor: PasswordDistributor;
   private readonly proxies: ProxyAccountPublisher;
 
-  constructor(private readonly ports: AccountControllerDependencies) {
-    this.startedAt = ports.now().toISOString();
-    this.passwordDistributor = new PasswordDistributor(ports.agents, ports.log);
-    this.proxies = new ProxyAccountPublisher(ports);
-    this.places.isShown = (cluster, hash) => this.proxies.hasPropagated(cluster, hash);
-    const failed = (cluster: string, _failures: number, error: unknown, retryMs: number): void =>
-      ports.log?.warn(
+  constructor(private readonly dependencies: AccountControllerDependencies) {
+    this.startedAt = dependencies.now().toISOString();
+    this.passwordDistributor = new PasswordDistributor(dependencies.agents, dependencies.log);
+    this.proxies = new ProxyAccountPublisher(dependencies);
+    this.clusterRegistry.isKnownToProxies = (cluster, hash) => this.proxies.hasPropagated(cluster, hash);
+    const onFailure = (cluster: string, _failures: number, error: unknown, retryMs: number): void =>
+      dependencies.log?.warn(
         { cluster, retryMs, error: getErrorMessage(error) },
         "failed to reconcile accounts and databases, will retry",
       );
-    this.queue = new WorkQueue({ run: (key) => this.reconcileThrottled(key), failed }, QUEUE_OPTIONS);
+    this.queue = new WorkQueue({ run: (key) => this.reconcileThrottled(key), onFailure }, QUEUE_OPTIONS);
   }
 
   listFailed(cluster: string): readonly AccountResource[] {
@@ -122,27 +127,27 @@ export class AccountController {
     kind,
     trim: withoutThirdPartyMetadata,
   }));
-  readonly secrets: KubeListQuery = {
+  readonly secretsQuery: KubeListQuery = {
     apiVersion: "v1",
     kind: "Secret",
-    labelled: [LABEL.user],
+    requiredLabels: [LABEL.user],
     metadataOnly: true,
     trim: trimToUserLabel,
   };
 
   /** Handles an object from a watch or a list. */
-  note(object: KubeObject): void {
+  onChanged(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object);
     this.resources.upsert(object as AccountResource);
     if (this.hasChanged(object)) this.enqueue(getRecordClusterKey(object as AccountResource));
   }
 
   /** Handles a deleted object. */
-  gone(object: KubeObject): void {
+  onDeleted(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object, true);
     this.resources.remove(object as AccountResource);
     this.userStates.delete(getAccountResourceKey(object));
-    this.corrections.delete(getAccountResourceKey(object));
+    this.lastCorrectionTimes.delete(getAccountResourceKey(object));
     this.appliedHashes.delete(getAccountResourceKey(object));
     // Another resource may be waiting for the same MySQL name.
     this.enqueue(getRecordClusterKey(object as AccountResource));
@@ -151,14 +156,15 @@ export class AccountController {
   /** Returns no clusters for the main queue, because accounts have their own. */
   async sweep(): Promise<readonly string[]> {
     for (const query of this.kinds) {
-      const all = await this.ports.kube.list<AccountResource>(query).catch((error: unknown) => {
+      const all = await this.dependencies.kube.list<AccountResource>(query).catch((error: unknown) => {
         // A missing CRD or permission must not stop the rest of the controller.
         if (isUnknownKindError(error) || isForbiddenError(error)) return [];
         throw error;
       });
       this.resources.replace(query.kind as AccountResource["kind"], all);
     }
-    for (const [cluster, endMs] of this.pauses) if (endMs < performance.now()) this.pauses.delete(cluster);
+    for (const [cluster, endMs] of this.pauseEndsMs)
+      if (endMs < performance.now()) this.pauseEndsMs.delete(cluster);
     for (const cluster of new Set([...this.resources.clusters, ...this.clustersWithSettings]))
       this.queue.add(cluster, "routine");
     return [];
@@ -171,39 +177,39 @@ export class AccountController {
 
   private async reconcileThrottled(key: string): Promise<ReconcileResult | undefined> {
     const startMs = performance.now();
-    const waitMs = (this.pauses.get(key) ?? 0) - startMs;
+    const waitMs = (this.pauseEndsMs.get(key) ?? 0) - startMs;
     if (waitMs > 0) return { requeueAfterMs: waitMs };
     try {
       return await this.reconcile(key);
     } finally {
       const endMs = performance.now();
-      this.pauses.set(key, endMs + Math.min(BATCH_PAUSE.maxMs, BATCH_PAUSE.times * (endMs - startMs)));
+      this.pauseEndsMs.set(key, endMs + Math.min(BATCH_PAUSE.maxMs, BATCH_PAUSE.times * (endMs - startMs)));
     }
   }
 
   /** Reconciles the accounts and databases of the cluster with this "namespace/name" key. */
   async reconcile(key: string): Promise<ReconcileResult | undefined> {
     const objects = this.resources.listForCluster(key);
-    const access = this.places.get(key);
+    const access = this.clusterRegistry.get(key);
     if (objects.length === 0 && !this.needsSettingsSync(key, access)) return undefined;
     const [namespace = "", name = ""] = key.split("/");
-    const { ports } = this;
+    const { dependencies: ports } = this;
     const cluster = await ports.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
     const isReplicated =
-      this.places.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
-    const snapshot = { objects, cluster, place: access, isReplicated, now: ports.now() };
-    const dependencies: AccountReconcileDependencies = {
+      this.clusterRegistry.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
+    const snapshot = { objects, cluster, access, isReplicated, now: ports.now() };
+    const reconcileDependencies: AccountReconcileDependencies = {
       kube: ports.kube,
       agents: ports.agents,
-      rules: ports.rules,
+      validators: ports.validators,
       ...(ports.log && { log: ports.log }),
       readCluster: (namespace, name) => ports.readCluster(namespace, name),
-      getLoginKey: (source) => this.places.get(source)?.loginKey,
-      prepareSecrets: (user, access, replicated) =>
-        this.prepareSecrets({ user, place: access, cluster, replicated }),
-      isPrepared: (user: UserResource, access: ClusterAccountContext) =>
-        this.getCachedSecrets({ user, place: access, cluster }) !== undefined,
+      getLoginKey: (source) => this.clusterRegistry.get(source)?.loginKey,
+      prepareSecrets: (user, access, replicatedLogin) =>
+        this.prepareSecrets({ user, access, cluster, replicatedLogin }),
+      areSecretsCurrent: (user: UserResource, access: ClusterAccountContext) =>
+        this.getCachedSecrets({ user, access, cluster }) !== undefined,
       distributeLogins: async (access: ClusterAccountContext, accounts: readonly UserWithSecrets[]) => {
         if (cluster)
           await this.proxies.publish(
@@ -217,20 +223,20 @@ export class AccountController {
       },
       onHashesApplied: (user: UserResource, hashes: readonly string[]) =>
         void this.appliedHashes.set(getAccountResourceKey(user), new Set(hashes)),
-      onReport: (report: AccountsReport) => this.places.recordAppliedLogins(key, report),
+      onReport: (report: AccountsReport) => this.clusterRegistry.recordAppliedLogins(key, report),
       onStored: (object: AccountResource, over?: string) =>
         this.resources.recordWrite(withoutThirdPartyMetadata(object) as AccountResource, over),
       isNewCorrection: (object: AccountResource, at: string) => this.isNewCorrection(object, at),
     };
-    return reconcileClusterAccounts(dependencies, snapshot);
+    return reconcileClusterAccounts(reconcileDependencies, snapshot);
   }
 
   /** True if the cluster has account settings, or has just lost them and the primary must learn that. */
   private needsSettingsSync(key: string, access: ClusterAccountContext | undefined): boolean {
-    const was = this.clustersWithSettings.delete(key);
-    const is = hasClusterAccountSettings(access);
-    if (is) this.clustersWithSettings.add(key);
-    return is || was;
+    const hadSettings = this.clustersWithSettings.delete(key);
+    const hasSettings = hasClusterAccountSettings(access);
+    if (hasSettings) this.clustersWithSettings.add(key);
+    return hasSettings || hadSettings;
   }
 
   private enqueue(cluster: string): void {
@@ -250,11 +256,11 @@ export class AccountController {
 
   /** Returns the cached result unless it has expired or its inputs have changed. */
   private getCachedSecrets(task: UserTask): UserSecretsResult | undefined {
-    const known = this.userStates.get(getAccountResourceKey(task.user));
-    if (!known || this.ports.now().getTime() >= known.untilMs) return undefined;
+    const state = this.userStates.get(getAccountResourceKey(task.user));
+    if (!state || this.dependencies.now().getTime() >= state.expiresAtMs) return undefined;
     const isSame =
-      known.inputs === this.buildCacheKey(task, this.getSecretVersions(task.user), known.prepared);
-    return isSame ? known.prepared : undefined;
+      state.cacheKey === this.buildCacheKey(task, this.getSecretVersions(task.user), state.secretsResult);
+    return isSame ? state.secretsResult : undefined;
   }
 
   private async prepareSecrets(task: UserTask): Promise<UserSecretsResult> {
@@ -262,35 +268,35 @@ export class AccountController {
     if (cached) return cached;
     const { user } = task;
     const before = this.userStates.get(getAccountResourceKey(user));
-    const seen = this.getSecretVersions(user);
+    const seenVersions = this.getSecretVersions(user);
     // Record the controller's own writes so that they do not invalidate the cache. A user's concurrent edit
     // has a different version and does invalidate it.
     const onWrite = ({ metadata: { namespace, name, resourceVersion = "" } }: KubeObject): void => {
       const key = `${namespace}/${name}`;
       // If the versions differ, the watch has already delivered this write or a later one.
-      if ((this.secretVersions.get(key) ?? "") === seen.get(name))
+      if ((this.secretVersions.get(key) ?? "") === seenVersions.get(name))
         this.secretVersions.set(key, resourceVersion);
-      seen.set(name, resourceVersion);
+      seenVersions.set(name, resourceVersion);
     };
     let failures = 0;
-    const prepared = await this.prepareSecretsUncached(
+    const secretsResult = await this.prepareSecretsUncached(
       task,
-      trackSecretWrites(this.ports.kube, onWrite),
+      trackSecretWrites(this.dependencies.kube, onWrite),
     ).catch((error: unknown) => {
       failures = (before?.failures ?? 0) + 1;
-      return withFailure(before?.prepared, classifyAccountApiFailure(error, failures));
+      return withFailure(before?.secretsResult, classifyAccountApiFailure(error, failures));
     });
-    const inputs = this.buildCacheKey(task, seen, prepared);
+    const cacheKey = this.buildCacheKey(task, seenVersions, secretsResult);
     const ttlMs = failures > 0 ? computeAccountRetryMs(failures) : SECRET_CACHE_TTL_MS;
-    const untilMs = Math.min(this.ports.now().getTime() + ttlMs, getNextDeadlineMs(prepared));
+    const expiresAtMs = Math.min(this.dependencies.now().getTime() + ttlMs, getNextDeadlineMs(secretsResult));
     this.userStates.set(getAccountResourceKey(user), {
       uid: user.metadata.uid,
-      inputs,
-      untilMs,
-      prepared,
+      cacheKey,
+      expiresAtMs,
+      secretsResult,
       failures,
     });
-    return prepared;
+    return secretsResult;
   }
 
   /** Returns the versions of the user's Secrets by name, with "" for one that is missing or unlabelled. */
@@ -305,7 +311,7 @@ export class AccountController {
   }
 
   private buildCacheKey(
-    { user, place: access, cluster, replicated }: UserTask,
+    { user, access, cluster, replicatedLogin }: UserTask,
     versions: ReadonlyMap<string, string>,
     prepared: UserSecretsResult,
   ): string {
@@ -313,27 +319,28 @@ export class AccountController {
     const next = "record" in prepared && prepared.record.next ? prepared.record.hashes[1] : "";
     return JSON.stringify([
       ...[user.metadata.uid, user.spec, user.metadata.annotations?.[ANNOTATION.rotate]],
-      ...[[...versions], access.authority, access.host, access.port, access.split, passwords, tls],
+      ...[[...versions], access.caBundle, access.host, access.port, access.splitAddress, passwords, tls],
       this.getAcceptedHashes(user).has(next ?? ""),
-      replicated,
+      replicatedLogin,
     ]);
   }
 
   private async prepareSecretsUncached(
-    { user, place: access, cluster, replicated }: UserTask,
+    { user, access, cluster, replicatedLogin }: UserTask,
     kube: SecretsClient,
   ): Promise<UserSecretsResult> {
-    const { settings, now } = this.ports;
+    const { settings, now } = this.dependencies;
     const { passwords, tls } = cluster?.spec ?? {};
     const versions = this.getSecretVersions(user);
-    const isNew = user.status?.secret === undefined && versions.get(getConnectionSecretName(user)) === "";
+    const isNewSecret =
+      user.status?.secret === undefined && versions.get(getConnectionSecretName(user)) === "";
     const context = {
       kube,
       now: now(),
-      authority: access.authority,
+      caBundle: access.caBundle,
       host: access.host,
       port: access.port,
-      split: access.split,
+      splitAddress: access.splitAddress,
       cluster: {
         name: user.spec.cluster,
         namespace: getClusterNamespace(user),
@@ -342,15 +349,15 @@ export class AccountController {
       passwords,
       tls,
       overlapMs: getPasswordOverlapMs(passwords),
-      inMysql: this.getAcceptedHashes(user),
+      acceptedHashes: this.getAcceptedHashes(user),
       hasCertificate: versions.get(getClientCertificateSecretName(user)) !== "",
-      replicated,
+      replicatedLogin,
       ...this.getPreviousRecord(user),
     };
-    return reconcileUserSecrets({ ...context, isNew }, user).catch((error: unknown) => {
+    return reconcileUserSecrets({ ...context, isNewSecret }, user).catch((error: unknown) => {
       // The Secret existed after all, or was written concurrently.
       if (!(error instanceof KubeError) || error.status !== 409) throw error;
-      return reconcileUserSecrets({ ...context, isNew: false }, user);
+      return reconcileUserSecrets({ ...context, isNewSecret: false }, user);
     });
   }
 
@@ -361,30 +368,30 @@ export class AccountController {
   }
 
   /** Returns the password record last seen in the user's Secret. */
-  private getPreviousRecord(user: UserResource): { readonly former?: PasswordRecord } {
-    const known = this.userStates.get(getAccountResourceKey(user));
-    return known && known.uid === user.metadata.uid && "record" in known.prepared
-      ? { former: known.prepared.record }
+  private getPreviousRecord(user: UserResource): { readonly previousRecord?: PasswordRecord } {
+    const state = this.userStates.get(getAccountResourceKey(user));
+    return state && state.uid === user.metadata.uid && "record" in state.secretsResult
+      ? { previousRecord: state.secretsResult.record }
       : {};
   }
 
   private isNewCorrection(object: AccountResource, at: string): boolean {
     const key = getAccountResourceKey(object);
-    const last = this.corrections.get(key) ?? this.startedAt;
+    const last = this.lastCorrectionTimes.get(key) ?? this.startedAt;
     if (at <= last) return false;
-    this.corrections.set(key, at);
+    this.lastCorrectionTimes.set(key, at);
     return true;
   }
 }
 
 /** After a failure, the account keeps its passwords while the rest of its spec is still applied. */
 const withFailure = (before: UserSecretsResult | undefined, failure: AccountApiFailure): UserSecretsResult =>
-  before && "record" in before ? { ...before, trouble: failure } : { ...failure, trouble: failure };
+  before && "record" in before ? { ...before, failure } : { ...failure, failure };
 
 /** Returns when an overlap ends or a renewal is due, whichever comes first. */
 function getNextDeadlineMs(prepared: UserSecretsResult): number {
   if (!("record" in prepared)) return Infinity;
-  return Math.min(Date.parse(prepared.record.until ?? "") || Infinity, prepared.dueMs ?? Infinity);
+  return Math.min(Date.parse(prepared.record.until ?? "") || Infinity, prepared.renewalDueMs ?? Infinity);
 }
 
 function trimToUserLabel(object: KubeObject): KubeObject {

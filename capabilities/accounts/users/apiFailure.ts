@@ -11,7 +11,7 @@ export interface AccountApiFailure {
   readonly reason: ConditionReason;
   readonly message: string;
   /** Set if the failure may be transient, in which case an up-to-date resource stays Ready. */
-  readonly isPassing?: true;
+  readonly isTransient?: true;
 }
 
 /** `failures` counts consecutive failures, including this one. */
@@ -19,7 +19,7 @@ export function classifyAccountApiFailure(error: unknown, failures = 1): Account
   const refusal = findPersistentApiRejection([error]);
   if (refusal) return refusal;
   const message = `A Kubernetes API request failed and will be retried: ${getErrorMessage(error)}`;
-  return { reason: "Unreachable", message, ...(failures === 1 && { isPassing: true }) };
+  return { reason: "Unreachable", message, ...(failures === 1 && { isTransient: true }) };
 }
 
 const RETRY_BACKOFF = { initialMs: 5_000, maxMs: 60_000 };

@@ -12,11 +12,11 @@ const MAX_CONCURRENCY = 8;
 export const ACCOUNT_FAILURE_REQUEUE_MS = 10_000;
 
 export class AccountBatchRunner {
-  private readonly failed = new Map<string, string>();
+  private readonly failures = new Map<string, string>();
 
   /** `reportFailure` writes a failure to the resource's status. */
   constructor(
-    private readonly reportFailure: (object: AccountResource, trouble: AccountApiFailure) => Promise<void>,
+    private readonly reportFailure: (object: AccountResource, failure: AccountApiFailure) => Promise<void>,
     private readonly log?: ControllerLogger,
   ) {}
 
@@ -40,18 +40,18 @@ export class AccountBatchRunner {
 
   /** Logs one line for all failures and returns the requeue delay, if there were any. */
   finish(): ReconcileResult | undefined {
-    const [first] = this.failed;
+    const [first] = this.failures;
     if (!first) return undefined;
     const [object, error] = first;
     this.log?.warn(
-      { object, error, objects: this.failed.size },
+      { object, error, objects: this.failures.size },
       "failed to reconcile some accounts or databases, will retry",
     );
     return { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS };
   }
 
   private async fail(object: AccountResource, error: unknown): Promise<void> {
-    this.failed.set(getAccountResourceKey(object), getErrorMessage(error));
+    this.failures.set(getAccountResourceKey(object), getErrorMessage(error));
     await this.reportFailure(object, classifyAccountApiFailure(error)).catch(() => undefined); // finish() logs the failure.
   }
 }

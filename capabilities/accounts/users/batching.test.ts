@@ -20,7 +20,7 @@ test("batches changes by pausing for five times the duration of a reconcile", as
     kube,
     agents,
     settings: SAMPLE_CONTROLLER_SETTINGS,
-    rules: { user: () => [], database: () => [] },
+    validators: { user: () => [], database: () => [] },
     now: () => new Date(),
     readCluster: async () => {
       reconciles += 1;
@@ -28,9 +28,9 @@ test("batches changes by pausing for five times the duration of a reconcile", as
       return buildSampleCluster();
     },
   });
-  declared.places.update("retail/shop", {
+  declared.clusterRegistry.update("retail/shop", {
     leader: SAMPLE_PRIMARY_AGENT,
-    authority: "CA",
+    caBundle: "CA",
     host: "shop",
     port: 3306,
   });
@@ -43,12 +43,12 @@ test("batches changes by pausing for five times the duration of a reconcile", as
       spec: { cluster: "shop" },
     };
     kube.put(object);
-    declared.note(object);
+    declared.onChanged(object);
     await sleep(RECONCILE_MS / 2);
   }
   await waitUntil(
     "all databases to reach the agent",
-    () => agents.wantedAccounts?.databases.length === COUNT,
+    () => agents.desiredAccounts?.databases.length === COUNT,
     30_000,
   );
   // Without the pause there would be one reconcile for every second resource.

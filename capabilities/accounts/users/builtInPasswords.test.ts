@@ -19,11 +19,11 @@ const APP = "Secret retail/shop-app";
 let kube: FakeKube;
 let hours: number;
 let inMysql: readonly string[];
-let seen: RecreatedSecretTracker;
+let tracker: RecreatedSecretTracker;
 
 beforeEach(() => {
   kube = new FakeKube();
-  [hours, inMysql, seen] = [0, [], new RecreatedSecretTracker()];
+  [hours, inMysql, tracker] = [0, [], new RecreatedSecretTracker()];
   const metadata = { name: "shop-app", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
   const data = { username: btoa("app"), password: btoa("first") };
   kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as Secret);
@@ -39,7 +39,7 @@ async function run(passwords: MySQLClusterSpec["passwords"]): Promise<readonly D
     secrets,
     kube,
   } as unknown as ReconcileContext;
-  return rotateBuiltInPasswords(context, (hash) => inMysql.includes(hash), seen);
+  return rotateBuiltInPasswords(context, (hash) => inMysql.includes(hash), tracker);
 }
 
 const value = (key: string): string | undefined => {

@@ -28,35 +28,35 @@ import type { RecreatedSecretTracker } from "./recreatedSecrets";
 export async function rotateBuiltInPasswords(
   context: ReconcileContext,
   isInMysql: (hash: string) => boolean,
-  seen: RecreatedSecretTracker,
+  tracker: RecreatedSecretTracker,
 ): Promise<readonly DesiredLogin[]> {
   const { name, secrets } = context;
   const { uid } = context.cluster.metadata;
-  const own = [resourceNames.appSecret(name), resourceNames.rootSecret(name)].flatMap(
+  const loginSecrets = [resourceNames.appSecret(name), resourceNames.rootSecret(name)].flatMap(
     (one) => secrets.get(one) ?? [],
   );
   const logins = await Promise.all(
-    own.map(async (secret) => {
+    loginSecrets.map(async (secret) => {
       const login = await rotateLogin(context, secret, {
         isInMysql,
-        former: seen.getPreviousPassword(secret, uid),
+        previousPassword: tracker.getPreviousPassword(secret, uid),
       });
-      seen.remember(secret, uid);
+      tracker.remember(secret, uid);
       return login;
     }),
   );
-  await reportRecreatedSystemSecret(context, seen);
+  await reportRecreatedSystemSecret(context, tracker);
   return logins.flatMap((login) => login ?? []);
 }
 
 /** Only emits an event, because the agents apply the system passwords themselves. */
 async function reportRecreatedSystemSecret(
   { kube, cluster, name, now, secrets }: ReconcileContext,
-  seen: RecreatedSecretTracker,
+  tracker: RecreatedSecretTracker,
 ): Promise<void> {
   const secret = secrets.get(resourceNames.systemSecret(name));
   if (!secret) return;
-  if (seen.getPreviousPassword(secret, cluster.metadata.uid) !== undefined) {
+  if (tracker.getPreviousPassword(secret, cluster.metadata.uid) !== undefined) {
     const message = `Secret ${secret.metadata.name} was deleted and has been recreated with new passwords. All members will switch to them within minutes.`;
     const event = buildEventObject(cluster, { reason: "PasswordsRotated", message }, now);
     // A read-only reconcile throws here, so the next reconcile emits the event.
@@ -64,7 +64,7 @@ async function reportRecreatedSystemSecret(
       if (!(error instanceof KubeError)) throw error;
     });
   }
-  seen.remember(secret, cluster.metadata.uid);
+  tracker.remember(secret, cluster.metadata.uid);
 }
 
 const HOUR_MS = 3_600_000;
@@ -72,7 +72,7 @@ const HOUR_MS = 3_600_000;
 interface LoginHistory {
   readonly isInMysql: (hash: string) => boolean;
   /** The password of the deleted Secret that this one replaces. */
-  readonly former: string | undefined;
+  readonly previousPassword: string | undefined;
 }
 
 async function rotateLogin(
@@ -85,50 +85,65 @@ async function rotateLogin(
   const currentPassword = decodeSecretValue(secret, "password");
   const stored =
     parsePasswordRecord(decodeSecretValue(secret, PASSWORD_HASHES_KEY)) ??
-    buildPreviousRecord(history.former, now);
-  const everyMs = passwords?.rotate === undefined ? undefined : computeMaxPasswordAgeMs(undefined, passwords);
+    buildPreviousRecord(history.previousPassword, now);
+  const intervalMs =
+    passwords?.rotate === undefined ? undefined : computeMaxPasswordAgeMs(undefined, passwords);
   // After rotation is disabled, a previous password must still be expired on time.
-  if (currentPassword === "" || (everyMs === undefined && stored === undefined)) return undefined;
+  if (currentPassword === "" || (intervalMs === undefined && stored === undefined)) return undefined;
   const overlapMs = getPasswordOverlapMs(passwords);
   if (
-    everyMs === undefined &&
+    intervalMs === undefined &&
     isRecordObsolete(currentPassword, stored, { ...history, beforeMs: now.getTime() - overlapMs })
   ) {
     await patchSecretValues(context, secret, { [PASSWORD_HASHES_KEY]: undefined });
     return undefined;
   }
-  const known = updatePasswordRecord(currentPassword, stored, { now, overlapMs });
-  return applyRotationStep(context, secret, { ...history, had: currentPassword, known, everyMs, overlapMs });
+  const currentRecord = updatePasswordRecord(currentPassword, stored, { now, overlapMs });
+  return applyRotationStep(context, secret, {
+    ...history,
+    currentPassword,
+    currentRecord,
+    intervalMs,
+    overlapMs,
+  });
 }
 
 interface RotationInput extends LoginHistory {
-  readonly had: string;
-  readonly known: PasswordRecord;
+  readonly currentPassword: string;
+  readonly currentRecord: PasswordRecord;
   /** The rotation interval, or undefined if rotation is disabled. */
-  readonly everyMs: number | undefined;
+  readonly intervalMs: number | undefined;
   readonly overlapMs: number;
 }
 
 async function applyRotationStep(
   context: ReconcileContext,
   secret: Secret,
-  { isInMysql, former, had: currentPassword, known, everyMs = Infinity, overlapMs }: RotationInput,
+  {
+    isInMysql,
+    previousPassword,
+    currentPassword,
+    currentRecord,
+    intervalMs = Infinity,
+    overlapMs,
+  }: RotationInput,
 ): Promise<DesiredLogin> {
   const { now, cluster } = context;
   const { password, next, record } = advancePasswordRotation(
     {
       password: currentPassword,
-      record: known,
+      record: currentRecord,
       next: decodeSecretValue(secret, NEXT_PASSWORD_KEY) || undefined,
     },
     {
       now,
       overlapMs,
-      makePassword: createPasswordGenerator(cluster.spec.passwords),
+      generatePassword: createPasswordGenerator(cluster.spec.passwords),
       // A password with a line break has two forms, which use both slots in MySQL.
       isDue:
-        currentPassword.trim() === currentPassword && now.getTime() >= Date.parse(known.changedAt) + everyMs,
-      isKnown: isInMysql(known.hashes[1] ?? ""),
+        currentPassword.trim() === currentPassword &&
+        now.getTime() >= Date.parse(currentRecord.changedAt) + intervalMs,
+      isNextAccepted: isInMysql(currentRecord.hashes[1] ?? ""),
     },
   );
   await patchSecretValues(context, secret, {
@@ -136,10 +151,13 @@ async function applyRotationStep(
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     [NEXT_PASSWORD_KEY]: next,
   });
-  if (password !== currentPassword || former !== undefined)
+  if (password !== currentPassword || previousPassword !== undefined)
     await emitRotationEvent(
       context,
-      describePasswordChange(secret.metadata.name, { until: record.until, wasDeleted: former !== undefined }),
+      describePasswordChange(secret.metadata.name, {
+        until: record.until,
+        wasDeleted: previousPassword !== undefined,
+      }),
     );
   const { name } = secret.metadata;
   return { owner: `Secret ${name}`, name: decodeSecretValue(secret, "username"), hashes: record.hashes };

@@ -16,18 +16,18 @@ const rules: AccountResourceValidators = { user: taken, database: taken };
 
 const user = (
   name: string,
-  { second = 0, phase }: { second?: number; phase?: string } = {},
+  { createdSecond = 0, phase }: { createdSecond?: number; phase?: string } = {},
 ): AccountResource =>
   ({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLUser",
-    metadata: { name, namespace: "retail", creationTimestamp: `2026-11-21T00:00:0${second}Z` },
+    metadata: { name, namespace: "retail", creationTimestamp: `2026-11-21T00:00:0${createdSecond}Z` },
     spec: { cluster: "shop", name: "api" },
     ...(phase !== undefined && { status: { phase } }),
   }) as AccountResource;
 
 test.each<{ what: string; seen: readonly AccountResource[]; owner: string }>([
-  { what: "the older resource", seen: [user("a", { second: 1 }), user("b")], owner: "b" },
+  { what: "the older resource", seen: [user("a", { createdSecond: 1 }), user("b")], owner: "b" },
   { what: "the first seen of two equally old resources", seen: [user("b"), user("a")], owner: "b" },
   {
     what: "the resource that is already Ready",
@@ -35,19 +35,22 @@ test.each<{ what: string; seen: readonly AccountResource[]; owner: string }>([
     owner: "b",
   },
 ])("$what owns a contested account", ({ seen, owner }) => {
-  const { open, told, done } = classifyAccountResources(seen, buildSampleCluster(), rules);
-  expect(open.map(({ metadata }) => metadata.name)).toEqual([owner]);
-  expect(told.map(([, { message }]) => message)).toEqual([`spec.name: belongs to ${owner}. Edit that.`]);
-  expect(done).toEqual([]);
+  const { toSync, blocked, toRelease } = classifyAccountResources(seen, buildSampleCluster(), rules);
+  expect(toSync.map(({ metadata }) => metadata.name)).toEqual([owner]);
+  expect(blocked.map(([, { message }]) => message)).toEqual([`spec.name: belongs to ${owner}. Edit that.`]);
+  expect(toRelease).toEqual([]);
 });
 
 test("rejects resources beyond the limit of 5,000 without displacing existing ones", () => {
-  const named = (name: string, second: number) => ({ ...user(name, { second }), spec: { cluster: "shop" } });
+  const named = (name: string, createdSecond: number) => ({
+    ...user(name, { createdSecond }),
+    spec: { cluster: "shop" },
+  });
   const late = named("late", 5);
   const seen = [late, ...Array.from({ length: MAX_ACCOUNT_RESOURCES }, (_, at) => named(`u${at}`, 1))];
-  const { open, told } = classifyAccountResources(seen, buildSampleCluster(), rules);
-  expect(open).toEqual(seen.slice(1));
-  expect(told.map(([one, { message }]) => [one.metadata.name, message])).toEqual([
+  const { toSync, blocked } = classifyAccountResources(seen, buildSampleCluster(), rules);
+  expect(toSync).toEqual(seen.slice(1));
+  expect(blocked.map(([one, { message }]) => [one.metadata.name, message])).toEqual([
     [
       "late",
       "Cluster shop has reached its limit of 5000 MySQLUsers and MySQLDatabases. Delete some of them, or use another cluster.",
@@ -56,8 +59,8 @@ test("rejects resources beyond the limit of 5,000 without displacing existing on
 });
 
 test("at the limit, the cluster's own namespace takes priority over older resources from other namespaces", () => {
-  const named = (name: string, second: number): AccountResource => ({
-    ...user(name, { second }),
+  const named = (name: string, createdSecond: number): AccountResource => ({
+    ...user(name, { createdSecond }),
     spec: { cluster: "shop" },
   });
   const guest = {
@@ -67,7 +70,7 @@ test("at the limit, the cluster's own namespace takes priority over older resour
   } as AccountResource;
   const own = Array.from({ length: MAX_ACCOUNT_RESOURCES }, (_, at) => named(`u${at}`, 1));
   const admitting = buildSampleCluster({ allowedNamespaces: ["b"] });
-  expect(classifyAccountResources([guest, ...own], admitting, rules).told.map(([one]) => one)).toEqual([
+  expect(classifyAccountResources([guest, ...own], admitting, rules).blocked.map(([one]) => one)).toEqual([
     guest,
   ]);
 });

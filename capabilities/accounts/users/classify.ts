@@ -17,39 +17,39 @@ import { buildRejectedOutcome, buildPendingOutcome, type AccountReconcileOutcome
 
 export interface ClassifiedAccountResources {
   /** Blocked or rejected resources, each with the outcome to report. */
-  readonly told: readonly (readonly [AccountResource, AccountReconcileOutcome])[];
+  readonly blocked: readonly (readonly [AccountResource, AccountReconcileOutcome])[];
   /** Resources to create, update or drop in MySQL. */
-  readonly open: readonly AccountResource[];
+  readonly toSync: readonly AccountResource[];
   /** Deleted resources that need no change in MySQL. */
-  readonly done: readonly AccountResource[];
+  readonly toRelease: readonly AccountResource[];
 }
 
 /** `cluster` is undefined if it does not exist or Porpoise does not manage it. */
 export function classifyAccountResources(
   objects: readonly AccountResource[],
   cluster: MySQLCluster | undefined,
-  rules: AccountResourceValidators,
+  validators: AccountResourceValidators,
 ): ClassifiedAccountResources {
   const blocked: [AccountResource, AccountReconcileOutcome][] = [];
   const open: AccountResource[] = [];
-  const done: AccountResource[] = [];
+  const toRelease: AccountResource[] = [];
   const byName = groupByMysqlName(objects);
   for (const object of objects) {
     const isDeleted = object.metadata.deletionTimestamp !== undefined;
-    if (isDeleted) (canDropFrom(cluster) && !isRetainedOnDeletion(object) ? open : done).push(object);
+    if (isDeleted) (canDropFrom(cluster) && !isRetainedOnDeletion(object) ? open : toRelease).push(object);
     else {
-      const namesakes = byName.get(getMysqlNameKey(object)) ?? [];
-      const others = namesakes.slice(0, namesakes.indexOf(object));
-      const outcome = findBlocker(object, cluster, { rules, others });
+      const sameName = byName.get(getMysqlNameKey(object)) ?? [];
+      const otherResources = sameName.slice(0, sameName.indexOf(object));
+      const outcome = findBlocker(object, cluster, { validators, otherResources });
       if (outcome) blocked.push([object, outcome]);
       else open.push(object);
     }
   }
-  const { kept, surplus } = applyLimit(open);
+  const { withinLimit, surplus } = applyLimit(open);
   return {
-    told: [...blocked, ...surplus.map((object) => [object, buildLimitOutcome(object)] as const)],
-    open: kept,
-    done,
+    blocked: [...blocked, ...surplus.map((object) => [object, buildLimitOutcome(object)] as const)],
+    toSync: withinLimit,
+    toRelease,
   };
 }
 
@@ -64,17 +64,17 @@ export const MAX_ACCOUNT_RESOURCES = 5_000;
  * because they must still be dropped.
  */
 function applyLimit(open: readonly AccountResource[]): {
-  readonly kept: readonly AccountResource[];
+  readonly withinLimit: readonly AccountResource[];
   readonly surplus: readonly AccountResource[];
 } {
-  if (open.length <= MAX_ACCOUNT_RESOURCES) return { kept: open, surplus: [] };
+  if (open.length <= MAX_ACCOUNT_RESOURCES) return { withinLimit: open, surplus: [] };
   const staying = open.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const surplus = new Set(
     [...staying]
       .sort((a, b) => rankByNamespace(a) - rankByNamespace(b) || compareByAge(a, b))
       .slice(MAX_ACCOUNT_RESOURCES),
   );
-  return { kept: open.filter((one) => !surplus.has(one)), surplus: [...surplus] };
+  return { withinLimit: open.filter((one) => !surplus.has(one)), surplus: [...surplus] };
 }
 
 const rankByNamespace = (object: AccountResource): number =>
@@ -106,11 +106,11 @@ function groupByMysqlName(
 ): ReadonlyMap<string, readonly AccountResource[]> {
   const groups = new Map<string, AccountResource[]>();
   for (const object of objects) {
-    const own = groups.get(getMysqlNameKey(object)) ?? [];
-    groups.set(getMysqlNameKey(object), own);
-    own.push(object);
+    const group = groups.get(getMysqlNameKey(object)) ?? [];
+    groups.set(getMysqlNameKey(object), group);
+    group.push(object);
   }
-  for (const own of groups.values()) if (own.length > 1) own.sort(compareByAge);
+  for (const group of groups.values()) if (group.length > 1) group.sort(compareByAge);
   return groups;
 }
 
@@ -132,9 +132,9 @@ function findBlocker(
   object: AccountResource,
   cluster: MySQLCluster | undefined,
   {
-    rules,
-    others,
-  }: { readonly rules: AccountResourceValidators; readonly others: readonly AccountResource[] },
+    validators,
+    otherResources,
+  }: { readonly validators: AccountResourceValidators; readonly otherResources: readonly AccountResource[] },
 ): AccountReconcileOutcome | undefined {
   const { cluster: name } = object.spec;
   if (cluster === undefined)
@@ -146,8 +146,8 @@ function findBlocker(
   const foreign = checkClusterNamespaceAccess(object, cluster);
   if (foreign) return buildPendingOutcome(object, "NotAdmitted", formatValidationProblem(foreign));
   const problems = isUserResource(object)
-    ? rules.user(object, cluster, others as readonly UserResource[])
-    : rules.database(object, cluster, others as readonly DatabaseResource[]);
+    ? validators.user(object, cluster, otherResources as readonly UserResource[])
+    : validators.database(object, cluster, otherResources as readonly DatabaseResource[]);
   const denial = formatAdmissionDenial(problems);
   return denial === undefined ? undefined : buildRejectedOutcome(object, denial);
 }

@@ -42,19 +42,19 @@ beforeEach(async () => {
   await newAuthority();
 });
 
-const prepare = (of = user("api")): ReturnType<typeof reconcileClientCertificate> =>
+const prepare = (resource = user("api")): ReturnType<typeof reconcileClientCertificate> =>
   reconcileClientCertificate(
     {
       kube,
       now: new Date(START_MS + day * DAY_MS),
-      authority: authority.certificate,
+      caBundle: authority.certificate,
       tls: { duration: "90d", renewBefore: "30d" },
-      isThere: kube.find(CLIENT) !== undefined,
+      secretExists: kube.find(CLIENT) !== undefined,
     },
-    of,
+    resource,
   );
-const subject = async (of?: UserResource): Promise<string> =>
-  ((await prepare(of)) as ClientCertificate).subject;
+const subject = async (resource?: UserResource): Promise<string> =>
+  ((await prepare(resource)) as ClientCertificate).subject;
 const storedCertificate = (): X509Certificate =>
   new X509Certificate(Buffer.from(kube.find<Secret>(CLIENT)?.data?.["tls.crt"] ?? "", "base64"));
 

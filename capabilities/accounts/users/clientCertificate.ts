@@ -33,11 +33,11 @@ export interface ClientCertificateContext {
   readonly kube: SecretsClient;
   readonly now: Date;
   /** The PEM CA bundle with which clients verify mysqld. */
-  readonly authority: string;
+  readonly caBundle: string;
   /** The cluster's settings, which determine the certificate's lifetime. */
   readonly tls: MySQLCluster["spec"]["tls"];
   /** True if the Secret is known to exist. */
-  readonly isThere: boolean;
+  readonly secretExists: boolean;
   /** On a replica cluster: the subject that the source has chosen, in MySQL's format. */
   readonly requiredSubject?: string;
 }
@@ -46,7 +46,7 @@ export interface ClientCertificate {
   /** The subject in MySQL's format, such as "/CN=orders-api.5f0c…". */
   readonly subject: string;
   /** When renewal is due, in Unix milliseconds. */
-  readonly renewMs: number;
+  readonly renewAtMs: number;
 }
 
 export const getClientCertificateSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
@@ -57,17 +57,17 @@ export async function reconcileClientCertificate(
   context: ClientCertificateContext,
   user: UserResource,
 ): Promise<ClientCertificate | string | undefined> {
-  const { kube, isThere: secretExists } = context;
+  const { kube, secretExists } = context;
   const name = getClientCertificateSecretName(user);
   if (user.spec.clientCertificate !== true) {
     if (secretExists) await deleteClientSecret(kube, user);
     return undefined;
   }
-  const stored = await readUserSecret(kube, user, name);
-  if (stored && !isSecretManagedForUser(stored, user))
+  const storedSecret = await readUserSecret(kube, user, name);
+  if (storedSecret && !isSecretManagedForUser(storedSecret, user))
     return `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`;
   const signer = await readSigner(kube, user);
-  return typeof signer === "string" ? signer : issueIfDue(context, { user, name, stored }, signer);
+  return typeof signer === "string" ? signer : issueIfDue(context, { user, name, storedSecret }, signer);
 }
 
 async function issueIfDue(
@@ -75,36 +75,37 @@ async function issueIfDue(
   target: UserSecretTarget,
   signer: CertificateKeyPair,
 ): Promise<ClientCertificate> {
-  const { kube, now, authority, tls } = context;
-  const { user, stored } = target;
+  const { kube, now, caBundle, tls } = context;
+  const { user, storedSecret } = target;
   const lifeMs = parseDurationMs(tls?.duration ?? "90d");
   const renewBeforeMs = parseDurationMs(tls?.renewBefore ?? "30d");
   const existing = {
-    certificate: decodeSecretValue(stored, "tls.crt"),
-    key: decodeSecretValue(stored, "tls.key"),
+    certificate: decodeSecretValue(storedSecret, "tls.crt"),
+    key: decodeSecretValue(storedSecret, "tls.key"),
   };
   const found = await inspectCertificate(existing.certificate, signer.certificate);
-  const known = found && parseAccountCommonName(found.subject, getAccountName(user));
-  const commonName = chooseCommonName(context, getAccountName(user), known);
-  const isGood = known === commonName && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
+  const currentName = found && parseAccountCommonName(found.subject, getAccountName(user));
+  const commonName = chooseCommonName(context, getAccountName(user), currentName);
+  const isGood =
+    currentName === commonName && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
   const validity = isGood && found ? found : computeValidityFromMs(lifeMs, now);
   const names = { commonName, dnsNames: [dnsName(user)], usages: ["client"] as const };
   const pair = isGood ? existing : await issueCertificate(signer, { ...names, ...validity });
   await writeUserSecret(kube, target, {
     "tls.crt": pair.certificate,
     "tls.key": pair.key,
-    "ca.crt": authority,
+    "ca.crt": caBundle,
   });
-  return { subject: `/CN=${commonName}`, renewMs: validity.notAfter.getTime() - renewBeforeMs };
+  return { subject: `/CN=${commonName}`, renewAtMs: validity.notAfter.getTime() - renewBeforeMs };
 }
 
 const chooseCommonName = (
   { requiredSubject = "" }: ClientCertificateContext,
   account: string,
-  known: string | undefined,
+  currentName: string | undefined,
 ): string =>
   parseAccountCommonName(requiredSubject.slice(1), account) ??
-  known ??
+  currentName ??
   `${account}.${randomBytes(12).toString("hex")}`;
 
 /** Returns the common name, such as "orders-api.5f0c…", if the certificate was issued for this account. */

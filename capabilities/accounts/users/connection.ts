@@ -14,7 +14,7 @@ export interface ConnectionSecretInput {
   readonly host: string;
   /** The port of the primary Service. */
   readonly port: number;
-  readonly authority: string;
+  readonly caBundle: string;
   /** True if the account accepts only encrypted connections. */
   readonly needsTls?: boolean;
 }
@@ -28,7 +28,7 @@ export function buildConnectionSecretValues({
   password,
   database,
   cluster,
-  authority,
+  caBundle,
   host,
   port,
   needsTls = false,
@@ -56,7 +56,7 @@ export function buildConnectionSecretValues({
     "go-dsn": `${username}:${password}@tcp(${host}:${port})/${path}?tls=preferred&parseTime=true`,
     "python-url": `mysql+pymysql://${encodeURIComponent(username)}:${encodeURIComponent(toLatin1(password))}@${host}:${port}/${path}?charset=utf8mb4&ssl_check_hostname=false`,
     "php-dsn": `mysql:host=${host};port=${port};${database === undefined ? "" : `dbname=${database};`}charset=utf8mb4`,
-    "ca.crt": authority,
+    "ca.crt": caBundle,
   };
 }
 

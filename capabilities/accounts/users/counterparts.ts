@@ -20,7 +20,7 @@ export interface AccountSource {
 export interface CounterpartContext {
   readonly cluster: MySQLCluster;
   /** The keys of all resources of `cluster`. */
-  readonly declared: ReadonlySet<string>;
+  readonly declaredKeys: ReadonlySet<string>;
   readonly handover?: AccountHandover;
   readonly source: AccountSource;
 }
@@ -35,10 +35,10 @@ export const trustsNamespace = (cluster: MySQLCluster, namespace: string | undef
 export function mayInheritFrom(
   { kind, metadata }: AccountResource,
   owner: string,
-  { cluster, declared }: Pick<CounterpartContext, "cluster" | "declared">,
+  { cluster, declaredKeys }: Pick<CounterpartContext, "cluster" | "declaredKeys">,
 ): boolean {
   if (owner === formatAccountOwner({ metadata })) return true;
-  if (declared.has(`${kind} ${owner}`)) return false;
+  if (declaredKeys.has(`${kind} ${owner}`)) return false;
   const [namespace] = owner.split("/");
   return namespace === metadata.namespace || trustsNamespace(cluster, metadata.namespace);
 }
@@ -68,13 +68,13 @@ export function readReplicatedLogin(
   const counterpart = findCounterpart(user, found, context);
   const { hashes, subject } = found;
   if (counterpart === undefined)
-    return user.spec.adopt === true && isTrusted ? { hashes, isEntitled: true } : {};
+    return user.spec.adopt === true && isTrusted ? { hashes, mayStoreHashes: true } : {};
   const isSameNamespace = counterpart.startsWith(`${user.metadata.namespace}/`);
   // A namespace with the same name in another Kubernetes cluster may belong to someone with more rights.
-  const isEntitled = isTrusted || context.source.namespace !== undefined;
+  const mayStoreHashes = isTrusted || context.source.namespace !== undefined;
   const shared = openCurrentLogin(user, found, context.source);
-  const mayRead = shared?.isTrusted === true ? isEntitled : isSameNamespace;
-  return { hashes, subject, isEntitled, shared: mayRead ? shared : undefined };
+  const mayRead = shared?.isTrusted === true ? mayStoreHashes : isSameNamespace;
+  return { hashes, subject, mayStoreHashes, sharedPassword: mayRead ? shared : undefined };
 }
 
 /** Ignores a sealed login that no longer describes the account's passwords. */

@@ -27,10 +27,10 @@ test.each<[string, MySQLClusterSpec, object | undefined]>([
     { to: ["retail"], notFrom: ["retail", "team"] },
   ],
 ])("%s", async (_title, spec, handover) => {
-  const w = new AccountsTestHarness();
-  w.kube.put(buildSampleCluster(spec, { annotations: { "porpoise.dev/initialised": "true" } }));
-  w.applyUser("api");
-  w.applyUser("reports", { clusterNamespace: "retail" }, { namespace: "team" });
-  await w.reconcile();
-  expect(w.agents.wantedAccounts!.handover).toEqual(handover);
+  const harness = new AccountsTestHarness();
+  harness.kube.put(buildSampleCluster(spec, { annotations: { "porpoise.dev/initialised": "true" } }));
+  harness.applyUser("api");
+  harness.applyUser("reports", { clusterNamespace: "retail" }, { namespace: "team" });
+  await harness.reconcile();
+  expect(harness.agents.desiredAccounts!.handover).toEqual(handover);
 });

@@ -44,13 +44,13 @@ export const isSecretManagedForUser = ({ metadata }: Secret, user: UserResource)
 export interface UserSecretTarget {
   readonly user: UserResource;
   readonly name: string;
-  readonly stored: Secret | undefined;
+  readonly storedSecret: Secret | undefined;
 }
 
 /** Creates or updates the Secret. Sends no request if it is up to date. */
 export async function writeUserSecret(
   kube: SecretsClient,
-  { user, name, stored }: UserSecretTarget,
+  { user, name, storedSecret }: UserSecretTarget,
   values: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { namespace, uid = "" } = user.metadata;
@@ -64,7 +64,7 @@ export async function writeUserSecret(
   const encoded = Object.fromEntries(
     Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
   );
-  if (!stored) {
+  if (!storedSecret) {
     const type = "tls.key" in encoded ? "kubernetes.io/tls" : "Opaque";
     const metadata = { name, namespace, labels, ownerReferences: [owner] };
     const secret = { apiVersion: "v1", kind: "Secret", metadata, type, data: encoded };
@@ -73,7 +73,7 @@ export async function writeUserSecret(
       throw new KubeError(409, `create Secret ${name}`, "the Secret already exists");
     return;
   }
-  const { data = {}, metadata } = stored;
+  const { data = {}, metadata } = storedSecret;
   const obsolete = Object.keys(data).filter((key) => !(key in encoded));
   const changed = Object.entries(encoded).filter(([key, value]) => data[key] !== value);
   const isOwned = metadata.ownerReferences?.some((one) => one.uid === uid) === true;

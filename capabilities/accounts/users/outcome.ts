@@ -64,13 +64,13 @@ export function buildOutcomeFromAgentState(
   const { why, hosts = [] } = state;
   if (state.state === "refused")
     return { ...buildRejectedOutcome(object, why ?? "MySQL rejected the change."), hosts };
-  const what = isUserResource(object)
+  const subject = isUserResource(object)
     ? `Account ${getAccountName(object)}`
     : `Database ${getDatabaseName(object)}`;
   const message =
     state.state === "absent"
-      ? [`${what} does not exist in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
-      : `${what} exists in MySQL and matches the spec.`;
+      ? [`${subject} does not exist in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
+      : `${subject} exists in MySQL and matches the spec.`;
   return { phase: "Ready", reason: HEALTHY_REASON, message, hosts, replication: {} };
 }
 
@@ -90,7 +90,7 @@ function withReplication(status: Status, replication: AccountReconcileOutcome["r
 export function buildAccountResourceStatus(
   object: AccountResource,
   { phase, reason, message, isStuck, hosts, replication }: AccountReconcileOutcome,
-  { now, prepared }: { readonly now: Date; readonly prepared?: UserSecretsResult },
+  { now, secretsResult }: { readonly now: Date; readonly secretsResult?: UserSecretsResult },
 ): Status {
   const { status = {}, metadata } = object;
   const isGood = reason === HEALTHY_REASON;
@@ -102,15 +102,15 @@ export function buildAccountResourceStatus(
     { type: "Ready", status: isGood ? "True" : "False", reason, message: text },
     stuck,
   ];
-  const known = (status.conditions ?? []) as readonly StatusCondition[];
+  const existing = (status.conditions ?? []) as readonly StatusCondition[];
   const observedGeneration = metadata.generation ?? 1;
   const conditions = findings.reduce(
     (list, one) => setCondition(list, { ...one, observedGeneration }, formatRfc3339(now)),
-    known,
+    existing,
   );
   const common = { ...withReplication(status, replication), phase, observedGeneration, conditions };
   if (!isUserResource(object)) return { ...common, name: getDatabaseName(object) };
-  const login = prepared && "secret" in prepared ? prepared : undefined;
+  const login = secretsResult && "secret" in secretsResult ? secretsResult : undefined;
   return {
     ...common,
     name: getAccountName(object),

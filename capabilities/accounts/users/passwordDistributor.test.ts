@@ -5,60 +5,61 @@ import { SAMPLE_PRIMARY_AGENT, AccountsTestHarness } from "../../../test/kit/con
 
 const REPLICA = { ip: "10.0.0.2", host: "shop-1-0.shop-instances.retail.svc" };
 
-let w: AccountsTestHarness;
+let harness: AccountsTestHarness;
 beforeEach(() => {
-  w = new AccountsTestHarness();
+  harness = new AccountsTestHarness();
   const members = [SAMPLE_PRIMARY_AGENT.address, REPLICA];
-  w.controller.places.update("retail/shop", {
+  harness.controller.clusterRegistry.update("retail/shop", {
     leader: SAMPLE_PRIMARY_AGENT,
     members,
-    authority: "CA",
+    caBundle: "CA",
     host: "shop",
     port: 3306,
   });
 });
 
-const replicaPasswords = (): [string, string][] => Object.entries(w.agents.passwords.get(REPLICA.host) ?? {});
+const replicaPasswords = (): [string, string][] =>
+  Object.entries(harness.agents.passwords.get(REPLICA.host) ?? {});
 
 test("sends passwords, keyed by hash, to all agents before the account is created", async () => {
-  w.applyUser("api");
-  const { putAccounts } = w.agents;
-  w.agents.putAccounts = (address, credentials, wanted) => {
+  harness.applyUser("api");
+  const { putAccounts } = harness.agents;
+  harness.agents.putAccounts = (address, credentials, desired) => {
     expect(replicaPasswords()).toHaveLength(1);
-    return putAccounts.call(w.agents, address, credentials, wanted);
+    return putAccounts.call(harness.agents, address, credentials, desired);
   };
-  await w.reconcile();
+  await harness.reconcile();
   const [[hash = "", password = ""] = []] = replicaPasswords();
   expect([password, matchesPasswordHash(hash, password)]).toEqual([
-    w.readSecret("api-mysql")["password"],
+    harness.readSecret("api-mysql")["password"],
     true,
   ]);
-  expect(w.agents.passwords.get(SAMPLE_PRIMARY_AGENT.address.host)).toEqual({ [hash]: password });
-  expect(JSON.stringify(w.find("MySQLUser retail/api"))).not.toContain(password);
+  expect(harness.agents.passwords.get(SAMPLE_PRIMARY_AGENT.address.host)).toEqual({ [hash]: password });
+  expect(JSON.stringify(harness.find("MySQLUser retail/api"))).not.toContain(password);
 });
 
 test("sends each password once, and all of them again after an agent restarts", async () => {
-  w.applyUser("api");
-  w.applyUser("other");
-  await w.reconcile();
+  harness.applyUser("api");
+  harness.applyUser("other");
+  await harness.reconcile();
   expect(replicaPasswords()).toHaveLength(2);
-  w.agents.passwords.clear();
-  await w.reconcile();
+  harness.agents.passwords.clear();
+  await harness.reconcile();
   expect(replicaPasswords()).toEqual([]);
-  w.agents.since = "another";
-  await w.reconcile();
+  harness.agents.processIdentity = "another";
+  await harness.reconcile();
   expect(replicaPasswords()).toHaveLength(2);
 });
 
 test("does not send the password of an account that requires TLS", async () => {
-  w.applyUser("api", { require: "ssl" });
-  await w.reconcile();
+  harness.applyUser("api", { require: "ssl" });
+  await harness.reconcile();
   expect(replicaPasswords()).toEqual([]);
 });
 
 test("an unresponsive agent does not block account creation", async () => {
-  w.agents.putPasswords = () => Promise.reject(new Error("no answer in time"));
-  w.applyUser("api");
-  await w.reconcile();
-  expect(w.describeStatus("MySQLUser retail/api")).toContain("Ready");
+  harness.agents.putPasswords = () => Promise.reject(new Error("no answer in time"));
+  harness.applyUser("api");
+  await harness.reconcile();
+  expect(harness.describeStatus("MySQLUser retail/api")).toContain("Ready");
 });

@@ -13,9 +13,9 @@ import type { UserSecretsResult } from "./secrets";
 export type AgentPasswordClient = Pick<AgentClient, "putPasswords">;
 
 interface SentPasswords {
-  readonly since: string;
+  readonly agentProcessId: string;
   readonly hashes: Set<string>;
-  readonly usedMs: number;
+  readonly lastUsedMs: number;
 }
 
 /** An agent that has not been contacted for this long is assumed to be gone. */
@@ -26,7 +26,7 @@ const MAX_PASSWORDS_PER_REQUEST = 1_000;
 
 export class PasswordDistributor {
   /** Keyed by the agent's host name. */
-  private readonly sent = new Map<string, SentPasswords>();
+  private readonly sentByAgent = new Map<string, SentPasswords>();
 
   constructor(
     private readonly agents: AgentPasswordClient,
@@ -66,17 +66,17 @@ export class PasswordDistributor {
     send: (batch: [string, string][]) => Promise<PasswordsResponse>,
   ): Promise<void> {
     const listUnsent = (): [string, string][] => {
-      const hashes = this.sent.get(agent)?.hashes;
+      const hashes = this.sentByAgent.get(agent)?.hashes;
       return all.filter(([hash]) => hashes?.has(hash) !== true).map(([hash, password]) => [hash, password]);
     };
     let batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
     do {
-      const { since } = await send(batch);
-      const before = this.sent.get(agent);
-      const hashes = before?.since === since ? before.hashes : new Set<string>();
+      const { since: agentProcessId } = await send(batch);
+      const before = this.sentByAgent.get(agent);
+      const hashes = before?.agentProcessId === agentProcessId ? before.hashes : new Set<string>();
       batch.forEach(([hash]) => hashes.add(hash));
-      this.sent.delete(agent);
-      this.sent.set(agent, { since, hashes, usedMs: performance.now() });
+      this.sentByAgent.delete(agent);
+      this.sentByAgent.set(agent, { agentProcessId, hashes, lastUsedMs: performance.now() });
       batch = listUnsent().slice(0, MAX_PASSWORDS_PER_REQUEST);
     } while (batch.length > 0);
     this.evictUnused(performance.now() - AGENT_EXPIRY_MS);
@@ -84,9 +84,9 @@ export class PasswordDistributor {
 
   /** Relies on the map being ordered from least to most recently used. */
   private evictUnused(beforeMs: number): void {
-    for (const [agent, { usedMs }] of this.sent) {
-      if (usedMs >= beforeMs) return;
-      this.sent.delete(agent);
+    for (const [agent, { lastUsedMs }] of this.sentByAgent) {
+      if (lastUsedMs >= beforeMs) return;
+      this.sentByAgent.delete(agent);
     }
   }
 }

@@ -84,9 +84,9 @@ export function updatePasswordRecord(
 /** The password-related contents of an account's Secret. */
 export interface ObservedPasswordState {
   /** The desired password, from the user's own Secret or the `password` key. */
-  readonly wanted: string;
+  readonly desiredPassword: string;
   /** The password in the connection URLs. It is still the old one after a user edits the `password` key. */
-  readonly addressed: string | undefined;
+  readonly urlPassword: string | undefined;
   readonly next: string | undefined;
   readonly record: PasswordRecord | undefined;
 }
@@ -99,26 +99,26 @@ export function stagePasswordEdit(
   found: ObservedPasswordState,
   timing: { readonly now: Date; readonly overlapMs: number },
 ): PasswordRotationState {
-  const { wanted, addressed, next, record } = found;
+  const { desiredPassword, urlPassword, next, record } = found;
   const [current = "", second = ""] = record?.hashes ?? [];
-  if (record === undefined || addressed === undefined || !canStageEdit(found))
+  if (record === undefined || urlPassword === undefined || !canStageEdit(found))
     return {
-      password: wanted,
+      password: desiredPassword,
       ...(next !== undefined && { next }),
-      record: updatePasswordRecord(wanted, record, timing),
+      record: updatePasswordRecord(desiredPassword, record, timing),
     };
-  const hash = matchesPassword(second, wanted) ? second : createPasswordHash(wanted);
+  const hash = matchesPassword(second, desiredPassword) ? second : createPasswordHash(desiredPassword);
   const staged = { hashes: [current, hash], changedAt: record.changedAt, next: true } as const;
-  return { password: addressed, next: wanted, record: staged };
+  return { password: urlPassword, next: desiredPassword, record: staged };
 }
 
 /** True if the password was edited and the previous one is known. */
-function canStageEdit({ wanted, addressed = "", record }: ObservedPasswordState): boolean {
+function canStageEdit({ desiredPassword, urlPassword = "", record }: ObservedPasswordState): boolean {
   const [current = "", second = ""] = record?.hashes ?? [];
-  if (matchesPassword(current, wanted) || !matchesPassword(current, addressed)) return false;
-  const isInMysql = record?.next !== true && matchesPassword(second, wanted);
+  if (matchesPassword(current, desiredPassword) || !matchesPassword(current, urlPassword)) return false;
+  const isInMysql = record?.next !== true && matchesPassword(second, desiredPassword);
   // A password with a trailing line break needs both slots in MySQL, so it cannot be staged.
-  return !isInMysql && wanted.trim() === wanted;
+  return !isInMysql && desiredPassword.trim() === desiredPassword;
 }
 
 /** Returns the one or two passwords that work now or are about to. */
@@ -140,8 +140,8 @@ export interface PasswordRotationOptions {
   /** True if the rotation interval has passed or a rotation was requested. */
   readonly isDue: boolean;
   /** True if MySQL accepts the next password. */
-  readonly isKnown: boolean;
-  readonly makePassword: () => string;
+  readonly isNextAccepted: boolean;
+  readonly generatePassword: () => string;
 }
 
 /**
@@ -150,18 +150,18 @@ export interface PasswordRotationOptions {
  */
 export function advancePasswordRotation(
   login: PasswordRotationState,
-  { now, overlapMs, isDue, isKnown, makePassword }: PasswordRotationOptions,
+  { now, overlapMs, isDue, isNextAccepted, generatePassword }: PasswordRotationOptions,
 ): PasswordRotationState {
   const { password, next, record } = login;
   const [current = "", second = ""] = record.hashes;
   if (record.next && next !== undefined) {
-    if (!isKnown) return login;
+    if (!isNextAccepted) return login;
     const until = overlapMs < Infinity && new Date(now.getTime() + overlapMs).toISOString();
     const changed = { hashes: [second, current], changedAt: now.toISOString() };
     return { password: next, record: { ...changed, ...(until !== false && { until }) } };
   }
   if (!isDue) return { password, record };
-  const generated = makePassword();
+  const generated = generatePassword();
   const hashes = [current, createPasswordHash(generated)];
   return { password, next: generated, record: { hashes, changedAt: record.changedAt, next: true } };
 }

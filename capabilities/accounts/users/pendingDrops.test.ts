@@ -10,47 +10,51 @@ import { readPendingAccountDrops } from "./pendingDrops";
 const SYSTEM = "Secret retail/shop-system";
 const CLUSTER = "MySQLCluster retail/shop";
 
-let w: AccountsTestHarness;
-const secret = (): Secret => w.kube.find<Secret>(SYSTEM)!;
+let harness: AccountsTestHarness;
+const secret = (): Secret => harness.kube.find<Secret>(SYSTEM)!;
 
 beforeEach(async () => {
-  w = new AccountsTestHarness();
+  harness = new AccountsTestHarness();
   const metadata = { name: "shop-system", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
-  w.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } } as Secret);
+  harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } } as Secret);
 });
 
 /** Creates an account, then deletes its cluster and retains the volumes. */
 async function leaveBehind(spec = {}): Promise<void> {
-  w.applyUser("late", spec);
-  await w.reconcile();
-  const user = w.find("MySQLUser retail/late");
-  w.kube.put({ ...user, status: { ...user.status, hosts: ["%"] } } as KubeObject);
-  w.kube.objects.delete(CLUSTER);
+  harness.applyUser("late", spec);
+  await harness.reconcile();
+  const user = harness.find("MySQLUser retail/late");
+  harness.kube.put({ ...user, status: { ...user.status, hosts: ["%"] } } as KubeObject);
+  harness.kube.objects.delete(CLUSTER);
 }
 
 async function remove(): Promise<void> {
-  const user = w.find("MySQLUser retail/late");
-  w.kube.put({ ...user, metadata: { ...user.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-  await w.reconcile();
-  if (!w.find("MySQLUser retail/late")) w.controller.gone(user);
+  const user = harness.find("MySQLUser retail/late");
+  harness.kube.put({ ...user, metadata: { ...user.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  await harness.reconcile();
+  if (!harness.find("MySQLUser retail/late")) harness.controller.onDeleted(user);
 }
 
 async function recreateCluster(): Promise<void> {
-  w.kube.put(buildSampleCluster({}, { annotations: { "porpoise.dev/initialised": "true" } }));
-  const place = { leader: SAMPLE_PRIMARY_AGENT, authority: "CA", host: "shop", port: 3306 };
-  w.controller.places.update("retail/shop", { ...place, withdrawn: readPendingAccountDrops(secret()) });
-  await w.reconcile();
+  harness.kube.put(buildSampleCluster({}, { annotations: { "porpoise.dev/initialised": "true" } }));
+  const access = { leader: SAMPLE_PRIMARY_AGENT, caBundle: "CA", host: "shop", port: 3306 };
+  harness.controller.clusterRegistry.update("retail/shop", {
+    ...access,
+    pendingDrops: readPendingAccountDrops(secret()),
+  });
+  await harness.reconcile();
 }
 
-const events = (): unknown[] => w.kube.all("Event").map((event) => (event as { message?: string }).message);
+const events = (): unknown[] =>
+  harness.kube.all("Event").map((event) => (event as { message?: string }).message);
 
 test("deletes the MySQLUser immediately and drops its account when the cluster is recreated", async () => {
   await leaveBehind();
   await remove();
-  expect(w.find("MySQLUser retail/late")).toBeUndefined();
+  expect(harness.find("MySQLUser retail/late")).toBeUndefined();
   expect(readPendingAccountDrops(secret())).toEqual([{ owner: "retail/late", name: "late" }]);
   await recreateCluster();
-  expect(w.agents.wantedAccounts?.users).toMatchObject([
+  expect(harness.agents.desiredAccounts?.users).toMatchObject([
     { owner: "retail/late", name: "late", present: false, adopt: false },
   ]);
   expect(events()).toContainEqual(
@@ -62,9 +66,9 @@ test("deletes the MySQLUser immediately and drops its account when the cluster i
 test("cancels a pending drop when the MySQLUser is recreated", async () => {
   await leaveBehind();
   await remove();
-  w.applyUser("late");
+  harness.applyUser("late");
   await recreateCluster();
-  expect(w.agents.wantedAccounts?.users).toMatchObject([{ owner: "retail/late", present: true }]);
+  expect(harness.agents.desiredAccounts?.users).toMatchObject([{ owner: "retail/late", present: true }]);
   expect(readPendingAccountDrops(secret())).toEqual([]);
   expect(events()).toEqual([]);
 });
@@ -77,20 +81,23 @@ test("records no pending drop with deletionPolicy: retain", async () => {
 
 test("keeps the MySQLUser and reports the error if the drop cannot be recorded", async () => {
   await leaveBehind();
-  const { patch } = w.kube;
-  w.kube.patch = async (ref, change) => {
+  const { patch } = harness.kube;
+  harness.kube.patch = async (ref, change) => {
     if (ref.name === "shop-system") throw new KubeError(403, "patch Secret shop-system", "denied by a rule");
-    return patch.call(w.kube, ref, change) as never;
+    return patch.call(harness.kube, ref, change) as never;
   };
   await remove();
-  expect(w.describeStatus("MySQLUser retail/late")).toMatch(/^Deleting: .*denied by a rule/);
-  w.kube.patch = patch;
-  await w.reconcile();
-  expect([w.find("MySQLUser retail/late"), readPendingAccountDrops(secret()).length]).toEqual([undefined, 1]);
+  expect(harness.describeStatus("MySQLUser retail/late")).toMatch(/^Deleting: .*denied by a rule/);
+  harness.kube.patch = patch;
+  await harness.reconcile();
+  expect([harness.find("MySQLUser retail/late"), readPendingAccountDrops(secret()).length]).toEqual([
+    undefined,
+    1,
+  ]);
 });
 
 test("does not write to a user-managed system Secret, and warns that the account remains", async () => {
-  w.kube.put({ ...secret(), metadata: { name: "shop-system", namespace: "retail" } });
+  harness.kube.put({ ...secret(), metadata: { name: "shop-system", namespace: "retail" } });
   await leaveBehind();
   await remove();
   expect(readPendingAccountDrops(secret())).toEqual([]);

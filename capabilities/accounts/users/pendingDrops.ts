@@ -75,12 +75,13 @@ export async function recordPendingAccountDrops(
 export async function clearPendingAccountDrops(
   kube: SecretPatcher,
   [namespace, cluster]: readonly [string, string],
-  gone: readonly PendingAccountDrop[],
+  resolved: readonly PendingAccountDrop[],
 ): Promise<readonly PendingAccountDrop[]> {
-  const secret = gone.length === 0 ? undefined : await kube.get<Secret>(systemSecretRef(namespace, cluster));
+  const secret =
+    resolved.length === 0 ? undefined : await kube.get<Secret>(systemSecretRef(namespace, cluster));
   if (!secret) return [];
   const entries = readPendingAccountDrops(secret);
-  const isGone = (one: PendingAccountDrop): boolean => gone.some((other) => isSame(one, other));
+  const isGone = (one: PendingAccountDrop): boolean => resolved.some((other) => isSame(one, other));
   const forgotten = entries.filter(isGone);
   if (forgotten.length > 0)
     await writePendingDrops(
@@ -136,14 +137,14 @@ export function findResolvedAccountDrops(
   pendingDrops: readonly PendingAccountDrop[],
   objects: readonly AccountResource[],
   { users }: AccountsReport,
-): { readonly dropped: readonly PendingAccountDrop[]; readonly taken: readonly PendingAccountDrop[] } {
+): { readonly dropped: readonly PendingAccountDrop[]; readonly adopted: readonly PendingAccountDrop[] } {
   const names = new Map(
     objects.filter(isUserResource).map((user) => [formatAccountOwner(user), getAccountName(user)]),
   );
   const states = new Map(users.map(({ owner, state }) => [owner, state]));
   return {
     dropped: pendingDrops.filter(({ owner }) => states.get(owner) === "absent" && !names.has(owner)),
-    taken: pendingDrops.filter(
+    adopted: pendingDrops.filter(
       ({ owner, name }) => states.get(owner) === "applied" && names.get(owner) === name,
     ),
   };

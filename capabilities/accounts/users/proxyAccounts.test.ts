@@ -86,9 +86,9 @@ test("withholds a new password until it has had time to reach every proxy", asyn
 });
 
 test("tells the primary about MySQL Router even when no account is declared", async () => {
-  const world = new AccountsTestHarness();
-  const access = { leader: SAMPLE_PRIMARY_AGENT, authority: "CA", host: "shop", port: 3306 };
-  world.controller.places.update("retail/shop", { ...access, behindRouter: true });
-  await world.reconcile();
-  expect(world.agents.wantedAccounts).toMatchObject({ users: [], behindRouter: true });
+  const harness = new AccountsTestHarness();
+  const access = { leader: SAMPLE_PRIMARY_AGENT, caBundle: "CA", host: "shop", port: 3306 };
+  harness.controller.clusterRegistry.update("retail/shop", { ...access, behindRouter: true });
+  await harness.reconcile();
+  expect(harness.agents.desiredAccounts).toMatchObject({ users: [], behindRouter: true });
 });

@@ -48,11 +48,11 @@ export function buildProxyAccounts(
   before: readonly StoredProxyAccount[],
   nowMs: number,
 ): readonly StoredProxyAccount[] {
-  const known = new Map(before.map((one) => [one.name, one]));
+  const previousByName = new Map(before.map((one) => [one.name, one]));
   return [...logins]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, passwords: [current = "", next], needsTls, record }) => {
-      const kept = known.get(name);
+      const kept = previousByName.get(name);
       const isSame = kept?.passwords[0] === current;
       const changedMs = isSame ? kept.changedMs : nowMs;
       const isStillAccepted = (password: string): boolean =>
@@ -73,10 +73,10 @@ export interface UserWithSecrets {
 
 /** Returns undefined if the account is locked, is being dropped or has no password yet. */
 export function buildProxyLogin({ user, login }: UserWithSecrets): ProxyLogin | undefined {
-  const { clear, record } = login && "record" in login ? login : {};
-  if (!clear || !shouldExistInMysql(user) || user.spec.locked === true) return undefined;
+  const { plainPasswords, record } = login && "record" in login ? login : {};
+  if (!plainPasswords || !shouldExistInMysql(user) || user.spec.locked === true) return undefined;
   const needsTls = (user.spec.require ?? "none") !== "none";
-  return { name: getAccountName(user), passwords: clear, needsTls, ...(record && { record }) };
+  return { name: getAccountName(user), passwords: plainPasswords, needsTls, ...(record && { record }) };
 }
 
 function readProxyLogin(secret: Secret | undefined, needsTls = false): ProxyLogin | undefined {
@@ -100,14 +100,14 @@ export class ProxyAccountPublisher {
   /** When each password was first seen in the Secret, in Unix milliseconds, by cluster and hash. */
   private readonly publishedAt = new Map<string, ReadonlyMap<string, number>>();
 
-  constructor(private readonly ports: ProxyAccountPublisherDependencies) {}
+  constructor(private readonly dependencies: ProxyAccountPublisherDependencies) {}
 
   /** True if all of the cluster's proxies know the password with this hash, or none needs to. */
   hasPropagated(cluster: string, hash: string): boolean {
     const shown = this.publishedAt.get(cluster);
     return (
       shown === undefined ||
-      this.ports.now().getTime() - (shown.get(hash) ?? Infinity) >= PROXY_PASSWORD_PROPAGATION_MS
+      this.dependencies.now().getTime() - (shown.get(hash) ?? Infinity) >= PROXY_PASSWORD_PROPAGATION_MS
     );
   }
 
@@ -117,24 +117,27 @@ export class ProxyAccountPublisher {
     const key = `${namespace}/${name}`;
     if (!proxyNeedsPasswords(cluster)) return void this.publishedAt.delete(key);
     const read = (secret: string): Promise<Secret | undefined> =>
-      this.ports.kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secret });
+      this.dependencies.kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secret });
     const [stored, app, root] = await Promise.all([
       read(resourceNames.proxy(name)),
       read(resourceNames.appSecret(name)),
       cluster.spec.rootAccess === "remote" ? read(resourceNames.rootSecret(name)) : undefined,
     ]);
     if (stored && stored.metadata.labels?.[LABEL.cluster] !== name)
-      return this.ports.log?.warn(
+      return this.dependencies.log?.warn(
         { cluster: key },
         `cannot update the ProxySQL accounts because Secret ${resourceNames.proxy(name)} does not belong to the cluster; delete that Secret`,
       );
-    const own = [readProxyLogin(app), readProxyLogin(root, true)].flatMap((login) => login ?? []);
-    const logins = [...own, ...declared.filter((one) => own.every((other) => other.name !== one.name))];
-    const nowMs = this.ports.now().getTime();
+    const builtIn = [readProxyLogin(app), readProxyLogin(root, true)].flatMap((login) => login ?? []);
+    const logins = [
+      ...builtIn,
+      ...declared.filter((one) => builtIn.every((other) => other.name !== one.name)),
+    ];
+    const nowMs = this.dependencies.now().getTime();
     const accounts = buildProxyAccounts(logins, readStoredAccounts(stored), nowMs);
     const text = JSON.stringify(accounts);
     if (text !== decodeSecretValue(stored, PROXY_ACCOUNTS_FILE))
-      await this.ports.kube.apply(buildAccountsSecret(cluster, text));
+      await this.dependencies.kube.apply(buildAccountsSecret(cluster, text));
     const before = this.publishedAt.get(key);
     const hashes = logins.flatMap(({ record }) => record?.hashes ?? []);
     this.publishedAt.set(key, new Map(hashes.map((hash) => [hash, before?.get(hash) ?? nowMs])));

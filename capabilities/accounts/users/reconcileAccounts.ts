@@ -64,7 +64,7 @@ import { buildReplicatedOutcome } from "./replicatedOutcome";
 
 export interface AccountReconcileDependencies extends AccountSyncDependencies, ReplicatedAccountDependencies {
   readonly agents: AccountSyncDependencies["agents"] & ReplicatedAccountDependencies["agents"];
-  readonly rules: AccountResourceValidators;
+  readonly validators: AccountResourceValidators;
   /** Brings a user's Secrets up to date. */
   prepareSecrets(
     user: UserResource,
@@ -72,7 +72,7 @@ export interface AccountReconcileDependencies extends AccountSyncDependencies, R
     replicated?: ReplicatedLogin,
   ): Promise<UserSecretsResult>;
   /** Returns true if the user's Secrets are known to be up to date. */
-  isPrepared(user: UserResource, access: ClusterAccountContext): boolean;
+  areSecretsCurrent(user: UserResource, access: ClusterAccountContext): boolean;
   /** Gives the logins to every member and proxy, before the accounts are created. */
   distributeLogins(access: ClusterAccountContext, accounts: readonly UserWithSecrets[]): Promise<void>;
   /** Records that MySQL has these hashes, which lets a rotation continue. */
@@ -88,7 +88,7 @@ export interface AccountReconcileDependencies extends AccountSyncDependencies, R
 export interface ClusterAccountsSnapshot {
   readonly objects: readonly AccountResource[];
   readonly cluster: MySQLCluster | undefined;
-  readonly place: ClusterAccountContext | undefined;
+  readonly access: ClusterAccountContext | undefined;
   /** Whether another cluster replicates from this one. */
   readonly isReplicated: boolean;
   readonly now: Date;
@@ -104,30 +104,30 @@ export async function reconcileClusterAccounts(
   ports: AccountReconcileDependencies,
   snapshot: ClusterAccountsSnapshot,
 ): Promise<ReconcileResult | undefined> {
-  const { objects, cluster, place: access, isReplicated, now } = snapshot;
+  const { objects, cluster, access, isReplicated, now } = snapshot;
   const leftToSource = new Set(objects.filter((one) => isDeletedOnReplica(one, access)));
   const {
-    told: blocked,
-    open: found,
-    done,
+    blocked,
+    toSync: found,
+    toRelease,
   } = classifyAccountResources(
     objects.filter((one) => !leftToSource.has(one)),
     cluster,
-    ports.rules,
+    ports.validators,
   );
   const runner = new AccountBatchRunner(
-    (object, failure) => reportFailure(ports, object, { trouble: failure, now }),
+    (object, failure) => reportFailure(ports, object, { failure, now }),
     ports.log,
   );
   await runner.runEach([...leftToSource], (object) => releaseResource(ports, object));
-  const left = done.filter(needsDeferredAccountDrop);
+  const left = toRelease.filter(needsDeferredAccountDrop);
   const unrecorded = recordPendingAccountDrops(ports.kube, left);
-  await runner.runEach(done, async (object) => {
+  await runner.runEach(toRelease, async (object) => {
     if (needsDeferredAccountDrop(object) && (await unrecorded).includes(object))
       await warnAccountNotDropped(ports, object);
     await releaseResource(ports, object);
   });
-  const request = { objects, place: access, cluster, isReplicated };
+  const request = { objects, access, cluster, isReplicated };
   if (access?.source === undefined) await removeFirst(ports, found, request);
   const outcomes = new Map(blocked);
   await runner.runEach([...outcomes.keys()], async (object) => {
@@ -135,17 +135,17 @@ export async function reconcileClusterAccounts(
     if (outcome) await updateStatus(ports, object, { outcome, now });
   });
   if (found.length === 0 && objects.length > 0 && !hasClusterAccountSettings(access)) return runner.finish();
-  const open = await runner.runEach(found, (object) => ensureFinalizer(ports, object));
-  const replicated = await observeReplicatedAccounts(ports, snapshot, open);
-  const prepared = await prepareAll(ports, runner, { open, place: access }, replicated);
-  const accounts = open
+  const toSync = await runner.runEach(found, (object) => ensureFinalizer(ports, object));
+  const replicated = await observeReplicatedAccounts(ports, snapshot, toSync);
+  const secretsResults = await prepareAll(ports, runner, { toSync, access }, replicated);
+  const accounts = toSync
     .filter(isUserResource)
-    .map((user) => ({ user, login: prepared.get(getAccountResourceKey(user)) }));
+    .map((user) => ({ user, login: secretsResults.get(getAccountResourceKey(user)) }));
   if (access) await ports.distributeLogins(access, accounts);
-  const polling = await reportReplicated(ports, runner, { open, prepared, now }, replicated);
+  const polling = await reportReplicated(ports, runner, { toSync, secretsResults, now }, replicated);
   if (access?.source !== undefined) return runner.finish() ?? polling;
-  const own = open.filter((one) => !replicated.has(getAccountResourceKey(one)));
-  const result = await applyResources(ports, runner, snapshot, { ...request, open: own, prepared });
+  const local = toSync.filter((one) => !replicated.has(getAccountResourceKey(one)));
+  const result = await applyResources(ports, runner, snapshot, { ...request, toSync: local, secretsResults });
   return polling ?? result;
 }
 
@@ -160,20 +160,24 @@ const isDeletedOnReplica = (
 async function reportReplicated(
   ports: AccountReconcileDependencies,
   runner: AccountBatchRunner,
-  { open, prepared, now }: Pick<AccountSyncRequest, "open" | "prepared"> & { readonly now: Date },
+  {
+    toSync,
+    secretsResults,
+    now,
+  }: Pick<AccountSyncRequest, "toSync" | "secretsResults"> & { readonly now: Date },
   replicated: ReadonlyMap<string, ReplicatedResource>,
 ): Promise<ReconcileResult | undefined> {
   if (replicated.size === 0) return undefined;
   let requeueAfterMs = Infinity;
-  await runner.runEach(open, async (object) => {
+  await runner.runEach(toSync, async (object) => {
     const observed = replicated.get(getAccountResourceKey(object));
     if (!observed) return;
-    const login = prepared.get(getAccountResourceKey(object));
+    const login = secretsResults.get(getAccountResourceKey(object));
     const outcome = buildReplicatedOutcome(object, observed, login);
     if (observed.isPromoted) requeueAfterMs = POLL_INTERVAL_MS;
     else if (
       observed.waitsFor !== undefined ||
-      (outcome.phase !== "Ready" && observed.login.isExpected === true)
+      (outcome.phase !== "Ready" && observed.login.isPasswordPending === true)
     )
       requeueAfterMs = Math.min(requeueAfterMs, REPLICATION_POLL_MS);
     // A failover within the replica cluster does not affect its accounts.
@@ -190,22 +194,22 @@ async function applyResources(
   request: AccountSyncRequest,
 ): Promise<ReconcileResult | undefined> {
   const { cluster, objects, now } = snapshot;
-  const { open, prepared } = request;
+  const { toSync, secretsResults } = request;
   const handover = cluster && planAccountHandover(cluster, objects);
   const syncResult = await syncAccountsWithAgent(ports, { ...request, handover });
   if ("report" in syncResult) await handleReport(ports, snapshot, syncResult.report);
   const states =
     "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
-  await runner.runEach(open, async (object) => {
+  await runner.runEach(toSync, async (object) => {
     const [login, state] = [
-      prepared.get(getAccountResourceKey(object)),
+      secretsResults.get(getAccountResourceKey(object)),
       states.get(getAccountResourceKey(object)),
     ];
     const outcome = decideOutcome(syncResult, object, { login, state });
     if (outcome) await applyResult(ports, object, { outcome, now, login, state });
   });
   const failed = runner.finish();
-  return decideRequeue(syncResult, prepared) ?? failed;
+  return decideRequeue(syncResult, secretsResults) ?? failed;
 }
 
 async function handleReport(
@@ -214,14 +218,14 @@ async function handleReport(
   report: AccountsReport,
 ): Promise<void> {
   ports.onReport(report);
-  const { cluster, objects, place: access, now } = snapshot;
-  const { dropped, taken } = findResolvedAccountDrops(access?.withdrawn ?? [], objects, report);
-  if (!cluster || dropped.length + taken.length === 0) return;
+  const { cluster, objects, access, now } = snapshot;
+  const { dropped, adopted } = findResolvedAccountDrops(access?.pendingDrops ?? [], objects, report);
+  if (!cluster || dropped.length + adopted.length === 0) return;
   const { namespace = "", name } = cluster.metadata;
   const forgotten = await clearPendingAccountDrops(
     ports.kube,
     [namespace, name],
-    [...dropped, ...taken],
+    [...dropped, ...adopted],
   ).catch((error: unknown) => {
     ports.log?.warn(
       { cluster: name, error: getErrorMessage(error) },
@@ -231,8 +235,8 @@ async function handleReport(
   });
   const completed = forgotten.filter(({ owner }) => dropped.some((one) => one.owner === owner));
   if (completed.length === 0) return;
-  const who = completed.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
-  const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${who}.`;
+  const accountNames = completed.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
+  const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${accountNames}.`;
   await recordKubeEvents(ports, cluster, [{ reason: "Dropped", message }], now);
 }
 
@@ -240,26 +244,26 @@ async function handleReport(
 async function removeFirst(
   ports: AccountReconcileDependencies,
   found: readonly AccountResource[],
-  request: Omit<AccountSyncRequest, "open" | "prepared">,
+  request: Omit<AccountSyncRequest, "toSync" | "secretsResults">,
 ): Promise<void> {
-  const { place: access } = request;
+  const { access } = request;
   const users = found.filter(isUserResource);
   const leaving = users.filter((one) => !shouldExistInMysql(one) && !isUpToDate(one));
   const allPrepared =
-    !access || users.every((one) => !shouldExistInMysql(one) || ports.isPrepared(one, access));
+    !access || users.every((one) => !shouldExistInMysql(one) || ports.areSecretsCurrent(one, access));
   if (leaving.length > 0 && !allPrepared)
-    await sendAccountRemovals(ports, { ...request, open: leaving, prepared: new Map() });
+    await sendAccountRemovals(ports, { ...request, toSync: leaving, secretsResults: new Map() });
 }
 
 async function prepareAll(
   ports: AccountReconcileDependencies,
   runner: AccountBatchRunner,
-  { open, place: access }: Pick<AccountSyncRequest, "open" | "place">,
+  { toSync, access }: Pick<AccountSyncRequest, "toSync" | "access">,
   replicated: ReadonlyMap<string, ReplicatedResource>,
 ): Promise<ReadonlyMap<string, UserSecretsResult>> {
   const prepared = new Map<string, UserSecretsResult>();
   if (!access) return prepared;
-  const users = open
+  const users = toSync
     .filter(isUserResource)
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   await runner.runEach(users, async (user) => {
@@ -275,21 +279,21 @@ function decideOutcome(
   object: AccountResource,
   found: Pick<ResourceResult, "login" | "state">,
 ): AccountReconcileOutcome | undefined {
-  const failure = found.login?.trouble;
+  const failure = found.login?.failure;
   if (failure && shouldExistInMysql(object) && !isIgnorable(failure, object))
     return buildApiFailureOutcome(object, failure);
   if ("report" in syncResult) return readOutcomeFromReport(syncResult.report, object, found);
   // A failover does not affect existing accounts, so only resources with pending changes report the wait.
-  return isUpToDate(object) ? undefined : syncResult.waits(object);
+  return isUpToDate(object) ? undefined : syncResult.buildPendingOutcome(object);
 }
 
 const isIgnorable = (failure: AccountApiFailure, object: AccountResource): boolean =>
-  failure.isPassing === true && isUpToDate(object);
+  failure.isTransient === true && isUpToDate(object);
 
 async function reportFailure(
   ports: AccountReconcileDependencies,
   object: AccountResource,
-  { trouble: failure, now }: { readonly trouble: AccountApiFailure; readonly now: Date },
+  { failure, now }: { readonly failure: AccountApiFailure; readonly now: Date },
 ): Promise<void> {
   if (!isIgnorable(failure, object))
     await updateStatus(ports, object, { outcome: buildApiFailureOutcome(object, failure), now });
@@ -303,10 +307,9 @@ function decideRequeue(
   const logins = [...prepared.values()];
   const rotates = logins.some((login) => "record" in login && login.record.next);
   if (isWorking || rotates) return { requeueAfterMs: POLL_INTERVAL_MS };
-  if ("waits" in syncResult && syncResult.isBrief) return { requeueAfterMs: AGENT_RETRY_MS };
-  return logins.some(({ trouble: failure }) => failure)
-    ? { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS }
-    : undefined;
+  if ("buildPendingOutcome" in syncResult && syncResult.retriesSoon)
+    return { requeueAfterMs: AGENT_RETRY_MS };
+  return logins.some(({ failure }) => failure) ? { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS } : undefined;
 }
 
 const isUpToDate = ({ metadata, status }: AccountResource): boolean =>
@@ -392,11 +395,11 @@ const warnAccountNotDropped = (ports: AccountReconcileDependencies, user: UserRe
 async function finishDeletion(
   ports: AccountReconcileDependencies,
   object: AccountResource,
-  why = "",
+  reason = "",
 ): Promise<void> {
   await releaseResource(ports, object);
-  const what = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
-  await emitEvent(ports, object, "Dropped", `${what} ${why}`.trim());
+  const message = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
+  await emitEvent(ports, object, "Dropped", `${message} ${reason}`.trim());
 }
 
 const emitEvent = (
@@ -417,7 +420,7 @@ async function updateStatus(
   object: AccountResource,
   { outcome, now, login }: ResourceResult,
 ): Promise<void> {
-  const status = buildAccountResourceStatus(object, outcome, { now, ...(login && { prepared: login }) });
+  const status = buildAccountResourceStatus(object, outcome, { now, ...(login && { secretsResult: login }) });
   const patch = computeMergePatch(object.status, status);
   if (!patch) return;
   const { resourceVersion } = object.metadata;

@@ -10,21 +10,24 @@ import { ClusterAccountRegistry } from "./reconciler";
 
 test("accounts are reconciled on each change of the site's role, and shared only with the source's consent", async () => {
   const changed: string[] = [];
-  const places = new ClusterAccountRegistry((cluster) => void changed.push(cluster));
-  const w = new ClusterTestHarness();
-  w.ports = { ...w.ports, reconcilers: createTestReconcilers({ places }) };
-  await w.createReadyCluster({ trustedNamespaces: ["east"] });
-  addRemoteCluster(w);
-  places.update("east/shop", { authority: "", host: "", port: 3306 });
+  const accountRegistry = new ClusterAccountRegistry((cluster) => void changed.push(cluster));
+  const harness = new ClusterTestHarness();
+  harness.dependencies = { ...harness.dependencies, reconcilers: createTestReconcilers({ accountRegistry }) };
+  await harness.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(harness);
+  accountRegistry.update("east/shop", { caBundle: "", host: "", port: 3306 });
   const runAs = async (phase: string) => {
     changed.length = 0;
-    w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site: { phase, epoch: 1 } });
-    await w.run();
-    return places.get("retail/shop");
+    harness.agents.members.set("shop-0", {
+      ...harness.agents.members.get("shop-0")!,
+      site: { phase, epoch: 1 },
+    });
+    await harness.reconcile();
+    return accountRegistry.get("retail/shop");
   };
 
-  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
-  const password = decodeSecretValue(w.kube.find<Secret>("Secret retail/shop-system"), "repl-password");
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  const password = decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-system"), "repl-password");
   expect(password).not.toBe("");
   expect(await runAs("follows")).toMatchObject({
     source: "east/shop",
@@ -32,12 +35,12 @@ test("accounts are reconciled on each change of the site's role, and shared only
     loginKey: deriveLoginKey(password),
   });
   expect(changed).toEqual(["retail/shop", "east/shop"]);
-  expect(places.hasReplicaCluster("east/shop")).toBe(true);
+  expect(accountRegistry.hasReplicaCluster("east/shop")).toBe(true);
 
   expect((await runAs("writes"))?.source).toBeUndefined();
   expect(changed).toEqual(["retail/shop"]);
 
-  await w.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces: [] } });
+  await harness.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces: [] } });
   expect((await runAs("follows"))?.source).toBe("east/shop");
-  expect(places.hasReplicaCluster("east/shop")).toBe(false);
+  expect(accountRegistry.hasReplicaCluster("east/shop")).toBe(false);
 });

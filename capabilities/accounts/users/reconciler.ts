@@ -45,26 +45,26 @@ export interface ClusterAccountContext {
   /** The agents of all members that run mysqld. */
   readonly members?: readonly AgentAddress[];
   /** The PEM CA bundle with which clients verify mysqld. */
-  readonly authority: string;
+  readonly caBundle: string;
   /** The host that applications connect to. */
   readonly host: string;
   readonly port: number;
   /** Set if a proxy splits reads from writes. */
-  readonly split?: SplitAddress;
+  readonly splitAddress?: SplitAddress;
   /** The policy for user-chosen passwords. */
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
   readonly logins?: readonly DesiredLogin[];
   /** Accounts to drop because their MySQLUser was deleted while the cluster did not exist. */
-  readonly withdrawn?: readonly PendingAccountDrop[];
+  readonly pendingDrops?: readonly PendingAccountDrop[];
   /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
-  readonly proxied?: string;
+  readonly proxySecretVersions?: string;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
   readonly behindRouter?: true;
   /** Set while this is a replica cluster: the source, as in `status.replicaOf.source`. */
   readonly source?: string;
   /** The cluster that has consented to be this one's source, now or after a switchover. */
-  readonly peer?: string;
+  readonly peerCluster?: string;
   /** Seals generated passwords for replica clusters. */
   readonly loginKey?: string;
 }
@@ -73,11 +73,11 @@ export interface ClusterAccountContext {
 export const hasClusterAccountSettings = ({
   policy,
   logins,
-  withdrawn,
-  proxied,
+  pendingDrops,
+  proxySecretVersions,
   behindRouter,
 }: Partial<ClusterAccountContext> = {}): boolean =>
-  (policy ?? logins ?? withdrawn ?? proxied ?? behindRouter) !== undefined;
+  (policy ?? logins ?? pendingDrops ?? proxySecretVersions ?? behindRouter) !== undefined;
 
 /** Holds each cluster's account context by "namespace/name". */
 export class ClusterAccountRegistry {
@@ -90,27 +90,31 @@ export class ClusterAccountRegistry {
     const before = this.contexts.get(cluster);
     this.contexts.set(cluster, access);
     if (fingerprintContext(before) !== fingerprintContext(access)) this.onChange(cluster);
-    if (access.peer !== undefined && access.peer !== before?.peer && this.contexts.has(access.peer))
-      this.onChange(access.peer);
+    if (
+      access.peerCluster !== undefined &&
+      access.peerCluster !== before?.peerCluster &&
+      this.contexts.has(access.peerCluster)
+    )
+      this.onChange(access.peerCluster);
   }
 
   /** Whether a cluster in this Kubernetes cluster last had this one as its source. */
   hasReplicaCluster(cluster: string): boolean {
-    return [...this.contexts.values()].some(({ peer }) => peer === cluster);
+    return [...this.contexts.values()].some(({ peerCluster }) => peerCluster === cluster);
   }
 
-  readonly secrets = new RecreatedSecretTracker();
+  readonly recreatedSecrets = new RecreatedSecretTracker();
   /** The hashes of the built-in accounts that the primary last confirmed, by cluster. */
-  readonly inMysql = new Map<string, ReadonlySet<string>>();
+  readonly appliedHashes = new Map<string, ReadonlySet<string>>();
   /** True if every proxy that checks passwords knows the password with this hash. */
-  isShown: (cluster: string, hash: string) => boolean = () => true;
+  isKnownToProxies: (cluster: string, hash: string) => boolean = () => true;
 
   /** Records which passwords of the built-in accounts the primary has applied. */
   recordAppliedLogins(cluster: string, { users }: AccountsReport): void {
     const known = (this.contexts.get(cluster)?.logins ?? []).filter(({ owner }) =>
       users.some((state) => state.owner === owner && state.hasPasswords === true),
     );
-    this.inMysql.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
+    this.appliedHashes.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
   }
 
   get(cluster: string): ClusterAccountContext | undefined {
@@ -120,46 +124,58 @@ export class ClusterAccountRegistry {
 
 /** Serialises the fields whose change requires an immediate reconcile. */
 function fingerprintContext(access: ClusterAccountContext | undefined): string {
-  const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
-    access ?? {};
+  const {
+    leader,
+    members,
+    caBundle,
+    host,
+    port,
+    policy,
+    logins,
+    pendingDrops,
+    proxySecretVersions,
+    behindRouter,
+  } = access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
-  const site = [access?.source, access?.peer, access?.loginKey];
+  const site = [access?.source, access?.peerCluster, access?.loginKey];
   return JSON.stringify([
     ...agents,
     ...site,
-    authority,
+    caBundle,
     host,
     port,
-    access?.split,
+    access?.splitAddress,
     policy,
     logins,
-    withdrawn,
-    proxied,
+    pendingDrops,
+    proxySecretVersions,
     behindRouter,
   ]);
 }
 
 export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
   name: "declared",
-  rights: ACCOUNT_PERMISSIONS,
+  permissions: ACCOUNT_PERMISSIONS,
   reconcile: async (context) => {
     const key = `${context.namespace}/${context.name}`;
     const isInMysql = (hash: string): boolean =>
-      registry.inMysql.get(key)?.has(hash) === true && registry.isShown(key, hash);
-    const logins = await rotateBuiltInPasswords(context, isInMysql, registry.secrets);
+      registry.appliedHashes.get(key)?.has(hash) === true && registry.isKnownToProxies(key, hash);
+    const logins = await rotateBuiltInPasswords(context, isInMysql, registry.recreatedSecrets);
     // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
     const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
-    const withdrawn = readPendingAccountDrops(context.secrets.get(resourceNames.systemSecret(context.name)));
+    const pendingDrops = readPendingAccountDrops(
+      context.secrets.get(resourceNames.systemSecret(context.name)),
+    );
     registry.update(key, {
       ...buildAccountContext(
         context,
         context.observed.applicationHost ?? (await readApplicationHost(context)),
       ),
       ...describeSiteRole(context),
-      ...(withdrawn.length > 0 && { withdrawn }),
+      ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(policy && { policy }),
       ...(logins.length > 0 && { logins }),
-      ...(proxyNeedsPasswords(context.cluster) && { proxied: joinLoginSecretVersions(context) }),
+      ...(proxyNeedsPasswords(context.cluster) && { proxySecretVersions: joinLoginSecretVersions(context) }),
       ...(context.cluster.spec.proxy?.type === "router" &&
         usesExternalCertificate(context.cluster.spec) && { behindRouter: true }),
     });
@@ -168,21 +184,21 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
 });
 
 function describeSiteRole({
-  observed: { site },
+  observed: { sourceCluster },
   members,
   secrets,
   name,
-}: ReconcileContext): Pick<ClusterAccountContext, "source" | "peer" | "loginKey"> {
+}: ReconcileContext): Pick<ClusterAccountContext, "source" | "peerCluster" | "loginKey"> {
   const loginKey = deriveLoginKey(
     decodeSecretValue(secrets.get(resourceNames.systemSecret(name)), "repl-password"),
   );
-  if (!site || isExternalSourceName(site.name)) return { loginKey };
+  if (!sourceCluster || isExternalSourceName(sourceCluster.name)) return { loginKey };
   const { phase } = members.leader?.site ?? {};
-  const isReplica = phase === "follows" || phase === "returns" || site.followed.begins === true;
+  const isReplica = phase === "follows" || phase === "returns" || sourceCluster.intent.begins === true;
   return {
     loginKey,
-    source: isReplica ? site.name : undefined,
-    peer: site.followed.clusterId === undefined ? undefined : site.name,
+    source: isReplica ? sourceCluster.name : undefined,
+    peerCluster: sourceCluster.intent.clusterId === undefined ? undefined : sourceCluster.name,
   };
 }
 
@@ -195,20 +211,20 @@ function buildAccountContext(context: ReconcileContext, host: string): ClusterAc
   const { observed, clusterId, secrets, name } = context;
   const { writer } = context.members;
   const { credentials, instances = [] } = observed;
-  const authority = getClientCaBundle(secrets, name) || (credentials?.authority ?? "");
+  const caBundle = getClientCaBundle(secrets, name) || (credentials?.authority ?? "");
   const instance = instances.find(({ member }) => member !== undefined && member === writer);
   const address = instance && getAgentAddress(context, instance);
   const port = getServiceMysqlPort(context.cluster.spec.services.primary);
-  const split = findSplitAddress(context.cluster, context.settings, host);
-  if (!credentials || !writer || !address) return { authority, host, port, split };
+  const splitAddress = findSplitAddress(context.cluster, context.settings, host);
+  if (!credentials || !writer || !address) return { caBundle, host, port, splitAddress };
   const members = instances.flatMap((one) =>
     one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
   );
   return {
-    authority,
+    caBundle,
     host,
     port,
-    split,
+    splitAddress,
     members,
     leader: { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId },
   };

@@ -14,18 +14,18 @@ interface SecretSnapshot {
 }
 
 export class RecreatedSecretTracker {
-  private readonly seen = new Map<string, SecretSnapshot>();
+  private readonly snapshots = new Map<string, SecretSnapshot>();
 
   /** Returns the previous password if the Secret was recreated with a different one. */
   getPreviousPassword(secret: Secret, cluster: string | undefined): string | undefined {
-    const { uids = [], password } = this.seen.get(getSecretKey(secret)) ?? {};
+    const { uids = [], password } = this.snapshots.get(getSecretKey(secret)) ?? {};
     const wasRecreated = uids[0] !== secret.metadata.uid && uids[1] === cluster;
     return wasRecreated && password !== decodeSecretValue(secret, "password") ? password : undefined;
   }
 
   remember(secret: Secret, cluster: string | undefined): void {
     const password = decodeSecretValue(secret, "password");
-    this.seen.set(getSecretKey(secret), { uids: [secret.metadata.uid, cluster], password });
+    this.snapshots.set(getSecretKey(secret), { uids: [secret.metadata.uid, cluster], password });
   }
 }
 

@@ -41,7 +41,7 @@ export interface ReplicatedResource {
   readonly isPromoted: boolean;
   /** Why MySQL could not be inspected, as a phrase that follows "Waiting for". */
   readonly waitsFor?: string;
-  readonly found?: InspectedObject;
+  readonly inspected?: InspectedObject;
   readonly counterpart?: string;
   readonly login: ReplicatedLogin;
 }
@@ -49,12 +49,12 @@ export interface ReplicatedResource {
 interface ReplicaSnapshot {
   readonly cluster: MySQLCluster | undefined;
   readonly objects: readonly AccountResource[];
-  readonly place: ClusterAccountContext | undefined;
+  readonly access: ClusterAccountContext | undefined;
   readonly now: Date;
 }
 
 interface Inspection extends Pick<ReplicatedResource, "isPromoted" | "waitsFor"> {
-  readonly found?: ReadonlyMap<string, InspectedObject>;
+  readonly inspected?: ReadonlyMap<string, InspectedObject>;
 }
 
 /** The agent compares one batch without yielding. */
@@ -65,7 +65,7 @@ const COUNTERPART_WAIT_MS = 300_000;
 /** Returns an entry, by resource key, for each of the `open` resources that must not be applied yet. */
 export async function observeReplicatedAccounts(
   ports: ReplicatedAccountDependencies,
-  { cluster, objects, place: access, now }: ReplicaSnapshot,
+  { cluster, objects, access, now }: ReplicaSnapshot,
   open: readonly AccountResource[],
 ): Promise<ReadonlyMap<string, ReplicatedResource>> {
   const replicated = new Map<string, ReplicatedResource>();
@@ -75,7 +75,7 @@ export async function observeReplicatedAccounts(
   );
   if (!cluster || !access || following.length === 0) return replicated;
   const inspection = await inspectResources(ports, access, following);
-  const declared = new Set(objects.map(getAccountResourceKey));
+  const declaredKeys = new Set(objects.map(getAccountResourceKey));
   const handover = planAccountHandover(cluster, objects);
   const sources = new Map<string, AccountSource>();
   for (const object of following) {
@@ -84,16 +84,16 @@ export async function observeReplicatedAccounts(
     sources.set(name, source);
     const { login, ...observed } = interpretInspection(object, inspection, {
       cluster,
-      declared,
+      declaredKeys,
       handover,
       source,
     });
     const ageMs = now.getTime() - Date.parse(object.metadata.creationTimestamp ?? "");
-    const isExpected = !observed.isPromoted && (!access.leader || ageMs < COUNTERPART_WAIT_MS);
+    const isPasswordPending = !observed.isPromoted && (!access.leader || ageMs < COUNTERPART_WAIT_MS);
     replicated.set(getAccountResourceKey(object), {
       ...observed,
       source: name,
-      login: { ...login, isExpected },
+      login: { ...login, isPasswordPending },
     });
   }
   return replicated;
@@ -105,13 +105,14 @@ function interpretInspection(
   context: CounterpartContext,
 ): Omit<ReplicatedResource, "source"> {
   const { isPromoted, waitsFor } = inspection;
-  if (!inspection.found) return { isPromoted, waitsFor, counterpart: object.status?.counterpart, login: {} };
-  const found = inspection.found.get(getAccountResourceKey(object));
+  if (!inspection.inspected)
+    return { isPromoted, waitsFor, counterpart: object.status?.counterpart, login: {} };
+  const inspected = inspection.inspected.get(getAccountResourceKey(object));
   return {
     isPromoted,
-    found,
-    counterpart: found && findCounterpart(object, found, context),
-    login: found && isUserResource(object) ? readReplicatedLogin(object, found, context) : {},
+    inspected,
+    counterpart: inspected && findCounterpart(object, inspected, context),
+    login: inspected && isUserResource(object) ? readReplicatedLogin(object, inspected, context) : {},
   };
 }
 
@@ -123,7 +124,7 @@ async function inspectResources(
   if (!leader)
     return { isPromoted: false, waitsFor: `cluster ${objects[0]?.spec.cluster} to have a primary` };
   const roles = new Set(objects.filter(isUserResource).flatMap(({ spec }) => spec.roles ?? []));
-  const found = new Map<string, InspectedObject>();
+  const inspected = new Map<string, InspectedObject>();
   let isPromoted = source === undefined;
   try {
     for (let from = 0; from < objects.length; from += INSPECTION_BATCH_SIZE) {
@@ -137,10 +138,10 @@ async function inspectResources(
         policy,
       });
       isPromoted &&= response.isWritable;
-      for (const one of response.users) found.set(`${MYSQLUSER_KIND} ${one.owner}`, one);
-      for (const one of response.databases) found.set(`${MYSQLDATABASE_KIND} ${one.owner}`, one);
+      for (const one of response.users) inspected.set(`${MYSQLUSER_KIND} ${one.owner}`, one);
+      for (const one of response.databases) inspected.set(`${MYSQLDATABASE_KIND} ${one.owner}`, one);
     }
-    return { isPromoted, found };
+    return { isPromoted, inspected };
   } catch (error) {
     return error instanceof AgentTooOldError
       ? {
@@ -153,15 +154,15 @@ async function inspectResources(
 
 async function resolveAccountSource(
   ports: ReplicatedAccountDependencies,
-  own: MySQLCluster,
+  replica: MySQLCluster,
   name: string,
 ): Promise<AccountSource> {
-  const place = parseNamespacedClusterName(name);
-  if (!place) return { loginKey: await readRemoteLoginKey(ports.kube, own) };
-  const cluster = await unlessForbidden(ports.readCluster(place.namespace, place.name));
-  return cluster && !findAccessDenial(own, "replicate", cluster)
-    ? { namespace: place.namespace, cluster, loginKey: ports.getLoginKey(name) }
-    : { namespace: place.namespace };
+  const sourceRef = parseNamespacedClusterName(name);
+  if (!sourceRef) return { loginKey: await readRemoteLoginKey(ports.kube, replica) };
+  const cluster = await unlessForbidden(ports.readCluster(sourceRef.namespace, sourceRef.name));
+  return cluster && !findAccessDenial(replica, "replicate", cluster)
+    ? { namespace: sourceRef.namespace, cluster, loginKey: ports.getLoginKey(name) }
+    : { namespace: sourceRef.namespace };
 }
 
 /** Reads the Secret that `kubectl porpoise link` printed. */

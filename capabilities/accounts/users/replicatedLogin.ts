@@ -12,13 +12,13 @@ import {
 export interface ReplicatedLogin {
   readonly hashes?: readonly string[];
   /** The Secret may store `hashes` even if it has none of their passwords. */
-  readonly isEntitled?: boolean;
+  readonly mayStoreHashes?: boolean;
   /** The counterpart's generated password. */
-  readonly shared?: PasswordRotationState;
+  readonly sharedPassword?: PasswordRotationState;
   /** The certificate subject that the account requires. */
   readonly subject?: string;
   /** The counterpart's password may still arrive, so none is generated yet. */
-  readonly isExpected?: boolean;
+  readonly isPasswordPending?: boolean;
 }
 
 interface Timing {
@@ -32,31 +32,35 @@ interface Timing {
  */
 export function followReplicatedLogin(
   found: ObservedPasswordState,
-  { shared, hashes, isEntitled }: ReplicatedLogin,
+  { sharedPassword, hashes, mayStoreHashes }: ReplicatedLogin,
   timing: Timing,
 ): PasswordRotationState & { readonly matchesSource?: boolean } {
   // Verified passwords are also the ones that the members receive for their authentication caches.
   if (
-    shared &&
-    listActivePasswords(shared.password, shared.next).every((one) => isPasswordInRecord(shared.record, one))
+    sharedPassword &&
+    listActivePasswords(sharedPassword.password, sharedPassword.next).every((one) =>
+      isPasswordInRecord(sharedPassword.record, one),
+    )
   )
-    return { ...shared, matchesSource: true };
+    return { ...sharedPassword, matchesSource: true };
   if (!hashes) return stagePasswordEdit(found, timing);
   const record = buildReplicatedRecord(found, hashes, timing);
-  const working = [found.wanted, found.addressed].find((one) => one && isPasswordInRecord(record, one));
-  if (working === undefined && isEntitled !== true) return stagePasswordEdit(found, timing);
-  const matchesSource = isPasswordInRecord({ ...record, hashes: hashes.slice(0, 1) }, found.wanted);
-  return { password: working ?? found.wanted, record, matchesSource };
+  const working = [found.desiredPassword, found.urlPassword].find(
+    (one) => one && isPasswordInRecord(record, one),
+  );
+  if (working === undefined && mayStoreHashes !== true) return stagePasswordEdit(found, timing);
+  const matchesSource = isPasswordInRecord({ ...record, hashes: hashes.slice(0, 1) }, found.desiredPassword);
+  return { password: working ?? found.desiredPassword, record, matchesSource };
 }
 
 function buildReplicatedRecord(
-  { wanted, record }: ObservedPasswordState,
+  { desiredPassword, record }: ObservedPasswordState,
   hashes: readonly string[],
   { now, overlapMs }: Timing,
 ): PasswordRecord {
   if (record && !record.next && record.hashes.join() === hashes.join()) return record;
   const changedAt = record && record.hashes[0] === hashes[0] ? record.changedAt : now.toISOString();
   // The second form of a password with a trailing line break never expires.
-  if (hashes.length === 1 || wanted.trim() !== wanted) return { hashes, changedAt };
+  if (hashes.length === 1 || desiredPassword.trim() !== desiredPassword) return { hashes, changedAt };
   return { hashes, changedAt, until: new Date(now.getTime() + overlapMs).toISOString() };
 }

@@ -14,7 +14,7 @@ export function buildReplicatedOutcome(
   login: UserSecretsResult | undefined,
 ): AccountReconcileOutcome {
   const { source, isPromoted, counterpart, waitsFor } = replicated;
-  const failure = login?.trouble;
+  const failure = login?.failure;
   const outcome =
     waitsFor === undefined
       ? compareWithSource(object, replicated, login)
@@ -31,42 +31,42 @@ function compareWithSource(
   replicated: ReplicatedResource,
   login: UserSecretsResult | undefined,
 ): AccountReconcileOutcome {
-  const { source, found, counterpart } = replicated;
-  const what = isUserResource(object)
+  const { source, inspected, counterpart } = replicated;
+  const subject = isUserResource(object)
     ? `Account ${getAccountName(object)}`
     : `Database ${getDatabaseName(object)}`;
   const ready = (message: string) => ({ phase: "Ready", reason: HEALTHY_REASON, message }) as const;
   const differs = (message: string) => buildPendingOutcome(object, "DiffersFromSource", message);
   if (!shouldExistInMysql(object))
-    return found
-      ? differs(`${what} still exists in ${source}. Set spec.ensure: absent there too.`)
-      : ready(`${what} does not exist in MySQL.`);
-  if (!found)
+    return inspected
+      ? differs(`${subject} still exists in ${source}. Set spec.ensure: absent there too.`)
+      : ready(`${subject} does not exist in MySQL.`);
+  if (!inspected)
     return buildPendingOutcome(
       object,
       "NotReplicated",
-      `${what} has not arrived from ${source}, so a promotion would create it. Apply this manifest there too, or delete it here.`,
+      `${subject} has not arrived from ${source}, so a promotion would create it. Apply this manifest there too, or delete it here.`,
     );
   if (counterpart === undefined && object.spec.adopt !== true)
     return differs(
-      `${what} has another owner in ${source}. Declare it at both sites from one namespace or from namespaces that their clusters trust, or set spec.adopt: true.`,
+      `${subject} has another owner in ${source}. Declare it at both sites from one namespace or from namespaces that their clusters trust, or set spec.adopt: true.`,
     );
   if (login && "reason" in login) return buildPendingOutcome(object, login.reason, login.message);
   const differences = listDifferences(object, replicated, login);
   return differences.length > 0
     ? differs(differences.join(" "))
-    : ready(`${what} is replicated from ${source} and matches the spec.`);
+    : ready(`${subject} is replicated from ${source} and matches the spec.`);
 }
 
 function listDifferences(
   object: AccountResource,
-  { source, found }: ReplicatedResource,
+  { source, inspected }: ReplicatedResource,
   login: PreparedUserLogin | undefined,
 ): string[] {
   const differences: string[] = [];
-  if (found?.changes !== undefined)
+  if (inspected?.changes !== undefined)
     differences.push(
-      `The spec differs from ${source}. Make the manifests equal, or a promotion has this effect: ${found.changes.replace(/\.$/, "")}.`,
+      `The spec differs from ${source}. Make the manifests equal, or a promotion has this effect: ${inspected.changes.replace(/\.$/, "")}.`,
     );
   if (!login || !isUserResource(object)) return differences;
   const supplied = object.spec.password?.secretName;
@@ -77,7 +77,7 @@ function listDifferences(
         ? "Let the source share its password (docs/disaster-recovery.md), or supply one in spec.password at both sites."
         : "Store the same password at both sites.",
     );
-  if (object.spec.require === "x509" && login.subject !== found?.subject)
+  if (object.spec.require === "x509" && login.subject !== inspected?.subject)
     differences.push(
       `The account requires another client certificate in ${source}. Use the same spec.clientCertificate at both sites.`,
     );

@@ -30,14 +30,14 @@ export class AccountResourceCache {
 
   remove(object: Pick<AccountResource, "kind" | "metadata">): void {
     const key = getAccountResourceKey(object);
-    const known = this.objects.get(key);
-    if (!known) return;
+    const cached = this.objects.get(key);
+    if (!cached) return;
     this.objects.delete(key);
     this.supersededVersions.delete(key);
-    const cluster = getRecordClusterKey(known);
-    const own = this.byCluster.get(cluster);
-    own?.delete(key);
-    if (own?.size === 0) this.byCluster.delete(cluster);
+    const cluster = getRecordClusterKey(cached);
+    const clusterKeys = this.byCluster.get(cluster);
+    clusterKeys?.delete(key);
+    if (clusterKeys?.size === 0) this.byCluster.delete(cluster);
   }
 
   /** Replaces all cached objects of one kind. */

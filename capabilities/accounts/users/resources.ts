@@ -16,20 +16,20 @@ export const ACCOUNT_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
     verbs: ["list", "watch", "patch"],
-    why: "creates the declared accounts and databases, and removes the finalizers of deleted resources",
+    reason: "creates the declared accounts and databases, and removes the finalizers of deleted resources",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
-    part: "status",
+    subresource: "status",
     verbs: ["patch"],
-    why: "reports the status of accounts and databases",
+    reason: "reports the status of accounts and databases",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
     verbs: MANAGED_RESOURCE_VERBS,
-    why: "stores the password of each MySQLUser",
+    reason: "stores the password of each MySQLUser",
   },
 ];
 

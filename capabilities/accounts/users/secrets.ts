@@ -48,23 +48,23 @@ export interface UserSecretsContext {
    * True if the connection Secret has never been seen. It is then created without a read, which halves the
    * requests.
    */
-  readonly isNew: boolean;
+  readonly isNewSecret: boolean;
   readonly cluster: { readonly name: string; readonly namespace: string; readonly domain: string };
-  readonly authority: string;
+  readonly caBundle: string;
   readonly host: string;
   readonly port: number;
-  readonly split?: SplitAddress;
+  readonly splitAddress?: SplitAddress;
   readonly overlapMs: number;
   readonly passwords: MySQLCluster["spec"]["passwords"];
   /** The password hashes that the primary has confirmed. */
-  readonly inMysql: ReadonlySet<string>;
+  readonly acceptedHashes: ReadonlySet<string>;
   /** The record last seen in the connection Secret, if the controller remembers one. */
-  readonly former?: PasswordRecord;
+  readonly previousRecord?: PasswordRecord;
   readonly tls: Certificates["tls"];
   /** Whether there is a Secret with a client certificate. */
   readonly hasCertificate: boolean;
   /** Set while the account is replicated from another cluster, which then decides the password. */
-  readonly replicated?: ReplicatedLogin;
+  readonly replicatedLogin?: ReplicatedLogin;
 }
 
 export interface PreparedUserLogin {
@@ -73,20 +73,20 @@ export interface PreparedUserLogin {
   /** The known passwords by hash. Empty if the account requires TLS. */
   readonly passwords: Readonly<Record<string, string>>;
   /** The plain-text passwords, for proxies that check them. */
-  readonly clear: readonly string[];
+  readonly plainPasswords: readonly string[];
   /** When the password or the certificate is next due for renewal, in Unix milliseconds. */
-  readonly dueMs?: number;
+  readonly renewalDueMs?: number;
   /** The client certificate's subject in MySQL's format. */
   readonly subject?: string;
   /** On a replica cluster: the desired password is the current one of the replicated account. */
   readonly matchesSource?: boolean;
   /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
-  readonly trouble?: AccountApiFailure;
+  readonly failure?: AccountApiFailure;
 }
 
 export type UserSecretsResult =
   | PreparedUserLogin
-  | { readonly reason: ConditionReason; readonly message: string; readonly trouble?: AccountApiFailure };
+  | { readonly reason: ConditionReason; readonly message: string; readonly failure?: AccountApiFailure };
 
 export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
   `${metadata.name}-mysql`;
@@ -106,33 +106,35 @@ export async function reconcileUserSecrets(
     return buildSecretProblem(
       `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
     );
-  const stored = context.isNew ? undefined : await readUserSecret(kube, user, name);
-  if (stored && !isSecretManagedForUser(stored, user))
+  const storedSecret = context.isNewSecret ? undefined : await readUserSecret(kube, user, name);
+  if (storedSecret && !isSecretManagedForUser(storedSecret, user))
     return buildSecretProblem(
       `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
     );
   const suppliedPassword = passwordRef && (await readSuppliedPassword(kube, user, passwordRef));
   if (typeof suppliedPassword === "object") return suppliedPassword;
   const minLength = findUnmetMinLength(context, {
-    password: suppliedPassword ?? decodeSecretValue(stored, "password"),
-    stored,
+    password: suppliedPassword ?? decodeSecretValue(storedSecret, "password"),
+    storedSecret,
   });
   if (minLength !== undefined)
     return buildSecretProblem(
       `The password in Secret ${passwordRef?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
     );
-  if (!stored && awaitsSharedPassword(context, user))
+  if (!storedSecret && awaitsSharedPassword(context, user))
     return {
       reason: "NotReplicated",
       message: `Waiting for the source cluster to share the password for Secret ${name} (docs/disaster-recovery.md).`,
     };
   return withCertificate(context, user, () =>
-    updateConnectionSecret(context, { user, name, stored }, suppliedPassword),
+    updateConnectionSecret(context, { user, name, storedSecret }, suppliedPassword),
   );
 }
 
-const awaitsSharedPassword = ({ replicated }: UserSecretsContext, { spec }: UserResource): boolean =>
-  spec.password === undefined && replicated?.isExpected === true && replicated.shared === undefined;
+const awaitsSharedPassword = ({ replicatedLogin }: UserSecretsContext, { spec }: UserResource): boolean =>
+  spec.password === undefined &&
+  replicatedLogin?.isPasswordPending === true &&
+  replicatedLogin.sharedPassword === undefined;
 
 async function withCertificate(
   context: UserSecretsContext,
@@ -140,14 +142,14 @@ async function withCertificate(
   prepareLogin: () => Promise<PreparedUserLogin>,
 ): Promise<UserSecretsResult> {
   const certificate = await reconcileClientCertificate(
-    { ...context, isThere: context.hasCertificate, requiredSubject: context.replicated?.subject },
+    { ...context, secretExists: context.hasCertificate, requiredSubject: context.replicatedLogin?.subject },
     user,
   );
   if (typeof certificate === "string") return buildSecretProblem(certificate);
   const login = await prepareLogin();
   if (!certificate) return login;
-  const { subject, renewMs } = certificate;
-  return { ...login, subject, dueMs: Math.min(login.dueMs ?? Infinity, renewMs) };
+  const { subject, renewAtMs } = certificate;
+  return { ...login, subject, renewalDueMs: Math.min(login.renewalDueMs ?? Infinity, renewAtMs) };
 }
 
 async function updateConnectionSecret(
@@ -155,61 +157,66 @@ async function updateConnectionSecret(
   target: UserSecretTarget,
   suppliedPassword?: string,
 ): Promise<PreparedUserLogin> {
-  const { now, passwords, replicated } = context;
-  const { user, stored } = target;
-  const makePassword = createPasswordGenerator(passwords);
-  const storedPassword = decodeSecretValue(stored, "password");
-  const observed = readPasswordState(context, stored, suppliedPassword ?? (storedPassword || makePassword()));
-  if (replicated) {
-    const followed = followReplicatedLogin(observed, replicated, context);
+  const { now, passwords, replicatedLogin } = context;
+  const { user, storedSecret } = target;
+  const generatePassword = createPasswordGenerator(passwords);
+  const storedPassword = decodeSecretValue(storedSecret, "password");
+  const observed = readPasswordState(
+    context,
+    storedSecret,
+    suppliedPassword ?? (storedPassword || generatePassword()),
+  );
+  if (replicatedLogin) {
+    const followed = followReplicatedLogin(observed, replicatedLogin, context);
     return { ...(await publishLogin(context, target, followed)), matchesSource: followed.matchesSource };
   }
   const found = stagePasswordEdit(observed, context);
   const overlapMs = getEffectiveOverlapMs(context, user, found.record);
-  const dueMs = suppliedPassword === undefined ? getRotationDueMs(user, found.record, passwords) : undefined;
+  const renewalDueMs =
+    suppliedPassword === undefined ? getRotationDueMs(user, found.record, passwords) : undefined;
   const { password, next, record } = advancePasswordRotation(found, {
     now,
     overlapMs,
-    makePassword,
-    isDue: dueMs !== undefined && now.getTime() >= dueMs,
-    isKnown: context.inMysql.has(found.record.hashes[1] ?? ""),
+    generatePassword,
+    isDue: renewalDueMs !== undefined && now.getTime() >= renewalDueMs,
+    isNextAccepted: context.acceptedHashes.has(found.record.hashes[1] ?? ""),
   });
   const login = await publishLogin(context, target, { password, next, record });
   if (hadPasswordBefore(target, suppliedPassword) && !record.next && password !== storedPassword)
     await emitPasswordChangeEvent(context, target, { record, overlapMs });
-  return { ...login, ...(dueMs !== undefined && { dueMs }) };
+  return { ...login, ...(renewalDueMs !== undefined && { renewalDueMs }) };
 }
 
 async function publishLogin(
-  { kube, cluster, authority, host, port, split }: UserSecretsContext,
+  { kube, cluster, caBundle, host, port, splitAddress }: UserSecretsContext,
   target: UserSecretTarget,
   { password, next, record }: PasswordRotationState,
 ): Promise<PreparedUserLogin> {
   const { user, name } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
-  const input = { ...login, cluster, authority, host, port, needsTls };
+  const input = { ...login, cluster, caBundle, host, port, needsTls };
   const values = {
     ...buildConnectionSecretValues(input),
-    ...(split && toSplitSecretValues(buildConnectionSecretValues({ ...input, ...split }))),
+    ...(splitAddress && toSplitSecretValues(buildConnectionSecretValues({ ...input, ...splitAddress }))),
   };
   const kept = {
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
   };
   await writeUserSecret(kube, target, { ...values, ...kept });
-  const known = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
-  const clear = listActivePasswords(password, next);
-  return { secret: name, record, passwords: known, clear };
+  const passwordsByHash = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
+  const plainPasswords = listActivePasswords(password, next);
+  return { secret: name, record, passwords: passwordsByHash, plainPasswords };
 }
 
 const readPasswordState = (
   context: UserSecretsContext,
   stored: Secret | undefined,
-  wanted: string,
+  desiredPassword: string,
 ): ObservedPasswordState => ({
-  wanted,
-  addressed: parseUriPassword(decodeSecretValue(stored, "uri")),
+  desiredPassword,
+  urlPassword: parseUriPassword(decodeSecretValue(stored, "uri")),
   next: decodeSecretValue(stored, NEXT_PASSWORD_KEY) || undefined,
   record: stored
     ? parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY))
@@ -220,26 +227,26 @@ const readPasswordState = (
  * Deleting a Secret must not lock out clients that have read it. A staged next password is discarded, because
  * no client uses it yet.
  */
-function recoverPreviousRecord({ former }: UserSecretsContext): PasswordRecord | undefined {
-  if (!former?.next) return former;
-  return { hashes: former.hashes.slice(0, 1), changedAt: former.changedAt };
+function recoverPreviousRecord({ previousRecord }: UserSecretsContext): PasswordRecord | undefined {
+  if (!previousRecord?.next) return previousRecord;
+  return { hashes: previousRecord.hashes.slice(0, 1), changedAt: previousRecord.changedAt };
 }
 
 /** False for the account's first password. */
 const hadPasswordBefore = (
-  { user, name, stored }: UserSecretTarget,
+  { user, name, storedSecret }: UserSecretTarget,
   suppliedPassword: string | undefined,
-): boolean => stored !== undefined || (suppliedPassword === undefined && user.status?.secret === name);
+): boolean => storedSecret !== undefined || (suppliedPassword === undefined && user.status?.secret === name);
 
 const requiresTls = ({ spec }: UserResource): boolean => (spec.require ?? "none") !== "none";
 
 async function emitPasswordChangeEvent(
   { kube, now }: UserSecretsContext,
-  { user, name, stored }: UserSecretTarget,
+  { user, name, storedSecret }: UserSecretTarget,
   { record, overlapMs }: { readonly record: PasswordRecord; readonly overlapMs: number },
 ): Promise<void> {
   const until = overlapMs === Infinity ? "the next change" : record.until;
-  const message = describePasswordChange(name, { until, wasDeleted: !stored });
+  const message = describePasswordChange(name, { until, wasDeleted: !storedSecret });
   await recordKubeEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
 }
 
@@ -259,14 +266,14 @@ export function describePasswordChange(
 /** Checks only new passwords, so that adding a policy locks nobody out. */
 function findUnmetMinLength(
   { passwords }: UserSecretsContext,
-  { password, stored }: { readonly password: string; readonly stored: Secret | undefined },
+  { password, storedSecret }: { readonly password: string; readonly storedSecret: Secret | undefined },
 ): number | undefined {
   const minLength = passwords?.policy?.minLength ?? 0;
   const count = [...password].length;
   if (
     count === 0 ||
     count >= minLength ||
-    isPasswordInRecord(parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY)), password)
+    isPasswordInRecord(parsePasswordRecord(decodeSecretValue(storedSecret, PASSWORD_HASHES_KEY)), password)
   )
     return undefined;
   return minLength;
@@ -297,8 +304,8 @@ function getRotationDueMs(
   const requestedMs = Date.parse(metadata.annotations?.[ANNOTATION.rotate] ?? "");
   if (requestedMs > changedMs)
     return until === undefined ? requestedMs : Math.max(requestedMs, changedMs + SECRET_PROPAGATION_MS);
-  const everyMs = computeMaxPasswordAgeMs(spec.rotate, passwords);
-  return everyMs === undefined ? undefined : changedMs + everyMs;
+  const intervalMs = computeMaxPasswordAgeMs(spec.rotate, passwords);
+  return intervalMs === undefined ? undefined : changedMs + intervalMs;
 }
 
 const buildSecretProblem = (message: string): UserSecretsResult => ({ reason: "SecretMissing", message });

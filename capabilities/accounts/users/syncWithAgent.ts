@@ -35,15 +35,18 @@ export interface AccountSyncDependencies {
 export type AccountSyncResult =
   | { readonly report: AccountsReport }
   /** `isBrief` is set if the request failed for a probably transient reason, such as a failover. */
-  | { readonly waits: (object: AccountResource) => AccountReconcileOutcome; readonly isBrief?: true };
+  | {
+      readonly buildPendingOutcome: (object: AccountResource) => AccountReconcileOutcome;
+      readonly retriesSoon?: true;
+    };
 
 export interface AccountSyncRequest {
   /** The resources to create, update or drop in MySQL. */
-  readonly open: readonly AccountResource[];
+  readonly toSync: readonly AccountResource[];
   /** All of the cluster's MySQLUsers and MySQLDatabases. */
   readonly objects: readonly AccountResource[];
-  readonly prepared: ReadonlyMap<string, UserSecretsResult>;
-  readonly place: ClusterAccountContext | undefined;
+  readonly secretsResults: ReadonlyMap<string, UserSecretsResult>;
+  readonly access: ClusterAccountContext | undefined;
   readonly handover?: AccountHandover;
   readonly cluster: MySQLCluster | undefined;
   /** Whether a replica cluster needs the generated passwords. */
@@ -54,14 +57,14 @@ export async function syncAccountsWithAgent(
   ports: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<AccountSyncResult> {
-  const { open, place: access, handover, cluster } = request;
+  const { toSync, access, handover, cluster } = request;
   const isPaused = cluster?.spec.paused === true;
-  const name = open[0]?.spec.cluster ?? "";
+  const name = toSync[0]?.spec.cluster ?? "";
   const { leader } = access ?? {};
   if (!access || !leader)
     return buildWaitResult(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
-  const { policy, logins, behindRouter, withdrawn = [] } = access;
-  const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(withdrawn, request.objects)];
+  const { policy, logins, behindRouter, pendingDrops = [] } = access;
+  const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(pendingDrops, request.objects)];
   const databases = buildDesiredDatabases(request);
   return sendDocument(ports, leader, {
     users,
@@ -81,7 +84,7 @@ export async function sendAccountRemovals(
   ports: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<void> {
-  const leader = request.place?.leader;
+  const leader = request.access?.leader;
   const users = buildDesiredUsers(request).filter(({ present }) => !present);
   if (leader && users.length > 0) await sendDocument(ports, leader, { users });
 }
@@ -94,12 +97,12 @@ async function sendDocument(
   content: DocumentContent,
 ): Promise<AccountSyncResult> {
   const { name, address, credentials, clusterId } = leader;
-  const wanted = buildAccountsDocument(clusterId, content);
+  const desired = buildAccountsDocument(clusterId, content);
   const count = (content.users ?? []).length + (content.databases ?? []).length;
   try {
     const current = await agents.accounts(address, credentials, count);
-    if (current.revision === wanted.revision) return { report: current };
-    return { report: await agents.putAccounts(address, credentials, wanted) };
+    if (current.revision === desired.revision) return { report: current };
+    return { report: await agents.putAccounts(address, credentials, desired) };
   } catch (error) {
     if (error instanceof AgentTooOldError)
       return buildWaitResult(
@@ -109,8 +112,8 @@ async function sendDocument(
       { agent: name, error: getErrorMessage(error) },
       "failed to send the declared accounts and databases to the agent",
     );
-    const what = `the agent of ${name} to accept the change: ${getErrorMessage(error)}`;
-    return { ...buildWaitResult(what), isBrief: true };
+    const waitsFor = `the agent of ${name} to accept the change: ${getErrorMessage(error)}`;
+    return { ...buildWaitResult(waitsFor), retriesSoon: true };
   }
 }
 
@@ -118,10 +121,10 @@ function createCounterpartLookup({
   cluster,
   objects,
 }: AccountSyncRequest): (object: AccountResource) => Pick<DesiredUser, "counterpart"> {
-  const declared = new Set(objects.map(getAccountResourceKey));
+  const declaredKeys = new Set(objects.map(getAccountResourceKey));
   return (object) => {
     const { counterpart } = object.status ?? {};
-    return cluster && counterpart && mayInheritFrom(object, counterpart, { cluster, declared })
+    return cluster && counterpart && mayInheritFrom(object, counterpart, { cluster, declaredKeys })
       ? { counterpart }
       : {};
   };
@@ -129,16 +132,16 @@ function createCounterpartLookup({
 
 function buildDesiredDatabases(request: AccountSyncRequest): readonly DesiredDatabase[] {
   const getCounterpart = createCounterpartLookup(request);
-  return request.open
+  return request.toSync
     .filter(isDatabaseResource)
     .map((one) => ({ ...buildDesiredDatabase(one), ...getCounterpart(one) }));
 }
 
 /** A password that the user supplied never leaves its Secret. */
 function shareLogin(
-  { cluster, place: access, isReplicated }: AccountSyncRequest,
+  { cluster, access, isReplicated }: AccountSyncRequest,
   user: UserResource,
-  { clear: [password = "", second], record }: PreparedUserLogin,
+  { plainPasswords: [password = "", second], record }: PreparedUserLogin,
 ): Pick<DesiredUser, "sealedLogin"> {
   if (!isReplicated || !cluster || access?.loginKey === undefined || user.spec.password) return {};
   const account = { owner: formatAccountOwner(user), name: getAccountName(user) };
@@ -154,18 +157,18 @@ function shareLogin(
 }
 
 function buildDesiredUsers(request: AccountSyncRequest): readonly DesiredUser[] {
-  const { open, objects, prepared } = request;
+  const { toSync, objects, secretsResults } = request;
   const getCounterpart = createCounterpartLookup(request);
   const staying = new Set(objects.filter(isUserResource).filter(shouldExistInMysql).map(getAccountName));
-  return open.filter(isUserResource).flatMap((user) => {
-    const login = prepared.get(getAccountResourceKey(user));
+  return toSync.filter(isUserResource).flatMap((user) => {
+    const login = secretsResults.get(getAccountResourceKey(user));
     const ready = login && "record" in login && hasRequiredSubject(user, login) ? login : undefined;
-    const wanted = buildDesiredUser(user, ready?.record.hashes ?? [], ready?.subject);
-    if (wanted.present)
-      return ready ? [{ ...wanted, ...getCounterpart(user), ...shareLogin(request, user, ready) }] : [];
+    const desired = buildDesiredUser(user, ready?.record.hashes ?? [], ready?.subject);
+    if (desired.present)
+      return ready ? [{ ...desired, ...getCounterpart(user), ...shareLogin(request, user, ready) }] : [];
     // The agent knows only the owners in the document, so the account of an omitted owner would look unowned
     // and could be adopted and dropped.
-    return [{ ...wanted, adopt: wanted.adopt && !staying.has(wanted.name) }];
+    return [{ ...desired, adopt: desired.adopt && !staying.has(desired.name) }];
   });
 }
 
@@ -173,12 +176,12 @@ function buildDesiredUsers(request: AccountSyncRequest): readonly DesiredUser[] 
 const hasRequiredSubject = ({ spec }: UserResource, { subject }: PreparedUserLogin): boolean =>
   spec.clientCertificate !== true || subject !== undefined;
 
-const buildWaitResult = (what: string): Extract<AccountSyncResult, { waits: unknown }> => ({
-  waits: (object) =>
+const buildWaitResult = (waitsFor: string): Extract<AccountSyncResult, { buildPendingOutcome: unknown }> => ({
+  buildPendingOutcome: (object) =>
     buildPendingOutcome(
       object,
       "ClusterUnavailable",
-      `Waiting for ${what}.${formatRetainPolicyHint(object)}`,
+      `Waiting for ${waitsFor}.${formatRetainPolicyHint(object)}`,
     ),
 });
 

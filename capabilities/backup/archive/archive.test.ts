@@ -8,25 +8,25 @@ import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness"
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
-let w: ArchiveTestHarness;
+let harness: ArchiveTestHarness;
 beforeEach(() => {
-  w = new ArchiveTestHarness();
+  harness = new ArchiveTestHarness();
 });
 
 const startArchiver = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
-  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
-  await w.run();
-  w.startPod();
-  await w.run();
+  await harness.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
+  await harness.reconcile();
+  harness.startPod();
+  await harness.reconcile();
 };
-const timestampAfter = (ms: number): string => new Date(w.nowMs + ms).toISOString();
+const timestampAfter = (ms: number): string => new Date(harness.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
 describe("archiver lifecycle", () => {
   test("runs when the cluster has a store, configured with the store, cluster ID and interval", async () => {
     await startArchiver();
-    const { clusterId } = w.cluster().status ?? {};
-    expect(w.getArchiverConfig()).toMatchObject({
+    const { clusterId } = harness.cluster().status ?? {};
+    expect(harness.getArchiverConfig()).toMatchObject({
       clusterId,
       intervalMs: 30_000,
       keepMs: 7 * 86_400_000,
@@ -40,8 +40,8 @@ describe("archiver lifecycle", () => {
       archive: { store: "disk", interval: "10s", keep: "30d" },
       encryption: { secretName: "backup-key" },
     });
-    const id = w.cluster().status?.clusterId ?? "none";
-    const own = [...w.kube.objects.entries()].filter(
+    const id = harness.cluster().status?.clusterId ?? "none";
+    const own = [...harness.kube.objects.entries()].filter(
       ([key]) => /shop-archive/.test(key) && !/^(Pod|Event)/.test(key),
     );
     const text = JSON.stringify(own.map(([, object]) => object))
@@ -54,78 +54,79 @@ describe("archiver lifecycle", () => {
     ["without a store", {}],
     ["when archiving is disabled", { backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } }],
   ])("creates no archiver and no archive status %s", async (_, spec) => {
-    await w.createReadyCluster(spec);
-    await w.run();
-    expect(w.deployment()).toBeUndefined();
-    expect(w.cluster().status?.backup).toBeUndefined();
+    await harness.createReadyCluster(spec);
+    await harness.reconcile();
+    expect(harness.deployment()).toBeUndefined();
+    expect(harness.cluster().status?.backup).toBeUndefined();
   });
 
   test("deletes the archiver when archiving is disabled or the last pod of a stopped cluster is gone", async () => {
     await startArchiver();
-    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    expect(w.deployment()).toBeUndefined();
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    expect(w.deployment()).toBeDefined();
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
-    await w.run();
-    expect(w.deployment()).toBeDefined();
-    for (const name of SAMPLE_VOTER_NAMES) w.kube.objects.delete(`Pod retail/${name}-0`);
-    w.agents.members.clear();
-    await w.run();
-    expect(w.deployment()).toBeUndefined();
+    harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    expect(harness.deployment()).toBeUndefined();
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    expect(harness.deployment()).toBeDefined();
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
+    await harness.reconcile();
+    expect(harness.deployment()).toBeDefined();
+    for (const name of SAMPLE_VOTER_NAMES) harness.kube.objects.delete(`Pod retail/${name}-0`);
+    harness.agents.members.clear();
+    await harness.reconcile();
+    expect(harness.deployment()).toBeUndefined();
   });
 
   test("creates no archiver while its store is missing", async () => {
-    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
-    w.nowMs += 6 * MINUTE;
-    await w.run();
-    expect(w.deployment()).toBeUndefined();
+    await harness.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
+    harness.nowMs += 6 * MINUTE;
+    await harness.reconcile();
+    expect(harness.deployment()).toBeUndefined();
   });
 });
 
 describe("archiver permissions", () => {
-  const role = () => w.kube.all("Role").find(({ metadata }) => metadata.name.startsWith("shop-archive-"));
+  const role = () =>
+    harness.kube.all("Role").find(({ metadata }) => metadata.name.startsWith("shop-archive-"));
 
   test("allows the archiver to patch only its current pod", async () => {
     await startArchiver();
     expect(role()).toMatchObject({ rules: [{ resourceNames: ["shop-archive-1"], verbs: ["patch"] }] });
-    w.startPod();
-    await w.run();
+    harness.startPod();
+    await harness.reconcile();
     expect(role()).toMatchObject({ rules: [{ resourceNames: ["shop-archive-2"] }] });
   });
 
   test("creates no Role before the pod exists, because empty resourceNames would match every pod", async () => {
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    await w.run();
-    expect(w.deployment()).toBeDefined();
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    await harness.reconcile();
+    expect(harness.deployment()).toBeDefined();
     expect(role()).toBeUndefined();
   });
 });
 
 describe("archiver placement and store access", () => {
   const claim = (...accessModes: readonly string[]) =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
       spec: { accessModes },
       metadata: { name: "backups", namespace: "retail" },
     });
   const disk = { archive: { store: "disk" } };
-  const labels = () => w.deployment()?.spec?.template.metadata?.labels;
+  const labels = () => harness.deployment()?.spec?.template.metadata?.labels;
 
   test("runs on the same node as other pods that mount a ReadWriteOnce store", async () => {
     claim("ReadWriteOnce");
     await startArchiver(disk);
     expect(labels()).toMatchObject({ "porpoise.dev/claim": "backups" });
-    w.createBackup("nightly", { store: "disk" });
-    await w.run();
-    const [job] = w.jobs();
+    harness.createBackup("nightly", { store: "disk" });
+    await harness.reconcile();
+    const [job] = harness.jobs();
     expect(job?.spec?.template.metadata?.labels).toMatchObject({ "porpoise.dev/claim": "backups" });
-    const own = w.deployment()?.spec?.template.spec?.affinity;
+    const own = harness.deployment()?.spec?.template.spec?.affinity;
     expect(own?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution).toHaveLength(1);
     expect(job?.spec?.template.spec?.affinity).toEqual(own);
   });
@@ -133,7 +134,7 @@ describe("archiver placement and store access", () => {
   test("scales to zero while a Job needs the store's volume on another node", async () => {
     await startArchiver(disk);
     const pod = (status: object) =>
-      w.kube.put({
+      harness.kube.put({
         apiVersion: "v1",
         kind: "Pod",
         metadata: {
@@ -144,8 +145,8 @@ describe("archiver placement and store access", () => {
         status,
       } as KubeObject);
     const replicas = async () => {
-      await w.run();
-      return w.deployment()?.spec?.replicas;
+      await harness.reconcile();
+      return harness.deployment()?.spec?.replicas;
     };
     const conditions = [{ type: "PodScheduled", status: "False", lastTransitionTime: timestampAfter(0) }];
     pod({ phase: "Pending", conditions });
@@ -153,7 +154,7 @@ describe("archiver placement and store access", () => {
     pod({ phase: "Running" });
     expect(await replicas()).toBe(1);
     pod({ phase: "Pending", conditions });
-    w.nowMs += 6 * MINUTE;
+    harness.nowMs += 6 * MINUTE;
     expect(await replicas()).toBe(1); // By now something else must be blocking the Job.
   });
 
@@ -162,22 +163,22 @@ describe("archiver placement and store access", () => {
     await startArchiver(disk);
     expect(labels()).not.toHaveProperty("porpoise.dev/claim");
     claim("ReadWriteOnce");
-    await w.run();
+    await harness.reconcile();
     expect(labels()).not.toHaveProperty("porpoise.dev/claim");
   });
 
   test("does not mount a ReadWriteOncePod store, which would block all backups", async () => {
     claim("ReadWriteOncePod");
-    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...disk } });
-    w.nowMs += 6 * MINUTE;
-    await w.run();
-    expect(w.deployment()).toBeUndefined();
+    await harness.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...disk } });
+    harness.nowMs += 6 * MINUTE;
+    await harness.reconcile();
+    expect(harness.deployment()).toBeUndefined();
   });
 
   test("refreshes its copy of the credentials of a MySQLBackupStore in another namespace", async () => {
     const home = { namespace: "platform" };
     const keys = (data: Record<string, string>) =>
-      w.kube.put({
+      harness.kube.put({
         apiVersion: "v1",
         kind: "Secret",
         metadata: { name: "keys", ...home },
@@ -185,14 +186,19 @@ describe("archiver placement and store access", () => {
       } as KubeObject);
     const spec = { secretName: "keys", s3: { bucket: "all" }, allowedNamespaces: ["retail"] };
     const metadata = { name: "shared", ...home };
-    w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", metadata, spec } as KubeObject);
+    harness.kube.put({
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupStore",
+      metadata,
+      spec,
+    } as KubeObject);
     keys({ username: "1" });
     await startArchiver({ stores: [{ name: "main", ref: { name: "shared", ...home } }] });
-    const copy = () => w.kube.find("Secret retail/shop-archive-4b0c1a5e-store");
+    const copy = () => harness.kube.find("Secret retail/shop-archive-4b0c1a5e-store");
     expect(copy()).toMatchObject({ data: { username: "1" } });
     keys({ username: "2" });
-    w.reportArchiveState({ problem: "access denied" });
-    await w.run();
+    harness.reportArchiveState({ problem: "access denied" });
+    await harness.reconcile();
     expect(copy()).toMatchObject({
       data: { username: "2" },
       metadata: { ownerReferences: [{ kind: "Deployment" }] },

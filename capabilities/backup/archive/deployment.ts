@@ -41,12 +41,12 @@ const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
 export interface ArchiverDeploymentInput {
   readonly cluster: DefaultedCluster;
   readonly clusterId: string;
-  readonly asked: ArchiveSettings;
-  readonly place: ResolvedBackupStore;
+  readonly archiveSettings: ArchiveSettings;
+  readonly resolvedStore: ResolvedBackupStore;
   /** The client port presents an externally issued certificate, so the archiver uses the admin port. */
-  readonly isCertified?: boolean;
+  readonly hasExternalCert?: boolean;
   /** Temporarily scales the Deployment to zero. */
-  readonly isAside?: boolean;
+  readonly isScaledDown?: boolean;
   /** The instance to read instead of the primary, while the cluster is closed for its deletion. */
   readonly closedSource?: string;
 }
@@ -60,7 +60,7 @@ export const getArchiverAccountName = ({ metadata: { name, uid } }: DefaultedClu
 
 function buildSource({
   cluster,
-  isCertified,
+  hasExternalCert,
   closedSource,
 }: ArchiverDeploymentInput): ArchiverConfig["source"] {
   const { name: c, namespace } = cluster.metadata;
@@ -68,10 +68,10 @@ function buildSource({
   if (closedSource !== undefined)
     return {
       host: buildInstanceHostname(c, closedSource, namespace),
-      port: isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT,
+      port: hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT,
       isClosed: true,
     };
-  if (isCertified) return { host: members, port: MYSQL_ADMIN_PORT, isEveryone: true };
+  if (hasExternalCert) return { host: members, port: MYSQL_ADMIN_PORT, isEveryone: true };
   return {
     host: `${resourceNames.primaryService(c)}.${namespace}.svc`,
     port: getServiceMysqlPort(cluster.spec.services.primary),
@@ -79,29 +79,29 @@ function buildSource({
 }
 
 export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupCommandInput {
-  const { cluster, clusterId, asked, place, isCertified } = input;
+  const { cluster, clusterId, archiveSettings, resolvedStore, hasExternalCert } = input;
   const { name: c, namespace } = cluster.metadata;
   const config: ArchiverConfig = {
-    store: buildStoreConfig(place.place),
+    store: buildStoreConfig(resolvedStore.location),
     ...locateBackupEncryptionKey(cluster),
     clusterId: getBackupFolder(cluster, clusterId),
     source: buildSource(input),
     members: [
       {
         host: `${resourceNames.instancesService(c)}.${namespace}.svc`,
-        port: isCertified ? MYSQL_ADMIN_PORT : MYSQL_PORT,
+        port: hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT,
       },
     ],
     account: BACKUP_POD_PATHS.account,
     tls: BACKUP_POD_PATHS.tls,
     scratch: BACKUP_POD_PATHS.scratch,
-    intervalMs: asked.intervalMs,
-    keepMs: asked.keepMs,
+    intervalMs: archiveSettings.intervalMs,
+    keepMs: archiveSettings.keepMs,
   };
   const labels = buildClusterLabels(c, ARCHIVER_COMPONENT);
   const { serviceAccountName } = selectArchiverKeyProvider(cluster) ?? {};
   const name = getArchiverAccountName(cluster);
-  return { name, labels, command: "archive", config, store: place, serviceAccountName };
+  return { name, labels, command: "archive", config, store: resolvedStore, serviceAccountName };
 }
 
 const selectArchiverKeyProvider = ({ spec }: DefaultedCluster) =>
@@ -111,7 +111,7 @@ export function buildArchiverDeployment(
   input: ArchiverDeploymentInput,
   settings: ControllerSettings,
 ): Deployment {
-  const { cluster, place } = input;
+  const { cluster, resolvedStore } = input;
   const { name: c, namespace } = cluster.metadata;
   const program = buildArchiverCommand(input);
   const secrets = [...mountReplicationCredentials(c), ...mountBackupEncryptionKey(cluster)];
@@ -127,7 +127,7 @@ export function buildArchiverDeployment(
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
-      replicas: input.isAside === true ? 0 : 1,
+      replicas: input.isScaledDown === true ? 0 : 1,
       revisionHistoryLimit: 0,
       // Two archivers would interfere with each other, and the store's volume may attach to only one node.
       strategy: { type: "Recreate" },
@@ -135,19 +135,19 @@ export function buildArchiverDeployment(
       template: buildPodTemplate({
         settings,
         metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
-        recipe: {
+        definition: {
           cluster,
           options: addKeyProvider(
             { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
             selectArchiverKeyProvider(cluster),
           ),
-          account: { serviceAccountName: getJobServiceAccountName(program) },
+          serviceAccount: { serviceAccountName: getJobServiceAccountName(program) },
           graceSeconds: GRACE_SECONDS,
           container: buildStoreOnlyContainer(program, {
             secrets,
             folders: { scratch: BACKUP_POD_PATHS.scratch },
           }),
-          ...addStoreVolumeAffinity(place, undefined, cluster),
+          ...addStoreVolumeAffinity(resolvedStore, undefined, cluster),
         },
       }),
     },
@@ -169,7 +169,7 @@ export function buildArchiverRbac(
     ownerReferences: [{ apiVersion: owner.apiVersion, kind: owner.kind, name, uid }],
   };
   const group = "rbac.authorization.k8s.io";
-  const own = getJobServiceAccountName(program) === program.name;
+  const usesOwnAccount = getJobServiceAccountName(program) === program.name;
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata };
   const role = {
     apiVersion: `${group}/v1`,
@@ -185,5 +185,5 @@ export function buildArchiverRbac(
     subjects: [{ kind: "ServiceAccount", name: getJobServiceAccountName(program), namespace }],
   };
   // A Role with empty resourceNames would apply to every pod.
-  return [...(own ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];
+  return [...(usesOwnAccount ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];
 }

@@ -25,18 +25,18 @@ function buildGapEvents({ before, after, observed }: ClusterStatusChange): reado
 
 function buildLogRetentionEvents({ before, after, observed }: ClusterStatusChange): readonly ClusterEvent[] {
   const [was = [], is = []] = [before?.backup?.keepingLogs, after.backup?.keepingLogs];
-  const isNeeded = observed.archive?.logs.isNeeded === true;
-  const begun = is.filter((name) => !was.includes(name));
-  const givenUp = isNeeded ? was.filter((name) => !is.includes(name) && isMember(name, observed)) : [];
-  const kept = `Suspended binary log purging on ${begun.join(", ")} until archiving catches up.`;
-  const lost = `Resumed binary log purging on ${givenUp.join(", ")} because disk space is low. Binary logs that are not archived yet may be lost.`;
+  const isNeeded = observed.archive?.logRetention.isNeeded === true;
+  const suspended = is.filter((name) => !was.includes(name));
+  const resumed = isNeeded ? was.filter((name) => !is.includes(name) && isMember(name, observed)) : [];
+  const kept = `Suspended binary log purging on ${suspended.join(", ")} until archiving catches up.`;
+  const lost = `Resumed binary log purging on ${resumed.join(", ")} because disk space is low. Binary logs that are not archived yet may be lost.`;
   const over = "Resumed binary log purging because archiving has caught up or is disabled.";
   return [
-    ...(begun.length > 0 ? [{ reason: "LogsKept", message: kept } as const] : []),
-    ...(givenUp.length > 0 ? [{ reason: "LogsGivenUp", message: lost } as const] : []),
+    ...(suspended.length > 0 ? [{ reason: "LogsKept", message: kept } as const] : []),
+    ...(resumed.length > 0 ? [{ reason: "LogsGivenUp", message: lost } as const] : []),
     ...(was.length > 0 && !isNeeded ? [{ reason: "LogsReleased", message: over } as const] : []),
   ];
 }
 
 const isMember = (name: string, { instances = [] }: Partial<ObservedClusterState>): boolean =>
-  instances.some((one) => one.name === name && one.wanted);
+  instances.some((one) => one.name === name && one.isInSpec);

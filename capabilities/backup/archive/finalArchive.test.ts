@@ -13,29 +13,29 @@ const CLEANUP = "porpoise.dev/cleanup";
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 const upTo = (last: number): string => `${UUID}:1-${last}`;
 
-let w: ArchiveTestHarness;
+let harness: ArchiveTestHarness;
 let isToldToClose: () => boolean | undefined;
 
 beforeEach(async () => {
-  w = new ArchiveTestHarness();
-  const putIntent = vi.spyOn(w.agents, "putIntent");
+  harness = new ArchiveTestHarness();
+  const putIntent = vi.spyOn(harness.agents, "putIntent");
   isToldToClose = () => putIntent.mock.calls.at(-1)?.[2].stopped;
-  await w.createReadyCluster(SPEC);
-  await w.run();
-  w.startPod();
-  w.reportArchiveState({ gtids: upTo(290), from: "2026-11-21T11:00:00Z", to: "2026-11-21T11:59:30Z" });
-  await w.run();
+  await harness.createReadyCluster(SPEC);
+  await harness.reconcile();
+  harness.startPod();
+  harness.reportArchiveState({ gtids: upTo(290), from: "2026-11-21T11:00:00Z", to: "2026-11-21T11:59:30Z" });
+  await harness.reconcile();
 });
 
 function deleteCluster(finalizers = [CLEANUP], annotations = {}): void {
-  const { metadata, ...rest } = w.cluster();
-  const deletionTimestamp = new Date(w.nowMs).toISOString();
+  const { metadata, ...rest } = harness.cluster();
+  const deletionTimestamp = new Date(harness.nowMs).toISOString();
   const all = { ...metadata.annotations, ...annotations };
-  w.kube.put({ ...rest, metadata: { ...metadata, deletionTimestamp, finalizers, annotations: all } });
+  harness.kube.put({ ...rest, metadata: { ...metadata, deletionTimestamp, finalizers, annotations: all } });
 }
 
 function updateMember(name: string, change: Partial<MemberStatus>): void {
-  w.agents.members.set(name, { ...w.agents.members.get(name)!, ...change });
+  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
 }
 
 function closeMembers(last: number, more: Partial<MemberStatus> = {}): void {
@@ -44,13 +44,13 @@ function closeMembers(last: number, more: Partial<MemberStatus> = {}): void {
 }
 
 async function runFor(seconds: number): Promise<void> {
-  await w.run();
-  w.nowMs += (seconds - 3) * 1_000;
-  for (let count = 0; count < 3; count++) await w.run();
+  await harness.reconcile();
+  harness.nowMs += (seconds - 3) * 1_000;
+  for (let count = 0; count < 3; count++) await harness.reconcile();
 }
 
-const isTornDown = (): boolean => w.listStatefulSetNames().length === 0;
-const getSourceHost = () => (w.getArchiverConfig()["source"] as { host: string }).host;
+const isTornDown = (): boolean => harness.listStatefulSetNames().length === 0;
+const getSourceHost = () => (harness.getArchiverConfig()["source"] as { host: string }).host;
 
 test.each([
   ["current agents", {}],
@@ -59,37 +59,37 @@ test.each([
   deleteCluster();
   await runFor(10);
   expect(isToldToClose()).toBe(true);
-  expect(w.cluster().status?.phase).toBe("Deleting");
-  expect(w.condition("Reconciling")).toMatchObject({
+  expect(harness.cluster().status?.phase).toBe("Deleting");
+  expect(harness.condition("Reconciling")).toMatchObject({
     reason: "FinalArchive",
     message: expect.stringContaining("waiting for shop-0 to close to clients"),
   });
   expect(getSourceHost()).toBe("shop-primary.retail.svc");
 
   closeMembers(453, more);
-  await w.run();
-  expect(w.getArchiverConfig()).toMatchObject({
+  await harness.reconcile();
+  expect(harness.getArchiverConfig()).toMatchObject({
     source: { host: "shop-0-0.shop-instances.retail.svc", port: 3306, isClosed: true },
     intervalMs: 1_000,
   });
-  w.startPod();
-  w.reportArchiveState({ gtids: upTo(452) });
+  harness.startPod();
+  harness.reportArchiveState({ gtids: upTo(452) });
   await runFor(10);
   expect(isTornDown()).toBe(false);
 
-  w.reportArchiveState({ gtids: upTo(453) });
-  await w.run();
-  await w.run();
+  harness.reportArchiveState({ gtids: upTo(453) });
+  await harness.reconcile();
+  await harness.reconcile();
   expect(isTornDown()).toBe(true);
-  expect(w.events("Succeeded")).toEqual([expect.stringContaining("archived its last commits")]);
-  expect(w.events("ArchiveIncomplete")).toEqual([]);
+  expect(harness.events("Succeeded")).toEqual([expect.stringContaining("archived its last commits")]);
+  expect(harness.events("ArchiveIncomplete")).toEqual([]);
 });
 
 test("deletes an idle cluster within five reconciles, without replacing its archiver", async () => {
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   closeMembers(290);
-  for (let count = 0; count < 4; count++) await w.run();
+  for (let count = 0; count < 4; count++) await harness.reconcile();
   expect(isTornDown()).toBe(true);
   expect(getSourceHost()).toBe("shop-primary.retail.svc");
 });
@@ -97,20 +97,20 @@ test("deletes an idle cluster within five reconciles, without replacing its arch
 test("does not rely on the GTIDs that the members report at the moment of closing", async () => {
   deleteCluster();
   closeMembers(290);
-  await w.run();
+  await harness.reconcile();
   closeMembers(291);
   await runFor(10);
   expect(isTornDown()).toBe(false);
 });
 
 test("does not wait if the archiver finds that an empty archive needs no segment", async () => {
-  w.reportArchiveState({});
+  harness.reportArchiveState({});
   deleteCluster();
   closeMembers(290);
   await runFor(10);
   expect(isTornDown()).toBe(false);
-  w.startPod();
-  w.reportArchiveState({});
+  harness.startPod();
+  harness.reportArchiveState({});
   await runFor(3);
   expect(isTornDown()).toBe(true);
 });
@@ -119,8 +119,8 @@ test("waits for every writer of a multi-primary group, and for the commits of ea
   deleteCluster();
   closeMembers(290);
   updateMember("shop-2", { closed: false });
-  await w.run();
-  expect(w.condition("Reconciling").message).toContain("shop-2 to close to clients");
+  await harness.reconcile();
+  expect(harness.condition("Reconciling").message).toContain("shop-2 to close to clients");
   updateMember("shop-2", { closed: true, executed: upTo(291) });
   await runFor(10);
   expect(isTornDown()).toBe(false);
@@ -130,7 +130,7 @@ test("reads the new primary if a failover preceded the closing", async () => {
   deleteCluster();
   closeMembers(300, { term: 2 });
   updateMember("shop-2", { executed: upTo(310) });
-  await w.run();
+  await harness.reconcile();
   expect(getSourceHost()).toMatch(/^shop-2-0\./);
 });
 
@@ -138,14 +138,14 @@ describe("gives up with an event", () => {
   test("after a minute if the store fails, and names the missing transactions", async () => {
     deleteCluster();
     closeMembers(453);
-    await w.run();
-    w.startPod();
-    w.reportArchiveState({ gtids: upTo(290), problem: "s3: access denied" });
+    await harness.reconcile();
+    harness.startPod();
+    harness.reportArchiveState({ gtids: upTo(290), problem: "s3: access denied" });
     await runFor(50);
     expect(isTornDown()).toBe(false);
     await runFor(12);
     expect(isTornDown()).toBe(true);
-    expect(w.events("ArchiveIncomplete")).toEqual([
+    expect(harness.events("ArchiveIncomplete")).toEqual([
       `Deleting shop before its last commits were archived. The archive lacks the transactions ${UUID}:291-453. Gave up waiting for the archiver to read the binary logs of shop-0 (s3: access denied).`,
     ]);
   });
@@ -154,11 +154,11 @@ describe("gives up with an event", () => {
     deleteCluster();
     closeMembers(300);
     updateMember("shop-2", { received: upTo(310) });
-    w.agents.members.delete("shop-0");
+    harness.agents.members.delete("shop-0");
     await runFor(62);
     expect(getSourceHost()).toMatch(/^shop-2-0\./);
     expect(isTornDown()).toBe(true);
-    expect(w.events("ArchiveIncomplete").join()).toMatch(
+    expect(harness.events("ArchiveIncomplete").join()).toMatch(
       /Commits after 2026-11-21T11:59:30Z may be missing from the archive\. Gave up waiting for shop-0, /,
     );
   });
@@ -167,31 +167,31 @@ describe("gives up with an event", () => {
     deleteCluster();
     closeMembers(1, { executed: "", clusterId: undefined });
     await runFor(62);
-    expect(w.events("ArchiveIncomplete")).toHaveLength(1);
+    expect(harness.events("ArchiveIncomplete")).toHaveLength(1);
   });
 
   test("after a minute if every reconcile fails", async () => {
     deleteCluster();
-    const list = w.kube.list.bind(w.kube);
-    vi.spyOn(w.kube, "list").mockImplementation((query) =>
+    const list = harness.kube.list.bind(harness.kube);
+    vi.spyOn(harness.kube, "list").mockImplementation((query) =>
       query.kind === "Secret" ? Promise.reject(new KubeError(403, "list Secret", "forbidden")) : list(query),
     );
     await runFor(62);
     expect(isTornDown()).toBe(true);
-    expect(w.events("ArchiveIncomplete").join()).toContain("list Secret: forbidden");
+    expect(harness.events("ArchiveIncomplete").join()).toContain("list Secret: forbidden");
   });
 
   test("at once if the cluster is stopped and keeps its volumes", async () => {
-    w.applySpec({ ...SPEC, stopped: true, deletion: { volumes: "retain" } });
+    harness.applySpec({ ...SPEC, stopped: true, deletion: { volumes: "retain" } });
     deleteCluster();
-    await w.run();
-    expect(w.events("ArchiveIncomplete").join()).toContain("They remain on the retained volumes.");
+    await harness.reconcile();
+    expect(harness.events("ArchiveIncomplete").join()).toContain("They remain on the retained volumes.");
   });
 });
 
 describe("with finalBackup", () => {
   beforeEach(() => {
-    w.applySpec({ ...SPEC, deletion: { volumes: "delete", finalBackup: true } });
+    harness.applySpec({ ...SPEC, deletion: { volumes: "delete", finalBackup: true } });
     deleteCluster([CLEANUP], { [ANNOTATION.finalBackup]: "shop-final-202611211200" });
     closeMembers(453);
   });
@@ -199,74 +199,74 @@ describe("with finalBackup", () => {
   test("waits without a limit until finalBackup is disabled, and then still waits for the pods", async () => {
     await runFor(3_600);
     expect(isTornDown()).toBe(false);
-    expect(w.condition("Stalled")).toMatchObject({
+    expect(harness.condition("Stalled")).toMatchObject({
       status: "True",
       reason: "FinalArchive",
       message: expect.stringContaining("Set spec.deletion.finalBackup: false"),
     });
-    w.applySpec(SPEC);
+    harness.applySpec(SPEC);
     await runFor(3);
     expect(isTornDown()).toBe(true);
-    expect(w.kube.all("PersistentVolumeClaim")).toHaveLength(3);
+    expect(harness.kube.all("PersistentVolumeClaim")).toHaveLength(3);
   });
 
   test("does not block the deletion of the namespace", async () => {
-    await w.run();
+    await harness.reconcile();
     const why = "unable to create new content in namespace retail because it is being terminated";
-    vi.spyOn(w.kube, "dryRunCreate").mockRejectedValue(new KubeError(403, "create Event", why));
-    await w.run();
-    await w.run();
+    vi.spyOn(harness.kube, "dryRunCreate").mockRejectedValue(new KubeError(403, "create Event", why));
+    await harness.reconcile();
+    await harness.reconcile();
     expect(isTornDown()).toBe(true);
   });
 });
 
 test("closes a paused cluster", async () => {
-  w.applySpec({ ...SPEC, paused: true });
+  harness.applySpec({ ...SPEC, paused: true });
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   expect(isToldToClose()).toBe(true);
 });
 
 test("starts the pods of a stopped cluster, closed to clients, before its volumes are deleted", async () => {
-  w.applySpec({ ...SPEC, stopped: true });
-  closeMembers(453, { generation: w.cluster().metadata.generation });
+  harness.applySpec({ ...SPEC, stopped: true });
+  closeMembers(453, { generation: harness.cluster().metadata.generation });
   await runFor(5);
   const listReplicas = () =>
-    w.kube.all("StatefulSet").map((set) => (set as { spec?: { replicas: number } }).spec?.replicas);
+    harness.kube.all("StatefulSet").map((set) => (set as { spec?: { replicas: number } }).spec?.replicas);
   expect(listReplicas()).toContain(0);
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   expect(listReplicas()).toEqual([1, 1, 1]);
   expect(isToldToClose()).toBe(true);
 });
 
 test("keeps the volumes from a foreground deletion, and recreates what it has removed", async () => {
-  expect(w.kube.find("StatefulSet retail/shop-0")).toMatchObject({
+  expect(harness.kube.find("StatefulSet retail/shop-0")).toMatchObject({
     spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
   });
-  expect(w.kube.find("Secret retail/shop-system")?.metadata.ownerReferences).toEqual([]);
+  expect(harness.kube.find("Secret retail/shop-system")?.metadata.ownerReferences).toEqual([]);
   deleteCluster([CLEANUP, "foregroundDeletion"]);
-  w.kube.objects.delete("StatefulSet retail/shop-0");
-  w.kube.objects.delete("Deployment retail/shop-archive");
+  harness.kube.objects.delete("StatefulSet retail/shop-0");
+  harness.kube.objects.delete("Deployment retail/shop-archive");
   closeMembers(453);
   await runFor(5);
-  expect(w.cluster().metadata.finalizers).toEqual([CLEANUP]);
-  expect(w.listStatefulSetNames()).toHaveLength(3);
-  expect(w.deployment()?.spec?.replicas).toBe(1);
+  expect(harness.cluster().metadata.finalizers).toEqual([CLEANUP]);
+  expect(harness.listStatefulSetNames()).toHaveLength(3);
+  expect(harness.deployment()?.spec?.replicas).toBe(1);
 });
 
 test("opens again when protection is turned on, and forgets the wait", async () => {
   deleteCluster();
-  await w.run();
-  w.applySpec({ ...SPEC, deletion: { protect: true } });
+  await harness.reconcile();
+  harness.applySpec({ ...SPEC, deletion: { protect: true } });
   await runFor(3);
   expect(isToldToClose()).toBeUndefined();
-  expect(w.cluster().metadata.annotations).not.toHaveProperty([ANNOTATION.finalArchive]);
+  expect(harness.cluster().metadata.annotations).not.toHaveProperty([ANNOTATION.finalArchive]);
 });
 
 test("does not delay the deletion of a cluster without an archive", async () => {
-  w.applySpec({ ...SPEC, backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+  harness.applySpec({ ...SPEC, backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   expect(isTornDown()).toBe(true);
 });

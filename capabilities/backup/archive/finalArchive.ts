@@ -33,7 +33,7 @@ export async function archiveLastCommits(context: ReconcileContext): Promise<Par
     finalArchive: {
       ...archive,
       ...(waitsFor !== undefined && { waitsFor }),
-      isClosed: waitsFor === undefined,
+      isClosedToWrites: waitsFor === undefined,
     },
   };
 }
@@ -42,23 +42,23 @@ async function archiveFromMember(
   context: ReconcileContext,
   source: string,
   executed: GtidSet,
-): Promise<Pick<FinalArchiveProgress, "waitsFor" | "missing">> {
+): Promise<Pick<FinalArchiveProgress, "waitsFor" | "missingGtids">> {
   const settings = resolveArchiveSettings(context.cluster.spec);
   const reported = await readArchiverState(context);
   const archived = reported?.gtids === undefined ? undefined : parseGtidSet(reported.gtids);
   // A failing archiver may have found a fork, after which its GTIDs could stand for other transactions.
   if (!settings || (archived && isArchiving(reported) && containsGtidSet(archived, executed))) return {};
-  const { state, trouble } = await ensureArchiver(
+  const { state, problem } = await ensureArchiver(
     context,
     { ...settings, intervalMs: FINAL_INTERVAL_MS },
     source,
   );
   // Without a segment there are no GTIDs to compare, and a successful round found nothing to store.
   if (isArchiving(state) && state?.gtids === undefined) return {};
-  const missing = archived && formatGtidSet(subtractGtidSet(executed, archived));
+  const missingGtids = archived && formatGtidSet(subtractGtidSet(executed, archived));
   return {
-    waitsFor: describeArchiverWait(source, trouble ?? state?.problem),
-    ...(missing && { missing }),
+    waitsFor: describeArchiverWait(source, problem ?? state?.problem),
+    ...(missingGtids && { missingGtids }),
   };
 }
 

@@ -15,9 +15,9 @@ let folder: string;
 beforeEach(async () => {
   harness = new ArchiveTestHarness();
   await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, allowedNamespaces: ["guest"] });
-  await harness.run();
+  await harness.reconcile();
   harness.startPod();
-  await harness.run();
+  await harness.reconcile();
   folder = harness.cluster().status?.clusterId ?? "";
 });
 
@@ -42,7 +42,7 @@ const readHolds = () => parseArchiveHolds(harness.pod()?.metadata.annotations);
 
 async function requestPruning(): Promise<readonly string[] | undefined> {
   harness.reportArchiveState({ pruneRequest: "first" });
-  await harness.run();
+  await harness.reconcile();
   return readHolds()?.paths;
 }
 
@@ -103,7 +103,7 @@ describe("a request to prune", () => {
     harness.kube.list = (query) =>
       query.kind === "MySQLRestore" ? Promise.reject(new KubeError(403, "list", "Forbidden")) : list(query);
     harness.reportArchiveState({ pruneRequest: "first" });
-    await harness.run();
+    await harness.reconcile();
     expect(readHolds()).toBeUndefined();
   });
 });
@@ -124,7 +124,7 @@ describe("reports", () => {
     putBackup("retail/nightly", 1, {}, { endTime: hoursAgo(1) });
     await harness.sweep();
     harness.reportArchiveState({ hole, gap: hole });
-    await harness.run();
+    await harness.reconcile();
     expect(harness.condition("Recoverable")).toMatchObject({
       status: "False",
       reason: "ArchiveGap",
@@ -135,29 +135,29 @@ describe("reports", () => {
 
   test("a hole that a backup follows in an event, once an hour", async () => {
     harness.reportArchiveState({ hole, from: hoursAgo(1), to: hoursAgo(0) });
-    await harness.run();
-    await harness.run();
+    await harness.reconcile();
+    await harness.reconcile();
     expect(findEvents("ArchiveGap")).toMatchObject([{ count: 1, message: expect.stringContaining(period) }]);
     harness.nowMs += HOUR_MS;
-    await harness.run();
+    await harness.reconcile();
     expect(findEvents("ArchiveGap")).toMatchObject([{ count: 2 }]);
   });
 
   test("an archive that is much longer than keep, with the cause", async () => {
     harness.reportArchiveState({ overdue: { since: hole.after, path: "shop/base/old" } });
-    await harness.run();
+    await harness.reconcile();
     const message = expect.stringContaining("because it is kept for shop/base/old");
     expect(findEvents("ArchiveNotPruned")).toMatchObject([{ type: "Warning", message }]);
   });
 });
 
 test("releases no backup on the word of an archiver whose clock is ahead", async () => {
-  const needsBackup = () => harness.archives.needsBackup("retail/shop", "old", 0);
+  const needsBackup = () => harness.archiveProgress.needsBackup("retail/shop", "old", 0);
   harness.reportArchiveState({ needs: ["new"], at: hoursAgo(-720) });
-  await harness.run();
+  await harness.reconcile();
   expect(needsBackup()).toBeUndefined();
   harness.reportArchiveState({ needs: ["new"] });
-  await harness.run();
+  await harness.reconcile();
   expect(needsBackup()).toBe(false);
 });
 
@@ -168,6 +168,6 @@ test("gives the archiver of a copy a folder of its own", async () => {
     [ANNOTATION.backupWriter]: `${cluster.metadata.uid}/copy-1a2b`,
   };
   harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, annotations } });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.getArchiverConfig()).toMatchObject({ clusterId: `${folder}-copy-1a2b` });
 });

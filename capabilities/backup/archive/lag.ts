@@ -33,7 +33,7 @@ export function computeArchiveLagMs(
   before: ClusterStatus["backup"],
   now: Date,
 ): number {
-  if (archive.rests) return 0;
+  if (archive.isStopped) return 0;
   return Math.max(0, now.getTime() - (getArchivedUntilMs(archive, before) ?? archive.sinceMs));
 }
 
@@ -49,10 +49,10 @@ export function isArchiveBehind(
   const usualMs = computeArchiveLagLimitMs(archive);
   const isUnstored = archive.state?.problem !== undefined;
   const limitMs =
-    archive.trouble !== undefined
+    archive.problem !== undefined
       ? MAX_LAG_WHEN_BLOCKED_MS
       : isUnstored
         ? Math.min(MAX_LAG_WHEN_FAILING_MS, usualMs)
         : usualMs;
-  return archive.rests !== true && now.getTime() - sinceMs > limitMs;
+  return archive.isStopped !== true && now.getTime() - sinceMs > limitMs;
 }

@@ -17,23 +17,24 @@ export interface BinlogRetentionInput {
   /** The age at which mysqld purges binary logs, or 0 if it never does. */
   readonly expireMs: number;
   /** The members on which purging is currently suspended. */
-  readonly before: readonly string[];
+  readonly suspendedMembers: readonly string[];
   /** `free` is the free fraction of the member's volume, if known. */
-  readonly members: readonly { readonly name: string; readonly free?: number }[];
+  readonly members: readonly { readonly name: string; readonly freeFraction?: number }[];
 }
 
 export function decideBinlogRetention({
   lagMs,
   intervalMs,
   expireMs,
-  before,
+  suspendedMembers,
   members,
 }: BinlogRetentionInput): ObservedBinlogRetention {
   const upToDateMs = Math.max(2 * intervalMs, UP_TO_DATE_MS);
   const behindMs = Math.max(MAX_LAG_FRACTION * expireMs, 2 * upToDateMs);
-  const isBehind = lagMs > (before.length > 0 ? upToDateMs : behindMs);
-  if (expireMs === 0 || !isBehind) return { isNeeded: false, by: [] };
-  const hasRoom = ({ name, free = 1 }: BinlogRetentionInput["members"][number]): boolean =>
-    free >= (before.includes(name) ? FREE_SPACE_THRESHOLDS.none : FREE_SPACE_THRESHOLDS.enough);
-  return { isNeeded: true, by: members.filter(hasRoom).map(({ name }) => name) };
+  const isBehind = lagMs > (suspendedMembers.length > 0 ? upToDateMs : behindMs);
+  if (expireMs === 0 || !isBehind) return { isNeeded: false, retainingMembers: [] };
+  const hasRoom = ({ name, freeFraction = 1 }: BinlogRetentionInput["members"][number]): boolean =>
+    freeFraction >=
+    (suspendedMembers.includes(name) ? FREE_SPACE_THRESHOLDS.none : FREE_SPACE_THRESHOLDS.enough);
+  return { isNeeded: true, retainingMembers: members.filter(hasRoom).map(({ name }) => name) };
 }

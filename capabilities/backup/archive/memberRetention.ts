@@ -21,17 +21,17 @@ export function selectMembersRetainingBinlogs(
   );
   const isAutomatic = options["binlog_expire_logs_auto_purge"] !== "OFF";
   const expireMs = isAutomatic ? 1_000 * Number(options["binlog_expire_logs_seconds"]) : 0;
-  const withData = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "witness");
+  const withData = (observed.instances ?? []).filter(({ isInSpec, kind }) => isInSpec && kind !== "witness");
   return decideBinlogRetention({
     lagMs: computeArchiveLagMs(archive, backup, now),
     intervalMs: archive.intervalMs,
     expireMs,
-    before: backup?.keepingLogs ?? [],
+    suspendedMembers: backup?.keepingLogs ?? [],
     members: withData.map((instance) => ({ name: instance.name, ...getFreeFraction(instance) })),
   });
 }
 
-function getFreeFraction({ member }: ObservedInstance): { readonly free?: number } {
+function getFreeFraction({ member }: ObservedInstance): { readonly freeFraction?: number } {
   const { freeBytes = 0, totalBytes = 0 } = member?.disk ?? {};
-  return totalBytes === 0 ? {} : { free: freeBytes / totalBytes };
+  return totalBytes === 0 ? {} : { freeFraction: freeBytes / totalBytes };
 }

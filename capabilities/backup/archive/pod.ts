@@ -31,11 +31,11 @@ import { recordArchiveWarnings } from "./warnings";
 
 interface ArchiverObservation extends Pick<
   ObservedArchiver,
-  "state" | "trouble" | "asideFor" | "isWithoutPod" | "preflightProblem"
+  "state" | "problem" | "pausedFor" | "isWithoutPod" | "preflightProblem"
 > {
   /** The Deployment's creation time. Absent if it does not exist yet. */
-  readonly made?: string;
-  readonly foreign?: readonly ForeignObject[];
+  readonly createdAt?: string;
+  readonly foreignObjects?: readonly ForeignObject[];
 }
 
 export const getArchiverDeploymentRef = ({ name }: Pick<ReconcileContext, "name">) => ({
@@ -46,44 +46,61 @@ export const getArchiverDeploymentRef = ({ name }: Pick<ReconcileContext, "name"
 
 export async function ensureArchiver(
   context: ReconcileContext,
-  asked: ArchiveSettings,
+  archiveSettings: ArchiveSettings,
   closedSource?: string,
 ): Promise<ArchiverObservation> {
   const { cluster, clusterId, applier, settings } = context;
-  const stored = await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context));
-  const place = await resolveArchiveStore(context, asked, stored);
-  if ("waitsFor" in place)
-    return { ...getCreationTime(stored), trouble: `The archiver is waiting for ${place.waitsFor}.` };
+  const storedDeployment = await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context));
+  const resolvedStore = await resolveArchiveStore(context, archiveSettings, storedDeployment);
+  if ("waitsFor" in resolvedStore)
+    return {
+      ...getCreationTime(storedDeployment),
+      problem: `The archiver is waiting for ${resolvedStore.waitsFor}.`,
+    };
   const [pods, jobs] = await listClusterPods(context);
-  const needy = findPodBlockedByArchiver(jobs, {
-    claim: buildStoreClaimLabel(place)[LABEL.claim],
+  const blockedPod = findPodBlockedByArchiver(jobs, {
+    claim: buildStoreClaimLabel(resolvedStore)[LABEL.claim],
     node: pods.flatMap(({ spec }) => spec?.nodeName ?? [])[0],
     now: context.now,
   });
   // A new Deployment starts without replicas: its pod would be rejected until the ServiceAccount that it owns
   // exists.
-  const isAside = !stored || needy !== undefined;
-  const isCertified = presentsExternalCertificate(context);
-  const input = { cluster, clusterId, asked, place, isAside, isCertified, closedSource };
-  const wanted = buildArchiverDeployment(input, settings);
-  const { foreign, preflightProblem } = await applyArchiverIfViable(context, { stored, wanted }, pods);
-  const made = stored ?? (await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context)));
-  if (foreign.length > 0 || !made) return { foreign };
+  const isScaledDown = !storedDeployment || blockedPod !== undefined;
+  const hasExternalCert = presentsExternalCertificate(context);
+  const input = {
+    cluster,
+    clusterId,
+    archiveSettings,
+    resolvedStore,
+    isScaledDown,
+    hasExternalCert,
+    closedSource,
+  };
+  const desiredDeployment = buildArchiverDeployment(input, settings);
+  const { foreignObjects, preflightProblem } = await applyArchiverIfViable(
+    context,
+    { storedDeployment, desiredDeployment },
+    pods,
+  );
+  const made =
+    storedDeployment ?? (await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context)));
+  if (foreignObjects.length > 0 || !made) return { foreignObjects };
   const names = pods.map(({ metadata }) => metadata.name);
   const others = await applier.applyAll(buildArchiverRbac(input, made, names));
-  const config = getConfigAnnotation(wanted.spec?.template);
+  const config = getConfigAnnotation(desiredDeployment.spec?.template);
   const pod = pods.find((one) => getConfigAnnotation(one) === config);
-  await respondToArchiver(context, asked, pod);
-  const report = await observeArchiver(context, made, { pod, needy });
+  await respondToArchiver(context, archiveSettings, pod);
+  const report = await observeArchiver(context, made, { pod, needy: blockedPod });
   // The original credentials may have changed since they were copied.
-  const isNew = getConfigAnnotation(stored?.spec?.template) !== config || report.state?.problem !== undefined;
+  const isNew =
+    getConfigAnnotation(storedDeployment?.spec?.template) !== config || report.state?.problem !== undefined;
   const copyFailure = isNew ? await refreshCredentials(context, input, made) : {};
   return {
     ...getCreationTime(made),
     ...report,
     ...copyFailure,
     preflightProblem,
-    ...(others.length > 0 && { foreign: others }),
+    ...(others.length > 0 && { foreignObjects: others }),
   };
 }
 
@@ -110,13 +127,13 @@ async function refreshCredentials(
   { kube, namespace }: ReconcileContext,
   input: ArchiverDeploymentInput,
   made: Deployment,
-): Promise<Pick<ArchiverObservation, "trouble">> {
+): Promise<Pick<ArchiverObservation, "problem">> {
   try {
     await copyStoreSecrets(kube, { ...buildArchiverCommand(input), namespace }, made);
     return {};
   } catch (error) {
     if (!(error instanceof StoreSecretCopyError)) throw error;
-    return { trouble: `The archiver is waiting for ${error.message}.` };
+    return { problem: `The archiver is waiting for ${error.message}.` };
   }
 }
 
@@ -124,23 +141,23 @@ async function refreshCredentials(
 async function observeArchiver(
   { kube }: ReconcileContext,
   made: Deployment,
-  { pod, needy }: Readonly<Record<"pod" | "needy", Pod | undefined>>,
-): Promise<Pick<ArchiverObservation, "state" | "trouble" | "isWithoutPod" | "asideFor">> {
-  if (needy) return { asideFor: describePodOwner(needy) };
+  { pod, needy: blockedPod }: Readonly<Record<"pod" | "needy", Pod | undefined>>,
+): Promise<Pick<ArchiverObservation, "state" | "problem" | "isWithoutPod" | "pausedFor">> {
+  if (blockedPod) return { pausedFor: describePodOwner(blockedPod) };
   const state = pod && parseArchiverState(pod);
   // Missing volumes and Secrets are reported only in events.
   const podEvents = pod?.status?.phase === "Pending" ? await readPodEvents(kube, pod) : [];
-  const trouble = describeArchiverProblem(made, pod, podEvents);
-  if (!pod && trouble === undefined) return { isWithoutPod: true };
-  return { ...(state && { state }), ...(trouble !== undefined && { trouble }) };
+  const problem = describeArchiverProblem(made, pod, podEvents);
+  if (!pod && problem === undefined) return { isWithoutPod: true };
+  return { ...(state && { state }), ...(problem !== undefined && { problem }) };
 }
 
 const readPodEvents = (kube: ReconcileContext["kube"], { metadata: { namespace, uid = "" } }: Pod) =>
   listKubeEvents(kube, namespace, { "involvedObject.uid": uid });
 
-const getCreationTime = (stored: Deployment | undefined): Pick<ArchiverObservation, "made"> => {
-  const made = stored?.metadata.creationTimestamp;
-  return made === undefined ? {} : { made };
+const getCreationTime = (stored: Deployment | undefined): Pick<ArchiverObservation, "createdAt"> => {
+  const createdAt = stored?.metadata.creationTimestamp;
+  return createdAt === undefined ? {} : { createdAt };
 };
 
 /** Returns the archiver's pods and the cluster's other pods. */
@@ -177,6 +194,6 @@ function describeArchiverProblem(
   const { name } = pod.metadata;
   const blocker =
     pod.status?.phase === "Pending" ? describePodBlocker(deployment, pod, podEvents) : undefined;
-  const why = blocker ?? findPodProblem(pod)?.message;
-  return why === undefined ? undefined : `Archiver pod ${name} is not running: ${why}`;
+  const reason = blocker ?? findPodProblem(pod)?.message;
+  return reason === undefined ? undefined : `Archiver pod ${name} is not running: ${reason}`;
 }

@@ -8,50 +8,55 @@ import { pickDesiredFields } from "../../../lib/kube/webhookMutations";
 import { dryRunWorkload } from "../../core/restarts/preflight/admission";
 import type { PreflightHold } from "../../core/reconciler/preflight/replacement";
 import { checkRecreation } from "../../core/restarts/preflight/check";
-import { deleteTrials } from "../../core/restarts/preflight/trial";
+import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import type { Deployment } from "./deployment";
 import type { ForeignObject } from "../../../lib/kube/foreign";
 
 interface DeploymentUpdate {
-  readonly stored: Deployment | undefined;
-  readonly wanted: Deployment;
+  readonly storedDeployment: Deployment | undefined;
+  readonly desiredDeployment: Deployment;
 }
 
 export async function applyArchiverIfViable(
   context: ReconcileContext,
   update: DeploymentUpdate,
   pods: readonly Pod[],
-): Promise<{ readonly foreign: readonly ForeignObject[]; readonly preflightProblem?: string }> {
+): Promise<{ readonly foreignObjects: readonly ForeignObject[]; readonly preflightProblem?: string }> {
   const hold = await checkArchiverUpdate(context, update, pods);
-  if (hold) return { foreign: [], preflightProblem: hold.problem };
-  return { foreign: await context.applier.applyAll([update.wanted]) };
+  if (hold) return { foreignObjects: [], preflightProblem: hold.problem };
+  return { foreignObjects: await context.applier.applyAll([update.desiredDeployment]) };
 }
 
 /** Returns undefined if the desired Deployment may be applied. */
 async function checkArchiverUpdate(
   context: ReconcileContext,
-  { stored, wanted }: DeploymentUpdate,
+  { storedDeployment, desiredDeployment }: DeploymentUpdate,
   pods: readonly Pod[],
 ): Promise<PreflightHold | undefined> {
   const pod = pods.find(({ status }) => status?.phase === "Running");
-  if (pod?.spec?.nodeName === undefined || !wanted.spec) return undefined;
-  const { template, replicas } = wanted.spec;
+  if (pod?.spec?.nodeName === undefined || !desiredDeployment.spec) return undefined;
+  const { template, replicas } = desiredDeployment.spec;
   // An archiver with an outdated store or cluster ID must stop, whether or not its successor can start.
   const isStillValid =
     pod.metadata.annotations?.[ANNOTATION.job] === template.metadata?.annotations?.[ANNOTATION.job];
   const changed =
-    isStillValid && replicas !== 0 ? await findChangedTemplate(context, { stored, wanted }) : undefined;
+    isStillValid && replicas !== 0
+      ? await findChangedTemplate(context, { storedDeployment, desiredDeployment })
+      : undefined;
   if (changed) return checkRecreation(context, { ...pod, spec: pod.spec }, changed);
-  await deleteTrials(context, [pod.metadata.name]);
+  await deleteTrialPods(context, [pod.metadata.name]);
   return undefined;
 }
 
 /** Returns the new template as webhooks would mutate it, unless that is the one that is already stored. */
-async function findChangedTemplate(context: ReconcileContext, { stored, wanted }: DeploymentUpdate) {
-  const current = stored?.spec?.template;
-  const desired: unknown = JSON.parse(JSON.stringify(wanted.spec?.template));
+async function findChangedTemplate(
+  context: ReconcileContext,
+  { storedDeployment, desiredDeployment }: DeploymentUpdate,
+) {
+  const current = storedDeployment?.spec?.template;
+  const desired: unknown = JSON.parse(JSON.stringify(desiredDeployment.spec?.template));
   if (containsDesiredFields(current, desired)) return undefined;
-  const next = (await dryRunWorkload(context, wanted)).spec?.template;
+  const next = (await dryRunWorkload(context, desiredDeployment)).spec?.template;
   return isDeepStrictEqual(pickDesiredFields(current, desired), pickDesiredFields(next, desired))
     ? undefined
     : next;

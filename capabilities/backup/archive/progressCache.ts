@@ -20,7 +20,7 @@ interface ArchiveProgress {
    * The time up to which every commit is archived or, if nothing is archived yet, when archiving should have
    * started. Absent while the cluster is stopped.
    */
-  readonly reachedMs?: number;
+  readonly archivedUntilMs?: number;
   /** The archiver's latest state that lists the backups on which the archive depends. */
   readonly report?: ArchiveState;
   /** The archiver is failing or behind, so the history may have forked without its knowledge. */
@@ -33,8 +33,8 @@ export interface ArchiveMetrics {
   readonly lagSeconds?: number;
   readonly lagLimitSeconds: number;
   /** The recovery window in Unix time. Absent if nothing can be restored yet. */
-  readonly fromSeconds?: number;
-  readonly toSeconds?: number;
+  readonly windowStartSeconds?: number;
+  readonly windowEndSeconds?: number;
 }
 
 /** With a clock that is ahead, the archiver would release backups too early, so no report counts. */
@@ -64,12 +64,13 @@ export class ArchiveProgressCache {
       to: before?.restorableTo,
     };
     // Before the first backup, a failing archiver reports no position, and the status stores none.
-    const reachedMs = getArchivedUntilMs(archive, before) ?? previous.reachedMs ?? archive.sinceMs;
+    const archivedUntilMs =
+      getArchivedUntilMs(archive, before) ?? previous.archivedUntilMs ?? archive.sinceMs;
     this.entries.set(cluster, {
       lagLimitMs: computeArchiveLagLimitMs(archive),
       ...(from !== undefined && { fromMs: Date.parse(from) }),
       ...(to !== undefined && { toMs: Date.parse(to) }),
-      ...(!archive.rests && { reachedMs }),
+      ...(!archive.isStopped && { archivedUntilMs }),
       ...(report && { report }),
       isStalled: isArchiverStalled(archive, before, now),
     });
@@ -90,12 +91,12 @@ export class ArchiveProgressCache {
   }
 
   collectMetrics(now: Date): readonly ArchiveMetrics[] {
-    return [...this.entries].map(([cluster, { fromMs, toMs, reachedMs: reached, lagLimitMs }]) => ({
+    return [...this.entries].map(([cluster, { fromMs, toMs, archivedUntilMs: reached, lagLimitMs }]) => ({
       cluster,
       lagLimitSeconds: lagLimitMs / 1_000,
       ...(reached !== undefined && { lagSeconds: Math.max(0, now.getTime() - reached) / 1_000 }),
-      ...(fromMs !== undefined && { fromSeconds: fromMs / 1_000 }),
-      ...(toMs !== undefined && { toSeconds: toMs / 1_000 }),
+      ...(fromMs !== undefined && { windowStartSeconds: fromMs / 1_000 }),
+      ...(toMs !== undefined && { windowEndSeconds: toMs / 1_000 }),
     }));
   }
 }

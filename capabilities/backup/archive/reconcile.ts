@@ -20,20 +20,24 @@ export async function reconcileArchive(context: ReconcileContext): Promise<Parti
   const { cluster, initialised, now, observed } = context;
   const archiveConfig = resolveArchiveSettings(cluster.spec);
   // The archiver outlives the last instance pod, so that the final commits are archived.
-  const rests = isStopRequested(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
+  const isStopped = isStopRequested(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
   const deployment = getArchiverDeploymentRef(context);
-  const isUnwanted = archiveConfig ? rests : mayOwnObject(context, deployment);
+  const isUnwanted = archiveConfig ? isStopped : mayOwnObject(context, deployment);
   if (isUnwanted) await deleteOwnedObject(context, deployment);
   if (!archiveConfig || !initialised) return {};
-  const { made, foreign = [], ...running } = rests ? {} : await ensureArchiver(context, archiveConfig);
+  const {
+    createdAt,
+    foreignObjects = [],
+    ...running
+  } = isStopped ? {} : await ensureArchiver(context, archiveConfig);
   const found: ObservedArchiver = {
     intervalMs: archiveConfig.intervalMs,
-    sinceMs: Date.parse(made ?? cluster.metadata.creationTimestamp ?? "") || now.getTime(),
+    sinceMs: Date.parse(createdAt ?? cluster.metadata.creationTimestamp ?? "") || now.getTime(),
     ...running,
-    ...(rests && { rests }),
+    ...(isStopped && { isStopped }),
   };
   return {
-    archive: { ...found, logs: selectMembersRetainingBinlogs(context, found) },
-    ...appendNameConflicts(context, foreign),
+    archive: { ...found, logRetention: selectMembersRetainingBinlogs(context, found) },
+    ...appendNameConflicts(context, foreignObjects),
   };
 }

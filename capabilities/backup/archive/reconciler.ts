@@ -13,18 +13,19 @@ import { buildArchiveStatus } from "./status";
 /** Runs after the members and backups reconcilers. The cache feeds the archive metrics. */
 export const createArchiveReconciler = (cache?: ArchiveProgressCache): Reconciler => ({
   name: "archive",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "runs each cluster's binary log archiver, and deletes it when archiving is disabled or the cluster is stopped",
+      reason:
+        "runs each cluster's binary log archiver, and deletes it when archiving is disabled or the cluster is stopped",
     },
     {
       apiVersion: "v1",
       kinds: ["Pod"],
       verbs: ["patch"],
-      why: "tells the archiver which binary logs running restores need",
+      reason: "tells the archiver which binary logs running restores need",
     },
     ...BACKUP_POD_PERMISSIONS,
   ],
@@ -39,9 +40,9 @@ export const createArchiveReconciler = (cache?: ArchiveProgressCache): Reconcile
   status: buildArchiveStatus,
   events: buildArchiveEvents,
   // The watch ignores the archiver's reports (watchEvents.ts), so the reconciler polls for the first one.
-  comeAgainMs: (_, { archive: found }) =>
-    found && !found.rests && !found.state && found.trouble === undefined ? REQUEUE_BLOCKED_MS : undefined,
-  hold: async ({ key, cluster, waitsFor }) => {
+  requeueAfterMs: (_, { archive: found }) =>
+    found && !found.isStopped && !found.state && found.problem === undefined ? REQUEUE_BLOCKED_MS : undefined,
+  onSuspended: async ({ key, cluster, waitsFor }) => {
     if (!cluster || waitsFor === undefined) cache?.update(key, undefined, undefined);
     return undefined;
   },

@@ -41,7 +41,7 @@ export function buildArchiveConditions({
     : findClusterCondition(cluster.status, "Recoverable");
   if (unresolved?.reason === "ArchiveGap")
     return [falseCondition("Recoverable", "ArchiveGap", unresolved.message)];
-  const isStillBehind = unresolved?.reason === "ArchiveBehind" && archive.rests !== true;
+  const isStillBehind = unresolved?.reason === "ArchiveBehind" && archive.isStopped !== true;
   if (!isStillBehind && !isArchiveBehind(archive, backup, now)) return [];
   const reached = getArchivedUntilMs(archive, backup);
   const since =
@@ -81,14 +81,14 @@ function describeOpenGap(gap: ArchiveGap): string {
 }
 
 function explainLag(
-  { state, trouble, asideFor, isWithoutPod }: ObservedArchiver,
+  { state, problem, pausedFor, isWithoutPod }: ObservedArchiver,
   clusterName: string,
 ): string {
-  if (asideFor !== undefined)
-    return `The archiver is paused because ${asideFor} needs the store's volume on another node. It will resume automatically.`;
-  const why = trouble ?? state?.problem;
-  if (why !== undefined)
-    return `Cause: ${ensureFullStop(why)} Archiving resumes automatically once this is fixed.`;
+  if (pausedFor !== undefined)
+    return `The archiver is paused because ${pausedFor} needs the store's volume on another node. It will resume automatically.`;
+  const reason = problem ?? state?.problem;
+  if (reason !== undefined)
+    return `Cause: ${ensureFullStop(reason)} Archiving resumes automatically once this is fixed.`;
   const deployment = `deployment/${resourceNames.archive(clusterName)}`;
   if (isWithoutPod) return `Kubernetes has not created the archiver pod. See kubectl describe ${deployment}.`;
   return `The archiver has reported no error. See kubectl logs ${deployment}.`;

@@ -6,125 +6,128 @@ import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness"
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
-let w: ArchiveTestHarness;
+let harness: ArchiveTestHarness;
 beforeEach(() => {
-  w = new ArchiveTestHarness();
+  harness = new ArchiveTestHarness();
 });
 
 const startArchiver = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> => {
-  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
-  await w.run();
-  w.startPod();
-  await w.run();
+  await harness.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, ...more } });
+  await harness.reconcile();
+  harness.startPod();
+  await harness.reconcile();
 };
-const timestampAfter = (ms: number): string => new Date(w.nowMs + ms).toISOString();
+const timestampAfter = (ms: number): string => new Date(harness.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
 describe("the recovery window", () => {
   const readWindow = () => {
-    const { restorableFrom, restorableTo, archiveLag } = w.cluster().status?.backup ?? {};
+    const { restorableFrom, restorableTo, archiveLag } = harness.cluster().status?.backup ?? {};
     return [restorableFrom, restorableTo, archiveLag];
   };
 
   test("is reported in the status and does not advance while the archiver is down", async () => {
     await startArchiver();
     const [from, to] = ["2026-11-20T02:00:00.5Z", timestampAfter(-10_000)];
-    w.reportArchiveState({ from, to, lastCommit: to });
-    await w.run();
+    harness.reportArchiveState({ from, to, lastCommit: to });
+    await harness.reconcile();
     expect(readWindow()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "11s"]);
-    w.startPod({ phase: "Pending" });
-    w.nowMs += 3 * MINUTE;
-    await w.run();
+    harness.startPod({ phase: "Pending" });
+    harness.nowMs += 3 * MINUTE;
+    await harness.reconcile();
     expect(readWindow()).toEqual(["2026-11-20T02:00:01Z", to.replace(".000", ""), "3m"]);
-    expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
+    expect(harness.condition("Recoverable").reason).not.toBe("ArchiveBehind");
   });
 
   test("stays in the status of a stopped cluster, which is not reported as behind", async () => {
     await startArchiver();
     const to = timestampAfter(-10_000);
-    w.reportArchiveState({ from: to, to });
-    await w.run();
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
-    for (const name of SAMPLE_VOTER_NAMES) w.kube.objects.delete(`Pod retail/${name}-0`);
-    w.agents.members.clear();
-    await w.run();
-    w.nowMs += 24 * 60 * MINUTE;
-    await w.run();
-    expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
+    harness.reportArchiveState({ from: to, to });
+    await harness.reconcile();
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
+    for (const name of SAMPLE_VOTER_NAMES) harness.kube.objects.delete(`Pod retail/${name}-0`);
+    harness.agents.members.clear();
+    await harness.reconcile();
+    harness.nowMs += 24 * 60 * MINUTE;
+    await harness.reconcile();
+    expect(harness.condition("Recoverable").reason).not.toBe("ArchiveBehind");
     const moment = to.replace(".000", "");
     expect(readWindow()).toEqual([moment, moment, undefined]);
-    expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
-    expect(w.cluster().status?.backup?.keepingLogs).toBeUndefined();
+    expect(harness.condition("Recoverable").reason).not.toBe("ArchiveBehind");
+    expect(harness.cluster().status?.backup?.keepingLogs).toBeUndefined();
   });
 
   test("advances only every five minutes on an idle cluster", async () => {
     await startArchiver();
     const lastCommit = timestampAfter(-MINUTE);
-    w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
-    await w.run();
+    harness.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
+    await harness.reconcile();
     const first = readWindow();
     for (let i = 0; i < 8; i++) {
-      w.nowMs += 30_000;
-      w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
-      await w.run();
+      harness.nowMs += 30_000;
+      harness.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
+      await harness.reconcile();
     }
     expect(readWindow()).toEqual(first);
-    w.nowMs += MINUTE;
-    w.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
-    await w.run();
+    harness.nowMs += MINUTE;
+    harness.reportArchiveState({ from: lastCommit, to: timestampAfter(0), lastCommit });
+    await harness.reconcile();
     expect(readWindow()[1]).not.toEqual(first[1]);
   });
 
   test("is absent before the first backup, and small lag changes cause no status write", async () => {
     await startArchiver();
-    w.reportArchiveState({});
-    w.nowMs += 3_000;
-    await w.run();
+    harness.reportArchiveState({});
+    harness.nowMs += 3_000;
+    await harness.reconcile();
     const first = readWindow();
     expect(first).toEqual([undefined, undefined, "4s"]);
-    w.nowMs += 20_000;
-    w.reportArchiveState({ lastCommit: timestampAfter(0) });
-    await w.run();
+    harness.nowMs += 20_000;
+    harness.reportArchiveState({ lastCommit: timestampAfter(0) });
+    await harness.reconcile();
     expect(readWindow()).toEqual(first);
   });
 
   test("advances at the next reconcile after a commit", async () => {
     await startArchiver();
-    w.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-MINUTE) });
-    await w.run();
-    w.nowMs += 30_000;
-    w.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-5_000) });
+    harness.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-MINUTE) });
+    await harness.reconcile();
+    harness.nowMs += 30_000;
+    harness.reportArchiveState({ to: timestampAfter(0), lastCommit: timestampAfter(-5_000) });
     const to = timestampAfter(0).replace(".000", "");
-    await w.run();
+    await harness.reconcile();
     expect(readWindow()[1]).toBe(to);
   });
 });
 
 describe("the Recoverable condition", () => {
   const seconds = (moment: string): string => moment.replace(/\.\d+/, "");
-  const recoverable = () => w.condition("Recoverable");
+  const recoverable = () => harness.condition("Recoverable");
   let to: string;
 
   beforeEach(async () => {
     await startArchiver();
-    w.createBackup("nightly");
+    harness.createBackup("nightly");
     const endTime = timestampAfter(0);
-    w.kube.put({ ...w.backup("nightly")!, status: { phase: "Succeeded", endTime } } as KubeObject);
-    await w.sweep();
+    harness.kube.put({
+      ...harness.backup("nightly")!,
+      status: { phase: "Succeeded", endTime },
+    } as KubeObject);
+    await harness.sweep();
     to = timestampAfter(0);
-    w.reportArchiveState({ from: to, to });
-    await w.run();
+    harness.reportArchiveState({ from: to, to });
+    await harness.reconcile();
     expect(recoverable()).toMatchObject({ status: "True" });
   });
 
   test("reports ArchiveGap when the archive's store has no base backup", async () => {
-    w.nowMs += 4 * MINUTE;
-    w.reportArchiveState({});
-    await w.run();
+    harness.nowMs += 4 * MINUTE;
+    harness.reportArchiveState({});
+    await harness.reconcile();
     expect(recoverable()).toMatchObject({ status: "True" }); // The archiver has not discovered the backup yet.
-    w.nowMs += 2 * MINUTE;
-    w.reportArchiveState({});
-    await w.run();
+    harness.nowMs += 2 * MINUTE;
+    harness.reportArchiveState({});
+    await harness.reconcile();
     const message =
       "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
@@ -135,7 +138,7 @@ describe("the Recoverable condition", () => {
     conditions: [{ type: "PodScheduled", status: scheduled, ...(message !== undefined && { message }) }],
   });
   const jobPod = (nodeName: string) =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "v1",
       kind: "Pod",
       spec: { nodeName },
@@ -155,18 +158,18 @@ describe("the Recoverable condition", () => {
   test.each<[string, () => void, string]>([
     [
       "the archiver reports an error",
-      () => w.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" }),
+      () => harness.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" }),
       "Cause: s3: access denied for shop-mysql. Archiving resumes automatically once this is fixed.",
     ],
     [
       "the pod is missing for an unknown reason",
-      () => w.kube.objects.delete(`Pod retail/${w.pod()?.metadata.name ?? ""}`),
+      () => harness.kube.objects.delete(`Pod retail/${harness.pod()?.metadata.name ?? ""}`),
       "Kubernetes has not created the archiver pod. See kubectl describe deployment/shop-archive.",
     ],
     [
       "the pod cannot be scheduled",
       () =>
-        w.startPod({
+        harness.startPod({
           phase: "Pending",
           conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes fit" }],
         }),
@@ -175,42 +178,42 @@ describe("the Recoverable condition", () => {
     [
       "the store is missing from the spec",
       () => {
-        w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
-        w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+        harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
+        harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
       },
       "Cause: The archiver is waiting for store away to be added to spec.backup.stores. Archiving resumes automatically once this is fixed.",
     ],
     [
       "the archiver reports nothing",
-      () => w.startPod(),
+      () => harness.startPod(),
       "The archiver has reported no error. See kubectl logs deployment/shop-archive.",
     ],
-  ])("reports ArchiveBehind when %s", async (_, happens, why) => {
-    happens();
-    await w.run();
+  ])("reports ArchiveBehind when %s", async (_, arrange, reason) => {
+    arrange();
+    await harness.reconcile();
     expect(recoverable()).toMatchObject({ status: "True" });
-    w.nowMs += 4 * MINUTE;
-    w.nowMs += MINUTE;
-    await w.run();
-    const message = `No binary logs have been archived since ${seconds(to)}. ${why}`;
+    harness.nowMs += 4 * MINUTE;
+    harness.nowMs += MINUTE;
+    await harness.reconcile();
+    const message = `No binary logs have been archived since ${seconds(to)}. ${reason}`;
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveBehind", message });
   });
 
   test("reports a lag of three minutes only while the archiver reports an error", async () => {
-    w.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" });
-    w.nowMs += 3 * MINUTE;
-    await w.run();
+    harness.reportArchiveState({ to, problem: "s3: access denied for shop-mysql" });
+    harness.nowMs += 3 * MINUTE;
+    await harness.reconcile();
     expect(recoverable().status).toBe("False");
-    w.reportArchiveState({ to });
-    await w.run();
+    harness.reportArchiveState({ to });
+    await harness.reconcile();
     expect(recoverable().status).toBe("True");
   });
 
   test("reports a missing Secret from the pod's events after one minute", async () => {
-    w.startPod(pending("True"));
-    const pod = w.pod()!;
-    w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
-    w.kube.put({
+    harness.startPod(pending("True"));
+    const pod = harness.pod()!;
+    harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+    harness.kube.put({
       apiVersion: "v1",
       kind: "Event",
       type: "Warning",
@@ -220,9 +223,9 @@ describe("the Recoverable condition", () => {
       involvedObject: { uid: "pod-1" },
       message: 'MountVolume.SetUp failed: secret "backup-key" not found',
     } as KubeObject);
-    await w.run();
-    w.nowMs += MINUTE;
-    await w.run();
+    await harness.reconcile();
+    harness.nowMs += MINUTE;
+    await harness.reconcile();
     expect(recoverable()).toMatchObject({ status: "False", reason: "ArchiveBehind" });
     expect(recoverable().message).toContain(
       'secret "backup-key" not found. Create the missing Secret or key.',
@@ -230,31 +233,31 @@ describe("the Recoverable condition", () => {
   });
 
   test("names the Job on another node for which the archiver released the store's volume", async () => {
-    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "disk" } } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    w.startPod();
-    const pod = w.pod()!;
-    w.kube.put({ ...pod, spec: { nodeName: "node-1" } } as KubeObject);
-    w.nowMs += 6 * MINUTE;
+    harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "disk" } } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    harness.startPod();
+    const pod = harness.pod()!;
+    harness.kube.put({ ...pod, spec: { nodeName: "node-1" } } as KubeObject);
+    harness.nowMs += 6 * MINUTE;
     jobPod("node-1");
-    await w.run();
-    expect(w.deployment()?.spec?.replicas).toBe(1);
+    await harness.reconcile();
+    expect(harness.deployment()?.spec?.replicas).toBe(1);
     jobPod("node-2");
-    await w.run();
-    expect(w.deployment()?.spec?.replicas).toBe(0);
+    await harness.reconcile();
+    expect(harness.deployment()?.spec?.replicas).toBe(0);
     expect(recoverable().message).toMatch(
       /\. The archiver is paused because Job back-1 needs the store's volume on another node\. It will resume automatically\.$/,
     );
   });
 
   test("reports ArchiveGap with a remedy when the encryption key changes", async () => {
-    w.reportArchiveState({
+    harness.reportArchiveState({
       to,
       gap: { until: "2026-11-21T04:00:00Z", gtids: "5e0c:7-9", number: 4, isOtherKey: true },
     });
-    await w.run();
-    await w.run();
+    await harness.reconcile();
+    await harness.reconcile();
     const message =
       "Since 2026-11-21T04:00:00Z the archive has used a different encryption key from the backups, so no later point in time can be restored. " +
       "Create a MySQLBackup to enable point-in-time recovery from that backup onwards. Keep the previous key to restore to earlier times.";
@@ -268,92 +271,92 @@ describe("the Recoverable condition", () => {
       gtids: "5e0c:7-9",
       number: 4,
     };
-    w.reportArchiveState({ to, gap });
-    await w.run();
-    await w.run();
+    harness.reportArchiveState({ to, gap });
+    await harness.reconcile();
+    await harness.reconcile();
     const message =
       "Binary logs from 2026-11-21T03:00:00Z to 2026-11-21T04:00:00Z were purged before they were archived, so no point in that " +
       "period can be restored. Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
-    expect(w.events("ArchiveGap")).toEqual([message]);
-    w.reportArchiveState({ to });
-    await w.run();
+    expect(harness.events("ArchiveGap")).toEqual([message]);
+    harness.reportArchiveState({ to });
+    await harness.reconcile();
     expect(recoverable()).toMatchObject({ status: "True" });
-    expect(w.events("ArchiveWhole")).toHaveLength(1);
+    expect(harness.events("ArchiveWhole")).toHaveLength(1);
   });
 });
 
 test("an archiver that a quota refuses is reported before the first backup, until it runs", async () => {
   await startArchiver();
-  await w.sweep();
-  w.kube.objects.delete(`Pod retail/${w.pod()!.metadata.name}`);
+  await harness.sweep();
+  harness.kube.objects.delete(`Pod retail/${harness.pod()!.metadata.name}`);
   const conditions = [{ type: "ReplicaFailure", status: "True", message: "exceeded quota: pods" }];
-  w.kube.put({ ...w.deployment()!, status: { conditions } } as KubeObject);
-  w.nowMs += 2 * MINUTE;
-  await w.run();
+  harness.kube.put({ ...harness.deployment()!, status: { conditions } } as KubeObject);
+  harness.nowMs += 2 * MINUTE;
+  await harness.reconcile();
   const noBackup = "shop has no successful backup yet.";
   const message = `${noBackup} No binary logs have been archived yet. Cause: Kubernetes cannot create the archiver pod: exceeded quota: pods. Archiving resumes automatically once this is fixed.`;
-  expect(w.condition("Recoverable")).toEqual({ status: "False", reason: "BackupOverdue", message });
-  w.restartController();
-  await w.run();
-  expect(w.condition("Recoverable").message).toBe(message);
-  await w.sweep();
-  w.startPod();
-  w.reportArchiveState({});
-  await w.run();
-  expect(w.condition("Recoverable").message).toBe(noBackup);
+  expect(harness.condition("Recoverable")).toEqual({ status: "False", reason: "BackupOverdue", message });
+  harness.restartController();
+  await harness.reconcile();
+  expect(harness.condition("Recoverable").message).toBe(message);
+  await harness.sweep();
+  harness.startPod();
+  harness.reportArchiveState({});
+  await harness.reconcile();
+  expect(harness.condition("Recoverable").message).toBe(noBackup);
 });
 
 describe("binary logs that are not archived yet", () => {
   const purges = (name: string) =>
-    w.agents.intents.get(`${name}-0.shop-instances.retail.svc`)?.at(-1)?.onlineConfig[
+    harness.agents.intents.get(`${name}-0.shop-instances.retail.svc`)?.at(-1)?.onlineConfig[
       "binlog_expire_logs_auto_purge"
     ];
   const disk = (name: string, free: number) =>
-    w.agents.members.set(name, {
-      ...w.agents.members.get(name)!,
+    harness.agents.members.set(name, {
+      ...harness.agents.members.get(name)!,
       disk: { freeBytes: free, totalBytes: 100 },
     });
 
   test("are retained by every member with free space until the archiver has read them", async () => {
     await startArchiver();
     const to = timestampAfter(0);
-    w.reportArchiveState({ to });
-    await w.run();
+    harness.reportArchiveState({ to });
+    await harness.reconcile();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
-    w.nowMs += 48 * 60 * MINUTE;
-    await w.run();
-    await w.run();
-    expect(w.cluster().status?.backup?.keepingLogs).toEqual(SAMPLE_VOTER_NAMES);
+    harness.nowMs += 48 * 60 * MINUTE;
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.cluster().status?.backup?.keepingLogs).toEqual(SAMPLE_VOTER_NAMES);
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "OFF", "OFF"]);
-    expect(w.events("LogsKept")).toEqual([
+    expect(harness.events("LogsKept")).toEqual([
       "Suspended binary log purging on shop-0, shop-1, shop-2 until archiving catches up.",
     ]);
     disk("shop-1", 9);
-    await w.run();
-    await w.run();
+    await harness.reconcile();
+    await harness.reconcile();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "ON", "OFF"]);
-    expect(w.events("LogsGivenUp")).toHaveLength(1);
-    w.reportArchiveState({ to: timestampAfter(0) });
-    await w.run();
-    await w.run();
-    expect(w.cluster().status?.backup?.keepingLogs).toBeUndefined();
+    expect(harness.events("LogsGivenUp")).toHaveLength(1);
+    harness.reportArchiveState({ to: timestampAfter(0) });
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.cluster().status?.backup?.keepingLogs).toBeUndefined();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
-    expect(w.events("LogsReleased")).toHaveLength(1);
+    expect(harness.events("LogsReleased")).toHaveLength(1);
   });
 
   test("are purged again when archiving is disabled", async () => {
     await startArchiver();
-    w.reportArchiveState({ to: timestampAfter(0) });
-    await w.run();
-    w.nowMs += 48 * 60 * MINUTE;
-    await w.run();
-    w.applySpec({});
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    await w.run();
+    harness.reportArchiveState({ to: timestampAfter(0) });
+    await harness.reconcile();
+    harness.nowMs += 48 * 60 * MINUTE;
+    await harness.reconcile();
+    harness.applySpec({});
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    await harness.reconcile();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
-    expect(w.events("LogsReleased")).toHaveLength(1);
+    expect(harness.events("LogsReleased")).toHaveLength(1);
   });
 });
 
@@ -364,38 +367,38 @@ describe("the archive's base backup", () => {
     kind: "MySQLBackupSchedule",
     spec: scheduleSpec,
   } as const;
-  const getPath = (name: string): string => `${w.cluster().status?.clusterId}/base/${name}`;
+  const getPath = (name: string): string => `${harness.cluster().status?.clusterId}/base/${name}`;
   const addScheduledBackup = (name: string, day: number) => {
-    w.createBackup(name);
-    const backup = w.backup(name)!;
+    harness.createBackup(name);
+    const backup = harness.backup(name)!;
     const startTime = `2026-11-${day}T02:00:00Z`;
     const labels = { ...backup.metadata.labels, "porpoise.dev/schedule": "nightly" };
     const status = { phase: "Succeeded", path: getPath(name), startTime, endTime: startTime };
-    w.kube.put({ ...backup, metadata: { ...backup.metadata, labels }, status } as KubeObject);
+    harness.kube.put({ ...backup, metadata: { ...backup.metadata, labels }, status } as KubeObject);
   };
-  const left = () => w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
+  const left = () => harness.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
 
   test("is exempt from schedule retention, as are all backups until the archiver identifies it", async () => {
-    w.kube.put({
+    harness.kube.put({
       ...schedule,
       metadata: { name: "nightly", namespace: "retail", generation: 1 },
     });
     await startArchiver();
     [18, 19, 20].forEach((day) => addScheduledBackup(`of-${day}`, day));
     const failed = { phase: "Failed", path: "c/base/x", endTime: timestampAfter(-MINUTE) };
-    w.createBackup("failed", { expires: "1s" });
-    w.kube.put({ ...w.backup("failed")!, status: failed } as KubeObject);
-    await w.sweep();
-    await w.sweep();
+    harness.createBackup("failed", { expires: "1s" });
+    harness.kube.put({ ...harness.backup("failed")!, status: failed } as KubeObject);
+    await harness.sweep();
+    await harness.sweep();
     expect(left()).toEqual(["of-18", "of-19", "of-20"]);
-    w.reportArchiveState({ needs: [getPath("of-19")] });
-    await w.run();
-    await w.sweep();
-    await w.sweep();
+    harness.reportArchiveState({ needs: [getPath("of-19")] });
+    await harness.reconcile();
+    await harness.sweep();
+    await harness.sweep();
     expect(left()).toEqual(["of-19", "of-20"]);
-    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
-    await w.sweep();
-    await w.sweep();
+    harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+    await harness.sweep();
+    await harness.sweep();
     expect(left()).toEqual(["of-20"]);
   });
 });

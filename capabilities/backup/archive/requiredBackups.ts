@@ -29,7 +29,7 @@ const isRestoring = (cluster: MySQLCluster | null): boolean =>
  * deletion is irreversible. `now` only measures the grace period, so it should be a monotonic clock.
  */
 export function createRequiredBackupCheck(
-  book: ArchiveProgressCache,
+  progressCache: ArchiveProgressCache,
   clusterOf: ClusterLookup,
   now: () => Date,
 ) {
@@ -52,6 +52,6 @@ export function createRequiredBackupCheck(
     if (cluster === null || current?.folder !== folder) return isInGracePeriod(folderKey);
     unusedSinceMs.delete(folderKey);
     if (resolveArchiveSettings(cluster.spec) === undefined) return false;
-    return book.needsBackup(key, path, Date.parse(endTime)) ?? true;
+    return progressCache.needsBackup(key, path, Date.parse(endTime)) ?? true;
   };
 }

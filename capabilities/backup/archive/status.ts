@@ -19,7 +19,7 @@ export function buildArchiveStatus({ cluster, observed, now }: ClusterStatusCont
   // With archiving disabled nothing checks the store, so no recovery window is reported.
   if (!archive) return {};
   const before = cluster.status?.backup ?? {};
-  const { by: keepingLogs } = archive.logs;
+  const { retainingMembers: keepingLogs } = archive.logRetention;
   const archived = cluster.spec.logs?.binary && buildArchivedPosition(archive, before, now);
   return {
     backup: {
@@ -53,7 +53,7 @@ function buildRecoveryWindow(archive: ObservedArchiver, before: BackupStatus, no
     ...(from !== undefined && { restorableFrom: roundToSecond(from, "up") }),
     ...(to !== undefined && { restorableTo: roundToSecond(to, "down") }),
   };
-  if (archive.rests) return shown;
+  if (archive.isStopped) return shown;
   const behindMs = computeArchiveLagMs(archive, before, now);
   const isKnown = getArchivedUntilMs(archive, before) !== undefined;
   const lag = isKnown ? { archiveLag: formatArchiveLag(behindMs) } : {};

@@ -21,11 +21,11 @@ export async function resolveArchiveStore(
   const { cluster, kube, namespace } = context;
   const named = findClusterBackupStore(cluster, store);
   const found = "waitsFor" in named ? named : await resolveStoreReference(kube, named, namespace);
-  const claim = "waitsFor" in found ? undefined : found.place.pvc?.claimName;
+  const claim = "waitsFor" in found ? undefined : found.location.pvc?.claimName;
   if ("waitsFor" in found || claim === undefined) return found;
   const modes = inferAccessModes(stored, claim) ?? (await readClaimAccessModes(kube, claim, namespace));
   if (modes.includes("ReadWriteMany")) return found;
-  if (!modes.includes("ReadWriteOncePod")) return { ...found, oneNode: claim };
+  if (!modes.includes("ReadWriteOncePod")) return { ...found, singleNodeClaim: claim };
   return {
     waitsFor: `a store volume that the archiver can share with backup Jobs: PersistentVolumeClaim ${claim} is ReadWriteOncePod`,
   };

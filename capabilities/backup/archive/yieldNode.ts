@@ -28,8 +28,8 @@ export function findPodBlockedByArchiver(
 
 function isBlockedByArchiver(pod: Pod, { claim, node, now }: ArchiverPlacement): boolean {
   const { metadata, status } = pod;
-  const mountsIt = claim !== undefined && metadata.labels?.[LABEL.claim] === claim;
-  if (!mountsIt || status?.phase !== "Pending" || !needsAnotherNode(pod, node)) return false;
+  const mountsClaim = claim !== undefined && metadata.labels?.[LABEL.claim] === claim;
+  if (!mountsClaim || status?.phase !== "Pending" || !needsAnotherNode(pod, node)) return false;
   const since = findScheduledCondition(pod)?.lastTransitionTime ?? metadata.creationTimestamp;
   return now.getTime() - Date.parse(String(since ?? "")) < MAX_YIELD_MS;
 }

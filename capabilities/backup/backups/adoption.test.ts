@@ -12,59 +12,65 @@ async function recreateBackup({
   namespace = "retail",
   ...change
 }: Record<string, string> = {}) {
-  const w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, allowedNamespaces: ["tenant"] });
-  const cluster = w.cluster();
+  const harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, allowedNamespaces: ["tenant"] });
+  const cluster = harness.cluster();
   const annotations = { ...cluster.metadata.annotations, "porpoise.dev/adopt-backups": adopts };
-  w.kube.put({ ...cluster, metadata: { ...cluster.metadata, annotations } });
-  w.createBackup("old", { deletionPolicy: "delete" }, namespace);
+  harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, annotations } });
+  harness.createBackup("old", { deletionPolicy: "delete" }, namespace);
   const data = { store: "main", path: PATH, ...change };
   const record = {
     name: "old",
     uid: "0000000a",
     outcome: { phase: "Succeeded", endTime: "2026-11-20T11:05:00Z", data },
   };
-  const backup = w.backup("old", namespace)!;
-  w.kube.put({
+  const backup = harness.backup("old", namespace)!;
+  harness.kube.put({
     ...backup,
     metadata: { ...backup.metadata, annotations: { "porpoise.dev/record": JSON.stringify(record) } },
   });
-  await w.run();
-  return w;
+  await harness.reconcile();
+  return harness;
 }
 
-async function deleteOldBackup(w: BackupTestHarness) {
-  const backup = w.backup("old")!;
-  w.kube.put({ ...backup, metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-  await w.sweep();
+async function deleteOldBackup(harness: BackupTestHarness) {
+  const backup = harness.backup("old")!;
+  harness.kube.put({
+    ...backup,
+    metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
+  });
+  await harness.sweep();
 }
 
 test("retention expires an adopted backup by its original time and deletes its data", async () => {
-  const w = await recreateBackup();
-  await w.sweep();
-  const old = w.backup("old")!;
+  const harness = await recreateBackup();
+  await harness.sweep();
+  const old = harness.backup("old")!;
   const newer = {
     ...old,
     metadata: { name: "newer", namespace: "retail" },
     status: { ...old.status, startTime: "2026-11-20T11:00:01Z" },
   };
   const schedule = buildIdleSchedule({ keep: { last: 1 } });
-  expect(selectBackupsToPrune(schedule, [old, newer], new Date(w.nowMs))).toEqual([old]);
-  await deleteOldBackup(w);
-  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
+  expect(selectBackupsToPrune(schedule, [old, newer], new Date(harness.nowMs))).toEqual([old]);
+  await deleteOldBackup(harness);
+  expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
+    path: PATH,
+    store: { bucket: "shop-mysql" },
+  });
 });
 
 test("deleting an adopted snapshot backup deletes the original's VolumeSnapshot", async () => {
-  const w = await recreateBackup({ snapshot: "old-0000000a" });
+  const harness = await recreateBackup({ snapshot: "old-0000000a" });
   const snapshot = {
     ...VOLUME_SNAPSHOT_TYPE,
     metadata: { name: "old-0000000a", namespace: "retail" },
     status: { readyToUse: true },
   };
-  w.kube.put(snapshot);
-  await w.sweep();
-  await deleteOldBackup(w);
-  expect(w.kube.find("VolumeSnapshot retail/old-0000000a")).toBeUndefined();
+  harness.kube.put(snapshot);
+  await harness.sweep();
+  await deleteOldBackup(harness);
+  expect(harness.kube.find("VolumeSnapshot retail/old-0000000a")).toBeUndefined();
 });
 
 test.each<[string, Record<string, string>]>([
@@ -76,16 +82,19 @@ test.each<[string, Record<string, string>]>([
   ["the cluster does not have its store", { store: "other" }],
   ["its VolumeSnapshot has not been restored", { snapshot: "old-0000000a" }],
 ])("a re-created backup is not adopted if %s", async (_title, change) => {
-  const w = await recreateBackup(change);
-  await w.sweep();
-  const { phase, path } = w.backup("old", change["namespace"])?.status ?? {};
+  const harness = await recreateBackup(change);
+  await harness.sweep();
+  const { phase, path } = harness.backup("old", change["namespace"])?.status ?? {};
   expect([phase, path]).toEqual(["Succeeded", undefined]);
 });
 
 test("a re-created backup is not adopted while the original exists in another namespace", async () => {
-  const w = await recreateBackup();
-  w.createBackup("old", {}, "production");
-  w.kube.put({ ...w.backup("old", "production"), status: { phase: "Succeeded", path: PATH } } as MySQLBackup);
-  await w.sweep();
-  expect(w.backup("old")?.status?.path).toBeUndefined();
+  const harness = await recreateBackup();
+  harness.createBackup("old", {}, "production");
+  harness.kube.put({
+    ...harness.backup("old", "production"),
+    status: { phase: "Succeeded", path: PATH },
+  } as MySQLBackup);
+  await harness.sweep();
+  expect(harness.backup("old")?.status?.path).toBeUndefined();
 });

@@ -81,7 +81,7 @@ async function adopt(
     "waitsFor" in (await findReadyVolumeSnapshot(kube, namespace, plan.snapshot))
   )
     return;
-  const location = formatStoreUrl(store.place, plan.path);
+  const location = formatStoreUrl(store.location, plan.path);
   await kube.patchStatus(
     toObjectRef(backup),
     { ...plan, location, ...(plan.base && { type: "differential" }) },

@@ -13,10 +13,10 @@ import {
   SAMPLE_BACKUP_STORES,
 } from "../../../test/kit/controller/backupHarness";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 const LOCATION = /s3:\/\/shop-mysql\/prod\/[-0-9a-f]+\/base\/20261121T\d{6}Z-00000001/;
@@ -29,20 +29,20 @@ const COPY_PROGRESS = {
 const expectedJobName = (uid: number, backup = "nightly") => `${backup}-0000000${uid}`;
 
 test("backs up a replica with a Job, reports progress and the result, and cleans up", async () => {
-  w.createBackup("nightly");
-  await w.run();
-  const [job] = w.jobs();
+  harness.createBackup("nightly");
+  await harness.reconcile();
+  const [job] = harness.jobs();
   expect(job?.metadata.name).toBe(expectedJobName(1));
-  expect(w.getJobConfig(job)).toMatchObject({
+  expect(harness.getJobConfig(job)).toMatchObject({
     store: { kind: "s3", bucket: "shop-mysql", prefix: "prod", credentials: "/etc/porpoise/store" },
     source: { instance: "shop-1", host: "shop-1-0.shop-instances.retail.svc", port: 3306, serves: "replica" },
   });
-  expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1 to s3:/);
-  w.startJobs();
-  await w.run();
-  expect(w.backup("nightly")?.status?.phase).toBe("Running");
-  w.reportJobProgress(expectedJobName(1), COPY_PROGRESS);
-  await w.run();
+  expect(harness.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1 to s3:/);
+  harness.startJobs();
+  await harness.reconcile();
+  expect(harness.backup("nightly")?.status?.phase).toBe("Running");
+  harness.reportJobProgress(expectedJobName(1), COPY_PROGRESS);
+  await harness.reconcile();
   const progress = {
     step: "copying",
     percent: "25%",
@@ -51,102 +51,109 @@ test("backs up a replica with a Job, reports progress and the result, and cleans
     rate: "64Mi/s",
     left: "50s",
   };
-  expect(w.backup("nightly")?.status).toMatchObject({ phase: "Running", progress });
-  w.reportJobProgress(expectedJobName(1), { ...COPY_PROGRESS, phase: "checking" });
-  await w.run();
-  expect(w.backup("nightly")?.status?.phase).toBe("Verifying");
-  w.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
-  w.collectGarbage();
-  const { status } = w.backup("nightly")!;
+  expect(harness.backup("nightly")?.status).toMatchObject({ phase: "Running", progress });
+  harness.reportJobProgress(expectedJobName(1), { ...COPY_PROGRESS, phase: "checking" });
+  await harness.reconcile();
+  expect(harness.backup("nightly")?.status?.phase).toBe("Verifying");
+  harness.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
+  harness.collectGarbage();
+  const { status } = harness.backup("nightly")!;
   expect(status).toMatchObject({ phase: "Succeeded", verified: true, size: "1Gi", dataSize: "3Gi" });
   expect(status).toMatchObject({ version: "9.7.4", gtid: "5e0c:1-2000", source: "shop-1" });
   expect(status?.location).toMatch(LOCATION);
   expect(status?.progress).toBeUndefined();
-  expect(w.describeBackup("nightly")).toMatch(
+  expect(harness.describeBackup("nightly")).toMatch(
     /^Succeeded: Backed up 1Gi to s3:\S+ in \w+\. Verified by starting mysqld 9\.7\.4 on the data\.$/,
   );
-  expect([...w.kube.objects.keys()].filter((key) => key.includes(expectedJobName(1)))).toEqual([]);
-  expect(w.events("Started")).toHaveLength(1);
-  expect(w.events("Succeeded")).toHaveLength(1);
-  await w.run();
-  expect(w.condition("Recoverable")).toMatchObject({ status: "Unknown" });
-  await w.sweep();
-  await w.run();
-  expect(w.condition("Recoverable").message).toBe(
+  expect([...harness.kube.objects.keys()].filter((key) => key.includes(expectedJobName(1)))).toEqual([]);
+  expect(harness.events("Started")).toHaveLength(1);
+  expect(harness.events("Succeeded")).toHaveLength(1);
+  await harness.reconcile();
+  expect(harness.condition("Recoverable")).toMatchObject({ status: "Unknown" });
+  await harness.sweep();
+  await harness.reconcile();
+  expect(harness.condition("Recoverable").message).toBe(
     "The last successful backup is nightly (2026-11-21T12:05:00Z).",
   );
-  expect(w.cluster().status?.backup).toEqual({ last: "2026-11-21T12:05:00Z" });
+  expect(harness.cluster().status?.backup).toEqual({ last: "2026-11-21T12:05:00Z" });
 });
 
 test("gives the backup pod a ServiceAccount that may patch only that pod and is deleted with the Job", async () => {
-  w.createBackup("nightly");
-  await w.run();
-  w.startJobs();
-  await w.run();
+  harness.createBackup("nightly");
+  await harness.reconcile();
+  harness.startJobs();
+  await harness.reconcile();
   const own = ["ServiceAccount", "Role", "RoleBinding"].map((kind) =>
-    w.kube.find(`${kind} retail/${expectedJobName(1)}`),
+    harness.kube.find(`${kind} retail/${expectedJobName(1)}`),
   );
   expect(own[1]).toMatchObject({
-    rules: [{ resources: ["pods"], resourceNames: [`${expectedJobName(1)}-x7k2p`], verbs: ["patch"] }],
+    validator: [{ resources: ["pods"], resourceNames: [`${expectedJobName(1)}-x7k2p`], verbs: ["patch"] }],
   });
-  await w.kube.delete({ apiVersion: "batch/v1", kind: "Job", namespace: "retail", name: expectedJobName(1) });
-  w.collectGarbage();
-  expect(w.kube.find(`ServiceAccount retail/${expectedJobName(1)}`)).toBeUndefined();
+  await harness.kube.delete({
+    apiVersion: "batch/v1",
+    kind: "Job",
+    namespace: "retail",
+    name: expectedJobName(1),
+  });
+  harness.collectGarbage();
+  expect(harness.kube.find(`ServiceAccount retail/${expectedJobName(1)}`)).toBeUndefined();
 });
 
 describe("backup source selection", () => {
-  const sourceOf = () => (w.getJobConfig(w.jobs()[0])["source"] as { instance: string }).instance;
+  const sourceOf = () => (harness.getJobConfig(harness.jobs()[0])["source"] as { instance: string }).instance;
 
   test("skips a lagging replica", async () => {
-    const behind = { ...w.agents.members.get("shop-1")!, lagMs: 60_000 };
-    w.agents.members.set("shop-1", behind);
-    w.createBackup("nightly");
-    await w.run();
+    const behind = { ...harness.agents.members.get("shop-1")!, lagMs: 60_000 };
+    harness.agents.members.set("shop-1", behind);
+    harness.createBackup("nightly");
+    await harness.reconcile();
     expect(sourceOf()).toBe("shop-2");
   });
 
   test("uses the member named by spec.from", async () => {
-    w.createBackup("nightly", { from: "primary" });
-    await w.run();
+    harness.createBackup("nightly", { from: "primary" });
+    await harness.reconcile();
     expect(sourceOf()).toBe("shop-0");
   });
 });
 
 describe("B5: a backup is tied to the lifetime of one source pod", () => {
   beforeEach(async () => {
-    w.createBackup("nightly");
-    await w.run();
-    w.startJobs();
-    w.reportJobProgress(expectedJobName(1), COPY_PROGRESS);
-    await w.run();
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    harness.startJobs();
+    harness.reportJobProgress(expectedJobName(1), COPY_PROGRESS);
+    await harness.reconcile();
   });
   const replaced = (name: string) => {
-    const pod = w.kube.find(`Pod retail/${name}`)!;
-    w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "another" } });
+    const pod = harness.kube.find(`Pod retail/${name}`)!;
+    harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "another" } });
   };
 
   test("fails immediately when the source pod is replaced, deletes the partial data and starts the next backup", async () => {
-    w.createBackup("weekly");
+    harness.createBackup("weekly");
     replaced("shop-1-0");
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe(
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
       "Failed: The pod of source instance shop-1 was deleted during the backup.",
     );
-    expect(w.events("Failed")).toEqual(["The pod of source instance shop-1 was deleted during the backup."]);
-    const rest = w.jobs().find(({ metadata }) => metadata.name === `${expectedJobName(1)}-rest`);
-    expect(w.getJobConfig(rest!)).toMatchObject({ path: w.backup("nightly")?.status?.path });
-    expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual([
+    expect(harness.events("Failed")).toEqual([
+      "The pod of source instance shop-1 was deleted during the backup.",
+    ]);
+    const rest = harness.jobs().find(({ metadata }) => metadata.name === `${expectedJobName(1)}-rest`);
+    expect(harness.getJobConfig(rest!)).toMatchObject({ path: harness.backup("nightly")?.status?.path });
+    expect(harness.jobs().map(({ metadata }) => metadata.name)).toEqual([
       `${expectedJobName(1)}-rest`,
       expectedJobName(2, "weekly"),
     ]);
   });
 
   test("continues without the source pod once the data is copied", async () => {
-    w.reportJobProgress(expectedJobName(1), { ...COPY_PROGRESS, phase: "storing" });
+    harness.reportJobProgress(expectedJobName(1), { ...COPY_PROGRESS, phase: "storing" });
     replaced("shop-1-0");
-    await w.run();
-    expect(w.backup("nightly")?.status?.phase).toBe("Running");
+    await harness.reconcile();
+    expect(harness.backup("nightly")?.status?.phase).toBe("Running");
   });
 
   test.each<[string, () => void, string]>([
@@ -157,70 +164,74 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
     ],
     [
       "the Job was deleted",
-      () => w.kube.objects.delete(`Job retail/${expectedJobName(1)}`),
+      () => harness.kube.objects.delete(`Job retail/${expectedJobName(1)}`),
       "Backup Job nightly-00000001 was deleted before it finished.",
     ],
     [
       "the Job reports an error",
-      () => w.finishJob(expectedJobName(1), { error: "s3: access denied." }, 1),
+      () => harness.finishJob(expectedJobName(1), { error: "s3: access denied." }, 1),
       "s3: access denied.",
     ],
     [
       "the container was killed",
-      () => w.finishJob(expectedJobName(1), undefined, 137),
+      () => harness.finishJob(expectedJobName(1), undefined, 137),
       "The Job's container exited with code 137 without reporting an error.",
     ],
-    ["the deadline has passed", () => void (w.nowMs += 25 * 3_600_000), "The backup exceeded its deadline."],
-  ])("fails when %s", async (_, happens, why) => {
-    happens();
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe(`Failed: ${why}`);
+    [
+      "the deadline has passed",
+      () => void (harness.nowMs += 25 * 3_600_000),
+      "The backup exceeded its deadline.",
+    ],
+  ])("fails when %s", async (_, arrange, reason) => {
+    arrange();
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(`Failed: ${reason}`);
   });
 
   function deleteBackupPod(): void {
-    w.kube.objects.delete(`Pod retail/${expectedJobName(1)}-x7k2p`);
-    const [job] = w.jobs();
-    w.kube.put({ ...job, status: { failed: 1 } } as never);
+    harness.kube.objects.delete(`Pod retail/${expectedJobName(1)}-x7k2p`);
+    const [job] = harness.jobs();
+    harness.kube.put({ ...job, status: { failed: 1 } } as never);
   }
 });
 
 describe("B6: a restarted controller", () => {
   test("finds the existing Job by name and creates no second one", async () => {
-    w.createBackup("nightly");
-    await w.run();
-    w.startJobs();
-    w.restartController();
-    await w.sweep();
-    await w.run();
-    expect(w.jobs()).toHaveLength(1);
-    expect(w.backup("nightly")?.status?.phase).toBe("Running");
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    harness.startJobs();
+    harness.restartController();
+    await harness.sweep();
+    await harness.reconcile();
+    expect(harness.jobs()).toHaveLength(1);
+    expect(harness.backup("nightly")?.status?.phase).toBe("Running");
   });
 
   test("creates a Job that was not created before the restart, with the same path", async () => {
-    w.createBackup("nightly");
-    await w.run();
-    const path = w.backup("nightly")?.status?.path;
-    w.kube.objects.delete(`Job retail/${expectedJobName(1)}`);
-    w.restartController();
-    await w.sweep();
-    await w.run();
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path });
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    const path = harness.backup("nightly")?.status?.path;
+    harness.kube.objects.delete(`Job retail/${expectedJobName(1)}`);
+    harness.restartController();
+    await harness.sweep();
+    await harness.reconcile();
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ path });
   });
 });
 
 describe("B8: backups that fail every night do not accumulate objects", () => {
   /** Lists every object except events, backups and the cluster. */
   const listOtherObjects = () =>
-    [...w.kube.objects.keys()].filter((key) => !/^(Event|MySQLBackup|MySQLCluster) /.test(key)).sort();
+    [...harness.kube.objects.keys()].filter((key) => !/^(Event|MySQLBackup|MySQLCluster) /.test(key)).sort();
 
   test("a backup that cannot start creates nothing", async () => {
     const before = listOtherObjects();
     for (let night = 0; night < 10; night += 1) {
-      w.createBackup(`nightly-${night}`, { store: "mistyped", deadline: "1h" });
-      await w.run();
-      w.nowMs += 3_600_000;
-      await w.run();
-      expect(w.describeBackup(`nightly-${night}`)).toMatch(
+      harness.createBackup(`nightly-${night}`, { store: "mistyped", deadline: "1h" });
+      await harness.reconcile();
+      harness.nowMs += 3_600_000;
+      await harness.reconcile();
+      expect(harness.describeBackup(`nightly-${night}`)).toMatch(
         /^Failed: The backup timed out before starting, while waiting for store mistyped/,
       );
     }
@@ -230,148 +241,152 @@ describe("B8: backups that fail every night do not accumulate objects", () => {
   test("a failed backup leaves only a cleanup Job that expires automatically", async () => {
     const before = listOtherObjects();
     for (let night = 1; night <= 5; night += 1) {
-      w.createBackup("nightly");
-      await w.run();
-      w.startJobs();
-      await w.run();
-      w.finishJob(expectedJobName(night), { error: "s3: access denied." }, 1);
-      await w.run();
-      w.kube.objects.delete("MySQLBackup retail/nightly");
+      harness.createBackup("nightly");
+      await harness.reconcile();
+      harness.startJobs();
+      await harness.reconcile();
+      harness.finishJob(expectedJobName(night), { error: "s3: access denied." }, 1);
+      await harness.reconcile();
+      harness.kube.objects.delete("MySQLBackup retail/nightly");
     }
-    const left = w.jobs().filter(({ spec }) => spec?.ttlSecondsAfterFinished === 3_600);
+    const left = harness.jobs().filter(({ spec }) => spec?.ttlSecondsAfterFinished === 3_600);
     expect(left.map(({ metadata }) => metadata.name)).toEqual(
       [1, 2, 3, 4, 5].map((n) => `${expectedJobName(n)}-rest`),
     );
-    for (const { metadata } of left) w.kube.objects.delete(`Job retail/${metadata.name}`);
-    w.collectGarbage();
+    for (const { metadata } of left) harness.kube.objects.delete(`Job retail/${metadata.name}`);
+    harness.collectGarbage();
     expect(listOtherObjects()).toEqual(before);
   });
 });
 
 test("B12: a new cluster that reuses a name gets its own path in the store", async () => {
-  const placeOf = async (name: string): Promise<string> => {
-    w.createBackup(name);
-    await w.run();
-    const [folder = ""] = w.backup(name)?.status?.path?.split("/") ?? [];
+  const getLocation = async (name: string): Promise<string> => {
+    harness.createBackup(name);
+    await harness.reconcile();
+    const [folder = ""] = harness.backup(name)?.status?.path?.split("/") ?? [];
     return folder;
   };
-  const old = await placeOf("before");
-  expect(old).toBe(w.cluster().status?.clusterId);
-  const ended = w.backup("before");
+  const old = await getLocation("before");
+  expect(old).toBe(harness.cluster().status?.clusterId);
+  const ended = harness.backup("before");
   // Delete the cluster with its volumes and keys. Its backups remain.
-  w.kube.objects.clear();
-  w.restartController();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  w.kube.put(ended as never);
-  const fresh = await placeOf("after");
-  expect(fresh).toBe(w.cluster().status?.clusterId);
+  harness.kube.objects.clear();
+  harness.restartController();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness.kube.put(ended as never);
+  const fresh = await getLocation("after");
+  expect(fresh).toBe(harness.cluster().status?.clusterId);
   expect(fresh).not.toBe(old);
 });
 
 describe("the backup queue", () => {
   test("runs backups one at a time in creation order and reports what queued backups wait for", async () => {
-    w.createBackup("first");
-    w.nowMs += 1_000;
-    w.createBackup("second");
-    await w.run();
-    expect(w.jobs()).toHaveLength(1);
-    expect(w.describeBackup("second")).toBe("Pending: Waiting for MySQLBackup first to finish.");
-    expect(w.events("Queued")).toEqual(["Waiting for MySQLBackup first to finish."]);
+    harness.createBackup("first");
+    harness.nowMs += 1_000;
+    harness.createBackup("second");
+    await harness.reconcile();
+    expect(harness.jobs()).toHaveLength(1);
+    expect(harness.describeBackup("second")).toBe("Pending: Waiting for MySQLBackup first to finish.");
+    expect(harness.events("Queued")).toEqual(["Waiting for MySQLBackup first to finish."]);
   });
 
   test("skips a backup that cannot start, and fails it at its deadline", async () => {
-    w.createBackup("lost", { store: "nowhere", deadline: "1h" });
-    w.nowMs += 1_000;
-    w.createBackup("second");
-    await w.run();
-    expect(w.describeBackup("lost")).toBe(
+    harness.createBackup("lost", { store: "nowhere", deadline: "1h" });
+    harness.nowMs += 1_000;
+    harness.createBackup("second");
+    await harness.reconcile();
+    expect(harness.describeBackup("lost")).toBe(
       "Pending: Waiting for store nowhere to be added to spec.backup.stores.",
     );
-    expect(w.describeBackup("second")).toMatch(/^Pending: Backing up shop-1/);
-    w.nowMs += 3_600_000;
-    await w.run();
-    expect(w.describeBackup("lost")).toBe(
+    expect(harness.describeBackup("second")).toMatch(/^Pending: Backing up shop-1/);
+    harness.nowMs += 3_600_000;
+    await harness.reconcile();
+    expect(harness.describeBackup("lost")).toBe(
       "Failed: The backup timed out before starting, while waiting for MySQLBackup second to finish.",
     );
   });
 
   test("fails a backup that admission would reject", async () => {
-    w.rules = () => [
+    harness.validator = () => [
       rejectField(["spec", "method"], "not supported yet", { got: "dump", remedy: "Use clone." }),
     ];
-    w.createBackup("nightly");
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe("Failed: spec.method: not supported yet; got dump. Use clone.");
-    expect(w.jobs()).toEqual([]);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
+      "Failed: spec.method: not supported yet; got dump. Use clone.",
+    );
+    expect(harness.jobs()).toEqual([]);
   });
 });
 
 describe("backups of a cluster that is not being reconciled", () => {
   test("a running backup finishes while the cluster is paused, and queued backups wait", async () => {
-    w.createBackup("nightly");
-    await w.run();
-    w.startJobs();
-    w.createBackup("second");
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES, paused: true });
-    await w.run();
-    expect(w.describeBackup("second")).toBe("Pending: Waiting for cluster shop to be unpaused.");
-    w.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
-    await w.run();
-    expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    harness.startJobs();
+    harness.createBackup("second");
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, paused: true });
+    await harness.reconcile();
+    expect(harness.describeBackup("second")).toBe("Pending: Waiting for cluster shop to be unpaused.");
+    harness.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
+    await harness.reconcile();
+    expect(harness.backup("nightly")?.status?.phase).toBe("Succeeded");
   });
 
   test("a running backup fails and its Job is deleted when the cluster is deleted", async () => {
-    w.createBackup("nightly");
-    await w.run();
-    w.startJobs();
-    w.kube.objects.delete("MySQLCluster retail/shop");
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe("Failed: Cluster shop was deleted.");
-    expect(w.jobs()).toEqual([]);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    harness.startJobs();
+    harness.kube.objects.delete("MySQLCluster retail/shop");
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe("Failed: Cluster shop was deleted.");
+    expect(harness.jobs()).toEqual([]);
   });
 });
 
 describe("a backup to a MySQLBackupStore", () => {
   const store = (spec: object) =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackupStore",
       spec,
       metadata: { name: "shared", namespace: "platform" },
     });
   beforeEach(() => {
-    w.applySpec({ backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] } });
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.applySpec({
+      backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] },
+    });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   });
 
   test("waits until the store exists and allows the cluster's namespace", async () => {
-    w.createBackup("nightly");
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(
       /Waiting for MySQLBackupStore platform\/shared, which does not exist\./,
     );
     store({ gcs: { bucket: "all" } });
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(
       /shared to allow namespace retail in spec\.allowedNamespaces\.$/,
     );
     store({ gcs: { bucket: "all" }, allowedNamespaces: ["retail"] });
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1 to gs:\/\/all\//);
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1 to gs:\/\/all\//);
   });
 
   test("uses a copy of the store's credentials that the Job owns", async () => {
     const data = { "any.json": btoa('{"type": "service_account"}') };
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "v1",
       kind: "Secret",
       data: { ...data, other: "aGk=" },
       metadata: { name: "keys", namespace: "platform" },
     });
     store({ gcs: { bucket: "all" }, secretName: "keys", allowedNamespaces: ["*"] });
-    w.createBackup("nightly");
-    await w.run();
-    const copy = w.kube.find(`Secret retail/${expectedJobName(1)}-store`);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    const copy = harness.kube.find(`Secret retail/${expectedJobName(1)}-store`);
     expect(copy).toHaveProperty("data", data);
     expect(copy?.metadata.ownerReferences?.[0]).toMatchObject({ kind: "Job", name: expectedJobName(1) });
   });
@@ -379,38 +394,41 @@ describe("a backup to a MySQLBackupStore", () => {
 
 test("never copies a ServiceAccount token as store credentials", async () => {
   const ref = { name: "shared", namespace: "platform" };
-  w.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
   const type = "kubernetes.io/service-account-token";
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "v1",
     kind: "Secret",
     type,
     data: { token: "eA==" },
     metadata: { name: "admin-token", namespace: "platform" },
   });
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackupStore",
     metadata: ref,
     spec: { s3: { bucket: "all" }, secretName: "admin-token", allowedNamespaces: ["*"] },
   });
-  w.createBackup("nightly");
-  await w.run();
-  expect(w.describeBackup("nightly")).toBe(
+  harness.createBackup("nightly");
+  await harness.reconcile();
+  expect(harness.describeBackup("nightly")).toBe(
     "Pending: Waiting for the backup store's Secret platform/admin-token to contain store credentials instead of a ServiceAccount token.",
   );
-  expect([w.kube.find(`Secret retail/${expectedJobName(1)}-store`), w.jobs()]).toEqual([undefined, []]);
+  expect([harness.kube.find(`Secret retail/${expectedJobName(1)}-store`), harness.jobs()]).toEqual([
+    undefined,
+    [],
+  ]);
 });
 
 test("backup Jobs match the golden manifests", async () => {
   const golden = (file: string) =>
-    expectToMatchGoldenFile(w.getNormalisedJobs(), join(__dirname, "testdata", file));
-  w.createBackup("nightly");
-  await w.run();
+    expectToMatchGoldenFile(harness.getNormalisedJobs(), join(__dirname, "testdata", file));
+  harness.createBackup("nightly");
+  await harness.reconcile();
   golden("backup.yaml");
-  w.kube.objects.delete(`Job retail/${expectedJobName(1)}`);
-  w.kube.objects.delete("MySQLBackup retail/nightly");
+  harness.kube.objects.delete(`Job retail/${expectedJobName(1)}`);
+  harness.kube.objects.delete("MySQLBackup retail/nightly");
   const encryption = { secretName: "backup-key" };
   const scratch = { size: "50Gi", storageClass: "fast" };
   const stores = [
@@ -424,18 +442,18 @@ test("backup Jobs match the golden manifests", async () => {
     priorityClassName: "low",
   };
   const job = { deadline: "6h", pod };
-  w.applySpec({ backup: { stores, encryption, scratch, rateLimit: "50Mi", compression: "none", job } });
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  w.createBackup("weekly");
-  await w.run();
+  harness.applySpec({ backup: { stores, encryption, scratch, rateLimit: "50Mi", compression: "none", job } });
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.createBackup("weekly");
+  await harness.reconcile();
   golden("backup-nfs.yaml");
 });
 
 test("reports NoStore in the Recoverable condition of a cluster without a store", async () => {
-  w = new BackupTestHarness();
-  w.kube.put(buildSampleCluster());
-  await w.run();
-  expect(w.condition("Recoverable")).toEqual({
+  harness = new BackupTestHarness();
+  harness.kube.put(buildSampleCluster());
+  await harness.reconcile();
+  expect(harness.condition("Recoverable")).toEqual({
     status: "False",
     reason: "NoStore",
     message:

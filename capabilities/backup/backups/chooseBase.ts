@@ -28,7 +28,7 @@ export interface BaseCriteria {
   readonly history: CurrentHistory;
   readonly store: ClusterStoreEntry;
   /** The store's location, after a reference to a MySQLBackupStore has been resolved. */
-  readonly place: StoreLocationSpec;
+  readonly storeLocation: StoreLocationSpec;
   readonly now: Date;
 }
 
@@ -59,14 +59,14 @@ export function chooseBase(
 }
 
 /** Compares locations, because a store can be renamed, or moved under the same name. */
-function isUsable(backup: MySQLBackup, { history, store, place, now }: BaseCriteria): boolean {
+function isUsable(backup: MySQLBackup, { history, store, storeLocation, now }: BaseCriteria): boolean {
   const { path = "", location } = backup.status ?? {};
   const described = describeBackupResource(backup);
   return (
     isBackupAvailable(backup) &&
     isInCurrentHistory(described, history) &&
     !isDatedInFuture(described, now) &&
-    location === formatStoreUrl(place, path) &&
+    location === formatStoreUrl(storeLocation, path) &&
     identifyService(getRecordedBackupStore(backup)) === identifyService(store)
   );
 }

@@ -13,15 +13,15 @@ export interface CurrentClusterIdentity {
   readonly clusterId: string;
   /** The folder of the stores that the cluster writes to. */
   readonly folder: string;
-  readonly exchange?: ObservedClusterState["exchange"];
+  readonly inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
 }
 
 /** Returns what a backup must wait for so that the data it copies matches the recorded cluster ID. */
 export function findDataSwapWait(
-  { clusterId, exchange }: Omit<CurrentClusterIdentity, "folder">,
+  { clusterId, inPlaceRestore }: Omit<CurrentClusterIdentity, "folder">,
   instances: readonly ObservedInstance[],
 ): string | undefined {
-  if (exchange?.closed) return `MySQLRestore ${exchange.name} to finish swapping the data`;
+  if (inPlaceRestore?.isSwapping) return `MySQLRestore ${inPlaceRestore.name} to finish swapping the data`;
   const other = instances.find(
     ({ member }) =>
       member !== undefined && reportsPrimaryRole(member) && (member.clusterId ?? clusterId) !== clusterId,
@@ -37,9 +37,9 @@ export function describeDataSwapInterruption(
   const { path = "", progress } = status;
   const isCopied = ["checking", "storing"].includes(progress?.step ?? "");
   if (!present || isCopied) return undefined;
-  const { folder, exchange } = present;
-  if (!exchange?.closed && getPathFolder(path) === folder) return undefined;
-  return exchange
-    ? `MySQLRestore ${exchange.name} replaced the cluster's data during the backup.`
+  const { folder, inPlaceRestore } = present;
+  if (!inPlaceRestore?.isSwapping && getPathFolder(path) === folder) return undefined;
+  return inPlaceRestore
+    ? `MySQLRestore ${inPlaceRestore.name} replaced the cluster's data during the backup.`
     : "The cluster's data was replaced during the backup.";
 }

@@ -26,29 +26,29 @@ type Restore = MySQLRestore & KubeObject;
 
 export class BackupDeletionGuard {
   /** The messages for the last backups of each history, by "namespace/name". */
-  private reasons: ReadonlyMap<string, string> = new Map();
+  private keepReasons: ReadonlyMap<string, string> = new Map();
   private lastBackups: readonly MySQLBackup[] = [];
   /** The successful backups that the latest sweep found to be dispensable, by "namespace/name". */
   private dispensable: ReadonlySet<string> = new Set();
   private readonly restores = new WeakMap<Date, Promise<readonly MySQLRestore[]>>();
 
   constructor(
-    private readonly ports: ObjectControllerDependencies,
-    private readonly known: Pick<
+    private readonly dependencies: ObjectControllerDependencies,
+    private readonly caches: Pick<
       BackupReconcilerDependencies,
-      "book" | "isNeeded" | "getCluster" | "listClusters"
+      "historyCache" | "isBackupRequired" | "getCluster" | "listClusters"
     >,
   ) {}
 
   /** `backups` must be every MySQLBackup. */
   update(backups: readonly MySQLBackup[], now: Date): void {
-    const { getCluster = () => undefined, isNeeded } = this.known;
-    this.reasons = findProtectedBackups({ backups, getCluster, now });
-    const isLast = (backup: MySQLBackup): boolean => this.reasons.has(formatQualifiedName(backup));
+    const { getCluster = () => undefined, isBackupRequired } = this.caches;
+    this.keepReasons = findProtectedBackups({ backups, getCluster, now });
+    const isLast = (backup: MySQLBackup): boolean => this.keepReasons.has(formatQualifiedName(backup));
     this.lastBackups = backups.filter(isLast);
     // Checking every backup also starts the grace period of a history as soon as it ends.
     const dispensable = backups.filter(
-      (one) => one.status?.phase === "Succeeded" && isNeeded?.(one) !== true && !isLast(one),
+      (one) => one.status?.phase === "Succeeded" && isBackupRequired?.(one) !== true && !isLast(one),
     );
     this.dispensable = new Set(dispensable.map(formatQualifiedName));
   }
@@ -56,15 +56,15 @@ export class BackupDeletionGuard {
   /** Whether the backup stays regardless of `keep` and `expires`. Makes no request. */
   readonly isKept = (backup: MySQLBackup): boolean =>
     (backup.status?.phase === "Succeeded" && !this.dispensable.has(formatQualifiedName(backup))) ||
-    this.known.isNeeded?.(backup) === true ||
-    this.known.book.mayHaveDifferentials(backup);
+    this.caches.isBackupRequired?.(backup) === true ||
+    this.caches.historyCache.mayHaveDifferentials(backup);
 
   /** Deletes those of one namespace's expired backups that can safely go, with their data, and returns them. */
   async deleteExpired(expired: readonly MySQLBackup[], now: Date): Promise<readonly MySQLBackup[]> {
     const [first] = expired;
     if (!first || !(await this.checkClock(first, now))) return [];
-    const { kube } = this.ports;
-    const clusters = this.known.listClusters?.() ?? [];
+    const { kube } = this.dependencies;
+    const clusters = this.caches.listClusters?.() ?? [];
     const restores = await this.listRestores(now);
     // A list of all namespaces silently skips one that denies access.
     const nearby = await kube.list<Restore>({ ...RESTORE_TYPE, namespace: first.metadata.namespace });
@@ -84,7 +84,7 @@ export class BackupDeletionGuard {
 
   /** The deletions of one sweep have the same `now`, and share this list. */
   private listRestores(now: Date): Promise<readonly MySQLRestore[]> {
-    const restores = this.restores.get(now) ?? this.ports.kube.list<Restore>(RESTORE_TYPE);
+    const restores = this.restores.get(now) ?? this.dependencies.kube.list<Restore>(RESTORE_TYPE);
     this.restores.set(now, restores);
     return restores;
   }
@@ -94,9 +94,9 @@ export class BackupDeletionGuard {
     const message = `Expired backups are not being deleted, because the controller's clock differs from the API server's by more than ${formatDuration(MAX_CLOCK_SKEW_MS)}. Correct the clock of the controller's node or of the control plane.`;
     const event = { reason: "Refused", message } as const;
     const probe = buildEventObject(backup, { ...event, message: "Clock check" }, decidedAt);
-    const { creationTimestamp = "" } = (await this.ports.kube.dryRunCreate(probe)).metadata;
+    const { creationTimestamp = "" } = (await this.dependencies.kube.dryRunCreate(probe)).metadata;
     if (Math.abs(Date.parse(creationTimestamp) - decidedAt.getTime()) <= MAX_CLOCK_SKEW_MS) return true;
-    await recordKubeEvents(this.ports, backup, [event], decidedAt);
+    await recordKubeEvents(this.dependencies, backup, [event], decidedAt);
     return false;
   }
 
@@ -106,7 +106,7 @@ export class BackupDeletionGuard {
     for (const last of this.lastBackups) {
       if (getFolder(last) !== getFolder(backup)) continue;
       if (getRecordClusterKey(last) !== getRecordClusterKey(backup)) continue;
-      const stored = await this.ports.kube.get<MySQLBackup & KubeObject>(toObjectRef(last));
+      const stored = await this.dependencies.kube.get<MySQLBackup & KubeObject>(toObjectRef(last));
       if (!stored || !isBackupAvailable(stored)) return false;
     }
     return !this.isKept(backup);
@@ -117,12 +117,12 @@ export class BackupDeletionGuard {
     backups: readonly MySQLBackup[],
     isOverdue: (backup: MySQLBackup) => boolean,
   ): Promise<void> {
-    const { kube, log } = this.ports;
+    const { kube, log } = this.dependencies;
     const changes = backups.filter(isBackupAvailable).flatMap((backup) => {
       const { status } = backup;
-      const cluster = this.known.getCluster?.(getRecordClusterKey(backup));
+      const cluster = this.caches.getCluster?.(getRecordClusterKey(backup));
       const timelineStart = findBackupTimelineStart(backup, cluster);
-      const keptBecause = isOverdue(backup) ? this.reasons.get(formatQualifiedName(backup)) : undefined;
+      const keptBecause = isOverdue(backup) ? this.keepReasons.get(formatQualifiedName(backup)) : undefined;
       if (timelineStart === status?.timelineStart && keptBecause === status?.keptBecause) return [];
       const patch = { ...(timelineStart && { timelineStart }), keptBecause: keptBecause ?? null };
       return [{ ...backup, patch }];

@@ -43,7 +43,7 @@ export async function findDeletionWait(kube: Lister, backup: MySQLBackup): Promi
     kind: "Pod",
     namespace: getClusterNamespace(backup),
     labels: { [LABEL.managedBy]: MANAGER_NAME },
-    labelled: ["batch.kubernetes.io/job-name"],
+    requiredLabels: ["batch.kubernetes.io/job-name"],
   });
   const reader = pods.find((pod) => isRestoring(pod, path));
   return reader && `the restore in pod ${reader.metadata.name} to finish`;

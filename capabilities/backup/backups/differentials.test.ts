@@ -19,68 +19,75 @@ const DAY_MS = 86_400_000;
 const MIB = 2 ** 20;
 const DIFFERENTIAL = { type: "differential" } as const;
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
+  harness = new BackupTestHarness();
   const backup = { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } };
-  await w.createReadyCluster({ backup, allowedNamespaces: ["web"] });
+  await harness.createReadyCluster({ backup, allowedNamespaces: ["web"] });
   // Trims lists as the real client does, so that a decision cannot rely on a field that is dropped.
-  const list = w.kube.list.bind(w.kube);
-  w.kube.list = async (query) => (await list(query)).map((one) => query.trim?.(one) ?? one) as never;
+  const list = harness.kube.list.bind(harness.kube);
+  harness.kube.list = async (query) => (await list(query)).map((one) => query.trim?.(one) ?? one) as never;
   await takeBackup("sunday", { from: 2 });
 });
 
-const statusOf = (name: string) => w.backup(name)?.status ?? {};
+const statusOf = (name: string) => harness.backup(name)?.status ?? {};
 const failedConditionOf = (name: string) => statusOf(name).conditions?.find(({ type }) => type === "Failed");
-const patchBackup = (name: string, change: object) => w.kube.patch(toObjectRef(w.backup(name)!), change);
-const listBackupNames = () => w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
-const listDeletionJobs = () => w.jobs().filter(({ metadata }) => metadata.name.endsWith("-data"));
-const listPathsBeingDeleted = () => listDeletionJobs().map((job) => w.getJobConfig(job)["path"]);
+const patchBackup = (name: string, change: object) =>
+  harness.kube.patch(toObjectRef(harness.backup(name)!), change);
+const listBackupNames = () => harness.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
+const listDeletionJobs = () => harness.jobs().filter(({ metadata }) => metadata.name.endsWith("-data"));
+const listPathsBeingDeleted = () => listDeletionJobs().map((job) => harness.getJobConfig(job)["path"]);
 
 async function startBackup(name: string, spec: Partial<MySQLBackupSpec>): Promise<void> {
-  w.nowMs += 60_000;
-  w.createBackup(name, spec);
-  await w.run();
-  w.startJobs();
+  harness.nowMs += 60_000;
+  harness.createBackup(name, spec);
+  await harness.reconcile();
+  harness.startJobs();
 }
 
 /** A full backup stores 100 MiB and a differential one 5 MiB. */
 async function takeBackup(name: string, spec: Partial<MySQLBackupSpec> = {}, result: object = {}) {
   await startBackup(name, spec);
-  const job = w.jobs().find(({ metadata }) => metadata.name.startsWith(name))!;
-  const { base } = w.getJobConfig(job);
+  const job = harness.jobs().find(({ metadata }) => metadata.name.startsWith(name))!;
+  const { base } = harness.getJobConfig(job);
   const storedBytes = (base === undefined ? 100 : 5) * MIB;
-  const endedAt = new Date(w.nowMs).toISOString();
-  w.finishJob(job.metadata.name, { ...SUCCESSFUL_BACKUP_RESULT, base, storedBytes, endedAt, ...result });
-  await w.run();
-  w.collectGarbage();
+  const endedAt = new Date(harness.nowMs).toISOString();
+  harness.finishJob(job.metadata.name, {
+    ...SUCCESSFUL_BACKUP_RESULT,
+    base,
+    storedBytes,
+    endedAt,
+    ...result,
+  });
+  await harness.reconcile();
+  harness.collectGarbage();
   return statusOf(name);
 }
 
 const markDeleted = (name: string, deletionPolicy = "delete") =>
   patchBackup(name, {
-    metadata: { deletionTimestamp: new Date(w.nowMs).toISOString() },
+    metadata: { deletionTimestamp: new Date(harness.nowMs).toISOString() },
     spec: { deletionPolicy },
   });
 
 /** The second sweep sees what the first one has released. */
 async function sweepTwice(): Promise<void> {
-  await w.sweep();
-  await w.sweep();
+  await harness.sweep();
+  await harness.sweep();
 }
 
 async function finishDeletions(result: object = {}): Promise<void> {
-  w.startJobs();
-  for (const { metadata } of listDeletionJobs()) w.finishJob(metadata.name, result);
+  harness.startJobs();
+  for (const { metadata } of listDeletionJobs()) harness.finishJob(metadata.name, result);
   await sweepTwice();
 }
 
 async function scrapeMetrics(): Promise<string[]> {
-  await w.sweep();
+  await harness.sweep();
   const registry = new Registry();
   registerClusterMetrics([registry], {
-    known: () => [w.cluster()],
-    backupHistory: (cluster) => w.book.summariseCluster(cluster),
+    cachedClusters: () => [harness.cluster()],
+    backupHistory: (cluster) => harness.historyCache.summariseCluster(cluster),
   });
   return (await registry.metrics()).replace(/\{.*\}/g, "").split("\n");
 }
@@ -105,7 +112,7 @@ describe("choosing the base", () => {
 
   test("spec.from and replication lag take precedence over the base's source", async () => {
     expect((await takeBackup("monday", { type: "auto", from: 1 })).source).toBe("shop-1");
-    w.agents.members.set("shop-2", { ...w.agents.members.get("shop-2")!, lagMs: 60_000 });
+    harness.agents.members.set("shop-2", { ...harness.agents.members.get("shop-2")!, lagMs: 60_000 });
     expect(await takeBackup("tuesday", DIFFERENTIAL)).toMatchObject({
       type: "differential",
       source: "shop-1",
@@ -122,15 +129,17 @@ describe("choosing the base", () => {
   ])("takes a full backup if the last one %s", async (_, change) => {
     await patchBackup("sunday", change);
     expect((await takeBackup("monday", DIFFERENTIAL)).type).toBe("full");
-    expect(w.describeBackup("monday")).toContain("This is a full backup. No MySQLBackup in this namespace");
+    expect(harness.describeBackup("monday")).toContain(
+      "This is a full backup. No MySQLBackup in this namespace",
+    );
   });
 
   test("ignores dumps and the backups of other namespaces", async () => {
     await takeBackup("export", { method: "dump" });
     expect((await takeBackup("monday", DIFFERENTIAL)).base?.name).toBe("sunday");
-    w.createBackup("guest", DIFFERENTIAL, "web");
-    await w.run();
-    expect(w.backup("guest", "web")?.status?.type).toBe("full");
+    harness.createBackup("guest", DIFFERENTIAL, "web");
+    await harness.reconcile();
+    expect(harness.backup("guest", "web")?.status?.type).toBe("full");
   });
 
   test.each([
@@ -139,7 +148,9 @@ describe("choosing the base", () => {
     [{ type: "auto", fullEvery: "2d" }, 2, "full"],
     [DIFFERENTIAL, 8, "differential"],
   ] as const)("%o after %s days is %s", async (spec, days, expected) => {
-    await patchBackup("sunday", { status: { startTime: new Date(w.nowMs - days * DAY_MS).toISOString() } });
+    await patchBackup("sunday", {
+      status: { startTime: new Date(harness.nowMs - days * DAY_MS).toISOString() },
+    });
     expect((await takeBackup("later", spec)).type).toBe(expected);
   });
 
@@ -155,14 +166,14 @@ describe("choosing the base", () => {
   });
 
   test("chooses again if the base is deleted before the choice is recorded", async () => {
-    const patchStatus = w.kube.patchStatus.bind(w.kube);
-    vi.spyOn(w.kube, "patchStatus").mockImplementation(async (ref, status, version) => {
+    const patchStatus = harness.kube.patchStatus.bind(harness.kube);
+    vi.spyOn(harness.kube, "patchStatus").mockImplementation(async (ref, status, version) => {
       if (ref.name === "monday") await markDeleted("sunday");
       return patchStatus(ref, status, version);
     });
     await startBackup("monday", DIFFERENTIAL);
-    await w.run();
-    expect(w.jobs().map((job) => w.getJobConfig(job)["base"])).toEqual([undefined]);
+    await harness.reconcile();
+    expect(harness.jobs().map((job) => harness.getJobConfig(job)["base"])).toEqual([undefined]);
     expect(statusOf("monday").base).toBeUndefined();
   });
 });
@@ -173,7 +184,9 @@ describe("deleting a base with its data", () => {
     await markDeleted("sunday");
     await sweepTwice();
     expect(failedConditionOf("sunday")).toMatchObject({ status: "False", reason: "InUse" });
-    expect(w.events("Queued")).toEqual([expect.stringContaining("differential backup monday to be deleted")]);
+    expect(harness.events("Queued")).toEqual([
+      expect.stringContaining("differential backup monday to be deleted"),
+    ]);
     await markDeleted("monday");
     await sweepTwice();
     expect(listPathsBeingDeleted()).toEqual([path]);
@@ -186,12 +199,12 @@ describe("deleting a base with its data", () => {
   test("waits for a running differential backup, also after a restart, but not for a failed one", async () => {
     await startBackup("monday", DIFFERENTIAL);
     await markDeleted("sunday");
-    w.restartController();
+    harness.restartController();
     await sweepTwice();
     expect(listPathsBeingDeleted()).toEqual([]);
-    w.finishJob("monday-00000002", { error: "out of space" }, 1);
-    await w.run();
-    await w.sweep();
+    harness.finishJob("monday-00000002", { error: "out of space" }, 1);
+    await harness.reconcile();
+    await harness.sweep();
     expect(listPathsBeingDeleted()).toEqual([statusOf("sunday").path]);
   });
 
@@ -209,42 +222,42 @@ describe("deleting a base with its data", () => {
       kind: "Pod",
       metadata: { name: "reader", namespace: "retail", labels, annotations },
     };
-    w.kube.put(pod);
+    harness.kube.put(pod);
     await markDeleted("sunday");
     await markDeleted("monday");
     await sweepTwice();
     expect(listPathsBeingDeleted()).toEqual([]);
     expect(failedConditionOf("monday")?.message).toContain("the restore in pod reader");
-    await w.kube.patch(toObjectRef(pod), { status: { phase: "Failed" } });
-    await w.sweep();
+    await harness.kube.patch(toObjectRef(pod), { status: { phase: "Failed" } });
+    await harness.sweep();
     expect(listPathsBeingDeleted()).toEqual([path]);
   });
 
   test("stops waiting when the policy is changed to retain", async () => {
     await takeBackup("monday", DIFFERENTIAL);
     await markDeleted("sunday");
-    await w.sweep();
+    await harness.sweep();
     await markDeleted("sunday", "retain");
-    await w.sweep();
-    expect([listBackupNames(), w.jobs()]).toEqual([["monday"], []]);
+    await harness.sweep();
+    expect([listBackupNames(), harness.jobs()]).toEqual([["monday"], []]);
   });
 
   test("reports that the Job kept the data for a differential backup without an object", async () => {
     await markDeleted("sunday");
-    await w.sweep();
+    await harness.sweep();
     await finishDeletions({ neededBy: ["5e0c/base/2"] });
     expect(listBackupNames()).toEqual([]);
-    expect(w.events("Refused")).toEqual([
+    expect(harness.events("Refused")).toEqual([
       expect.stringMatching(/^Kept s3:.* still need it: 5e0c\/base\/2\./),
     ]);
   });
 
   test("does not block the deletion of its namespace, whatever other namespaces claim", async () => {
     const status = await takeBackup("monday", DIFFERENTIAL);
-    w.createBackup("guest", DIFFERENTIAL, "web");
-    w.kube.put({ ...w.backup("guest", "web")!, status } as KubeObject);
+    harness.createBackup("guest", DIFFERENTIAL, "web");
+    harness.kube.put({ ...harness.backup("guest", "web")!, status } as KubeObject);
     const why = "unable to create new content in namespace retail because it is being terminated";
-    vi.spyOn(w.kube, "create").mockRejectedValue(new KubeError(403, "create", why));
+    vi.spyOn(harness.kube, "create").mockRejectedValue(new KubeError(403, "create", why));
     await markDeleted("sunday");
     await markDeleted("monday");
     await sweepTwice();
@@ -254,8 +267,8 @@ describe("deleting a base with its data", () => {
 
 describe("retention", () => {
   function createSchedule(spec: object): void {
-    const creationTimestamp = new Date(w.nowMs).toISOString();
-    w.kube.put({
+    const creationTimestamp = new Date(harness.nowMs).toISOString();
+    harness.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackupSchedule",
       metadata: { name: "nightly", namespace: "retail", generation: 1, creationTimestamp },
@@ -266,8 +279,8 @@ describe("retention", () => {
   test("a schedule with type auto takes a differential backup", async () => {
     createSchedule({ immediate: true, template: { type: "auto" } });
     await sweepTwice();
-    await w.run();
-    expect(w.getJobConfig(w.jobs()[0])["base"]).toBe(statusOf("sunday").path);
+    await harness.reconcile();
+    expect(harness.getJobConfig(harness.jobs()[0])["base"]).toBe(statusOf("sunday").path);
   });
 
   test("keep spares the base of a differential backup that the schedule did not create", async () => {
@@ -276,12 +289,12 @@ describe("retention", () => {
     for (const name of ["sunday", "tuesday"])
       await patchBackup(name, { metadata: { labels: { [LABEL.schedule]: "nightly" } } });
     createSchedule({ keep: { last: 1 } });
-    w.restartController();
-    await w.sweeps.schedules.loop.reconcileKey("retail/nightly");
+    harness.restartController();
+    await harness.sweeper.schedules.loop.reconcileKey("retail/nightly");
     await sweepTwice();
     expect(listBackupNames()).toEqual(["sunday", "manual", "tuesday"]);
-    await w.kube.delete(toObjectRef(w.backup("manual")!));
-    await w.sweep();
+    await harness.kube.delete(toObjectRef(harness.backup("manual")!));
+    await harness.sweep();
     expect(listBackupNames()).toEqual(["tuesday"]);
   });
 
@@ -289,26 +302,26 @@ describe("retention", () => {
     await patchBackup("sunday", { spec: { expires: "1h" } });
     await takeBackup("monday", { type: "differential", expires: "2d" });
     await takeBackup("tuesday");
-    w.nowMs += DAY_MS;
+    harness.nowMs += DAY_MS;
     await sweepTwice();
     expect(listBackupNames()).toEqual(["sunday", "monday", "tuesday"]);
-    w.nowMs += DAY_MS;
+    harness.nowMs += DAY_MS;
     await sweepTwice();
     expect(listBackupNames()).toEqual(["tuesday"]);
   });
 
   test("a differential backup that is re-created and adopted still protects its base", async () => {
     const { base } = await takeBackup("monday", DIFFERENTIAL);
-    const { annotations } = w.backup("monday")!.metadata;
-    w.nowMs += 60_000;
-    w.createBackup("monday", DIFFERENTIAL);
+    const { annotations } = harness.backup("monday")!.metadata;
+    harness.nowMs += 60_000;
+    harness.createBackup("monday", DIFFERENTIAL);
     await patchBackup("monday", { metadata: { annotations } });
-    const adoption = { [ANNOTATION.adoptBackups]: w.cluster().status?.clusterId };
-    await w.kube.patch(toObjectRef(w.cluster()), { metadata: { annotations: adoption } });
-    await w.run();
+    const adoption = { [ANNOTATION.adoptBackups]: harness.cluster().status?.clusterId };
+    await harness.kube.patch(toObjectRef(harness.cluster()), { metadata: { annotations: adoption } });
+    await harness.reconcile();
     await sweepTwice();
     expect(statusOf("monday")).toMatchObject({ phase: "Succeeded", type: "differential", base });
-    expect(w.book.mayHaveDifferentials(w.backup("sunday")!)).toBe(true);
+    expect(harness.historyCache.mayHaveDifferentials(harness.backup("sunday")!)).toBe(true);
   });
 });
 
@@ -329,7 +342,7 @@ describe("a base that the Job cannot use", () => {
 
   test("causes a warning if it is damaged", async () => {
     await fallBack("BaseDamaged");
-    expect(w.events("Refused")).toEqual([expect.stringContaining("base sunday is damaged")]);
+    expect(harness.events("Refused")).toEqual([expect.stringContaining("base sunday is damaged")]);
   });
 
   test("fails together with its differential backups if it is missing", async () => {
@@ -341,16 +354,16 @@ describe("a base that the Job cannot use", () => {
     expect(await scrapeMetrics()).toEqual(
       expect.arrayContaining(["porpoise_backups_missing_base 5", "porpoise_backup_failed 0"]),
     );
-    const scope = { cluster: buildSampleCluster(), asking: "retail" };
-    expect(await resolveRestoreSource(w.kube, { backup: "monday" }, scope)).toEqual({
+    const scope = { cluster: buildSampleCluster(), backupNamespace: "retail" };
+    expect(await resolveRestoreSource(harness.kube, { backup: "monday" }, scope)).toEqual({
       failure: expect.stringContaining("full backup sunday is missing from the store"),
     });
     const schedule = { spec: { cluster: "shop", schedule: "30 2 * * *", keep: { last: 1 } } };
     expect(
       selectBackupsToPrune(
         schedule,
-        days.map((name) => w.backup(name)!),
-        new Date(w.nowMs),
+        days.map((name) => harness.backup(name)!),
+        new Date(harness.nowMs),
       ),
     ).toEqual([]);
   });
@@ -359,11 +372,11 @@ describe("a base that the Job cannot use", () => {
     const { path } = await takeBackup("monday", DIFFERENTIAL);
     await fallBack("BaseMissing");
     await markDeleted("monday");
-    await w.sweep();
+    await harness.sweep();
     await finishDeletions({ error: "access denied" });
-    w.collectGarbage();
-    w.nowMs += 120_000;
-    await w.sweep();
+    harness.collectGarbage();
+    harness.nowMs += 120_000;
+    await harness.sweep();
     expect(listPathsBeingDeleted()).toEqual([path]);
   });
 });
@@ -381,6 +394,9 @@ test("metrics report the last backup and the last full backup", async () => {
 });
 
 test("the history still has a backup's store and version after a sweep", async () => {
-  await w.sweep();
-  expect(w.book.summariseCluster(w.cluster())?.good).toMatchObject({ store: "main", version: "9.7.4" });
+  await harness.sweep();
+  expect(harness.historyCache.summariseCluster(harness.cluster())?.lastSuccessful).toMatchObject({
+    store: "main",
+    version: "9.7.4",
+  });
 });

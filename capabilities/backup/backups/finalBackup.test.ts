@@ -16,27 +16,27 @@ const SPEC = { backup: SAMPLE_BACKUP_STORES, deletion: { finalBackup: true, volu
 const WITHOUT_ARCHIVE = { ...SPEC, backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } };
 const REMEDY = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
-  await w.createReadyCluster(SPEC);
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster(SPEC);
 });
 
 /** Simulates kubectl delete. */
 function deleteCluster(finalizers = ["porpoise.dev/cleanup"]): void {
-  const cluster = w.cluster();
-  const deletionTimestamp = new Date(w.nowMs).toISOString();
-  w.kube.put({ ...cluster, metadata: { ...cluster.metadata, deletionTimestamp, finalizers } });
+  const cluster = harness.cluster();
+  const deletionTimestamp = new Date(harness.nowMs).toISOString();
+  harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, deletionTimestamp, finalizers } });
 }
 
-const listBackups = () => w.kube.all("MySQLBackup") as MySQLBackup[];
+const listBackups = () => harness.kube.all("MySQLBackup") as MySQLBackup[];
 
 /** Simulates the API server and the watch: gives each new backup a UID and announces it. */
 function announceNewBackups(): string {
   for (const one of listBackups().filter(({ metadata }) => metadata.uid === undefined)) {
     const metadata = { ...one.metadata, uid: `${listBackups().length}0000000-0`, generation: 1 };
-    w.kube.put({ ...one, metadata });
-    w.open.update({ ...one, metadata });
+    harness.kube.put({ ...one, metadata });
+    harness.openBackups.update({ ...one, metadata });
   }
   return listBackups().at(-1)?.metadata.name ?? "";
 }
@@ -44,23 +44,23 @@ function announceNewBackups(): string {
 /** Deletes the cluster and advances until the final backup's Job is running. */
 async function startFinalBackup(): Promise<string> {
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   const name = announceNewBackups();
-  await w.run();
-  w.startJobs();
-  await w.run();
+  await harness.reconcile();
+  harness.startJobs();
+  await harness.reconcile();
   return name;
 }
 
-const jobName = () => w.jobs()[0]?.metadata.name ?? "";
+const jobName = () => harness.jobs()[0]?.metadata.name ?? "";
 
 test("a deleted cluster keeps serving during its final backup and reports how to skip it", async () => {
   const name = await startFinalBackup();
   expect(name).toMatch(/^shop-final-202611211200$/);
-  expect(w.cluster().status?.phase).toBe("Deleting");
-  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
-  expect(w.condition("Ready").status).toBe("True");
-  const { message, ...reconciling } = w.condition("Reconciling");
+  expect(harness.cluster().status?.phase).toBe("Deleting");
+  expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
+  expect(harness.condition("Ready").status).toBe("True");
+  const { message, ...reconciling } = harness.condition("Reconciling");
   expect(reconciling).toEqual({ status: "True", reason: "FinalBackup" });
   expect(message).toMatch(
     `The deletion of shop is waiting for a final backup. Backup ${name}: Backing up shop-1 to s3:`,
@@ -69,18 +69,20 @@ test("a deleted cluster keeps serving during its final backup and reports how to
 });
 
 test("removes the cluster after the final backup succeeds, and keeps the backup restorable", async () => {
-  w.applySpec(WITHOUT_ARCHIVE);
+  harness.applySpec(WITHOUT_ARCHIVE);
   const name = await startFinalBackup();
-  w.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
-  await w.run();
-  expect(w.events("Succeeded")).toContain(`Final backup ${name} succeeded. Deleting cluster shop.`);
-  await w.run();
-  expect(w.listStatefulSetNames()).toEqual([]);
-  w.kube.all("Pod").forEach(({ metadata }) => w.kube.objects.delete(`Pod retail/${metadata.name}`));
-  await w.run();
-  expect(w.kube.all("MySQLCluster")).toEqual([]);
-  const backup = w.backup(name);
+  harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.events("Succeeded")).toContain(`Final backup ${name} succeeded. Deleting cluster shop.`);
+  await harness.reconcile();
+  expect(harness.listStatefulSetNames()).toEqual([]);
+  harness.kube
+    .all("Pod")
+    .forEach(({ metadata }) => harness.kube.objects.delete(`Pod retail/${metadata.name}`));
+  await harness.reconcile();
+  expect(harness.kube.all("MySQLCluster")).toEqual([]);
+  const backup = harness.backup(name);
   expect(backup?.metadata.ownerReferences).toBeUndefined();
   expect(backup?.spec).toEqual({ cluster: "shop" });
   expect(backup?.status).toMatchObject({ phase: "Succeeded", store: SAMPLE_BACKUP_STORES.stores?.[0] });
@@ -89,17 +91,17 @@ test("removes the cluster after the final backup succeeds, and keeps the backup 
 
 test("reports a failed final backup, keeps the cluster and retries after ten minutes", async () => {
   const name = await startFinalBackup();
-  w.finishJob(jobName(), { error: "s3: access denied." }, 1);
-  await w.run();
-  await w.run();
-  const stalled = w.condition("Stalled");
+  harness.finishJob(jobName(), { error: "s3: access denied." }, 1);
+  await harness.reconcile();
+  await harness.reconcile();
+  const stalled = harness.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "FinalBackup" });
   expect(stalled.message).toMatch(`Backup ${name} failed: s3: access denied. Retrying at 2026-11-21T12:1`);
-  expect(w.condition("Ready").status).toBe("True");
-  w.nowMs += 600_000;
-  await w.run();
+  expect(harness.condition("Ready").status).toBe("True");
+  harness.nowMs += 600_000;
+  await harness.reconcile();
   expect(listBackups().map(({ metadata }) => metadata.name)).toEqual(["shop-final-202611211210"]);
-  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
+  expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 
 test.each<[string, string, MySQLBackup["spec"]]>([
@@ -113,42 +115,42 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   ["of one database", "shop-final-202611211159", { cluster: "shop", method: "dump", databases: ["small"] }],
 ])("does not accept a labelled backup %s as the final backup", async (_, name, spec) => {
   deleteCluster();
-  const labels = { "porpoise.dev/final-backup-of": w.cluster().metadata.uid ?? "" };
-  w.kube.put({
+  const labels = { "porpoise.dev/final-backup-of": harness.cluster().metadata.uid ?? "" };
+  harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackup",
     spec,
     status: { phase: "Succeeded", path: "5e0c/base/1" },
     metadata: { name, namespace: "retail", uid: "x", labels },
   });
-  await w.run();
-  await w.run();
-  expect(w.cluster().metadata.annotations).not.toHaveProperty("porpoise.dev/final-backup");
-  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  await harness.reconcile();
+  expect(harness.cluster().metadata.annotations).not.toHaveProperty("porpoise.dev/final-backup");
+  expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
   expect(listBackups()).toHaveLength(2);
 });
 
 test("removes the cluster immediately when finalBackup is disabled", async () => {
   await startFinalBackup();
-  w.applySpec({ ...WITHOUT_ARCHIVE, deletion: { volumes: "delete" } });
-  await w.run();
-  expect(w.listStatefulSetNames()).toEqual([]);
+  harness.applySpec({ ...WITHOUT_ARCHIVE, deletion: { volumes: "delete" } });
+  await harness.reconcile();
+  expect(harness.listStatefulSetNames()).toEqual([]);
 });
 
 test("reports that a paused cluster cannot take its final backup", async () => {
-  w.applySpec({ ...SPEC, paused: true });
+  harness.applySpec({ ...SPEC, paused: true });
   deleteCluster();
-  await w.run();
-  expect(w.condition("Stalled").message).toBe(
+  await harness.reconcile();
+  expect(harness.condition("Stalled").message).toBe(
     `The deletion of shop is waiting for a final backup. The backup cannot start while the cluster is paused. ${REMEDY}`,
   );
-  expect(w.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
+  expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 
 test("cancels foreground deletion, which would remove the cluster's objects before the backup", async () => {
   deleteCluster(["porpoise.dev/cleanup", "foregroundDeletion"]);
-  await w.run();
-  expect(w.cluster().metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
+  await harness.reconcile();
+  expect(harness.cluster().metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
 });
 
 test.each([
@@ -157,32 +159,32 @@ test.each([
     "during the backup",
     async () => {
       const name = await startFinalBackup();
-      w.kube.objects.delete(`MySQLBackup retail/${name}`);
+      harness.kube.objects.delete(`MySQLBackup retail/${name}`);
     },
   ],
 ])("B11: skips the final backup with a warning when the namespace is deleted %s", async (_, begin) => {
   await begin();
   const warn = vi.fn();
-  w.ports = { ...w.ports, log: { info: vi.fn(), warn, error: vi.fn() } };
-  vi.spyOn(w.kube, "create").mockImplementation(async ({ kind }) => {
+  harness.dependencies = { ...harness.dependencies, log: { info: vi.fn(), warn, error: vi.fn() } };
+  vi.spyOn(harness.kube, "create").mockImplementation(async ({ kind }) => {
     const why = "unable to create new content in namespace retail because it is being terminated";
     throw new KubeError(403, `create ${kind}`, why);
   });
-  for (let count = 0; count < 3; count++) await w.run();
-  expect(w.listStatefulSetNames()).toEqual([]);
+  for (let count = 0; count < 3; count++) await harness.reconcile();
+  expect(harness.listStatefulSetNames()).toEqual([]);
   expect(warn.mock.calls.flat()).toContain(
     "skipping the final backup because the namespace is being deleted",
   );
 });
 
 test("takes no final backup of a cluster that never had a primary", async () => {
-  w = new BackupTestHarness();
-  w.kube.put(buildSampleCluster(SPEC));
-  await w.run();
+  harness = new BackupTestHarness();
+  harness.kube.put(buildSampleCluster(SPEC));
+  await harness.reconcile();
   deleteCluster();
-  await w.run();
+  await harness.reconcile();
   expect(listBackups()).toEqual([]);
-  expect(w.listStatefulSetNames()).toEqual([]);
+  expect(harness.listStatefulSetNames()).toEqual([]);
 });
 
 describe("decideFinalBackupStep", () => {
@@ -195,17 +197,17 @@ describe("decideFinalBackupStep", () => {
   });
 
   test.each([
-    ["creates a backup when there is none", [], "make"],
-    ["ignores a backup that is being deleted", [backup("a", undefined, "2026-11-21T11:00:00Z")], "make"],
+    ["creates a backup when there is none", [], "create"],
+    ["ignores a backup that is being deleted", [backup("a", undefined, "2026-11-21T11:00:00Z")], "create"],
     ["waits for an unfinished backup", [backup("a", failed(1)), backup("b")], "wait"],
     [
       "allows the deletion once any backup has succeeded",
       [backup("a", { phase: "Succeeded", path: "5e0c/base/1" }), backup("b")],
-      "let go",
+      "allowDeletion",
     ],
     ["waits after a recent failure", [backup("a", failed(9)), backup("b", failed(90))], "wait"],
-    ["retries ten minutes after a failure", [backup("a", failed(10))], "make"],
+    ["retries ten minutes after a failure", [backup("a", failed(10))], "create"],
   ])("%s", (_, tries, step) => {
-    expect(decideFinalBackupStep(tries, now).do).toBe(step);
+    expect(decideFinalBackupStep(tries, now).action).toBe(step);
   });
 });

@@ -27,9 +27,9 @@ type Backup = MySQLBackup & KubeObject;
 const RETRY_DELAY_MS = 600_000;
 
 type FinalBackupStep =
-  | { readonly do: "let go"; readonly backup: string }
-  | { readonly do: "make" }
-  | ({ readonly do: "wait" } & FinalBackupWait);
+  | { readonly action: "allowDeletion"; readonly backup: string }
+  | { readonly action: "create" }
+  | ({ readonly action: "wait" } & FinalBackupWait);
 
 /** `attempts` are the final backups created for this cluster so far. Pure. */
 export function decideFinalBackupStep(attempts: readonly MySQLBackup[], now: Date): FinalBackupStep {
@@ -37,16 +37,20 @@ export function decideFinalBackupStep(attempts: readonly MySQLBackup[], now: Dat
     (one) => one.metadata.deletionTimestamp === undefined && !isRecreatedBackup(one),
   );
   const good = present.find(({ status }) => status?.phase === "Succeeded");
-  if (good) return { do: "let go", backup: good.metadata.name };
+  if (good) return { action: "allowDeletion", backup: good.metadata.name };
   const open = present.find((one) => !isBackupFinished(one));
   if (open)
-    return { do: "wait", message: `Backup ${open.metadata.name}: ${getStatusMessage(open)}`, isStuck: false };
+    return {
+      action: "wait",
+      message: `Backup ${open.metadata.name}: ${getStatusMessage(open)}`,
+      isStuck: false,
+    };
   const endedMs = (one: MySQLBackup): number => Date.parse(one.status?.endTime ?? "") || 0;
   const [last] = [...present].sort((a, b) => endedMs(b) - endedMs(a));
-  if (!last || now.getTime() - endedMs(last) >= RETRY_DELAY_MS) return { do: "make" };
+  if (!last || now.getTime() - endedMs(last) >= RETRY_DELAY_MS) return { action: "create" };
   const again = `Retrying at ${formatRfc3339(new Date(endedMs(last) + RETRY_DELAY_MS))}.`;
   return {
-    do: "wait",
+    action: "wait",
     message: `Backup ${last.metadata.name} failed: ${ensureFullStop(getStatusMessage(last))} ${again}`,
     isStuck: true,
   };
@@ -55,7 +59,7 @@ export function decideFinalBackupStep(attempts: readonly MySQLBackup[], now: Dat
 const getStatusMessage = ({ status }: MySQLBackup): string =>
   status?.conditions?.find(({ type }) => type === "Complete")?.message ?? "Waiting to start.";
 
-interface Ports {
+interface FinalBackupDependencies {
   readonly kube: Pick<KubeClient, "list" | "create" | "get" | "patch" | "delete">;
   readonly log?: ControllerLogger | undefined;
   readonly now: Date;
@@ -63,7 +67,7 @@ interface Ports {
 
 /** Returns what the deletion is waiting for, or undefined if it can proceed. */
 export async function reconcileFinalBackup(
-  ports: Ports,
+  ports: FinalBackupDependencies,
   cluster: DefaultedCluster,
 ): Promise<FinalBackupWait | undefined> {
   if (!isAwaitingFinalBackup(cluster)) return undefined;
@@ -73,11 +77,11 @@ export async function reconcileFinalBackup(
   const query = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, labels };
   const attempts = (await kube.list<Backup>(query)).filter((one) => isFinal(one, cluster));
   const step = decideFinalBackupStep(attempts, now);
-  if (step.do === "wait") return step;
-  if (step.do === "let go") return allowDeletion(ports, cluster, step.backup);
-  const made = buildFinalBackup(cluster, now);
+  if (step.action === "wait") return step;
+  if (step.action === "allowDeletion") return allowDeletion(ports, cluster, step.backup);
+  const finalBackup = buildFinalBackup(cluster, now);
   try {
-    await kube.create(made);
+    await kube.create(finalBackup);
   } catch (error) {
     if (isNamespaceTerminatingError(error)) return allowDeletion(ports, cluster, undefined);
     if (!isDefinitiveApiRejection(error)) throw error;
@@ -87,7 +91,7 @@ export async function reconcileFinalBackup(
     };
   }
   for (const failed of attempts) await kube.delete(toObjectRef(failed), failed.metadata.uid);
-  return { message: `Created MySQLBackup ${made.metadata.name}.`, isStuck: false };
+  return { message: `Created MySQLBackup ${finalBackup.metadata.name}.`, isStuck: false };
 }
 
 /**
@@ -118,7 +122,7 @@ function buildFinalBackup(
 
 /** Records that the deletion may proceed. The next reconcile removes the cluster. */
 async function allowDeletion(
-  { kube, log, now }: Ports,
+  { kube, log, now }: FinalBackupDependencies,
   cluster: DefaultedCluster,
   backup: string | undefined,
 ): Promise<undefined> {
@@ -143,15 +147,15 @@ export function buildFinalBackupConditions({
   const held = paused
     ? "The backup cannot start while the cluster is paused."
     : "The backup's state is currently unknown.";
-  const { message, isStuck } = observed.backups?.final ?? { message: held, isStuck: true };
-  const what = `The deletion of ${cluster.metadata.name} is waiting for a final backup. ${message}`;
+  const { message, isStuck } = observed.backups?.finalBackupWait ?? { message: held, isStuck: true };
+  const summary = `The deletion of ${cluster.metadata.name} is waiting for a final backup. ${message}`;
   const remedy = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
   return [
     {
       type: isStuck ? "Stalled" : "Reconciling",
       status: "True",
       reason: "FinalBackup",
-      message: `${what.slice(0, 3_900)} ${remedy}`,
+      message: `${summary.slice(0, 3_900)} ${remedy}`,
     },
   ];
 }

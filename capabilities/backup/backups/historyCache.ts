@@ -44,7 +44,7 @@ interface CachedBackup extends FinishedBackup {
 
 export class BackupHistoryCache {
   /** Keyed by cluster, then by the MySQLBackup's "namespace/name". */
-  private readonly ended = new Map<string, Map<string, CachedBackup>>();
+  private readonly finishedBackups = new Map<string, Map<string, CachedBackup>>();
   /** Keyed by cluster. */
   private expectations: ReadonlyMap<string, readonly ScheduledBackupExpectation[]> = new Map();
   /** Each cluster's history as of its latest reconcile. */
@@ -54,23 +54,23 @@ export class BackupHistoryCache {
   /**
    * Snapshot limitations that this controller has discovered, by cluster. The cluster's status persists them.
    */
-  private readonly withoutSnapshots = new Map<string, UnsupportedSnapshotStorage>();
+  private readonly snapshotLimitations = new Map<string, UnsupportedSnapshotStorage>();
   /** The bases that differential backups need, as "namespace/path". Only a sweep removes entries. */
   private readonly requiredBases = new Set<string>();
   /** True once a sweep has loaded every backup. */
-  isWhole = false;
+  isFullyLoaded = false;
 
   recordSnapshotLimitation(cluster: string, found: UnsupportedSnapshotStorage): void {
-    this.withoutSnapshots.set(cluster, found);
+    this.snapshotLimitations.set(cluster, found);
   }
 
   getSnapshotLimitation(cluster: string): UnsupportedSnapshotStorage | undefined {
-    return this.withoutSnapshots.get(cluster);
+    return this.snapshotLimitations.get(cluster);
   }
 
   /** Retention skips such a backup. The finalizer covers a differential backup that started after the sweep. */
   mayHaveDifferentials({ metadata, status }: MySQLBackup): boolean {
-    if (!this.isWhole) return status?.type === "full";
+    if (!this.isFullyLoaded) return status?.type === "full";
     return this.requiredBases.has(`${metadata.namespace}/${status?.path}`);
   }
 
@@ -80,7 +80,7 @@ export class BackupHistoryCache {
     if (basePath !== undefined) this.requiredBases.add(`${metadata.namespace}/${basePath}`);
     const key = `${metadata.namespace}/${metadata.name}`;
     const cluster = getRecordClusterKey(backup);
-    const all = this.ended.get(cluster) ?? new Map<string, CachedBackup>();
+    const all = this.finishedBackups.get(cluster) ?? new Map<string, CachedBackup>();
     const endedMs = Date.parse(status.endTime ?? "");
     const isOver = status.phase === "Succeeded" || status.phase === "Failed";
     const counts = metadata.deletionTimestamp === undefined && isOver && coversAllDatabases(backup);
@@ -99,15 +99,15 @@ export class BackupHistoryCache {
         ...getOrigin(backup),
         ...getFailure(backup),
       });
-    if (all.size === 0) this.ended.delete(cluster);
-    else this.ended.set(cluster, all);
+    if (all.size === 0) this.finishedBackups.delete(cluster);
+    else this.finishedBackups.set(cluster, all);
   }
 
   replaceAll(backups: readonly MySQLBackup[]): void {
-    this.ended.clear();
+    this.finishedBackups.clear();
     this.requiredBases.clear();
     backups.forEach((backup) => this.update(backup));
-    this.isWhole = true;
+    this.isFullyLoaded = true;
   }
 
   /** Replaces the expectations of all schedules. */
@@ -141,7 +141,7 @@ export class BackupHistoryCache {
     stores: readonly string[] = [],
   ): BackupHistorySummary {
     const present = this.histories.get(cluster);
-    const all = [...(this.ended.get(cluster)?.values() ?? [])].filter(({ key }) =>
+    const all = [...(this.finishedBackups.get(cluster)?.values() ?? [])].filter(({ key }) =>
       isAdmitted(key.split("/")[0] ?? ""),
     );
     const isOwn = ({ origin }: CachedBackup): boolean =>
@@ -153,22 +153,24 @@ export class BackupHistoryCache {
     const isTooNew = ({ version }: FinishedBackup): boolean =>
       version !== undefined && running !== undefined && compareSeries(version, running) > 0;
     const restorable = own.filter((one) => one.failure === undefined && !isTooNew(one));
-    const good = newest(restorable);
-    const full = newest(restorable.filter((one) => !one.isDifferential));
+    const lastSuccessful = newest(restorable);
+    const lastFull = newest(restorable.filter((one) => !one.isDifferential));
     const missingBaseCount = all.filter((one) => one.isBaseMissing).length;
-    const tooNew = newest(own.filter(isTooNew));
-    const failed = newest(unresolvedFailures(own, stores));
-    const former = good ? undefined : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
+    const lastOfNewerSeries = newest(own.filter(isTooNew));
+    const lastFailed = newest(unresolvedFailures(own, stores));
+    const lastOfFormerHistory = lastSuccessful
+      ? undefined
+      : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
     const expected = (this.expectations.get(cluster) ?? [])
       .filter(({ namespace }) => isAdmitted(namespace))
       .map(({ sinceMs }) => sinceMs);
     return {
-      ...(good && { good }),
-      ...(full && { full }),
+      ...(lastSuccessful && { lastSuccessful }),
+      ...(lastFull && { lastFull }),
       ...(missingBaseCount > 0 && { missingBaseCount }),
-      ...(failed && { failed }),
-      ...(tooNew && { tooNew }),
-      ...(former && { former }),
+      ...(lastFailed && { lastFailed }),
+      ...(lastOfNewerSeries && { lastOfNewerSeries }),
+      ...(lastOfFormerHistory && { lastOfFormerHistory }),
       ...(expected.length > 0 && { expectedSinceMs: Math.max(...expected) }),
     };
   }
@@ -177,7 +179,9 @@ export class BackupHistoryCache {
   summariseCluster(cluster: MySQLCluster): BackupHistorySummary | undefined {
     const key = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
     const stores = cluster.spec.backup?.stores?.map(({ name }) => name);
-    return this.isWhole ? this.summarise(key, createAllowedNamespaceCheck(key, cluster), stores) : undefined;
+    return this.isFullyLoaded
+      ? this.summarise(key, createAllowedNamespaceCheck(key, cluster), stores)
+      : undefined;
   }
 
   /**
@@ -185,9 +189,9 @@ export class BackupHistoryCache {
    * none exists.
    */
   listLastSuccessTimes(): readonly { readonly cluster: string; readonly endedSeconds: number }[] {
-    return [...new Set([...this.ended.keys(), ...this.expectations.keys()])].map((cluster) => {
-      const { good } = this.summarise(cluster, (namespace) => namespace === cluster.split("/")[0]);
-      return { cluster, endedSeconds: Math.floor((good?.endedMs ?? 0) / 1_000) };
+    return [...new Set([...this.finishedBackups.keys(), ...this.expectations.keys()])].map((cluster) => {
+      const { lastSuccessful } = this.summarise(cluster, (namespace) => namespace === cluster.split("/")[0]);
+      return { cluster, endedSeconds: Math.floor((lastSuccessful?.endedMs ?? 0) / 1_000) };
     });
   }
 }

@@ -13,48 +13,51 @@ export interface BackupJobObservation {
   readonly backup: MySQLBackup;
   readonly cluster: DefaultedCluster;
   readonly job: Job;
-  readonly seen: BackupJobState<SuccessfulJobResult>;
-  readonly isLate: boolean;
+  readonly jobState: BackupJobState<SuccessfulJobResult>;
+  readonly isPastDeadline: boolean;
   /**
    * Absent while the cluster is not being reconciled. The source is then not checked and the Job is not
    * recreated.
    */
   readonly instances?: readonly ObservedInstance[];
-  readonly present?: CurrentClusterIdentity;
+  readonly currentIdentity?: CurrentClusterIdentity;
 }
 
 export type BackupJobAction =
-  | { readonly do: "succeed"; readonly result: SuccessfulJobResult }
-  | { readonly do: "give up"; readonly why: BackupFailureReason; readonly message: string }
+  | { readonly kind: "succeed"; readonly result: SuccessfulJobResult }
+  | { readonly kind: "fail"; readonly reason: BackupFailureReason; readonly message: string }
   /** The Job has read nothing yet, so it is recreated from the current state. */
-  | { readonly do: "restart" }
-  | { readonly do: "continue" };
+  | { readonly kind: "restart" }
+  | { readonly kind: "continue" };
 
 export function decideBackupJobAction(observation: BackupJobObservation): BackupJobAction {
-  const { backup, seen, isLate, present } = observation;
-  if (seen.is === "done") return { do: "succeed", result: seen.result };
-  const interruption = describeDataSwapInterruption(backup, present);
-  if (seen.is === "failed") return giveUp(isLate ? "TimedOut" : "Error", interruption ?? seen.why);
-  if (isLate) return giveUp("TimedOut", `The backup exceeded its deadline${describeWait(seen)}.`);
+  const { backup, jobState, isPastDeadline, currentIdentity } = observation;
+  if (jobState.kind === "done") return { kind: "succeed", result: jobState.result };
+  const interruption = describeDataSwapInterruption(backup, currentIdentity);
+  if (jobState.kind === "failed")
+    return giveUp(isPastDeadline ? "TimedOut" : "Error", interruption ?? jobState.cause);
+  if (isPastDeadline) return giveUp("TimedOut", `The backup exceeded its deadline${describeWait(jobState)}.`);
   // The copy may still finish while the data swap is in progress.
-  const lost = (present?.exchange?.closed ? undefined : interruption) ?? describeLostSource(observation);
-  if (seen.is === "waiting")
-    return lost !== undefined || isOutdated(observation) ? { do: "restart" } : { do: "continue" };
-  return lost === undefined ? { do: "continue" } : giveUp("Error", lost);
+  const lost =
+    (currentIdentity?.inPlaceRestore?.isSwapping ? undefined : interruption) ??
+    describeLostSource(observation);
+  if (jobState.kind === "waiting")
+    return lost !== undefined || isOutdated(observation) ? { kind: "restart" } : { kind: "continue" };
+  return lost === undefined ? { kind: "continue" } : giveUp("Error", lost);
 }
 
-const giveUp = (why: BackupFailureReason, message: string): BackupJobAction => ({
-  do: "give up",
-  why,
+const giveUp = (reason: BackupFailureReason, message: string): BackupJobAction => ({
+  kind: "fail",
+  reason,
   message,
 });
 
-const describeWait = (seen: BackupJobObservation["seen"]): string =>
-  seen.is === "waiting" ? ` while waiting for ${seen.why}` : "";
+const describeWait = (jobState: BackupJobObservation["jobState"]): string =>
+  jobState.kind === "waiting" ? ` while waiting for ${jobState.cause}` : "";
 
 /** A backup needs its source pod until the data is fully copied. */
-function describeLostSource({ instances, backup, job, seen }: BackupJobObservation): string | undefined {
-  const step = seen.is === "running" ? (seen.progress?.phase ?? "starting") : "starting";
+function describeLostSource({ instances, backup, job, jobState }: BackupJobObservation): string | undefined {
+  const step = jobState.kind === "running" ? (jobState.progress?.phase ?? "starting") : "starting";
   // A snapshot is taken before its Job is created.
   const isTaken = backup.status?.snapshot !== undefined;
   if (!instances || isTaken || !["starting", "copying"].includes(step)) return undefined;
@@ -68,7 +71,7 @@ function describeLostSource({ instances, backup, job, seen }: BackupJobObservati
  * Returns whether the pod is blocked and the cluster's spec has changed since the Job was created. The change
  * may be the fix.
  */
-function isOutdated({ cluster, job, seen, instances }: BackupJobObservation): boolean {
-  if (seen.is !== "waiting" || !seen.isHindered || !instances) return false;
+function isOutdated({ cluster, job, jobState, instances }: BackupJobObservation): boolean {
+  if (jobState.kind !== "waiting" || !jobState.isBlocked || !instances) return false;
   return job.metadata.annotations?.[ANNOTATION.generation] !== String(cluster.metadata.generation);
 }

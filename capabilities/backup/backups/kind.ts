@@ -20,10 +20,10 @@ import { getRecordedBackupStore } from "../jobs/restoreSource";
 export type BackupValidator = (backup: MySQLBackup, cluster: MySQLCluster) => readonly ValidationProblem[];
 
 export interface BackupReconcilerDependencies {
-  readonly open: OpenRecordIndex<MySQLBackup>;
-  readonly book: BackupHistoryCache;
-  readonly rules: BackupValidator;
-  readonly isNeeded?: RequiredBackupCheck;
+  readonly openRecords: OpenRecordIndex<MySQLBackup>;
+  readonly historyCache: BackupHistoryCache;
+  readonly validate: BackupValidator;
+  readonly isBackupRequired?: RequiredBackupCheck;
   /** Looks up a cached cluster by "namespace/name". */
   readonly getCluster?: (key: string) => MySQLCluster | null | undefined;
   readonly listClusters?: () => readonly MySQLCluster[];
@@ -39,7 +39,7 @@ export type BackupRecordStore = ClusterRecordStore<MySQLBackup>;
 
 export const BACKUP_RECORD_KIND: RecordKindDefinition<MySQLBackup> = {
   kind: MYSQLBACKUP_KIND,
-  isEnded: isBackupFinished,
+  isFinished: isBackupFinished,
   isExpired: (backup, now) => backup.metadata.deletionTimestamp === undefined && isBackupExpired(backup, now),
   getOutcomeDetails: (backup) => {
     const { endTime, path, snapshot, base } = backup.status ?? {};
@@ -56,20 +56,20 @@ export const BACKUP_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUP_KIND],
     verbs: MANAGED_RESOURCE_VERBS,
-    why: "runs backups, creates scheduled backups and deletes expired ones",
+    reason: "runs backups, creates scheduled backups and deletes expired ones",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUPSCHEDULE_KIND, MYSQLBACKUPSTORE_KIND],
     verbs: ["get", "list", "watch"],
-    why: "reads backup schedules and store locations",
+    reason: "reads backup schedules and store locations",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUP_KIND, MYSQLBACKUPSCHEDULE_KIND, MYSQLBACKUPSTORE_KIND],
-    part: "status",
+    subresource: "status",
     verbs: ["patch"],
-    why: "reports progress and results",
+    reason: "reports progress and results",
   },
 ];
 

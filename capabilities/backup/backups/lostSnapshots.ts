@@ -31,17 +31,17 @@ export function findBackupsWithMissingSnapshot(
   backups: readonly Backup[],
   snapshots: readonly KubeObject[],
 ): readonly Backup[] {
-  const known = new Set(snapshots.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
-  return backups.filter((one) => !known.has(`${getClusterNamespace(one)}/${one.status?.snapshot}`));
+  const existing = new Set(snapshots.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+  return backups.filter((one) => !existing.has(`${getClusterNamespace(one)}/${one.status?.snapshot}`));
 }
 
 export class LostSnapshotDetector {
-  private lookedAtMs = -Infinity;
+  private lastCheckMs = -Infinity;
 
   constructor(
-    private readonly ports: ObjectControllerDependencies,
+    private readonly dependencies: ObjectControllerDependencies,
     private readonly settings: ControllerSettings,
-    private readonly book: BackupHistoryCache,
+    private readonly historyCache: BackupHistoryCache,
   ) {}
 
   /** Checks all backups. Makes no request unless one of them is a snapshot. */
@@ -52,11 +52,11 @@ export class LostSnapshotDetector {
         status.snapshot !== undefined &&
         metadata.deletionTimestamp === undefined,
     );
-    const nowMs = this.ports.now().getTime();
-    if (taken.length === 0 || nowMs - this.lookedAtMs < CHECK_INTERVAL_MS) return;
-    this.lookedAtMs = nowMs;
+    const nowMs = this.dependencies.now().getTime();
+    if (taken.length === 0 || nowMs - this.lastCheckMs < CHECK_INTERVAL_MS) return;
+    this.lastCheckMs = nowMs;
     // If the snapshots cannot be listed, no backup is marked as failed.
-    const snapshots = await this.ports.kube
+    const snapshots = await this.dependencies.kube
       .list<KubeObject>({
         ...VOLUME_SNAPSHOT_TYPE,
         labels: { [LABEL.managedBy]: MANAGER_NAME },
@@ -74,7 +74,7 @@ export class LostSnapshotDetector {
 
   /** A claim that is newer than the snapshot has replaced its source. */
   private async checkSourceVolume(backup: Backup, snapshot: KubeObject): Promise<void> {
-    const { kube, now } = this.ports;
+    const { kube, now } = this.dependencies;
     const { namespace, labels } = snapshot.metadata;
     const instance = labels?.[LABEL.member];
     if (instance === undefined) return;
@@ -87,13 +87,15 @@ export class LostSnapshotDetector {
     });
     const isGone = claim === undefined || getCreationMs(claim) > getCreationMs(snapshot);
     if (!isGone) return;
-    this.book.update((await kube.patchStatus(toObjectRef(backup), { sourceVolumeDeleted: true })) as Backup);
+    this.historyCache.update(
+      (await kube.patchStatus(toObjectRef(backup), { sourceVolumeDeleted: true })) as Backup,
+    );
     const message = `The source volume ${name} of VolumeSnapshot ${snapshot.metadata.name} was deleted. Some storage drivers cannot restore such a snapshot. Test a restore, or take a new backup.`;
-    await recordKubeEvents(this.ports, backup, [{ reason: "SourceVolumeDeleted", message }], now());
+    await recordKubeEvents(this.dependencies, backup, [{ reason: "SourceVolumeDeleted", message }], now());
   }
 
   private async markAsFailed({ metadata, apiVersion, kind }: Backup): Promise<void> {
-    const { kube, now } = this.ports;
+    const { kube, now } = this.dependencies;
     const backup = await kube.get<Backup>(toObjectRef({ apiVersion, kind, metadata }));
     if (backup?.status?.phase !== "Succeeded") return;
     const { snapshot = "" } = backup.status;
@@ -104,24 +106,24 @@ export class LostSnapshotDetector {
     );
     if (!isGone) return;
     const message = `VolumeSnapshot ${snapshot} was deleted, so this backup can no longer be restored.`;
-    const status = buildFailedBackupStatus(backup, { why: "Error", message }, now());
+    const status = buildFailedBackupStatus(backup, { reason: "Error", message }, now());
     const patch = computeMergePatch(backup.status, status);
     if (patch) await kube.patchStatus(toObjectRef(backup), patch, backup.metadata.resourceVersion);
-    this.book.update({ ...backup, status });
-    await recordKubeEvents(this.ports, backup, [{ reason: "Failed", message }], now());
+    this.historyCache.update({ ...backup, status });
+    await recordKubeEvents(this.dependencies, backup, [{ reason: "Failed", message }], now());
     await this.removeManifest(backup);
   }
 
   private async removeManifest(backup: Backup): Promise<void> {
-    const { kube } = this.ports;
+    const { kube } = this.dependencies;
     const { apiVersion, kind, metadata, status } = backup;
     const namespace = getClusterNamespace(backup);
     const cluster = await readTrustingCluster(kube, backup);
     const store = withCurrentProxy(getRecordedBackupStore(backup), cluster?.spec.backup?.stores);
-    const place = await resolveBackupStore(kube, store, namespace);
-    if (status?.path === undefined || "waitsFor" in place || namespace !== metadata.namespace) return;
+    const resolvedStore = await resolveBackupStore(kube, store, namespace);
+    if (status?.path === undefined || "waitsFor" in resolvedStore || namespace !== metadata.namespace) return;
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
-    const input = buildBackupDeletionJobInput(backup, place, status.path);
+    const input = buildBackupDeletionJobInput(backup, resolvedStore, status.path);
     await ensureJob(kube, buildStoreOnlyJob({ ...input, owner }, this.settings, cluster), input);
   }
 }

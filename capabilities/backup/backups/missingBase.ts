@@ -10,7 +10,7 @@ import { buildFailedBackupStatus } from "./status";
 
 /** `reporter` is the unfinished backup whose Job has just succeeded. */
 export async function reportUnusableBase(
-  { store, book }: { readonly store: BackupRecordStore; readonly book: BackupHistoryCache },
+  { store, historyCache }: { readonly store: BackupRecordStore; readonly historyCache: BackupHistoryCache },
   reporter: MySQLBackup,
   fallback: FullBackupFallback | undefined,
 ): Promise<void> {
@@ -27,9 +27,11 @@ export async function reportUnusableBase(
   for (const listed of siblings.filter(({ status }) => (status?.base ?? status)?.path === base.path)) {
     const backup = await store.kube.get<MySQLBackup & KubeObject>(toObjectRef(listed));
     if (backup?.status?.phase !== "Succeeded") continue;
-    const failed = buildFailedBackupStatus(backup, { why: "BaseMissing", message }, store.now);
+    const failed = buildFailedBackupStatus(backup, { reason: "BaseMissing", message }, store.now);
     // The original end time lets the new full backup make the cluster Recoverable.
-    book.update(await writeRecordStatus(store, backup, { ...failed, endTime: backup.status.endTime }));
+    historyCache.update(
+      await writeRecordStatus(store, backup, { ...failed, endTime: backup.status.endTime }),
+    );
     await emitRecordEvent(store, backup, "Failed", message);
   }
 }

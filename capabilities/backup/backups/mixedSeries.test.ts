@@ -7,10 +7,10 @@ import {
   SUCCESSFUL_BACKUP_RESULT,
 } from "../../../test/kit/controller/backupHarness";
 
-let world: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  world = new BackupTestHarness();
-  await world.createReadyCluster({
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster({
     version: "8.0",
     update: { primary: "manual" },
     backup: SAMPLE_BACKUP_STORES,
@@ -19,26 +19,26 @@ beforeEach(async () => {
 });
 
 async function reportVersion(mysqlVersion: string): Promise<void> {
-  for (const [name, member] of world.agents.members)
-    world.agents.members.set(name, { ...member, mysqlVersion });
-  await world.sweep();
-  await world.run();
-  await world.run();
+  for (const [name, member] of harness.agents.members)
+    harness.agents.members.set(name, { ...member, mysqlVersion });
+  await harness.sweep();
+  await harness.reconcile();
+  await harness.reconcile();
 }
 
 test.each([
   ["primary", "8.0"],
   ["2", "8.4"],
 ])("a backup from %s runs the image of that instance, MySQL %s", async (from, series) => {
-  world.applySpec({ ...world.cluster().spec, version: "8.4" });
-  world.cluster().metadata.annotations!["porpoise.dev/upgrade-checked"] = "8.4";
-  await world.run();
-  await world.run();
-  world.syncStatefulSets();
-  expect(world.kube.find<Pod>("Pod retail/shop-2-0")?.spec?.containers[0]?.image).toMatch(/:8\.4$/);
-  world.createBackup("during", { from });
-  await world.run();
-  expect(world.jobs()[0]?.spec?.template.spec?.containers[0]?.image?.split(":").at(-1)).toBe(series);
+  harness.applySpec({ ...harness.cluster().spec, version: "8.4" });
+  harness.cluster().metadata.annotations!["porpoise.dev/upgrade-checked"] = "8.4";
+  await harness.reconcile();
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  expect(harness.kube.find<Pod>("Pod retail/shop-2-0")?.spec?.containers[0]?.image).toMatch(/:8\.4$/);
+  harness.createBackup("during", { from });
+  await harness.reconcile();
+  expect(harness.jobs()[0]?.spec?.template.spec?.containers[0]?.image?.split(":").at(-1)).toBe(series);
 });
 
 test("a backup of a newer series counts only once the primary runs that series", async () => {
@@ -46,22 +46,26 @@ test("a backup of a newer series counts only once the primary runs that series",
     ["before", "8.0.33"],
     ["during", "8.4.2"],
   ] as const) {
-    world.nowMs += 60_000;
-    world.createBackup(name);
-    await world.run();
-    world.startJobs();
-    const endedAt = new Date(world.nowMs).toISOString();
-    world.finishJob(world.jobs().at(-1)!.metadata.name, { ...SUCCESSFUL_BACKUP_RESULT, version, endedAt });
-    await world.run();
+    harness.nowMs += 60_000;
+    harness.createBackup(name);
+    await harness.reconcile();
+    harness.startJobs();
+    const endedAt = new Date(harness.nowMs).toISOString();
+    harness.finishJob(harness.jobs().at(-1)!.metadata.name, {
+      ...SUCCESSFUL_BACKUP_RESULT,
+      version,
+      endedAt,
+    });
+    await harness.reconcile();
   }
   await reportVersion("8.0.33");
-  expect(world.condition("Recoverable").message).toMatch(/^The last successful backup is before /);
-  world.kube.objects.delete("MySQLBackup retail/before");
+  expect(harness.condition("Recoverable").message).toMatch(/^The last successful backup is before /);
+  harness.kube.objects.delete("MySQLBackup retail/before");
   await reportVersion("8.0.33");
-  expect(world.condition("Recoverable")).toMatchObject({
+  expect(harness.condition("Recoverable")).toMatchObject({
     status: "False",
     message: expect.stringMatching(/backup during .* is from MySQL 8\.4\.2/),
   });
   await reportVersion("8.4.2");
-  expect(world.condition("Recoverable").message).toMatch(/^The last successful backup is during /);
+  expect(harness.condition("Recoverable").message).toMatch(/^The last successful backup is during /);
 });

@@ -44,30 +44,30 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 
 export interface BackupMonitorContext {
   readonly store: BackupRecordStore;
-  readonly book: BackupHistoryCache;
+  readonly historyCache: BackupHistoryCache;
   readonly cluster: DefaultedCluster;
   readonly settings: ControllerSettings;
   /** Absent while the cluster is not being reconciled. The source is then not checked. */
   readonly instances?: readonly ObservedInstance[];
   /** Absent whenever `instances` is. */
-  readonly present?: CurrentClusterIdentity;
+  readonly currentIdentity?: CurrentClusterIdentity;
 }
 
 /** `waitsFor` is set when something blocks the Job's pod from starting. */
 export type BackupProgress =
-  | { readonly is: "under way"; readonly waitsFor?: string }
-  | { readonly is: "unbegun" | "ended" };
+  | { readonly kind: "inProgress"; readonly waitsFor?: string }
+  | { readonly kind: "notStarted" | "ended" };
 
 /** Checks a started backup once and acts on its state. */
 export async function monitorBackup(
   context: BackupMonitorContext,
   backup: MySQLBackup,
 ): Promise<BackupProgress> {
-  const { store, cluster, instances, present } = context;
+  const { store, cluster, instances, currentIdentity } = context;
   const { kube, now } = store;
   const { namespace, name: clusterName } = cluster.metadata;
-  const at = { ...getBackupJobRef(backup, namespace), labels: buildClusterLabels(clusterName, "backup") };
-  const job = await readJob(kube, at);
+  const jobRef = { ...getBackupJobRef(backup, namespace), labels: buildClusterLabels(clusterName, "backup") };
+  const job = await readJob(kube, jobRef);
   if (!job && backup.status?.phase === "Pending") {
     const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
     return isOver
@@ -80,26 +80,31 @@ export async function monitorBackup(
       : NOT_STARTED;
   }
   if (!job)
-    return abandonAttempt(context, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
-  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now });
-  const isLate = await checkDeadline(context, { backup, job, seen, pods });
-  const known = { ...(instances && { instances }), ...(present && { present }) };
-  const action = decideBackupJobAction({ backup, cluster, job, seen, isLate, ...known });
-  switch (action.do) {
+    return abandonAttempt(
+      context,
+      backup,
+      "Error",
+      `Backup Job ${jobRef.name} was deleted before it finished.`,
+    );
+  const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef, now });
+  const isPastDeadline = await checkDeadline(context, { backup, job, jobState, pods });
+  const known = { ...(instances && { instances }), ...(currentIdentity && { currentIdentity }) };
+  const action = decideBackupJobAction({ backup, cluster, job, jobState, isPastDeadline, ...known });
+  switch (action.kind) {
     case "succeed":
       await reportUnusableBase(context, backup, action.result.fullBecause);
       return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
-    case "give up":
-      return abandonAttempt(context, backup, action.why, action.message);
+    case "fail":
+      return abandonAttempt(context, backup, action.reason, action.message);
     case "restart":
-      await removeJob(kube, at);
-      return { is: "unbegun" };
+      await removeJob(kube, jobRef);
+      return { kind: "notStarted" };
     case "continue":
-      return recordProgress(context, { backup, job, seen, pods });
+      return recordProgress(context, { backup, job, jobState, pods });
   }
 }
 
-const NOT_STARTED = { is: "unbegun" } as const;
+const NOT_STARTED = { kind: "notStarted" } as const;
 
 const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): boolean =>
   now.getTime() - Date.parse(backup.status?.startTime ?? "") >= getBackupDeadlineMs(backup, cluster);
@@ -112,47 +117,51 @@ interface ObservedBackupJob extends JobObservation<SuccessfulJobResult> {
 /** Extends the deadline unless the user set it, and returns whether it has passed. */
 async function checkDeadline(
   { store, cluster }: BackupMonitorContext,
-  { backup, job, seen }: ObservedBackupJob,
+  { backup, job, jobState }: ObservedBackupJob,
 ): Promise<boolean> {
   const isPast = isOverdue(backup, cluster, store.now);
   if (getUserBackupDeadline(backup, cluster) !== undefined) return isPast;
-  await extendJobDeadline(store, job, seen);
-  return isPast && isJobOverdue(job, seen, store.now);
+  await extendJobDeadline(store, job, jobState);
+  return isPast && isJobOverdue(job, jobState, store.now);
 }
 
 async function recordProgress(
   { store, cluster }: BackupMonitorContext,
-  { backup, job, seen, pods }: ObservedBackupJob,
+  { backup, job, jobState, pods }: ObservedBackupJob,
 ): Promise<BackupProgress> {
   const { kube, now } = store;
-  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), cluster.metadata.namespace);
+  const resolvedStore = await resolveBackupStore(
+    kube,
+    getRecordedBackupStore(backup),
+    cluster.metadata.namespace,
+  );
   const input = {
     ...getBackupJobRef(backup, cluster.metadata.namespace),
-    store: "waitsFor" in place ? { place: {} } : place,
+    store: "waitsFor" in resolvedStore ? { location: {} } : resolvedStore,
   };
-  const progress = seen.is === "running" ? seen.progress : undefined;
+  const progress = jobState.kind === "running" ? jobState.progress : undefined;
   if (!progress) await grantProgressReporting(kube, job, { input, pods });
-  if (seen.is !== "waiting") {
+  if (jobState.kind !== "waiting") {
     await writeRecordStatus(store, backup, buildRunningBackupStatus(backup, progress, now));
-    return { is: "under way" };
+    return { kind: "inProgress" };
   }
-  await recordWait(store, backup, seen);
+  await recordWait(store, backup, jobState);
   await ensureJobDependencies(kube, job, input).catch((error: unknown) => {
     if (!(error instanceof StoreSecretCopyError)) throw error; // The missing Secret is reported through the pod's events.
   });
-  return { is: "under way", ...(seen.isHindered && { waitsFor: seen.why }) };
+  return { kind: "inProgress", ...(jobState.isBlocked && { waitsFor: jobState.cause }) };
 }
 
 /** Records the wait in the status, and emits an event when the blocker has changed. */
 async function recordWait(
   store: BackupRecordStore,
   backup: MySQLBackup,
-  { why, isHindered }: Extract<ObservedBackupJob["seen"], { is: "waiting" }>,
+  { cause: reason, isBlocked }: Extract<ObservedBackupJob["jobState"], { kind: "waiting" }>,
 ): Promise<void> {
-  const status = buildWaitingBackupStatus(backup, why, store.now);
+  const status = buildWaitingBackupStatus(backup, reason, store.now);
   const message = getStatusMessage(status);
   await writeRecordStatus(store, backup, status);
-  if (isHindered && hasBlockerMessageChanged(message, getStatusMessage(backup.status)))
+  if (isBlocked && hasBlockerMessageChanged(message, getStatusMessage(backup.status)))
     await emitRecordEvent(store, backup, "Refused", message);
 }
 
@@ -160,7 +169,7 @@ async function recordWait(
 async function abandonAttempt(
   context: BackupMonitorContext,
   backup: MySQLBackup,
-  why: BackupFailureReason,
+  reason: BackupFailureReason,
   message: string,
 ): Promise<BackupProgress> {
   const { store, cluster } = context;
@@ -169,13 +178,13 @@ async function abandonAttempt(
   if (backup.status?.snapshot !== undefined)
     await deleteBackupSnapshot(store.kube, backup, cluster.metadata.namespace);
   const { retries = 0 } = cluster.spec.backup?.job ?? {};
-  if (why === "Error" && (backup.status?.failures ?? 0) < retries) {
+  if (reason === "Error" && (backup.status?.failures ?? 0) < retries) {
     const status = buildBackupRetryStatus(backup, message, store.now);
     await writeRecordStatus(store, backup, status);
     await emitRecordEvent(store, backup, "Failed", getStatusMessage(status));
-    return { is: "ended" };
+    return { kind: "ended" };
   }
-  return finishBackup(context, backup, buildFailedBackupStatus(backup, { why, message }, store.now));
+  return finishBackup(context, backup, buildFailedBackupStatus(backup, { reason, message }, store.now));
 }
 
 /** Each attempt has its own partial data, so each needs its own cleanup Job. */
@@ -193,9 +202,9 @@ async function deletePartialData(
   const { kube, log } = store;
   const { namespace, name: clusterName } = cluster.metadata;
   const path = backup.status?.path;
-  const place = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
-  if (path === undefined || "waitsFor" in place) return;
-  const config: StoreJobConfig = { store: buildStoreConfig(place.place), path };
+  const resolvedStore = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
+  if (path === undefined || "waitsFor" in resolvedStore) return;
+  const config: StoreJobConfig = { store: buildStoreConfig(resolvedStore.location), path };
   const input: BackupJobInput = {
     name: `${getBackupJobRef(backup, namespace).name}-rest${getAttemptSuffix(backup)}`,
     namespace,
@@ -203,7 +212,7 @@ async function deletePartialData(
     owner: getBackupJobOwner(backup, cluster),
     command: "delete",
     config,
-    store: place,
+    store: resolvedStore,
     deadlineSeconds: CLEANUP_JOB_DEADLINE_SECONDS,
   };
   await ensureJob(kube, buildStoreOnlyJob(input, settings, cluster), input).catch((error: unknown) =>
@@ -218,23 +227,23 @@ const getStatusMessage = ({ conditions = [] }: NonNullable<MySQLBackup["status"]
   conditions.find(({ type }) => type === "Complete")?.message ?? "";
 
 async function finishBackup(
-  { store, book, cluster }: BackupMonitorContext,
+  { store, historyCache, cluster }: BackupMonitorContext,
   backup: MySQLBackup,
   status: NonNullable<MySQLBackup["status"]>,
 ): Promise<BackupProgress> {
   const written = await writeRecordStatus(store, backup, status);
-  book.update(written);
+  historyCache.update(written);
   const isGood = status.phase === "Succeeded";
   await emitRecordEvent(store, backup, isGood ? "Succeeded" : "Failed", getStatusMessage(status));
   await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
-  return { is: "ended" };
+  return { kind: "ended" };
 }
 
 /** Fails a backup without cleaning up the store, for example because it never started. */
 export async function rejectBackup(
-  { store, book }: Pick<BackupMonitorContext, "store" | "book">,
+  { store, historyCache }: Pick<BackupMonitorContext, "store" | "historyCache">,
   backup: MySQLBackup,
-  why: BackupFailureReason,
+  reason: BackupFailureReason,
   message: string,
 ): Promise<void> {
   if (backup.status?.snapshot !== undefined)
@@ -242,8 +251,8 @@ export async function rejectBackup(
   const written = await writeRecordStatus(
     store,
     backup,
-    buildFailedBackupStatus(backup, { why, message }, store.now),
+    buildFailedBackupStatus(backup, { reason, message }, store.now),
   );
-  book.update(written);
+  historyCache.update(written);
   await emitRecordEvent(store, backup, "Failed", message);
 }

@@ -43,30 +43,30 @@ test.each<[string, MySQLCluster, MySQLBackup[], string | undefined, Partial<MySQ
 );
 
 describe("the schedule controller", () => {
-  let w: BackupTestHarness;
+  let harness: BackupTestHarness;
   beforeEach(() => {
-    w = new BackupTestHarness();
-    w.nowMs = now.getTime();
-    [buildIdleSchedule(), OLD, cluster("second")].forEach((object) => w.kube.put(object));
+    harness = new BackupTestHarness();
+    harness.nowMs = now.getTime();
+    [buildIdleSchedule(), OLD, cluster("second")].forEach((object) => harness.kube.put(object));
   });
   /** Sweeps, fails any new backup, and returns the number of backups. */
   async function sweepAfterMinutes(minutes: number): Promise<number> {
-    w.nowMs += minutes * 60_000;
-    await w.sweep();
-    const all = w.kube.all("MySQLBackup") as unknown as MySQLBackup[];
-    for (const one of all) if (!one.status) w.kube.put({ ...one, status: { phase: "Failed" } });
+    harness.nowMs += minutes * 60_000;
+    await harness.sweep();
+    const all = harness.kube.all("MySQLBackup") as unknown as MySQLBackup[];
+    for (const one of all) if (!one.status) harness.kube.put({ ...one, status: { phase: "Failed" } });
     return all.length;
   }
 
   test("makes one attempt for each history, and at most one in 15 minutes", async () => {
     expect(await sweepAfterMinutes(0)).toBe(2);
-    expect(w.events("Started")).toEqual([
+    expect(harness.events("Started")).toEqual([
       expect.stringContaining("nightly-202611200230 ahead of the schedule"),
     ]);
-    w.kube.put(cluster("third"));
+    harness.kube.put(cluster("third"));
     expect(await sweepAfterMinutes(14)).toBe(2);
     expect(await sweepAfterMinutes(1)).toBe(3);
-    w.restartController();
+    harness.restartController();
     expect(await sweepAfterMinutes(60)).toBe(3);
   });
 });
@@ -89,8 +89,8 @@ test("a backup of a former timeline is neither the last good backup nor a differ
     cache.replaceAll([full]);
     cache.setHistory("retail/shop", history);
     const spec = { cluster: "shop", type: "differential" } as const;
-    const { base } = chooseBase({ spec }, [full], { history, store, place: store, now });
-    return [cache.summarise("retail/shop", () => true).good?.name, base?.metadata.name];
+    const { base } = chooseBase({ spec }, [full], { history, store, storeLocation: store, now });
+    return [cache.summarise("retail/shop", () => true).lastSuccessful?.name, base?.metadata.name];
   });
   expect(results).toEqual([
     ["old", "old"],
@@ -102,9 +102,9 @@ test.each([
   ["allowedNamespaces", true],
   ["trustedNamespaces", undefined],
 ])("the Job of a backup from one of the %s has isGuest: %s", async (list, isGuest) => {
-  const w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, [list]: ["other"] });
-  w.createBackup("theirs", {}, "other");
-  await w.run();
-  expect(w.jobs().map((job) => w.getJobConfig(job)["isGuest"])).toEqual([isGuest]);
+  const harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES, [list]: ["other"] });
+  harness.createBackup("theirs", {}, "other");
+  await harness.reconcile();
+  expect(harness.jobs().map((job) => harness.getJobConfig(job)["isGuest"])).toEqual([isGuest]);
 });

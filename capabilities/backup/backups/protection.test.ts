@@ -22,17 +22,18 @@ const SNAPSHOT = {
   metadata: { name: "disk", namespace: "retail" },
 };
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(() => {
-  w = new BackupTestHarness();
-  w.nowMs = Date.parse(onDay(20));
-  w.kube.put(buildServingCluster("real"));
+  harness = new BackupTestHarness();
+  harness.nowMs = Date.parse(onDay(20));
+  harness.kube.put(buildServingCluster("real"));
 });
-const put = (...objects: readonly KubeObject[]): void => objects.forEach((object) => w.kube.put(object));
+const put = (...objects: readonly KubeObject[]): void =>
+  objects.forEach((object) => harness.kube.put(object));
 async function sweepAfterDays(days = 0): Promise<string[]> {
-  w.nowMs += days * DAY_MS;
-  await w.sweep();
-  return w.kube
+  harness.nowMs += days * DAY_MS;
+  await harness.sweep();
+  return harness.kube
     .all("MySQLBackup")
     .map(({ metadata }) => metadata.name)
     .sort();
@@ -56,7 +57,7 @@ describe.each([
     expect(await sweepAfterDays()).toEqual(["older", "real", "successor"]);
     expect(await sweepAfterDays(6)).toEqual(["older", "real", "successor"]);
     expect(await sweepAfterDays(2)).toEqual(["real", "successor"]);
-    expect(w.backup("real")?.status?.keptBecause).toBe(
+    expect(harness.backup("real")?.status?.keptBecause).toBe(
       "This is the last complete backup in a store of a former history of cluster retail/shop. It is kept until you delete it.",
     );
   });
@@ -71,17 +72,17 @@ describe.each([
     put(SNAPSHOT);
     add("newer", 3, more);
     expect(await sweepAfterDays()).toContain("real");
-    expect(w.backup("older")).toBeUndefined();
+    expect(harness.backup("older")).toBeUndefined();
   });
 
   test("remembers the timelines of a cluster that has since been deleted", async () => {
     put(buildServingCluster("real", { backup: { timelineStarts: [onDay(3)] } }));
     add("forked", 4);
     await sweepAfterDays();
-    w.kube.objects.delete("MySQLCluster retail/shop");
+    harness.kube.objects.delete("MySQLCluster retail/shop");
     await sweepAfterDays();
     expect(await sweepAfterDays(8)).toEqual(["forked", "real"]);
-    expect(w.backup("forked")?.status?.timelineStart).toBe(onDay(3));
+    expect(harness.backup("forked")?.status?.timelineStart).toBe(onDay(3));
   });
 
   test("deletes nothing while a new cluster of that name has no ID", async () => {
@@ -90,16 +91,18 @@ describe.each([
   });
 
   test.each([30, -30])("deletes nothing while the controller's clock is %d minutes off", async (minutes) => {
-    w.clockSkewMs = minutes * 60_000;
+    harness.clockSkewMs = minutes * 60_000;
     expect(await sweepAfterDays()).toEqual(["older", "real"]);
-    expect(w.events("Refused")).toEqual([expect.stringContaining("clock differs from the API server's")]);
-    w.clockSkewMs = 0;
+    expect(harness.events("Refused")).toEqual([
+      expect.stringContaining("clock differs from the API server's"),
+    ]);
+    harness.clockSkewMs = 0;
     expect(await sweepAfterDays()).toEqual(["real"]);
   });
 
   test("deletes nothing if the restores cannot be listed", async () => {
-    const list = w.kube.list.bind(w.kube);
-    w.kube.list = (query) =>
+    const list = harness.kube.list.bind(harness.kube);
+    harness.kube.list = (query) =>
       query.kind === "MySQLRestore" && query.namespace !== undefined
         ? Promise.reject(new KubeError(403, "list", "forbidden"))
         : list(query);
@@ -107,9 +110,9 @@ describe.each([
   });
 
   test("deletes nothing if the newer backup was deleted after the list", async () => {
-    const dryRunCreate = w.kube.dryRunCreate.bind(w.kube);
-    w.kube.dryRunCreate = (object) => {
-      w.kube.objects.delete("MySQLBackup retail/real");
+    const dryRunCreate = harness.kube.dryRunCreate.bind(harness.kube);
+    harness.kube.dryRunCreate = (object) => {
+      harness.kube.objects.delete("MySQLBackup retail/real");
       return dryRunCreate(object);
     };
     expect(await sweepAfterDays()).toEqual(["older"]);
@@ -126,7 +129,7 @@ describe.each([
       };
       put(restore);
       expect(await sweepAfterDays()).toEqual(["older", "real"]);
-      w.kube.put({ ...restore, status: { phase: "Accepted" } });
+      harness.kube.put({ ...restore, status: { phase: "Accepted" } });
       expect(await sweepAfterDays()).toEqual(["real"]);
     },
   );
@@ -135,7 +138,7 @@ describe.each([
     const copy = buildSampleCluster({ bootstrap: { restore: { backup: "older" } } }, { name: "copy" });
     put(copy);
     expect(await sweepAfterDays()).toEqual(["older", "real"]);
-    w.kube.put({ ...copy, status: { term: 1 } });
+    harness.kube.put({ ...copy, status: { term: 1 } });
     expect(await sweepAfterDays()).toEqual(["real"]);
   });
 });
@@ -155,11 +158,11 @@ test("a schedule that was re-created for another cluster leaves the first one's 
 test("keptBecause is set only while a backup is overdue", async () => {
   put(backup("only", 1, EXPIRING));
   await sweepAfterDays();
-  const kept = w.backup("only") as MySQLBackup;
+  const kept = harness.backup("only") as MySQLBackup;
   expect(kept.status?.keptBecause).toContain("until a newer one replaces it");
-  w.kube.put({ ...kept, spec: { ...kept.spec, expires: "90d" } });
+  harness.kube.put({ ...kept, spec: { ...kept.spec, expires: "90d" } });
   await sweepAfterDays();
-  expect(w.backup("only")?.status?.keptBecause).toBeUndefined();
+  expect(harness.backup("only")?.status?.keptBecause).toBeUndefined();
 });
 
 test.each([
@@ -168,11 +171,11 @@ test.each([
 ])("a backup does not fail because its VolumeSnapshot %s", async (_, error) => {
   put(backup("snap", 1, { status: { snapshot: "disk" } }));
   put(SNAPSHOT);
-  const get = w.kube.get.bind(w.kube);
-  w.kube.get = (ref) => (error && ref.kind === "VolumeSnapshot" ? Promise.reject(error) : get(ref));
+  const get = harness.kube.get.bind(harness.kube);
+  harness.kube.get = (ref) => (error && ref.kind === "VolumeSnapshot" ? Promise.reject(error) : get(ref));
   await sweepAfterDays();
-  expect(w.backup("snap")?.status?.phase).toBe("Succeeded");
-  expect(w.jobs()).toEqual([]);
+  expect(harness.backup("snap")?.status?.phase).toBe("Succeeded");
+  expect(harness.jobs()).toEqual([]);
 });
 
 test.each([

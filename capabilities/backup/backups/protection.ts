@@ -50,10 +50,10 @@ export function findProtectedBackups({
   now,
 }: ProtectionInput): ReadonlyMap<string, string> {
   const reasons = new Map<string, string>();
-  for (const [key, own] of groupBackupsByCluster(backups.filter(isBackupAvailable))) {
+  for (const [key, clusterBackups] of groupBackupsByCluster(backups.filter(isBackupAvailable))) {
     const cluster = getCluster(key);
     const current = cluster ? getCurrentHistory(cluster) : undefined;
-    const described = own.map((backup) => describeBackupResource(backup, cluster));
+    const described = clusterBackups.map((backup) => describeBackupResource(backup, cluster));
     for (const last of selectLastBackups(described, now, current)) {
       const kind = isDurable(last) ? "complete backup in a store" : "backup";
       const isFormer = cluster === null || (current !== undefined && !isInCurrentHistory(last, current));

@@ -23,25 +23,28 @@ import { isBackupInProgress, isBackupAwaitingRetry, buildWaitingBackupStatus } f
 
 export async function reconcileBackups(
   context: ReconcileContext,
-  known: BackupReconcilerDependencies,
+  dependencies: BackupReconcilerDependencies,
 ): Promise<Partial<ObservedClusterState>> {
   const { kube, log, now, namespace, name, cluster, clusterId } = context;
   const key = `${namespace}/${name}`;
-  const final = await reconcileFinalBackup({ kube, log, now }, cluster);
-  const store = getRecordStoreFromContext(context, known.open);
-  const active = store && (await processQueue({ context, store, known }));
-  known.book.setHistory(key, getCurrentHistory(cluster, clusterId));
-  known.book.setVersion(key, cluster.status?.version);
-  const summary = known.book.summariseCluster(cluster);
-  const noSnapshots = known.book.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
-  const facts = { ...(final && { final }), ...(noSnapshots && { noSnapshots }) };
-  return { backups: { ...(summary && { summary }), ...(active !== undefined && { active }), ...facts } };
+  const finalBackupWait = await reconcileFinalBackup({ kube, log, now }, cluster);
+  const store = getRecordStoreFromContext(context, dependencies.openRecords);
+  const runningBackup = store && (await processQueue({ context, store, dependencies }));
+  dependencies.historyCache.setHistory(key, getCurrentHistory(cluster, clusterId));
+  dependencies.historyCache.setVersion(key, cluster.status?.version);
+  const summary = dependencies.historyCache.summariseCluster(cluster);
+  const noSnapshots =
+    dependencies.historyCache.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
+  const facts = { ...(finalBackupWait && { finalBackupWait }), ...(noSnapshots && { noSnapshots }) };
+  return {
+    backups: { ...(summary && { summary }), ...(runningBackup !== undefined && { runningBackup }), ...facts },
+  };
 }
 
 interface QueueContext {
   readonly context: ReconcileContext;
   readonly store: BackupRecordStore;
-  readonly known: BackupReconcilerDependencies;
+  readonly dependencies: BackupReconcilerDependencies;
 }
 
 /** Returns the name of the running backup, if any. */
@@ -53,26 +56,30 @@ async function processQueue(work: QueueContext): Promise<string | undefined> {
   const progress = first && (await monitorBackup(monitorContext, first));
   let ahead = first && progress && describeActiveBackup(first, progress);
   const rest = open.filter((one) => one !== first);
-  for (const backup of first && progress?.is === "unbegun" ? [first, ...rest] : rest) {
+  for (const backup of first && progress?.kind === "notStarted" ? [first, ...rest] : rest) {
     if (isBackupAwaitingRetry(backup, context.now)) continue;
     // A backup that cannot start does not block the others.
     const outcome: Outcome = ahead ? { waitsFor: ahead.end } : await tryToStart(work, backup);
-    if (outcome === "begun") ahead = describeActiveBackup(backup);
+    if (outcome === "started") ahead = describeActiveBackup(backup);
     else if (outcome !== "refused")
       await recordBackupWait(monitorContext, outcome.backup ?? backup, outcome.waitsFor);
   }
   return ahead?.name;
 }
 
-function buildMonitorContext({ context, store, known }: QueueContext): BackupMonitorContext {
+function buildMonitorContext({ context, store, dependencies }: QueueContext): BackupMonitorContext {
   const { cluster, settings, observed, clusterId } = context;
-  const { instances, exchange } = observed;
+  const { instances, inPlaceRestore } = observed;
   return {
     store,
     cluster,
     settings,
-    book: known.book,
-    present: { clusterId, folder: getBackupFolder(cluster, clusterId), ...(exchange && { exchange }) },
+    historyCache: dependencies.historyCache,
+    currentIdentity: {
+      clusterId,
+      folder: getBackupFolder(cluster, clusterId),
+      ...(inPlaceRestore && { inPlaceRestore }),
+    },
     ...(instances && { instances }),
   };
 }
@@ -83,29 +90,37 @@ function buildMonitorContext({ context, store, known }: QueueContext): BackupMon
  */
 function describeActiveBackup(
   { metadata: { name } }: MySQLBackup,
-  progress: BackupProgress = { is: "under way" },
+  progress: BackupProgress = { kind: "inProgress" },
 ) {
-  if (progress.is !== "under way") return undefined;
-  const itself = progress.waitsFor === undefined ? "" : `. That backup is waiting for ${progress.waitsFor}`;
-  return { name, end: `MySQLBackup ${name} to finish${itself}` };
+  if (progress.kind !== "inProgress") return undefined;
+  const waitNote = progress.waitsFor === undefined ? "" : `. That backup is waiting for ${progress.waitsFor}`;
+  return { name, end: `MySQLBackup ${name} to finish${waitNote}` };
 }
 
 type Outcome = Exclude<BackupStartResult, { readonly refusal: string }> | "refused";
 
-async function tryToStart({ context, store, known }: QueueContext, backup: MySQLBackup): Promise<Outcome> {
+async function tryToStart(
+  { context, store, dependencies }: QueueContext,
+  backup: MySQLBackup,
+): Promise<Outcome> {
   const { cluster } = context;
-  const refusal = formatAdmissionDenial(known.rules(backup, cluster));
+  const refusal = formatAdmissionDenial(dependencies.validate(backup, cluster));
   if (refusal !== undefined) {
-    await rejectBackup({ store, book: known.book }, backup, "Refused", refusal);
+    await rejectBackup({ store, historyCache: dependencies.historyCache }, backup, "Refused", refusal);
     return "refused";
   }
   if (isStopRequested(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
   const key = `${context.namespace}/${context.name}`;
-  const begun = await startBackup(context, store, backup, (found) =>
-    known.book.recordSnapshotLimitation(key, found),
+  const startResult = await startBackup(context, store, backup, (found) =>
+    dependencies.historyCache.recordSnapshotLimitation(key, found),
   );
-  if (begun === "begun" || !("refusal" in begun)) return begun;
-  await rejectBackup({ store, book: known.book }, backup, "Refused", begun.refusal);
+  if (startResult === "started" || !("refusal" in startResult)) return startResult;
+  await rejectBackup(
+    { store, historyCache: dependencies.historyCache },
+    backup,
+    "Refused",
+    startResult.refusal,
+  );
   return "refused";
 }
 
@@ -114,14 +129,14 @@ async function tryToStart({ context, store, known }: QueueContext, backup: MySQL
  * instead of running late.
  */
 export async function recordBackupWait(
-  monitorContext: Pick<BackupMonitorContext, "store" | "book"> &
+  monitorContext: Pick<BackupMonitorContext, "store" | "historyCache"> &
     Partial<Pick<BackupMonitorContext, "cluster">>,
   backup: MySQLBackup,
   waitsFor: string,
 ): Promise<void> {
   const { store, cluster } = monitorContext;
-  const madeMs = Date.parse(backup.metadata.creationTimestamp ?? "") || store.now.getTime();
-  const isLate = store.now.getTime() - madeMs >= getBackupDeadlineMs(backup, cluster);
+  const createdMs = Date.parse(backup.metadata.creationTimestamp ?? "") || store.now.getTime();
+  const isLate = store.now.getTime() - createdMs >= getBackupDeadlineMs(backup, cluster);
   if (isLate)
     return rejectBackup(
       monitorContext,

@@ -30,39 +30,41 @@ const READ_CLAIM_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["PersistentVolumeClaim"],
   verbs: ["get"],
-  why: "finds the CSI driver that snapshots an instance's volume",
+  reason: "finds the CSI driver that snapshots an instance's volume",
 };
 
 /** How often progress is reported. Completion is seen immediately, through the pod watch. */
 const PROGRESS_INTERVAL_MS = 10_000;
 
 /** Runs after the members reconciler, because the members' statuses decide the backup source. */
-export const createBackupReconciler = (known: BackupReconcilerDependencies): Reconciler => ({
+export const createBackupReconciler = (dependencies: BackupReconcilerDependencies): Reconciler => ({
   name: "backups",
-  rights: [
+  permissions: [
     ...BACKUP_PERMISSIONS,
     ...BACKUP_JOB_PERMISSIONS,
     ...TAKE_SNAPSHOT_PERMISSIONS,
     READ_CLAIM_PERMISSION,
   ],
-  reconcile: (context) => reconcileBackups(context, known),
+  reconcile: (context) => reconcileBackups(context, dependencies),
   conditions: (facts) => [...buildRecoverableCondition(facts), ...buildFinalBackupConditions(facts)],
   status: ({ observed, cluster, clusterId }) => {
     const { summary, noSnapshots } = observed.backups ?? {};
     // The stored times do not apply after a data swap.
     const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup : undefined;
-    const previous = summary?.former ? undefined : before?.last;
-    const last = summary?.good ? formatRfc3339(new Date(summary.good.endedMs)) : previous;
+    const previous = summary?.lastOfFormerHistory ? undefined : before?.last;
+    const last = summary?.lastSuccessful ? formatRfc3339(new Date(summary.lastSuccessful.endedMs)) : previous;
     const timelines = buildTimelineStatus(before, observed.archive?.state);
     return {
       backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }), ...timelines },
     };
   },
-  comeAgainMs: (_, { backups: found }) =>
-    found?.active === undefined && found?.final === undefined ? undefined : PROGRESS_INTERVAL_MS,
-  hold: async (held, ports) => {
+  requeueAfterMs: (_, { backups: found }) =>
+    found?.runningBackup === undefined && found?.finalBackupWait === undefined
+      ? undefined
+      : PROGRESS_INTERVAL_MS,
+  onSuspended: async (held, ports) => {
     if (held.cluster) await reconcileFinalBackup({ ...ports, now: held.now }, held.cluster);
-    return reconcileWhileHeld(known, held, ports);
+    return reconcileWhileHeld(dependencies, held, ports);
   },
 });
 
@@ -71,11 +73,11 @@ export const createBackupReconciler = (known: BackupReconcilerDependencies): Rec
  * wait.
  */
 async function reconcileWhileHeld(
-  { open, book }: BackupReconcilerDependencies,
+  { openRecords, historyCache }: BackupReconcilerDependencies,
   held: SuspendedCluster,
   ports: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, open, held);
+  const store = getRecordStore(ports, openRecords, held);
   if (!store) return undefined;
   const { key, cluster, waitsFor } = held;
   const { kube, settings } = ports;
@@ -83,10 +85,11 @@ async function reconcileWhileHeld(
   for (const backup of await readOpenRecords(store)) {
     const isGone = waitsFor === undefined || (cluster === undefined && isBackupInProgress(backup));
     if (isGone) await removeJob(kube, getBackupJobRef(backup, namespace));
-    if (isGone) await rejectBackup({ store, book }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
+    if (isGone)
+      await rejectBackup({ store, historyCache }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
     else if (cluster && isBackupInProgress(backup))
-      await monitorBackup({ store, book, cluster, settings }, backup);
-    else await recordBackupWait({ store, book, ...(cluster && { cluster }) }, backup, waitsFor);
+      await monitorBackup({ store, historyCache, cluster, settings }, backup);
+    else await recordBackupWait({ store, historyCache, ...(cluster && { cluster }) }, backup, waitsFor);
   }
   return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
 }

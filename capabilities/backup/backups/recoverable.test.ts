@@ -4,28 +4,28 @@ import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 async function reason(): Promise<string | undefined> {
-  await w.sweep();
-  await w.run();
-  return w.condition("Recoverable").reason;
+  await harness.sweep();
+  await harness.reconcile();
+  return harness.condition("Recoverable").reason;
 }
 
 /** `store` is the one in the spec; `usedStore` is the one in the status of a backup that has started. */
 function finish(name: string, phase: "Succeeded" | "Failed", store?: string, usedStore?: string) {
-  w.createBackup(name, { store });
+  harness.createBackup(name, { store });
   const status = {
     phase,
-    endTime: new Date(w.nowMs).toISOString(),
+    endTime: new Date(harness.nowMs).toISOString(),
     store: SAMPLE_BACKUP_STORES.stores?.find((one) => one.name === usedStore),
     conditions: [{ type: "Failed", message: "Access denied." }],
   };
-  w.kube.put({ ...w.backup(name)!, status } as KubeObject);
+  harness.kube.put({ ...harness.backup(name)!, status } as KubeObject);
   return reason();
 }
 
@@ -37,10 +37,10 @@ test.each([
   const other = same === "main" ? "disk" : "main";
   await finish("broken", "Failed", named, used);
   expect(await finish("elsewhere", "Succeeded", other)).toBe("BackupFailed");
-  expect(w.condition("Recoverable").message).toMatch(
+  expect(harness.condition("Recoverable").message).toMatch(
     new RegExp(`^Backup broken failed: Access denied.* store ${same}`),
   );
-  w.restartController();
+  harness.restartController();
   expect(await reason()).toBe("BackupFailed");
   expect(await finish("repaired", "Succeeded", same)).toBe(HEALTHY_REASON);
 });
@@ -49,15 +49,15 @@ test("reports the older failure when only the newer one of two stores is resolve
   await finish("older", "Failed", "disk");
   await finish("newer", "Failed", "main");
   await finish("repaired", "Succeeded", "main");
-  expect(w.condition("Recoverable").message).toMatch(/^Backup older failed: /);
+  expect(harness.condition("Recoverable").message).toMatch(/^Backup older failed: /);
 });
 
 test.each([
   [
     "its store is removed",
-    () => w.applySpec({ backup: { stores: SAMPLE_BACKUP_STORES.stores?.slice(0, 1) } }),
+    () => harness.applySpec({ backup: { stores: SAMPLE_BACKUP_STORES.stores?.slice(0, 1) } }),
   ],
-  ["its MySQLBackup is deleted", () => w.kube.objects.delete("MySQLBackup retail/broken")],
+  ["its MySQLBackup is deleted", () => harness.kube.objects.delete("MySQLBackup retail/broken")],
 ])("stops reporting a failure when %s", async (_, dismiss) => {
   await finish("broken", "Failed", "disk");
   expect(await finish("elsewhere", "Succeeded", "main")).toBe("BackupFailed");

@@ -45,44 +45,55 @@ export function buildRecoverableCondition({
 }
 
 /** A new timeline has no backup at first, which the archive's own finding reports together with the cause. */
-const isExplainedByFork = ({ good, failed }: BackupHistorySummary, archive?: ObservedArchiver): boolean =>
-  !good && !failed && archive?.state?.gap?.fork !== undefined;
+const isExplainedByFork = (
+  { lastSuccessful, lastFailed }: BackupHistorySummary,
+  archive?: ObservedArchiver,
+): boolean => !lastSuccessful && !lastFailed && archive?.state?.gap?.fork !== undefined;
 
 function evaluateHistory(
-  { good: last, failed, former, tooNew, expectedSinceMs = 0 }: BackupHistorySummary,
+  {
+    lastSuccessful: last,
+    lastFailed,
+    lastOfFormerHistory,
+    lastOfNewerSeries,
+    expectedSinceMs = 0,
+  }: BackupHistorySummary,
   cluster: string,
 ): ConditionFinding {
-  const known = last
+  const lastBackupNote = last
     ? `The last successful backup is ${describeBackup(last)}.`
-    : describeMissingBackup(cluster, { former, tooNew });
-  if (failed) {
+    : describeMissingBackup(cluster, { lastOfFormerHistory, lastOfNewerSeries });
+  if (lastFailed) {
     const remedy =
-      last && last.endedMs >= failed.endedMs
-        ? ` That backup is in a different store. Create a backup in store ${failed.store}, or delete the failed MySQLBackups of that store.`
+      last && last.endedMs >= lastFailed.endedMs
+        ? ` That backup is in a different store. Create a backup in store ${lastFailed.store}, or delete the failed MySQLBackups of that store.`
         : "";
     return falseCondition(
       "Recoverable",
       "BackupFailed",
-      `Backup ${failed.name} failed: ${ensureFullStop(failed.failure ?? "")} ${known}${remedy}`,
+      `Backup ${lastFailed.name} failed: ${ensureFullStop(lastFailed.failure ?? "")} ${lastBackupNote}${remedy}`,
     );
   }
-  if (!last) return falseCondition("Recoverable", "BackupOverdue", known);
+  if (!last) return falseCondition("Recoverable", "BackupOverdue", lastBackupNote);
   const since = formatRfc3339(new Date(expectedSinceMs));
   if (last.endedMs < expectedSinceMs)
     return falseCondition(
       "Recoverable",
       "BackupOverdue",
-      `${known} According to the schedule, a backup should have succeeded since ${since}.`,
+      `${lastBackupNote} According to the schedule, a backup should have succeeded since ${since}.`,
     );
-  return trueCondition("Recoverable", known);
+  return trueCondition("Recoverable", lastBackupNote);
 }
 
-function describeMissingBackup(cluster: string, { former, tooNew }: BackupHistorySummary): string {
-  if (tooNew)
-    return `${cluster} has no backup that its MySQL version can restore: backup ${describeBackup(tooNew)} is from MySQL ${tooNew.version}. Create a MySQLBackup with spec.from: primary.`;
-  return former === undefined
+function describeMissingBackup(
+  cluster: string,
+  { lastOfFormerHistory, lastOfNewerSeries }: BackupHistorySummary,
+): string {
+  if (lastOfNewerSeries)
+    return `${cluster} has no backup that its MySQL version can restore: backup ${describeBackup(lastOfNewerSeries)} is from MySQL ${lastOfNewerSeries.version}. Create a MySQLBackup with spec.from: primary.`;
+  return lastOfFormerHistory === undefined
     ? `${cluster} has no successful backup yet.`
-    : `${cluster} has no successful backup of its current data: backup ${describeBackup(former)} was taken before the data was replaced. Create a MySQLBackup.`;
+    : `${cluster} has no successful backup of its current data: backup ${describeBackup(lastOfFormerHistory)} was taken before the data was replaced. Create a MySQLBackup.`;
 }
 
 const describeBackup = ({ name, endedMs }: FinishedBackup): string =>

@@ -17,9 +17,9 @@ const DONE = {
 };
 const JOB = "nightly-00000001-data";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(() => {
-  w = new BackupTestHarness();
+  harness = new BackupTestHarness();
 });
 
 /** Simulates kubectl delete. The object remains until its finalizer is removed. */
@@ -28,71 +28,76 @@ function addDeletedBackup(
   status: object = DONE,
   namespace = "retail",
 ): void {
-  w.createBackup("nightly", spec, namespace);
-  const backup = w.backup("nightly", namespace)!;
-  const metadata = { ...backup.metadata, deletionTimestamp: new Date(w.nowMs).toISOString() };
-  w.kube.put({ ...backup, metadata, status } as KubeObject);
+  harness.createBackup("nightly", spec, namespace);
+  const backup = harness.backup("nightly", namespace)!;
+  const metadata = { ...backup.metadata, deletionTimestamp: new Date(harness.nowMs).toISOString() };
+  harness.kube.put({ ...backup, metadata, status } as KubeObject);
 }
 
 test("keeps a deleted backup's data by default", async () => {
   addDeletedBackup({});
-  await w.sweep();
-  expect(w.backup("nightly")).toBeUndefined();
-  expect(w.jobs()).toEqual([]);
+  await harness.sweep();
+  expect(harness.backup("nightly")).toBeUndefined();
+  expect(harness.jobs()).toEqual([]);
 });
 
 test("with deletionPolicy: delete, deletes the data with a Job that needs no cluster, and then the object", async () => {
   addDeletedBackup({ deletionPolicy: "delete" });
-  await w.sweep();
-  const [job] = w.jobs();
+  await harness.sweep();
+  const [job] = harness.jobs();
   expect(job?.metadata.name).toBe(JOB);
-  expect(w.getJobConfig(job)).toMatchObject({ path: PATH, store: { kind: "s3", bucket: "shop-mysql" } });
+  expect(harness.getJobConfig(job)).toMatchObject({
+    path: PATH,
+    store: { kind: "s3", bucket: "shop-mysql" },
+  });
   expect(job?.spec?.template.spec?.containers).toMatchObject([
     { image: "localhost/porpoise/porpoise:0.1.0" },
   ]);
-  expect(w.backup("nightly")).toBeDefined();
-  w.startJobs();
-  w.finishJob(JOB, {});
-  await w.sweep();
-  expect(w.backup("nightly")).toBeUndefined();
-  expect(w.events("Succeeded")).toEqual([`Deleted s3://shop-mysql/${PATH}.`]);
-  expect(w.jobs()).toEqual([]);
+  expect(harness.backup("nightly")).toBeDefined();
+  harness.startJobs();
+  harness.finishJob(JOB, {});
+  await harness.sweep();
+  expect(harness.backup("nightly")).toBeUndefined();
+  expect(harness.events("Succeeded")).toEqual([`Deleted s3://shop-mysql/${PATH}.`]);
+  expect(harness.jobs()).toEqual([]);
 });
 
 test("reports a store error during deletion and how to delete only the object", async () => {
   addDeletedBackup({ deletionPolicy: "delete" });
-  await w.sweep();
-  w.startJobs();
-  w.finishJob(JOB, { error: "s3: access denied." }, 1);
-  await w.sweep();
-  expect(w.events("Failed")[0]).toMatch(/^Could not delete \S+: s3: access denied\..*deletionPolicy: retain/);
-  expect(w.backup("nightly")).toBeDefined();
-  await w.kube.patch(
+  await harness.sweep();
+  harness.startJobs();
+  harness.finishJob(JOB, { error: "s3: access denied." }, 1);
+  await harness.sweep();
+  expect(harness.events("Failed")[0]).toMatch(
+    /^Could not delete \S+: s3: access denied\..*deletionPolicy: retain/,
+  );
+  expect(harness.backup("nightly")).toBeDefined();
+  await harness.kube.patch(
     { apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", name: "nightly", namespace: "retail" },
     { spec: { deletionPolicy: "retain" } },
   );
-  await w.sweep();
-  expect(w.backup("nightly")).toBeUndefined();
+  await harness.sweep();
+  expect(harness.backup("nightly")).toBeUndefined();
 });
 
 test("retries a failing deletion with growing delays and reports it in the status", async () => {
   addDeletedBackup({ deletionPolicy: "delete" });
   const tries: number[] = [];
-  const beganMs = w.nowMs;
-  while (w.nowMs - beganMs < 3_600_000) {
-    await w.sweep();
-    if (w.jobs().length > 0) {
-      tries.push(Math.round((w.nowMs - beganMs) / 60_000));
-      w.startJobs();
-      w.finishJob(JOB, { error: "read-only." }, 1);
-      await w.sweep();
+  const beganMs = harness.nowMs;
+  while (harness.nowMs - beganMs < 3_600_000) {
+    await harness.sweep();
+    if (harness.jobs().length > 0) {
+      tries.push(Math.round((harness.nowMs - beganMs) / 60_000));
+      harness.startJobs();
+      harness.finishJob(JOB, { error: "read-only." }, 1);
+      await harness.sweep();
     }
-    w.nowMs += 60_000;
+    harness.nowMs += 60_000;
   }
   const pauses = tries.slice(1).map((at, i) => at - (tries[i] ?? 0));
   expect(pauses).toEqual([...pauses].sort((a, b) => a - b));
   expect(pauses.length).toBeLessThan(8);
-  const { phase, conditions = [] } = w.backup("nightly")?.status ?? {};
+  const { phase, conditions = [] } = harness.backup("nightly")?.status ?? {};
   expect(phase).toBe("Succeeded");
   expect(conditions.find(({ type }) => type === "Failed")).toMatchObject({ status: "False" });
   expect(conditions.find(({ type }) => type === "Failed")?.message).toMatch(
@@ -101,46 +106,48 @@ test("retries a failing deletion with growing delays and reports it in the statu
 });
 
 test("reports a deletion Job that Kubernetes rejects", async () => {
-  const create = w.kube.create.bind(w.kube);
-  vi.spyOn(w.kube, "create").mockImplementation(async (object) => {
+  const create = harness.kube.create.bind(harness.kube);
+  vi.spyOn(harness.kube, "create").mockImplementation(async (object) => {
     if (object.kind === "Job") throw new KubeError(403, "create Job", "exceeded quota: jobs");
     return create(object);
   });
   addDeletedBackup({ deletionPolicy: "delete" });
-  await w.sweep();
-  expect(w.events("Failed")[0]).toMatch(/Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs/);
+  await harness.sweep();
+  expect(harness.events("Failed")[0]).toMatch(
+    /Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs/,
+  );
 });
 
 test("removes the finalizer immediately in a terminating namespace and logs the remaining data", async () => {
   addDeletedBackup({ deletionPolicy: "delete" });
   const warn = vi.fn();
-  w.log = { info: vi.fn(), warn, error: vi.fn() } as never;
-  w.restartController();
-  const create = w.kube.create.bind(w.kube);
-  vi.spyOn(w.kube, "create").mockImplementation(async (object) => {
+  harness.log = { info: vi.fn(), warn, error: vi.fn() } as never;
+  harness.restartController();
+  const create = harness.kube.create.bind(harness.kube);
+  vi.spyOn(harness.kube, "create").mockImplementation(async (object) => {
     if (object.kind !== "Job") return create(object);
     const why = "unable to create new content in namespace retail because it is being terminated";
     throw new KubeError(403, "create Job", why);
   });
-  await w.sweep();
-  expect(w.backup("nightly")).toBeUndefined();
+  await harness.sweep();
+  expect(harness.backup("nightly")).toBeUndefined();
   expect(warn.mock.calls.flat()).toContainEqual({ backup: "nightly", location: DONE.location });
 });
 
 test("cancels a running backup that is deleted, and deletes its partial data", async () => {
   addDeletedBackup({}, { ...DONE, phase: "Running" });
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "batch/v1",
     kind: "Job",
     metadata: { name: "nightly-00000001", namespace: "retail" },
   });
-  await w.sweep();
-  expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual([JOB]);
+  await harness.sweep();
+  expect(harness.jobs().map(({ metadata }) => metadata.name)).toEqual([JOB]);
 });
 
 describe("deleting a backup of a cluster in another namespace", () => {
   const clusterWith = (allowedNamespaces: string[]) =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLCluster",
       metadata: { name: "shop", namespace: "retail" },
@@ -151,9 +158,9 @@ describe("deleting a backup of a cluster in another namespace", () => {
     clusterWith(["web"]);
     const forged = { ...DONE, store: { name: "main", secretName: "root", s3: { bucket: "mine" } } };
     addDeletedBackup({ deletionPolicy: "delete" }, forged, "web");
-    await w.sweep();
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ store: { bucket: "shop-mysql" } });
-    expect(w.jobs()[0]?.metadata.namespace).toBe("retail");
+    await harness.sweep();
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ store: { bucket: "shop-mysql" } });
+    expect(harness.jobs()[0]?.metadata.namespace).toBe("retail");
   });
 
   test.each([
@@ -162,8 +169,8 @@ describe("deleting a backup of a cluster in another namespace", () => {
   ])("deletes no data for %s", async (_, allowed, status) => {
     clusterWith(allowed);
     addDeletedBackup({ deletionPolicy: "delete" }, status, "web");
-    await w.sweep();
-    expect(w.jobs()).toEqual([]);
-    expect(w.backup("nightly", "web")).toBeUndefined();
+    await harness.sweep();
+    expect(harness.jobs()).toEqual([]);
+    expect(harness.backup("nightly", "web")).toBeUndefined();
   });
 });

@@ -70,7 +70,7 @@ export function buildBackupDeletionJobInput(
   path: string,
 ): Omit<BackupJobInput, "owner"> {
   const namespace = getClusterNamespace(backup);
-  const config: StoreJobConfig = { store: buildStoreConfig(store.place), path };
+  const config: StoreJobConfig = { store: buildStoreConfig(store.location), path };
   return {
     name: `${getBackupJobRef(backup, namespace).name}-data`,
     namespace,
@@ -95,13 +95,13 @@ export async function readTrustingCluster(
 
 class BackupRemoval {
   constructor(
-    private readonly ports: ObjectControllerDependencies,
+    private readonly dependencies: ObjectControllerDependencies,
     private readonly settings: ControllerSettings,
     private readonly now: Date,
   ) {}
 
   async run(backup: Backup): Promise<ReconcileResult | undefined> {
-    const { kube, log } = this.ports;
+    const { kube, log } = this.dependencies;
     const { path, location = "" } = backup.status ?? {};
     // An unfinished backup is cancelled, and its partial data is always deleted.
     const isFinished = isBackupFinished(backup);
@@ -127,13 +127,13 @@ class BackupRemoval {
   /** Returns true if the data is still needed. That can last for weeks, so only the periodic sweep checks again. */
   private async waitWhileInUse(backup: Backup): Promise<boolean> {
     if (backup.spec.deletionPolicy !== "delete" || backup.status?.phase !== "Succeeded") return false;
-    const waitsFor = await findDeletionWait(this.ports.kube, backup);
+    const waitsFor = await findDeletionWait(this.dependencies.kube, backup);
     if (waitsFor === undefined) return false;
     const message = `The backup's data is still needed. Waiting for ${waitsFor}. ${RETAIN_REMEDY}`;
     const status = buildBackupDeletionErrorStatus(backup, { message, reason: "InUse" }, this.now);
     const patch = computeMergePatch(backup.status, status);
     if (patch) {
-      await this.ports.kube.patchStatus(toObjectRef(backup), patch, backup.metadata.resourceVersion);
+      await this.dependencies.kube.patchStatus(toObjectRef(backup), patch, backup.metadata.resourceVersion);
       await this.emitEvent(backup, "Queued", message);
     }
     return true;
@@ -147,15 +147,15 @@ class BackupRemoval {
     // An adopted snapshot is named after the UID of the original object, with which the path ends.
     const isAdopted = namespace === metadata.namespace && status.snapshot !== getBackupSnapshotName(backup);
     const uid = isAdopted ? status.path?.slice(-8) : metadata.uid;
-    await deleteBackupSnapshot(this.ports.kube, { metadata: { ...metadata, uid } }, namespace);
+    await deleteBackupSnapshot(this.dependencies.kube, { metadata: { ...metadata, uid } }, namespace);
   }
 
   /** A backup that returns from Git must not claim to have data. A failure must not block the deletion. */
   private async rememberDeletion(backup: Backup): Promise<void> {
     const { name, uid = "" } = backup.metadata;
     const outcome = { phase: "Failed", message: "Its data was deleted with the original object." };
-    await rememberRequest(this.ports.kube, backup, { name, uid, outcome }).catch((error: unknown) =>
-      this.ports.log?.warn(
+    await rememberRequest(this.dependencies.kube, backup, { name, uid, outcome }).catch((error: unknown) =>
+      this.dependencies.log?.warn(
         { backup: name, error: getErrorMessage(error) },
         "failed to update the request history",
       ),
@@ -163,17 +163,17 @@ class BackupRemoval {
   }
 
   private async release(backup: Backup): Promise<undefined> {
-    await removeRecordFinalizer(this.ports.kube, backup);
+    await removeRecordFinalizer(this.dependencies.kube, backup);
   }
 
   private async removeData(backup: Backup, path: string): Promise<ReconcileResult | undefined> {
-    const { kube } = this.ports;
+    const { kube } = this.dependencies;
     const { location = path, retryAt = "" } = backup.status ?? {};
     const waitMs = Date.parse(retryAt) - this.now.getTime();
     if (waitMs > 0) return { requeueAfterMs: waitMs };
     const cluster = await readTrustingCluster(kube, backup);
-    const place = await this.findTrustedStore(backup, cluster);
-    if (!place) {
+    const resolvedStore = await this.findTrustedStore(backup, cluster);
+    if (!resolvedStore) {
       await this.emitEvent(
         backup,
         "Failed",
@@ -181,23 +181,24 @@ class BackupRemoval {
       );
       return this.release(backup);
     }
-    const input = buildBackupDeletionJobInput(backup, place, path);
+    const input = buildBackupDeletionJobInput(backup, resolvedStore, path);
     const job = await readJob(kube, input);
     if (!job) return this.createJob(backup, input, cluster);
-    const { seen } = await observeJob<Exclude<StoreDeleteResult, { error: string }>>(kube, job, {
-      at: input,
+    const { jobState } = await observeJob<Exclude<StoreDeleteResult, { error: string }>>(kube, job, {
+      jobRef: input,
       now: this.now,
     });
-    if (seen.is === "done") {
-      await this.reportDeletion(backup, location, seen.result.neededBy);
+    if (jobState.kind === "done") {
+      await this.reportDeletion(backup, location, jobState.result.neededBy);
       await removeJob(kube, input);
       return this.release(backup);
     }
-    if (seen.is === "failed") {
+    if (jobState.kind === "failed") {
       await removeJob(kube, input);
-      return this.scheduleRetry(backup, seen.why);
+      return this.scheduleRetry(backup, jobState.cause);
     }
-    if (seen.is === "waiting" && seen.isHindered) await this.recordError(backup, `Waiting for ${seen.why}.`);
+    if (jobState.kind === "waiting" && jobState.isBlocked)
+      await this.recordError(backup, `Waiting for ${jobState.cause}.`);
     return { requeueAfterMs: POLL_INTERVAL_MS };
   }
 
@@ -215,13 +216,17 @@ class BackupRemoval {
   ): Promise<ReconcileResult> {
     const { apiVersion, kind, metadata } = backup;
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
-    const made = buildStoreOnlyJob({ ...input, owner }, this.settings, cluster);
+    const deletionJob = buildStoreOnlyJob({ ...input, owner }, this.settings, cluster);
     const isHome = metadata.namespace === input.namespace;
     // Kubernetes treats an owner in another namespace as deleted and would collect the Job. Its TTL removes
     // it instead.
-    const { ownerReferences: _owner, ...free } = made.metadata;
+    const { ownerReferences: _owner, ...free } = deletionJob.metadata;
     try {
-      await ensureJob(this.ports.kube, isHome ? made : { ...made, metadata: free }, input);
+      await ensureJob(
+        this.dependencies.kube,
+        isHome ? deletionJob : { ...deletionJob, metadata: free },
+        input,
+      );
     } catch (error) {
       const waitsFor = describeJobRejection(error);
       if (waitsFor === undefined) throw error;
@@ -250,7 +255,7 @@ class BackupRemoval {
       this.now,
     );
     const patch = computeMergePatch(backup.status, status);
-    if (patch) await this.ports.kube.patchStatus(toObjectRef(backup), patch);
+    if (patch) await this.dependencies.kube.patchStatus(toObjectRef(backup), patch);
     return message;
   }
 
@@ -263,7 +268,7 @@ class BackupRemoval {
     backup: Backup,
     cluster: DefaultedCluster | undefined,
   ): Promise<ResolvedBackupStore | undefined> {
-    const { kube } = this.ports;
+    const { kube } = this.dependencies;
     const namespace = getClusterNamespace(backup);
     const store = getRecordedBackupStore(backup);
     const isHome = namespace === backup.metadata.namespace;
@@ -271,11 +276,11 @@ class BackupRemoval {
     if (!isHome && !isOwn) return undefined;
     const stores = cluster?.spec.backup?.stores ?? [];
     const named = isHome ? withCurrentProxy(store, stores) : stores.find(({ name }) => name === store.name);
-    const place = named && (await resolveBackupStore(kube, named, namespace));
-    return place && !("waitsFor" in place) ? place : undefined;
+    const resolvedStore = named && (await resolveBackupStore(kube, named, namespace));
+    return resolvedStore && !("waitsFor" in resolvedStore) ? resolvedStore : undefined;
   }
 
   private emitEvent(backup: Backup, reason: EventReason, message: string): Promise<void> {
-    return recordKubeEvents(this.ports, backup, [{ reason, message }], this.now);
+    return recordKubeEvents(this.dependencies, backup, [{ reason, message }], this.now);
   }
 }

@@ -2,57 +2,59 @@
 import { beforeEach, expect, test } from "vitest";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, job: { retries: 2, deadline: "1h" } } });
-  w.createBackup("nightly");
-  await w.run();
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster({
+    backup: { ...SAMPLE_BACKUP_STORES, job: { retries: 2, deadline: "1h" } },
+  });
+  harness.createBackup("nightly");
+  await harness.reconcile();
 });
 
 const JOB = "nightly-00000001";
-const status = () => w.backup("nightly")?.status;
+const status = () => harness.backup("nightly")?.status;
 
 async function fail(): Promise<void> {
-  w.startJobs();
-  await w.run();
-  w.finishJob(JOB, { error: "s3: access denied." }, 1);
-  await w.run();
+  harness.startJobs();
+  await harness.reconcile();
+  harness.finishJob(JOB, { error: "s3: access denied." }, 1);
+  await harness.reconcile();
 }
 
 test("retries a backup with growing delays and a new path each time, and then fails it", async () => {
   const pauses: number[] = [];
   for (const number of [1, 2]) {
     await fail();
-    const failedAt = w.nowMs;
-    expect(w.describeBackup("nightly")).toMatch(
+    const failedAt = harness.nowMs;
+    expect(harness.describeBackup("nightly")).toMatch(
       new RegExp(`^Pending: Attempt ${number} failed: s3: access denied\\. Retrying at 2026\\S+Z\\.$`),
     );
     const retryAt = Date.parse(status()?.retryAt ?? "");
     pauses.push(Math.round((retryAt - failedAt) / 10_000));
-    w.nowMs = retryAt - 20_000;
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(/^Pending: Attempt/);
-    w.nowMs = retryAt;
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
+    harness.nowMs = retryAt - 20_000;
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(/^Pending: Attempt/);
+    harness.nowMs = retryAt;
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
   }
   expect(pauses).toEqual([3, 6]);
   await fail();
-  expect(w.describeBackup("nightly")).toBe("Failed: s3: access denied.");
-  expect(new Set(w.jobs().map((job) => w.getJobConfig(job)["path"])).size).toBe(3);
+  expect(harness.describeBackup("nightly")).toBe("Failed: s3: access denied.");
+  expect(new Set(harness.jobs().map((job) => harness.getJobConfig(job)["path"])).size).toBe(3);
 });
 
 test("starts other backups while a failed backup awaits its retry", async () => {
   await fail();
-  w.createBackup("second");
-  await w.run();
-  expect(w.describeBackup("second")).toMatch(/^Pending: Backing up shop-1/);
+  harness.createBackup("second");
+  await harness.reconcile();
+  expect(harness.describeBackup("second")).toMatch(/^Pending: Backing up shop-1/);
 });
 
 test("does not retry a backup that exceeded its deadline", async () => {
-  w.startJobs();
-  w.nowMs += 3_600_000;
-  await w.run();
-  expect(w.describeBackup("nightly")).toBe("Failed: The backup exceeded its deadline.");
+  harness.startJobs();
+  harness.nowMs += 3_600_000;
+  await harness.reconcile();
+  expect(harness.describeBackup("nightly")).toBe("Failed: The backup exceeded its deadline.");
 });

@@ -49,7 +49,7 @@ const backupOnDay = (day: number, phase = "Succeeded"): MySQLBackup => {
   };
 };
 const decide = (one: MySQLBackupSchedule, own: readonly MySQLBackup[], now: Date) =>
-  decideBackupSchedule(one, own, { clock: parseCronSchedule(one.spec), now });
+  decideBackupSchedule(one, own, { cron: parseCronSchedule(one.spec), now });
 
 describe("schedule timing", () => {
   test.each<[string, Partial<MySQLBackupScheduleSpec>, Date, string | undefined]>([
@@ -69,13 +69,15 @@ describe("schedule timing", () => {
       "nightly-202611210230",
     ],
     ["creates no backup while suspended", { suspend: true }, at("21T02:30:10"), undefined],
-  ])("%s", (_, spec, now, name) => expect(decide(schedule(spec), [], now).make?.metadata.name).toBe(name));
+  ])("%s", (_, spec, now, name) =>
+    expect(decide(schedule(spec), [], now).toCreate?.metadata.name).toBe(name),
+  );
 
   test("with immediate, creates the first backup straight away and only once", () => {
     const first = decide(schedule({ immediate: true }, {}), [], at("21T12:00:00"));
-    expect(first.make?.metadata.name).toBe("nightly-202611010000");
+    expect(first.toCreate?.metadata.name).toBe("nightly-202611010000");
     const next = decide(schedule({ immediate: true }, first.status), [], at("21T12:00:30"));
-    expect(next.make).toBeUndefined();
+    expect(next.toCreate).toBeUndefined();
     expect(next.status.nextRun).toBe("2026-11-22T02:30:00Z");
   });
 
@@ -84,8 +86,8 @@ describe("schedule timing", () => {
       ...schedule({ schedule: "0 12 * * *" }),
       metadata: { ...schedule().metadata, generation: 2 },
     };
-    const { make, status } = decide(changed, [], at("21T13:00:00"));
-    expect([make, status.nextRun]).toEqual([undefined, "2026-11-22T12:00:00Z"]);
+    const { toCreate, status } = decide(changed, [], at("21T13:00:00"));
+    expect([toCreate, status.nextRun]).toEqual([undefined, "2026-11-22T12:00:00Z"]);
   });
 
   test("reports a schedule that never matches a date", () => {
@@ -108,14 +110,14 @@ describe("B7: missed runs do not accumulate", () => {
       { schedule: "0 * * * *", startDeadline: "2h" },
       { observedGeneration: 1, nextRun: "2026-11-07T00:00:00Z" },
     );
-    const { make, status } = decide(hourly, [], at("21T12:20:00"));
-    expect(make?.metadata.name).toBe("nightly-202611211200");
+    const { toCreate, status } = decide(hourly, [], at("21T12:20:00"));
+    expect(toCreate?.metadata.name).toBe("nightly-202611211200");
     expect(status).toMatchObject({ lastRun: "2026-11-21T12:00:00Z", nextRun: "2026-11-21T13:00:00Z" });
   });
 
   test("with concurrency: forbid, skips a run with an event while the previous backup is running", () => {
-    const { make, events, status } = decide(schedule(), [backupOnDay(20, "Running")], at("21T02:30:10"));
-    expect(make).toBeUndefined();
+    const { toCreate, events, status } = decide(schedule(), [backupOnDay(20, "Running")], at("21T02:30:10"));
+    expect(toCreate).toBeUndefined();
     const message =
       "Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.";
     expect(events).toEqual([{ reason: "Missed", message }]);
@@ -125,15 +127,15 @@ describe("B7: missed runs do not accumulate", () => {
   test("with concurrency: queue, queues at most one backup", () => {
     const queue = schedule({ concurrency: "queue" });
     const begun = { ...backupOnDay(20, "Running"), status: { phase: "Running", path: "x" } } as MySQLBackup;
-    expect(decide(queue, [begun], at("21T02:30:10")).make).toBeDefined();
-    expect(decide(queue, [begun, backupOnDay(19, "Pending")], at("21T02:30:10")).make).toBeUndefined();
+    expect(decide(queue, [begun], at("21T02:30:10")).toCreate).toBeDefined();
+    expect(decide(queue, [begun, backupOnDay(19, "Pending")], at("21T02:30:10")).toCreate).toBeUndefined();
   });
 });
 
 describe("B10: backup retention", () => {
   const all = [15, 16, 17, 18, 19, 20].map((day) => backupOnDay(day));
   const gone = (keep: MySQLBackupScheduleSpec["keep"], own = all) =>
-    decide(schedule({ keep }), own, at("21T02:00:00")).remove.map(({ metadata }) =>
+    decide(schedule({ keep }), own, at("21T02:00:00")).toDelete.map(({ metadata }) =>
       metadata.name.slice(14, 16),
     );
 
@@ -164,8 +166,8 @@ describe("B10: backup retention", () => {
   });
 
   test("names the expired backups in one event", () => {
-    const { remove } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
-    expect(describeExpiry(remove)).toEqual([
+    const { toDelete } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
+    expect(describeExpiry(toDelete)).toEqual([
       { reason: "Expired", message: "Deleting expired backups: nightly-202611150230, nightly-202611160230." },
     ]);
   });
@@ -183,21 +185,22 @@ test("expects a successful backup since the second most recent run", () => {
 });
 
 describe("the schedule controller", () => {
-  let w: BackupTestHarness;
+  let harness: BackupTestHarness;
   beforeEach(() => {
-    w = new BackupTestHarness();
-    w.nowMs = at("21T02:30:05").getTime();
+    harness = new BackupTestHarness();
+    harness.nowMs = at("21T02:30:05").getTime();
   });
   const clusterWithStore = buildSampleCluster({
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   });
-  const stored = () => w.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
+  const stored = () =>
+    harness.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
 
   test("creates a MySQLBackup with the schedule's name and template", async () => {
-    w.kube.put(clusterWithStore);
-    w.kube.put(schedule({ template: { store: "main", expires: "90d" } }));
-    await w.sweep();
-    expect(w.backup("nightly-202611210230")).toMatchObject({
+    harness.kube.put(clusterWithStore);
+    harness.kube.put(schedule({ template: { store: "main", expires: "90d" } }));
+    await harness.sweep();
+    expect(harness.backup("nightly-202611210230")).toMatchObject({
       metadata: { labels: { "porpoise.dev/schedule": "nightly", "porpoise.dev/cluster": "shop" } },
       spec: { cluster: "shop", store: "main", expires: "90d" },
     });
@@ -206,18 +209,18 @@ describe("the schedule controller", () => {
 
   test("is not Ready until its cluster and store exist, or after the cluster is deleted", async () => {
     const sweep = async (): Promise<string> => {
-      await w.sweep();
+      await harness.sweep();
       const ready = stored().status?.conditions?.find(({ type }) => type === "Ready");
       return `${stored().status?.phase} ${ready?.status} ${ready?.reason}: ${ready?.message}`;
     };
     const noCluster = "Pending False ClusterMissing: Waiting for cluster shop, which does not exist.";
-    w.kube.put(schedule({}, { observedGeneration: -1 }));
+    harness.kube.put(schedule({}, { observedGeneration: -1 }));
     expect(await sweep()).toBe(noCluster);
-    w.kube.put(buildSampleCluster());
+    harness.kube.put(buildSampleCluster());
     expect(await sweep()).toBe(
       "Pending False NoStore: Waiting for a store to be added to spec.backup.stores of cluster shop.",
     );
-    w.kube.put(buildSampleCluster({ backup: { stores: [{ name: "main", ref: { name: "vault" } }] } }));
+    harness.kube.put(buildSampleCluster({ backup: { stores: [{ name: "main", ref: { name: "vault" } }] } }));
     expect(await sweep()).toBe(
       "Pending False NoStore: Waiting for MySQLBackupStore vault, which does not exist.",
     );
@@ -228,46 +231,52 @@ describe("the schedule controller", () => {
       metadata,
       spec: { pvc: { claimName: "backups" } },
     };
-    w.kube.put(store);
+    harness.kube.put(store);
     expect(await sweep()).toBe("Active True AsExpected: The schedule is active.");
-    w.kube.objects.delete("MySQLCluster retail/shop");
+    harness.kube.objects.delete("MySQLCluster retail/shop");
     expect(await sweep()).toBe(noCluster);
   });
 
   test("B6: recognises a backup that it created before a status write failed", async () => {
-    w.kube.put(schedule());
-    const { patchStatus } = w.kube;
-    w.kube.patchStatus = () => Promise.reject(new KubeError(500, "patch status", "away"));
-    await w.sweep();
+    harness.kube.put(schedule());
+    const { patchStatus } = harness.kube;
+    harness.kube.patchStatus = () => Promise.reject(new KubeError(500, "patch status", "away"));
+    await harness.sweep();
     expect(stored().status?.lastRun).toBeUndefined();
-    w.kube.patchStatus = patchStatus;
-    await w.sweep();
+    harness.kube.patchStatus = patchStatus;
+    await harness.sweep();
     expect(stored().status?.lastRun).toBe("2026-11-21T02:30:00Z");
-    expect(w.kube.all("MySQLBackup")).toHaveLength(1);
+    expect(harness.kube.all("MySQLBackup")).toHaveLength(1);
   });
 
   test("deletes expired backups and reports the time of the last success", async () => {
-    w.kube.put({ ...buildSampleCluster(), status: { clusterId: "5e0c" } });
-    w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
+    harness.kube.put({ ...buildSampleCluster(), status: { clusterId: "5e0c" } });
+    harness.kube.put(
+      schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }),
+    );
     for (const backup of [backupOnDay(18), backupOnDay(17)]) {
       const labels = { "porpoise.dev/schedule": "nightly" };
-      w.kube.put({ ...backup, metadata: { ...backup.metadata, labels } });
+      harness.kube.put({ ...backup, metadata: { ...backup.metadata, labels } });
     }
-    await w.sweep();
-    expect(w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name)).toEqual(["nightly-202611180230"]);
-    expect(w.kube.calls).toContain("delete MySQLBackup retail/nightly-202611170230");
+    await harness.sweep();
+    expect(harness.kube.all("MySQLBackup").map(({ metadata }) => metadata.name)).toEqual([
+      "nightly-202611180230",
+    ]);
+    expect(harness.kube.calls).toContain("delete MySQLBackup retail/nightly-202611170230");
     expect(stored().status?.lastSuccess).toBe("2026-11-18T02:40:00Z");
     const endedSeconds = at("18T02:40:00").getTime() / 1_000;
-    expect(w.book.listLastSuccessTimes()).toEqual([{ cluster: "retail/shop", endedSeconds }]);
-    expect(w.book.summarise("retail/shop", () => true).expectedSinceMs).toBe(at("20T02:30:00").getTime());
+    expect(harness.historyCache.listLastSuccessTimes()).toEqual([{ cluster: "retail/shop", endedSeconds }]);
+    expect(harness.historyCache.summarise("retail/shop", () => true).expectedSinceMs).toBe(
+      at("20T02:30:00").getTime(),
+    );
   });
 
   test.each([
     [{ schedule: "*/90 * * * *" }, /^spec\.schedule: steps cannot be greater .*; got \*\/90 \* \* \* \*\./],
     [{ timeZone: "Europe/Berlim" }, /^spec\.timeZone: unknown time zone; got Europe\/Berlim\./],
   ])("reports an invalid schedule that bypassed admission: %o", async (spec, message) => {
-    w.kube.put(schedule(spec, undefined));
-    await w.sweep();
+    harness.kube.put(schedule(spec, undefined));
+    await harness.sweep();
     expect(stored().status).toMatchObject({
       phase: "Failed",
       conditions: [
@@ -275,35 +284,35 @@ describe("the schedule controller", () => {
         { type: "Stalled", status: "True", reason: "Refused", message: expect.stringMatching(message) },
       ],
     });
-    const { calls } = w.kube;
+    const { calls } = harness.kube;
     const before = calls.length;
-    await w.sweep();
+    await harness.sweep();
     expect(calls).toHaveLength(before);
   });
 
   test("reports a skipped run in the status", async () => {
-    w.kube.put(clusterWithStore);
-    w.kube.put(schedule());
+    harness.kube.put(clusterWithStore);
+    harness.kube.put(schedule());
     const labels = { "porpoise.dev/schedule": "nightly" };
     const open = backupOnDay(20, "Running");
-    w.kube.put({ ...open, metadata: { ...open.metadata, labels } });
-    await w.sweep();
+    harness.kube.put({ ...open, metadata: { ...open.metadata, labels } });
+    await harness.sweep();
     expect(stored().status?.conditions?.[0]?.message).toBe(
       "The schedule is active. Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.",
     );
   });
 
   test("reports a rejected backup once and still schedules the next run", async () => {
-    w.kube.put(schedule());
-    w.kube.create = async (object) => {
+    harness.kube.put(schedule());
+    harness.kube.create = async (object) => {
       if (object.kind === "MySQLBackup") throw new KubeError(422, "create", "spec.store: no");
-      w.kube.put(object);
+      harness.kube.put(object);
       return true;
     };
-    await w.sweep();
-    await w.sweep();
+    await harness.sweep();
+    await harness.sweep();
     const message = "Failed to create MySQLBackup nightly-202611210230: create: spec.store: no";
-    expect(w.events("Failed")).toEqual([message]);
+    expect(harness.events("Failed")).toEqual([message]);
     expect(stored().status).toMatchObject({
       phase: "Failed",
       nextRun: "2026-11-22T02:30:00Z",

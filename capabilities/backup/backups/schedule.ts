@@ -35,17 +35,17 @@ const MAX_ERROR_LENGTH = 2_000;
 const MAX_FAILED_BACKUPS = 3;
 
 export interface BackupScheduleDecision {
-  readonly make?: MySQLBackup;
+  readonly toCreate?: MySQLBackup;
   /** The backups to delete, together with any data they have. */
-  readonly remove: readonly MySQLBackup[];
+  readonly toDelete: readonly MySQLBackup[];
   readonly status: MySQLBackupScheduleStatus;
   readonly events: readonly ClusterEvent[];
 }
 
-interface ScheduleCircumstances {
-  readonly clock: CronSchedule;
+interface ScheduleContext {
+  readonly cron: CronSchedule;
   readonly now: Date;
-  readonly isNeeded?: RequiredBackupCheck;
+  readonly isBackupRequired?: RequiredBackupCheck;
   /** The result of `findHistoryWithoutBackup`. */
   readonly newHistory?: string;
   readonly wait?: ScheduleWait;
@@ -83,24 +83,24 @@ export function findScheduleStore(
 export function decideBackupSchedule(
   schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
-  { clock, now, isNeeded, newHistory, wait }: ScheduleCircumstances,
+  { cron, now, isBackupRequired, newHistory, wait }: ScheduleContext,
 ): BackupScheduleDecision {
-  const due = findDueRun(schedule, clock, now);
-  const run = due ? decideRun(schedule, backups, { due, now }) : {};
-  const extra = run.make ? undefined : decideNewHistoryRun(schedule, backups, newHistory, now);
-  const make = run.make ?? extra?.make;
-  const next = schedule.spec.suspend === true ? undefined : clock.next(now);
+  const dueTime = findDueRun(schedule, cron, now);
+  const run = dueTime ? decideRun(schedule, backups, { dueTime, now }) : {};
+  const extra = run.toCreate ? undefined : decideNewHistoryRun(schedule, backups, newHistory, now);
+  const toCreate = run.toCreate ?? extra?.make;
+  const nextRun = schedule.spec.suspend === true ? undefined : cron.nextRun(now);
   const status = buildScheduleStatus(schedule, {
-    own: backups,
-    next,
+    backups,
+    nextRun,
     now,
     wait,
-    ...(run.make && { lastRun: due }),
-    ...(run.event && { leftOut: ` ${run.event.message}` }),
+    ...(run.toCreate && { lastRun: dueTime }),
+    ...(run.event && { skipMessage: ` ${run.event.message}` }),
   });
   return {
-    remove: selectBackupsToPrune(schedule, backups, now, isNeeded),
-    ...(make && { make }),
+    toDelete: selectBackupsToPrune(schedule, backups, now, isBackupRequired),
+    ...(toCreate && { toCreate }),
     status: { ...status, ...extra?.status },
     events: [run.event, extra?.event].filter((event) => event !== undefined),
   };
@@ -141,34 +141,39 @@ function findDueRun(
   if (isNew) return spec.immediate === true ? new Date(metadata.creationTimestamp ?? now) : undefined;
   const hasSpecChanged = status?.observedGeneration !== metadata.generation;
   const isDue = Date.parse(status?.nextRun ?? "") <= now.getTime();
-  return isDue && !hasSpecChanged ? clock.last(1, now)[0] : undefined;
+  return isDue && !hasSpecChanged ? clock.lastRuns(1, now)[0] : undefined;
 }
 
 interface RunDecision {
-  readonly make?: MySQLBackup;
+  readonly toCreate?: MySQLBackup;
   readonly event?: ClusterEvent;
 }
 
 function decideRun(
   schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
-  { due, now }: { readonly due: Date; readonly now: Date },
+  { dueTime, now }: { readonly dueTime: Date; readonly now: Date },
 ): RunDecision {
   const { spec, status } = schedule;
-  const missed = (why: string): RunDecision => ({
-    event: { reason: "Missed", message: `Skipped the backup scheduled for ${formatRfc3339(due)}: ${why}.` },
+  const missed = (reason: string): RunDecision => ({
+    event: {
+      reason: "Missed",
+      message: `Skipped the backup scheduled for ${formatRfc3339(dueTime)}: ${reason}.`,
+    },
   });
   const isFirst = status?.lastRun === undefined && spec.immediate === true;
-  const lateMs = now.getTime() - due.getTime();
+  const lateMs = now.getTime() - dueTime.getTime();
   if (!isFirst && lateMs > parseDurationMs(spec.startDeadline ?? DEFAULT_START_DEADLINE))
     return missed(
       `the controller did not start it within the startDeadline of ${spec.startDeadline ?? DEFAULT_START_DEADLINE}`,
     );
-  const make = buildScheduledBackup(schedule, due);
-  const open = backups.filter((one) => !isBackupFinished(one) && one.metadata.name !== make.metadata.name);
+  const toCreate = buildScheduledBackup(schedule, dueTime);
+  const open = backups.filter(
+    (one) => !isBackupFinished(one) && one.metadata.name !== toCreate.metadata.name,
+  );
   const [before] = spec.concurrency === "queue" ? open.filter((one) => !isBackupInProgress(one)) : open;
   if (before) return missed(`backup ${before.metadata.name} has not finished`);
-  return { make };
+  return { toCreate };
 }
 
 /** Formats a time as 202611210230. */
@@ -215,12 +220,12 @@ export function selectBackupsToPrune(
     begunAt: new Date(Date.parse(getBackupDataTime(one) ?? "") || getStartTimeMs(one)),
     pinned: isBackupPinned(one),
   }));
-  const gone = new Set(selectExpiredBackups(known, keep, now).backups);
+  const expired = new Set(selectExpiredBackups(known, keep, now).backups);
   const failed = present
     .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one) && !isBaseMissing(one))
     .sort((a, b) => getStartTimeMs(b) - getStartTimeMs(a))
     .slice(MAX_FAILED_BACKUPS);
-  return [...good.filter((one) => gone.has(one.metadata.name) && !isNeeded(one)), ...failed];
+  return [...good.filter((one) => expired.has(one.metadata.name) && !isNeeded(one)), ...failed];
 }
 
 const getStartTimeMs = ({ status, metadata }: MySQLBackup): number =>
@@ -233,8 +238,8 @@ export function describeLatestBackupFailure(backups: readonly MySQLBackup[]): st
   const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
   const [last] = backups.filter(isBackupFinished).sort((a, b) => endedMs(b) - endedMs(a));
   if (last?.status?.phase !== "Failed") return "";
-  const why = last.status.conditions?.find(({ type }) => type === "Failed")?.message ?? "";
-  return ` The latest backup, ${last.metadata.name}, failed: ${why.slice(0, MAX_ERROR_LENGTH)}`;
+  const reason = last.status.conditions?.find(({ type }) => type === "Failed")?.message ?? "";
+  return ` The latest backup, ${last.metadata.name}, failed: ${reason.slice(0, MAX_ERROR_LENGTH)}`;
 }
 
 /** Returns when the last successful backup finished. */
@@ -253,24 +258,24 @@ export function computeBackupOverdueCutoff(
   now: Date,
 ): Date | undefined {
   if (spec.suspend === true || metadata.deletionTimestamp !== undefined) return undefined;
-  const since = clock.last(2, now)[1];
+  const since = clock.lastRuns(2, now)[1];
   const isOlder = since !== undefined && since.getTime() < Date.parse(metadata.creationTimestamp ?? "");
   return isOlder ? undefined : since;
 }
 
 interface ScheduleStatusInput {
-  readonly own: readonly MySQLBackup[];
-  readonly next?: Date;
+  readonly backups: readonly MySQLBackup[];
+  readonly nextRun?: Date;
   readonly lastRun?: Date;
   /** The message about a skipped run. */
-  readonly leftOut?: string;
+  readonly skipMessage?: string;
   readonly wait?: ScheduleWait;
   readonly now: Date;
 }
 
 function buildScheduleStatus(
   { metadata, spec, status = {} }: MySQLBackupSchedule,
-  { own: backups, next, lastRun, leftOut, wait, now }: ScheduleStatusInput,
+  { backups, nextRun, lastRun, skipMessage, wait, now }: ScheduleStatusInput,
 ): MySQLBackupScheduleStatus {
   const { nextRun: _before, ...rest } = status;
   const success = findLastBackupSuccessTime(backups) ?? status.lastSuccess;
@@ -282,7 +287,7 @@ function buildScheduleStatus(
     : {
         status: "True",
         reason: HEALTHY_REASON,
-        message: `The schedule is active.${leftOut ?? ""}${failure}`,
+        message: `The schedule is active.${skipMessage ?? ""}${failure}`,
       };
   const activePhase = wait ? "Pending" : "Active";
   const ready: ConditionState = isSuspended
@@ -291,18 +296,18 @@ function buildScheduleStatus(
         reason: "Suspended",
         message: "The schedule is suspended. Set spec.suspend: false to resume backups.",
       }
-    : next
+    : nextRun
       ? active
       : buildRefusedState(
           `spec.schedule: ${spec.schedule} never matches a date. Use a cron expression such as 30 2 * * *.`,
         );
   return {
     ...rest,
-    phase: isSuspended ? "Suspended" : next ? activePhase : "Failed",
+    phase: isSuspended ? "Suspended" : nextRun ? activePhase : "Failed",
     observedGeneration: metadata.generation,
     conditions: buildConditions(known, ready, now),
     ...(lastRun && { lastRun: formatRfc3339(lastRun) }),
-    ...(next && { nextRun: formatRfc3339(next) }),
+    ...(nextRun && { nextRun: formatRfc3339(nextRun) }),
     ...(success !== undefined && { lastSuccess: success }),
   };
 }

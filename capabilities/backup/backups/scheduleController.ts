@@ -48,8 +48,8 @@ export class BackupScheduleController {
   private readonly newHistories = new Map<string, string>();
 
   constructor(
-    private readonly ports: ObjectControllerDependencies,
-    private readonly known: Pick<BackupReconcilerDependencies, "book" | "getCluster">,
+    private readonly dependencies: ObjectControllerDependencies,
+    private readonly caches: Pick<BackupReconcilerDependencies, "historyCache" | "getCluster">,
     private readonly guard: BackupDeletionGuard,
   ) {
     this.loop = new PerObjectController<Schedule>(
@@ -59,7 +59,7 @@ export class BackupScheduleController {
         isDue,
         run: (schedule, now) => this.reconcile(schedule, now),
       },
-      ports,
+      dependencies,
     );
   }
 
@@ -68,7 +68,7 @@ export class BackupScheduleController {
     backups: readonly MySQLBackup[],
     listed?: readonly Schedule[],
   ): Promise<ReadonlySet<MySQLBackup>> {
-    const now = this.ports.now();
+    const now = this.dependencies.now();
     const backupsBySchedule = new Map<string, MySQLBackup[]>();
     for (const backup of backups) {
       const key = `${backup.metadata.namespace}/${getBackupScheduleName(backup) ?? ""}`;
@@ -80,27 +80,32 @@ export class BackupScheduleController {
     const schedules = await this.loop.sweep(listed);
     this.newHistories.clear();
     for (const schedule of schedules) {
-      const own = backupsBySchedule.get(getScheduleKey(schedule)) ?? [];
+      const scheduleBackups = backupsBySchedule.get(getScheduleKey(schedule)) ?? [];
       const clock = tryParseSchedule(schedule);
       const since = clock && computeBackupOverdueCutoff(schedule, clock, now);
       const { namespace } = schedule.metadata;
       const cluster = getRecordClusterKey(schedule);
       if (since) expected.push({ cluster, namespace, sinceMs: since.getTime() });
       const needsBackup = clock !== undefined && this.checkHistory(schedule, backupsByCluster.get(cluster));
-      const expired = selectBackupsToPrune(schedule, own, now);
+      const expired = selectBackupsToPrune(schedule, scheduleBackups, now);
       expired.forEach((backup) => overdue.add(backup));
       const canPrune = expired.some((one) => one.status?.phase === "Failed" || !this.guard.isKept(one));
-      if (needsBackup || canPrune || isStatusOutdated(schedule, own) || this.mayBeWaiting(schedule))
+      if (
+        needsBackup ||
+        canPrune ||
+        isStatusOutdated(schedule, scheduleBackups) ||
+        this.mayBeWaiting(schedule)
+      )
         this.loop.add(schedule);
     }
-    this.known.book.setExpectations(expected);
+    this.caches.historyCache.setExpectations(expected);
     return overdue;
   }
 
   /** Returns true if the cluster has a new history that the schedule should back up, and remembers that. */
   private checkHistory(schedule: Schedule, backups: readonly MySQLBackup[] = []): boolean {
-    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
-    const history = findHistoryWithoutBackup(schedule, cluster, backups, this.ports.now());
+    const cluster = this.caches.getCluster?.(getRecordClusterKey(schedule));
+    const history = findHistoryWithoutBackup(schedule, cluster, backups, this.dependencies.now());
     if (history !== undefined) this.newHistories.set(getScheduleKey(schedule), history);
     return history !== undefined;
   }
@@ -108,25 +113,25 @@ export class BackupScheduleController {
   /** Uses only the cache, so the deletion of a MySQLBackupStore is noticed at the schedule's next run. */
   private mayBeWaiting(schedule: Schedule): boolean {
     if (schedule.status?.phase !== "Active") return schedule.status?.phase === "Pending";
-    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
+    const cluster = this.caches.getCluster?.(getRecordClusterKey(schedule));
     return cluster !== undefined && "reason" in findScheduleStore(schedule, cluster);
   }
 
   /** Reports nothing that cannot be read, so that a failed lookup never holds up a backup. */
   private async findWait(schedule: Schedule): Promise<ScheduleWait | undefined> {
-    const cluster = this.known.getCluster?.(getRecordClusterKey(schedule));
+    const cluster = this.caches.getCluster?.(getRecordClusterKey(schedule));
     if (cluster === undefined) return undefined;
     const store = findScheduleStore(schedule, cluster);
     if ("reason" in store) return store;
     const { clusterNamespace = schedule.metadata.namespace } = schedule.spec;
-    const found = await resolveStoreReference(this.ports.kube, store, clusterNamespace).catch(
+    const found = await resolveStoreReference(this.dependencies.kube, store, clusterNamespace).catch(
       () => undefined,
     );
     return found && "waitsFor" in found ? buildStoreWait(found.waitsFor) : undefined;
   }
 
   private async reconcile(schedule: Schedule, now: Date): Promise<undefined> {
-    const { kube } = this.ports;
+    const { kube } = this.dependencies;
     if (schedule.metadata.deletionTimestamp !== undefined) return;
     const { name, namespace } = schedule.metadata;
     const fault = validateCronSchedule(schedule.spec);
@@ -135,21 +140,21 @@ export class BackupScheduleController {
         schedule,
         buildStalledScheduleStatus(schedule, { message: describeInvalidSchedule(schedule, fault) }, now),
       );
-    const own = await kube.list<MySQLBackup & KubeObject>({
+    const scheduleBackups = await kube.list<MySQLBackup & KubeObject>({
       apiVersion: API_VERSION,
       kind: MYSQLBACKUP_KIND,
       namespace,
       labels: { [LABEL.schedule]: name },
       trim: (object) => BACKUP_RECORD_KIND.trim(object) as KubeObject,
     });
-    const { make, remove, status, events } = decideBackupSchedule(schedule, own, {
-      clock: parseCronSchedule(schedule.spec),
+    const { toCreate, toDelete, status, events } = decideBackupSchedule(schedule, scheduleBackups, {
+      cron: parseCronSchedule(schedule.spec),
       now,
-      isNeeded: this.guard.isKept,
+      isBackupRequired: this.guard.isKept,
       newHistory: this.newHistories.get(getScheduleKey(schedule)),
       wait: await this.findWait(schedule),
     });
-    const refusal = make && (await this.createBackup(make));
+    const refusal = toCreate && (await this.createBackup(toCreate));
     const { nextRun } = status;
     const next = nextRun !== undefined && { nextRun };
     await this.writeStatus(
@@ -159,12 +164,12 @@ export class BackupScheduleController {
         : buildStalledScheduleStatus({ ...schedule, status }, { message: refusal, ...next }, now),
     );
     const refused = refusal === undefined ? [] : [{ reason: "Failed", message: refusal } as const];
-    await recordKubeEvents(this.ports, schedule, [...events, ...refused], now);
+    await recordKubeEvents(this.dependencies, schedule, [...events, ...refused], now);
     // This comes last, so that an obstacle to deletion never holds up the backups.
     await recordKubeEvents(
-      this.ports,
+      this.dependencies,
       schedule,
-      describeExpiry(await this.guard.deleteExpired(remove, now)),
+      describeExpiry(await this.guard.deleteExpired(toDelete, now)),
       now,
     );
   }
@@ -172,7 +177,11 @@ export class BackupScheduleController {
   private async writeStatus(schedule: Schedule, status: MySQLBackupScheduleStatus): Promise<undefined> {
     const patch = computeMergePatch(schedule.status, status);
     if (patch)
-      await this.ports.kube.patchStatus(toObjectRef(schedule), patch, schedule.metadata.resourceVersion);
+      await this.dependencies.kube.patchStatus(
+        toObjectRef(schedule),
+        patch,
+        schedule.metadata.resourceVersion,
+      );
   }
 
   /**
@@ -181,7 +190,7 @@ export class BackupScheduleController {
    */
   private async createBackup(backup: MySQLBackup): Promise<string | undefined> {
     try {
-      await this.ports.kube.create(backup);
+      await this.dependencies.kube.create(backup);
       return undefined;
     } catch (error) {
       // An immediate retry would be rejected too, so leave it to the next scheduled run.
@@ -192,10 +201,10 @@ export class BackupScheduleController {
   }
 }
 
-function isStatusOutdated(schedule: Schedule, own: readonly MySQLBackup[]): boolean {
-  const success = findLastBackupSuccessTime(own);
+function isStatusOutdated(schedule: Schedule, scheduleBackups: readonly MySQLBackup[]): boolean {
+  const success = findLastBackupSuccessTime(scheduleBackups);
   if (success !== undefined && success !== schedule.status?.lastSuccess) return true;
-  return getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(own)) === false;
+  return getReadyMessage(schedule)?.endsWith(describeLatestBackupFailure(scheduleBackups)) === false;
 }
 
 /** Returns undefined unless the schedule is ready. Otherwise it has a more important problem to report. */
@@ -213,7 +222,7 @@ function isDue(schedule: Schedule, now: Date): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
   if (status?.phase === undefined || status.observedGeneration !== metadata.generation) return true;
   if (spec.suspend === true) return false;
-  if (status.nextRun === undefined) return tryParseSchedule(schedule)?.next(now) !== undefined;
+  if (status.nextRun === undefined) return tryParseSchedule(schedule)?.nextRun(now) !== undefined;
   return Date.parse(status.nextRun) <= now.getTime();
 }
 
@@ -222,5 +231,5 @@ function tryParseSchedule({ spec }: Schedule): CronSchedule | undefined {
   return validateCronSchedule(spec) ? undefined : parseCronSchedule(spec);
 }
 
-const describeInvalidSchedule = ({ spec }: Schedule, { field, what }: CronScheduleProblem): string =>
-  `spec.${field}: ${what}; got ${spec[field] ?? ""}. No backups are created until this is corrected.`;
+const describeInvalidSchedule = ({ spec }: Schedule, { field, message }: CronScheduleProblem): string =>
+  `spec.${field}: ${message}; got ${spec[field] ?? ""}. No backups are created until this is corrected.`;

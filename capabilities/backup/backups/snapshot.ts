@@ -24,10 +24,10 @@ import type { UnsupportedSnapshotStorage } from "../../core/reconciler/observedB
 import { getProvisioner } from "../../core/cluster/volumes/volumeProvisioning";
 
 export type VolumeSnapshotState =
-  | { readonly is: "ready"; readonly snapshot: ReadyVolumeSnapshot }
-  | { readonly is: "under way"; readonly waitsFor: string }
+  | { readonly kind: "ready"; readonly snapshot: ReadyVolumeSnapshot }
+  | { readonly kind: "inProgress"; readonly waitsFor: string }
   /** `ofClass` means that the StorageClass can never snapshot a volume in use. */
-  | { readonly is: "refused"; readonly why: string; readonly ofClass: boolean };
+  | { readonly kind: "refused"; readonly reason: string; readonly affectsStorageClass: boolean };
 
 /** Limits the wait for the snapshot to be taken. Becoming ready after that may take hours. */
 const SNAPSHOT_TIMEOUT_MS = 600_000;
@@ -40,18 +40,18 @@ export function evaluateVolumeSnapshot(
 ): VolumeSnapshotState {
   const { readyToUse, restoreSize: size, creationTime, error } = status;
   const { name } = metadata;
-  if (readyToUse === true) return { is: "ready", snapshot: { name, ...(size !== undefined && { size }) } };
+  if (readyToUse === true) return { kind: "ready", snapshot: { name, ...(size !== undefined && { size }) } };
   const errorMessage = error?.message;
   const waitsFor = `VolumeSnapshot ${name} to be ready${errorMessage === undefined ? "" : `: ${errorMessage}`}`;
-  if (creationTime !== undefined) return { is: "under way", waitsFor };
+  if (creationTime !== undefined) return { kind: "inProgress", waitsFor };
   if (errorMessage !== undefined && VOLUME_IN_USE_ERROR.test(errorMessage))
-    return { is: "refused", why: errorMessage, ofClass: true };
+    return { kind: "refused", reason: errorMessage, affectsStorageClass: true };
   const ageMs = now.getTime() - (Date.parse(metadata.creationTimestamp ?? "") || now.getTime());
-  if (ageMs < SNAPSHOT_TIMEOUT_MS) return { is: "under way", waitsFor };
+  if (ageMs < SNAPSHOT_TIMEOUT_MS) return { kind: "inProgress", waitsFor };
   return {
-    is: "refused",
-    why: errorMessage ?? "the storage driver did not take it within 10 minutes",
-    ofClass: false,
+    kind: "refused",
+    reason: errorMessage ?? "the storage driver did not take it within 10 minutes",
+    affectsStorageClass: false,
   };
 }
 
@@ -151,12 +151,12 @@ const LIMITATION_TTL_MS = 30 * 86_400_000;
  * tried. Pure.
  */
 export function describeKnownSnapshotLimitation(
-  known: UnsupportedSnapshotStorage | undefined,
+  limitation: UnsupportedSnapshotStorage | undefined,
   storageClass: string | undefined,
   now: Date,
 ): string | undefined {
-  if (!known || known.storageClass !== (storageClass ?? "")) return undefined;
-  if (now.getTime() - Date.parse(known.since ?? "") > LIMITATION_TTL_MS) return undefined;
+  if (!limitation || limitation.storageClass !== (storageClass ?? "")) return undefined;
+  if (now.getTime() - Date.parse(limitation.since ?? "") > LIMITATION_TTL_MS) return undefined;
   return `${describeStorageClass(storageClass)} cannot snapshot a volume in use.`;
 }
 

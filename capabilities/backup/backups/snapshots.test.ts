@@ -20,8 +20,8 @@ describe("evaluateVolumeSnapshot", () => {
   const taken = { creationTime: old };
   const inUse = { message: "rpc error: code = FailedPrecondition desc = volume pvc-1 is in use" };
   const cases: readonly [string, string, VolumeSnapshot["status"], object][] = [
-    ["waits for a new snapshot", young, undefined, { is: "under way" }],
-    ["waits for a snapshot that is taken but not ready", old, taken, { is: "under way" }],
+    ["waits for a new snapshot", young, undefined, { is: "inProgress" }],
+    ["waits for a snapshot that is taken but not ready", old, taken, { is: "inProgress" }],
     [
       "returns the size of a ready snapshot",
       old,
@@ -32,21 +32,26 @@ describe("evaluateVolumeSnapshot", () => {
       "gives up immediately when the volume is in use",
       young,
       { error: inUse },
-      { is: "refused", ofClass: true },
+      { is: "refused", affectsStorageClass: true },
     ],
     [
       "waits after an error that may be transient",
       young,
       { error: { message: "throttled" } },
-      { is: "under way" },
+      { is: "inProgress" },
     ],
     [
       "gives up when an error has persisted for 20 minutes",
       old,
       { error: { message: "throttled" } },
-      { is: "refused", ofClass: false },
+      { is: "refused", affectsStorageClass: false },
     ],
-    ["gives up when the driver never takes the snapshot", old, {}, { is: "refused", ofClass: false }],
+    [
+      "gives up when the driver never takes the snapshot",
+      old,
+      {},
+      { is: "refused", affectsStorageClass: false },
+    ],
   ];
   test.each(cases)("%s", (_, creationTimestamp, status, expected) => {
     const snapshot = {
@@ -78,14 +83,14 @@ test.each([
 });
 
 describe("a snapshot backup", () => {
-  let w: BackupTestHarness;
+  let harness: BackupTestHarness;
   beforeEach(async () => {
-    w = new BackupTestHarness();
-    await w.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
+    harness = new BackupTestHarness();
+    await harness.createReadyCluster({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
     const annotations = { "volume.kubernetes.io/storage-provisioner": DRIVER };
     const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", spec: { storageClassName: "fast" } };
     for (const instance of ["shop-0", "shop-1", "shop-2"])
-      w.kube.put({
+      harness.kube.put({
         ...claim,
         metadata: { name: `data-${instance}-0`, namespace: "retail", annotations },
       });
@@ -94,70 +99,80 @@ describe("a snapshot backup", () => {
       kind: "VolumeSnapshotClass",
       driver: DRIVER,
     };
-    w.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
+    harness.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
   });
-  const taken = () => w.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
-  const become = (status: object) => w.kube.put({ ...taken()!, status } as KubeObject);
+  const taken = () => harness.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
+  const become = (status: object) => harness.kube.put({ ...taken()!, status } as KubeObject);
   const scratchOf = (job: Job | undefined) =>
     job?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral?.volumeClaimTemplate
       ?.spec;
   const ready = { readyToUse: true, creationTime: "2026-11-21T12:00:00Z", restoreSize: "12Gi" };
 
   test("snapshots a replica's volume, verifies it, and fails if the snapshot is later deleted", async () => {
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
     expect(taken()).toMatchObject({
       spec: {
         volumeSnapshotClassName: "fast-snapshots",
         source: { persistentVolumeClaimName: "data-shop-1-0" },
       },
     });
-    expect(w.jobs()).toEqual([]);
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe(`Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`);
+    expect(harness.jobs()).toEqual([]);
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
+      `Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`,
+    );
     become(ready);
-    await w.run();
-    const [job] = w.jobs();
+    await harness.reconcile();
+    const [job] = harness.jobs();
     expect(scratchOf(job)).toMatchObject({
       dataSource: { kind: "VolumeSnapshot", name: NAME },
       resources: { requests: { storage: "12Gi" } },
       storageClassName: "fast",
     });
-    expect(w.getJobConfig(job)).toMatchObject({ snapshot: NAME, takenOf: "shop-1" });
-    expect(w.getJobConfig(job)["path"]).toMatch(/\/snapshot\//);
-    w.startJobs();
-    w.finishJob(NAME, { ...SUCCESSFUL_BACKUP_RESULT, storedBytes: 0 });
-    await w.run();
-    expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", snapshot: NAME, verified: true });
-    expect(w.backup("nightly")?.status?.size).toBeUndefined();
+    expect(harness.getJobConfig(job)).toMatchObject({ snapshot: NAME, takenOf: "shop-1" });
+    expect(harness.getJobConfig(job)["path"]).toMatch(/\/snapshot\//);
+    harness.startJobs();
+    harness.finishJob(NAME, { ...SUCCESSFUL_BACKUP_RESULT, storedBytes: 0 });
+    await harness.reconcile();
+    expect(harness.backup("nightly")?.status).toMatchObject({
+      phase: "Succeeded",
+      snapshot: NAME,
+      verified: true,
+    });
+    expect(harness.backup("nightly")?.status?.size).toBeUndefined();
     expect(taken()).toBeDefined();
-    await w.sweep();
-    expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
-    w.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
-    w.nowMs += 600_000;
-    await w.sweep();
-    expect(w.describeBackup("nightly")).toMatch(
+    await harness.sweep();
+    expect(harness.backup("nightly")?.status?.phase).toBe("Succeeded");
+    harness.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
+    harness.nowMs += 600_000;
+    await harness.sweep();
+    expect(harness.describeBackup("nightly")).toMatch(
       /^Failed: VolumeSnapshot \S+ was deleted, so this backup can no longer be restored/,
     );
-    expect(w.jobs().map((one) => w.getJobConfig(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
+    expect(harness.jobs().map((one) => harness.getJobConfig(one)["path"])).toEqual([
+      harness.backup("nightly")?.status?.path,
+    ]);
   });
 
   test("uses spec.backup.snapshotClass, and fails if the driver has no such class", async () => {
     const backup = { ...SAMPLE_BACKUP_STORES, archive: { enabled: false }, snapshotClass: "offsite" };
-    w.applySpec({ backup });
-    w.createBackup("first", { method: "snapshot" });
-    await w.run();
-    expect(w.describeBackup("first")).toMatch(/^Failed: .*offsite.*spec\.backup\.snapshotClass/);
-    w.kube.put({ ...w.kube.all("VolumeSnapshotClass")[0], metadata: { name: "offsite" } });
-    w.createBackup("second", { method: "snapshot" });
-    await w.run();
-    expect(w.kube.all("VolumeSnapshot")).toMatchObject([{ spec: { volumeSnapshotClassName: "offsite" } }]);
+    harness.applySpec({ backup });
+    harness.createBackup("first", { method: "snapshot" });
+    await harness.reconcile();
+    expect(harness.describeBackup("first")).toMatch(/^Failed: .*offsite.*spec\.backup\.snapshotClass/);
+    harness.kube.put({ ...harness.kube.all("VolumeSnapshotClass")[0], metadata: { name: "offsite" } });
+    harness.createBackup("second", { method: "snapshot" });
+    await harness.reconcile();
+    expect(harness.kube.all("VolumeSnapshot")).toMatchObject([
+      { spec: { volumeSnapshotClassName: "offsite" } },
+    ]);
   });
 
   test.each(["deleted", "replaced"])("warns once when the source volume is %s", async (fate) => {
     const sweepLater = () => {
-      w.nowMs += 600_000;
-      return w.sweep();
+      harness.nowMs += 600_000;
+      return harness.sweep();
     };
     const claim = {
       apiVersion: "v1",
@@ -165,79 +180,85 @@ describe("a snapshot backup", () => {
       namespace: "retail",
       name: "data-shop-1-0",
     };
-    await w.kube.patch(claim, { metadata: { creationTimestamp: "2026-11-01T00:00:00Z" } });
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
-    await w.kube.patch(
+    await harness.kube.patch(claim, { metadata: { creationTimestamp: "2026-11-01T00:00:00Z" } });
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
+    await harness.kube.patch(
       { ...VOLUME_SNAPSHOT_TYPE, namespace: "retail", name: NAME },
       { metadata: { creationTimestamp: ready.creationTime }, status: ready },
     );
-    await w.run();
-    w.startJobs();
-    w.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
-    await w.run();
+    await harness.reconcile();
+    harness.startJobs();
+    harness.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
+    await harness.reconcile();
     await sweepLater();
-    expect(w.events("SourceVolumeDeleted")).toEqual([]);
-    if (fate === "deleted") await w.kube.delete(claim);
-    else await w.kube.patch(claim, { metadata: { creationTimestamp: new Date(w.nowMs).toISOString() } });
+    expect(harness.events("SourceVolumeDeleted")).toEqual([]);
+    if (fate === "deleted") await harness.kube.delete(claim);
+    else
+      await harness.kube.patch(claim, {
+        metadata: { creationTimestamp: new Date(harness.nowMs).toISOString() },
+      });
     await sweepLater();
     await sweepLater();
-    expect(w.events("SourceVolumeDeleted")).toEqual([expect.stringContaining("data-shop-1-0")]);
-    expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", sourceVolumeDeleted: true });
+    expect(harness.events("SourceVolumeDeleted")).toEqual([expect.stringContaining("data-shop-1-0")]);
+    expect(harness.backup("nightly")?.status).toMatchObject({
+      phase: "Succeeded",
+      sourceVolumeDeleted: true,
+    });
   });
 
   test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
     become({ error: { message: "volume is in use" } });
-    await w.run();
+    await harness.reconcile();
     expect(taken()).toBeUndefined();
-    expect(w.getJobConfig(w.jobs()[0])["path"]).toMatch(/\/base\//);
-    w.startJobs();
-    w.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(
+    expect(harness.getJobConfig(harness.jobs()[0])["path"]).toMatch(/\/base\//);
+    harness.startJobs();
+    harness.finishJob(NAME, SUCCESSFUL_BACKUP_RESULT);
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(
       /Used method clone instead of snapshot: StorageClass fast cannot snapshot a volume in use/,
     );
-    expect(w.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
-    w.createBackup("second", { method: "snapshot" });
-    await w.run();
-    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
-    expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
+    expect(harness.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
+    harness.createBackup("second", { method: "snapshot" });
+    await harness.reconcile();
+    expect(harness.kube.all("VolumeSnapshot")).toEqual([]);
+    expect(harness.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
   });
 
   test("waits up to five minutes for archiving to start", async () => {
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES });
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe(
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
       "Pending: Waiting for binary log archiving to start, so that the snapshot can be used for point-in-time recovery.",
     );
-    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
-    w.nowMs += 300_000;
-    await w.run();
+    expect(harness.kube.all("VolumeSnapshot")).toEqual([]);
+    harness.nowMs += 300_000;
+    await harness.reconcile();
     expect(taken()).toBeDefined();
   });
 
   test("deletes its VolumeSnapshot when verification fails", async () => {
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
     become(ready);
-    await w.run();
-    w.startJobs();
-    w.finishJob(NAME, { error: "mysqld did not start." }, 1);
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe("Failed: mysqld did not start.");
+    await harness.reconcile();
+    harness.startJobs();
+    harness.finishJob(NAME, { error: "mysqld did not start." }, 1);
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe("Failed: mysqld did not start.");
     expect(taken()).toBeUndefined();
   });
 
   test("fails when the volume has no VolumeSnapshotClass", async () => {
-    w.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
-    w.createBackup("nightly", { method: "snapshot" });
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe(
+    harness.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
+    harness.createBackup("nightly", { method: "snapshot" });
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
       `Failed: spec.method: no VolumeSnapshotClass exists for ${DRIVER}; got snapshot. Set up volume snapshots, or use clone.`,
     );
-    expect(w.kube.all("VolumeSnapshot")).toEqual([]);
+    expect(harness.kube.all("VolumeSnapshot")).toEqual([]);
   });
 });

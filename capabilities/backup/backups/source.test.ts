@@ -14,7 +14,7 @@ const observedInstance = (
   name,
   kind: "voter",
   group: "",
-  wanted: true,
+  isInSpec: true,
   pod: { uid: `uid-${name}`, terminating: false },
   ...(status && { member: buildSampleMemberStatus(name, status) }),
   ...more,
@@ -68,7 +68,7 @@ describe("backup source selection chooses", () => {
     ["the primary by its ordinal", [primary, observedInstance("shop-1")], "0", "shop-0 (primary)"],
   ])("%s", (_, instances, from, expected) => {
     const found = chooseBackupSource(cluster, instances, from);
-    expect("name" in found && `${found.name} (${found.serves})`).toBe(expected);
+    expect("name" in found && `${found.name} (${found.role})`).toBe(expected);
   });
 });
 

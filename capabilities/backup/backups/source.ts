@@ -9,8 +9,8 @@ import { isWritablePrimary } from "../../core/cluster/members/leadership";
 export interface BackupSourceMember {
   readonly name: string;
   /** The pod's UID. A replacement pod with the same name is a different source. */
-  readonly pod: string;
-  readonly serves: "replica" | "primary";
+  readonly podUid: string;
+  readonly role: "replica" | "primary";
   /** The port on which mysqld accepts connections from the cluster's own pods. */
   readonly port: number;
 }
@@ -28,7 +28,7 @@ export function chooseBackupSource(
   from: MySQLBackupSpec["from"],
   preferred?: string,
 ): BackupSourceChoice {
-  const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
+  const members = instances.filter(({ isInSpec, kind }) => isInSpec && kind !== "witness");
   const copying = members.find(({ member }) => member?.mysqld === "cloning");
   // A server can donate only one clone at a time, and a member without data takes priority.
   if (copying) return { waitsFor: `${copying.name} to finish cloning` };
@@ -78,7 +78,7 @@ function chooseByName(members: readonly ObservedInstance[], name: string): Backu
 
 /** A corrupt primary is backed up only if no member has an intact copy. */
 function findFault(instance: ObservedInstance, instances: readonly ObservedInstance[]): string | undefined {
-  const hasIntactCopy = instances.some((one) => one.wanted && one.kind !== "witness" && !isCorrupt(one));
+  const hasIntactCopy = instances.some((one) => one.isInSpec && one.kind !== "witness" && !isCorrupt(one));
   const isUsablePrimary = isPrimary(instance) && !(isCorrupt(instance) && hasIntactCopy);
   return isUsablePrimary ? undefined : describeUnsuitability(instance, Infinity);
 }
@@ -89,7 +89,7 @@ const chooseOrWait = (member: ObservedInstance | undefined, waitsFor: string): B
 function toSource(instance: ObservedInstance): BackupSourceMember {
   const { name, pod, member } = instance;
   const port = member?.ports?.members ?? MYSQL_PORT;
-  return { name, pod: pod?.uid ?? "", serves: isPrimary(instance) ? "primary" : "replica", port };
+  return { name, podUid: pod?.uid ?? "", role: isPrimary(instance) ? "primary" : "replica", port };
 }
 
 /** Returns why a member cannot be backed up, as text that follows its name, or undefined if it can. */

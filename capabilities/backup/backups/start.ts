@@ -99,8 +99,8 @@ export function getBackupJobOwner(
   { apiVersion, kind, metadata }: MySQLBackup,
   cluster: DefaultedCluster,
 ): OwnerReference {
-  const own = metadata.namespace === cluster.metadata.namespace;
-  const owner = own ? { apiVersion, kind, metadata } : cluster;
+  const isSameNamespace = metadata.namespace === cluster.metadata.namespace;
+  const owner = isSameNamespace ? { apiVersion, kind, metadata } : cluster;
   const { name, uid = "" } = owner.metadata;
   return { apiVersion: owner.apiVersion, kind: owner.kind, name, uid };
 }
@@ -110,7 +110,7 @@ export function getBackupJobOwner(
  * start.
  */
 export type BackupStartResult =
-  | "begun"
+  | "started"
   | { readonly waitsFor: string; readonly backup?: MySQLBackup }
   | { readonly refusal: string };
 
@@ -119,40 +119,44 @@ export async function startBackup(
   context: ReconcileContext,
   store: BackupRecordStore,
   backup: MySQLBackup,
-  remember: (found: UnsupportedSnapshotStorage) => void,
+  recordLimitation: (found: UnsupportedSnapshotStorage) => void,
 ): Promise<BackupStartResult> {
-  const found = await resolveRoute(context, backup);
-  if ("waitsFor" in found) return found;
+  const route = await resolveRoute(context, backup);
+  if ("waitsFor" in route) return route;
   return getEffectiveBackupMethod(backup) === "snapshot"
-    ? startSnapshot({ context, store, found, remember }, backup)
-    : startCopy({ context, store, found }, backup);
+    ? startSnapshot({ context, store, route, recordLimitation }, backup)
+    : startCopy({ context, store, route }, backup);
 }
 
 interface StartContext {
   readonly context: ReconcileContext;
   readonly store: BackupRecordStore;
-  readonly found: BackupRoute;
+  readonly route: BackupRoute;
 }
 
 interface SnapshotStartContext extends StartContext {
-  readonly remember: (found: UnsupportedSnapshotStorage) => void;
+  readonly recordLimitation: (found: UnsupportedSnapshotStorage) => void;
 }
 
 async function startCopy(
-  { context, store, found }: StartContext,
+  { context, store, route }: StartContext,
   backup: MySQLBackup,
 ): Promise<BackupStartResult> {
   const { kube, now } = context;
-  const { place, named, source } = found;
+  const { resolvedStore, storeEntry, source } = route;
   const path = choosePath(backup, context);
-  const location = formatStoreUrl(place.place, path);
-  const status = buildStartedBackupStatus(backup, { path, location, store: named, source: source.name }, now);
+  const location = formatStoreUrl(resolvedStore.location, path);
+  const status = buildStartedBackupStatus(
+    backup,
+    { path, location, store: storeEntry, source: source.name },
+    now,
+  );
   const isPhysical = getEffectiveBackupMethod(backup) === "clone";
-  const written = await writeRecordStatus(store, backup, isPhysical ? withBackupType(status, found) : status);
+  const written = await writeRecordStatus(store, backup, isPhysical ? withBackupType(status, route) : status);
   // A deletion that starts from now on sees this backup's status. One that started earlier may have missed it.
-  if (found.base && (await isDeleted(context, found.base)))
-    return { waitsFor: `another base, because ${found.base.metadata.name} was deleted`, backup: written };
-  const input = buildJobInput(context, written, { place, source, path });
+  if (route.base && (await isDeleted(context, route.base)))
+    return { waitsFor: `another base, because ${route.base.metadata.name} was deleted`, backup: written };
+  const input = buildJobInput(context, written, { resolvedStore, source, path });
   try {
     const storageClass = await findScratchStorageClass(kube, context.cluster);
     await ensureJob(
@@ -167,7 +171,7 @@ async function startCopy(
   }
   const message = `Backing up ${source.name} to ${location}.`;
   if (backup.status?.path === undefined) await emitRecordEvent(store, written, "Started", message);
-  return "begun";
+  return "started";
 }
 
 async function isDeleted({ kube }: ReconcileContext, backup: MySQLBackup): Promise<boolean> {
@@ -188,43 +192,53 @@ async function startSnapshot(
       : await kube.get<VolumeSnapshot>(getVolumeSnapshotRef(namespace, getBackupSnapshotName(backup)));
   if (!taken) return requestSnapshot(startContext, backup);
   const snapshotState = evaluateVolumeSnapshot(taken, now);
-  if (snapshotState.is === "ready") return verifySnapshot(startContext, backup, snapshotState.snapshot);
-  if (snapshotState.is === "refused") {
+  if (snapshotState.kind === "ready") return verifySnapshot(startContext, backup, snapshotState.snapshot);
+  if (snapshotState.kind === "refused") {
     const { storageClassName } =
       (await readInstanceDataClaim(context, backup.status?.source ?? ""))?.spec ?? {};
-    const why = snapshotState.ofClass
-      ? `${describeStorageClass(storageClassName)} cannot snapshot a volume in use: ${snapshotState.why}`
-      : `The snapshot failed: ${snapshotState.why}`;
-    if (snapshotState.ofClass) startContext.remember(buildSnapshotLimitation(storageClassName, now));
-    return fallBackToClone(startContext, backup, why);
+    const reason = snapshotState.affectsStorageClass
+      ? `${describeStorageClass(storageClassName)} cannot snapshot a volume in use: ${snapshotState.reason}`
+      : `The snapshot failed: ${snapshotState.reason}`;
+    if (snapshotState.affectsStorageClass)
+      startContext.recordLimitation(buildSnapshotLimitation(storageClassName, now));
+    return fallBackToClone(startContext, backup, reason);
   }
   await writeRecordStatus(store, backup, buildWaitingBackupStatus(backup, snapshotState.waitsFor, now));
-  return "begun";
+  return "started";
 }
 
 /** Records the snapshot's name before creating it, so that a restarted controller can find it. */
 async function requestSnapshot(startContext: StartContext, backup: MySQLBackup): Promise<BackupStartResult> {
   const { context, store } = startContext;
   const { cluster, now } = context;
-  const { place, named, source } = startContext.found;
+  const { resolvedStore, storeEntry, source } = startContext.route;
   const claim = await readInstanceDataClaim(context, source.name);
   if (!claim)
     return {
       refusal: `spec.method: ${source.name} has no PersistentVolumeClaim to snapshot; got snapshot. Use clone.`,
     };
   const { storageClassName } = claim.spec ?? {};
-  const known = describeKnownSnapshotLimitation(cluster.status?.backup?.noSnapshots, storageClassName, now);
-  if (known !== undefined) return fallBackToClone(startContext, backup, known);
+  const limitationReason = describeKnownSnapshotLimitation(
+    cluster.status?.backup?.noSnapshots,
+    storageClassName,
+    now,
+  );
+  if (limitationReason !== undefined) return fallBackToClone(startContext, backup, limitationReason);
   const found = await findSnapshotClassForClaim(context.kube, claim, cluster.spec.backup?.snapshotClass);
   if ("refusal" in found) return found;
-  const waitsFor = findArchiverStartWait(cluster, backup, { store: named.name, now });
+  const waitsFor = findArchiverStartWait(cluster, backup, { store: storeEntry.name, now });
   if (waitsFor !== undefined) return { waitsFor };
   const path = choosePath(backup, context);
-  const about = { path, location: formatStoreUrl(place.place, path), store: named, source: source.name };
+  const details = {
+    path,
+    location: formatStoreUrl(resolvedStore.location, path),
+    store: storeEntry,
+    source: source.name,
+  };
   const written = await writeRecordStatus(
     store,
     backup,
-    buildStartedBackupStatus(backup, { ...about, snapshot: getBackupSnapshotName(backup) }, now),
+    buildStartedBackupStatus(backup, { ...details, snapshot: getBackupSnapshotName(backup) }, now),
   );
   await createBackupSnapshot(context, written, { claim, instance: source.name, snapshotClass: found.name });
   if (backup.status?.path === undefined)
@@ -234,18 +248,18 @@ async function requestSnapshot(startContext: StartContext, backup: MySQLBackup):
       "Started",
       `Creating VolumeSnapshot ${getBackupSnapshotName(backup)} of ${source.name}.`,
     );
-  return "begun";
+  return "started";
 }
 
 async function fallBackToClone(
   startContext: StartContext,
   backup: MySQLBackup,
-  why: string,
+  reason: string,
 ): Promise<BackupStartResult> {
   const { context, store } = startContext;
   await deleteBackupSnapshot(context.kube, backup, context.namespace);
-  const written = await writeRecordStatus(store, backup, buildCloneFallbackStatus(backup, why));
-  await emitRecordEvent(store, written, "Refused", `${ensureFullStop(why)} Falling back to method clone.`);
+  const written = await writeRecordStatus(store, backup, buildCloneFallbackStatus(backup, reason));
+  await emitRecordEvent(store, written, "Refused", `${ensureFullStop(reason)} Falling back to method clone.`);
   return startCopy(startContext, written);
 }
 
@@ -254,15 +268,15 @@ async function fallBackToClone(
  * store.
  */
 async function verifySnapshot(
-  { context, found }: StartContext,
+  { context, route }: StartContext,
   backup: MySQLBackup,
   snapshot: ReadyVolumeSnapshot,
 ): Promise<BackupStartResult> {
   const { kube, cluster, settings, name } = context;
   const { path = "", source: instance = "" } = backup.status ?? {};
   // The binary logs of the snapshotted instance are the best record of what the snapshot contains.
-  const source = findHealthyBackupSource(context.observed.instances ?? [], instance) ?? found.source;
-  const input = buildJobInput(context, backup, { ...found, source, path });
+  const source = findHealthyBackupSource(context.observed.instances ?? [], instance) ?? route.source;
+  const input = buildJobInput(context, backup, { ...route, source, path });
   const config = { ...input.config, snapshot: snapshot.name, takenOf: instance };
   const { storageClassName } = (await readInstanceDataClaim(context, instance))?.spec ?? {};
   const job = buildMysqldJob(
@@ -271,7 +285,7 @@ async function verifySnapshot(
       cluster: withImageOfInstance(context, instance),
       settings,
       resources: BACKUP_JOB_RESOURCES,
-      data: await buildEphemeralSnapshotVolume(kube, snapshot, {
+      dataVolume: await buildEphemeralSnapshotVolume(kube, snapshot, {
         name: "scratch",
         storageClass: storageClassName,
       }),
@@ -286,12 +300,12 @@ async function verifySnapshot(
     if (waitsFor === undefined) throw error;
     return { waitsFor };
   }
-  return "begun";
+  return "started";
 }
 
 interface BackupRoute extends BaseChoice {
-  readonly named: ClusterStoreEntry;
-  readonly place: ResolvedBackupStore;
+  readonly storeEntry: ClusterStoreEntry;
+  readonly resolvedStore: ResolvedBackupStore;
   readonly source: BackupSourceMember;
 }
 
@@ -300,15 +314,15 @@ async function resolveRoute(
   backup: MySQLBackup,
 ): Promise<BackupRoute | { readonly waitsFor: string }> {
   const { spec, metadata } = backup;
-  const { instances = [], exchange } = observed;
-  const named = findClusterBackupStore(cluster, spec.store);
-  if ("waitsFor" in named) return named;
-  const place = await resolveBackupStore(kube, named, namespace);
-  if ("waitsFor" in place) return place;
-  const awaited = findDataSwapWait({ clusterId, exchange }, instances);
+  const { instances = [], inPlaceRestore } = observed;
+  const storeEntry = findClusterBackupStore(cluster, spec.store);
+  if ("waitsFor" in storeEntry) return storeEntry;
+  const resolvedStore = await resolveBackupStore(kube, storeEntry, namespace);
+  if ("waitsFor" in resolvedStore) return resolvedStore;
+  const awaited = findDataSwapWait({ clusterId, inPlaceRestore }, instances);
   if (awaited !== undefined) return { waitsFor: awaited };
   const history = getCurrentHistory(cluster, clusterId) ?? { folder: clusterId };
-  const criteria = { history, store: named, place: place.place, now };
+  const criteria = { history, store: storeEntry, storeLocation: resolvedStore.location, now };
   const isFull = [undefined, "full"].includes(spec.type);
   const choice = isFull ? {} : chooseBase(backup, await listSiblingBackups(kube, backup), criteria);
   const source = chooseBackupSource(cluster, instances, spec.from, choice.base?.status?.source);
@@ -317,7 +331,7 @@ async function resolveRoute(
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
   if (instance && ageMs < MEASUREMENT_TIMEOUT_MS && isMeasuringDataSize(cluster, instance))
     return { waitsFor: `${source.name} to measure its data size` };
-  return { named, place, source, ...choice };
+  return { storeEntry, resolvedStore, source, ...choice };
 }
 
 /** A backup whose Job was never created or observed keeps its path, because any data there belongs to it. */
@@ -336,7 +350,7 @@ function choosePath(backup: MySQLBackup, { cluster, clusterId, now }: ReconcileC
 const COMMANDS = { clone: "backup", dump: "dump", snapshot: "snapshot" } as const;
 
 interface BackupInputs {
-  readonly place: ResolvedBackupStore;
+  readonly resolvedStore: ResolvedBackupStore;
   readonly source: BackupSourceMember;
   readonly path: string;
 }
@@ -344,14 +358,14 @@ interface BackupInputs {
 function buildJobInput(
   context: ReconcileContext,
   backup: MySQLBackup,
-  { place, source, path }: BackupInputs,
+  { resolvedStore, source, path }: BackupInputs,
 ): BackupJobInput {
   const { cluster, name: clusterName, namespace, clusterId } = context;
   const { rateLimit, compression, parallel = 1 } = cluster.spec.backup ?? {};
-  const { name: instance, serves, port } = source;
+  const { name: instance, role, port } = source;
   const { databases } = backup.spec;
   const config: DumpJobConfig = {
-    store: buildStoreConfig(place.place),
+    store: buildStoreConfig(resolvedStore.location),
     ...locateBackupEncryptionKey(cluster),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(parallel > 1 && { parallel }),
@@ -361,7 +375,7 @@ function buildJobInput(
     backup: backup.metadata.name,
     ...(isGuestBackup(backup, cluster) && { isGuest: true }),
     path,
-    source: { instance, host: buildInstanceHostname(clusterName, instance, namespace), port, serves },
+    source: { instance, host: buildInstanceHostname(clusterName, instance, namespace), port, serves: role },
     account: BACKUP_POD_PATHS.account,
     tls: BACKUP_POD_PATHS.tls,
     scratch: BACKUP_POD_PATHS.scratch,
@@ -373,13 +387,13 @@ function buildJobInput(
     ...getBackupJobRef(backup, namespace),
     labels: buildClusterLabels(clusterName, "backup"),
     annotations: {
-      [ANNOTATION.source]: source.pod,
+      [ANNOTATION.source]: source.podUid,
       [ANNOTATION.generation]: String(cluster.metadata.generation),
     },
     owner: getBackupJobOwner(backup, cluster),
     command: COMMANDS[getEffectiveBackupMethod(backup)],
     config,
-    store: place,
+    store: resolvedStore,
     deadlineSeconds: Math.ceil(getBackupDeadlineMs(backup, cluster) / 1_000),
   };
 }
@@ -404,7 +418,7 @@ function buildCopyJob(
     settings,
     resources:
       input.command === "dump" ? scaleJobCpuLimit(BACKUP_JOB_RESOURCES, cluster) : BACKUP_JOB_RESOURCES,
-    data: buildScratchVolume(cluster, instance && excludeLogsFromDiskUsage(instance), storageClass),
+    dataVolume: buildScratchVolume(cluster, instance && excludeLogsFromDiskUsage(instance), storageClass),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: [...mountReplicationCredentials(name), ...mountBackupEncryptionKey(cluster)],
   });

@@ -222,7 +222,7 @@ export function buildRecreatedBackupStatus(
 
 export function buildFailedBackupStatus(
   backup: MySQLBackup,
-  { why, message }: { readonly why: BackupFailureReason; readonly message: string },
+  { reason, message }: { readonly reason: BackupFailureReason; readonly message: string },
   now: Date,
 ): MySQLBackupStatus {
   const { progress: _over, ...status } = backup.status ?? {};
@@ -231,7 +231,7 @@ export function buildFailedBackupStatus(
     phase: "Failed",
     endTime: formatRfc3339(now),
     observedGeneration: backup.metadata.generation,
-    conditions: buildFinalConditions(status, ["NotDone", why], message, now),
+    conditions: buildFinalConditions(status, ["NotDone", reason], message, now),
   };
 }
 
@@ -334,6 +334,6 @@ function mergeConditions(
   now: Date,
 ): MySQLBackupStatus["conditions"] {
   const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
-  const known = conditions as readonly StatusCondition[];
-  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+  const existing = conditions as readonly StatusCondition[];
+  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
 }

@@ -75,7 +75,7 @@ async function checkStore(
 ): Promise<ReconcileResult | undefined> {
   const { metadata, apiVersion, kind } = store;
   const resolved = resolveStoreObject(store, metadata.namespace);
-  const config: StoreJobConfig = { store: buildStoreConfig(resolved.place) };
+  const config: StoreJobConfig = { store: buildStoreConfig(resolved.location) };
   const input: BackupJobInput = {
     // Each generation of the spec gets its own Job.
     name: `${buildJobName(metadata)}-${metadata.generation ?? 1}`,
@@ -87,11 +87,11 @@ async function checkStore(
     deadlineSeconds: DEADLINE_SECONDS,
     store: await addStoreNodeConstraint(kube, resolved, metadata.namespace),
   };
-  const seen = await runCheckJob({ kube, settings, now }, input);
-  const status = buildBackupStoreStatus(store, seen, now);
+  const jobState = await runCheckJob({ kube, settings, now }, input);
+  const status = buildBackupStoreStatus(store, jobState, now);
   const patch = computeMergePatch(store.status, status);
   if (patch) await kube.patchStatus(toObjectRef(store), patch);
-  if (seen.is !== "done" && seen.is !== "failed") return { requeueAfterMs: POLL_INTERVAL_MS };
+  if (jobState.kind !== "done" && jobState.kind !== "failed") return { requeueAfterMs: POLL_INTERVAL_MS };
   await removeJob(kube, input);
   return undefined;
 }
@@ -111,17 +111,17 @@ async function runCheckJob(
     const build = async (): Promise<Job> =>
       buildCheckJob(input, settings, await findClusterUsingStore(kube, input.namespace, input.owner.name));
     const job = (await readJob(kube, input)) ?? (await ensureJob(kube, await build(), input));
-    const { seen } = await observeJob<StoreUsage>(kube, job, { at: input, now });
-    if (seen.is !== "waiting" || !seen.isHindered) return seen;
+    const { jobState } = await observeJob<StoreUsage>(kube, job, { jobRef: input, now });
+    if (jobState.kind !== "waiting" || !jobState.isBlocked) return jobState;
     // The pod's settings come from a cluster, which may have been created or corrected since. The next poll
     // then creates a new Job.
     if (getSpecHash(job) === getSpecHash(await build())) await ensureJobDependencies(kube, job, input);
     else await removeJob(kube, input);
-    return seen;
+    return jobState;
   } catch (error) {
-    const why = describeJobRejection(error);
-    if (why === undefined) throw error;
-    return { is: "waiting", why, isHindered: true };
+    const cause = describeJobRejection(error);
+    if (cause === undefined) throw error;
+    return { kind: "waiting", cause, isBlocked: true };
   }
 }
 
@@ -158,11 +158,11 @@ async function findClusterUsingStore(
 /** The previous counts remain in the status until a check replaces them. Pure. */
 export function buildBackupStoreStatus(
   { metadata, spec, status = {} }: Store,
-  seen: BackupJobState<StoreUsage>,
+  jobState: BackupJobState<StoreUsage>,
   now: Date,
 ): MySQLBackupStoreStatus {
   const location = formatStoreUrl(spec);
-  const known = { ...status, location, observedGeneration: metadata.generation };
+  const baseStatus = { ...status, location, observedGeneration: metadata.generation };
   const withReadyCondition = (condition: Pick<ObservedCondition, "status" | "reason" | "message">) => ({
     conditions: setCondition(
       (status.conditions ?? []) as readonly StatusCondition[],
@@ -170,15 +170,15 @@ export function buildBackupStoreStatus(
       formatRfc3339(now),
     ),
   });
-  if (seen.is === "done") {
-    const { backups, bytes, differentials, missingBases = [] } = seen.result;
+  if (jobState.kind === "done") {
+    const { backups, bytes, differentials, missingBases = [] } = jobState.result;
     const size = formatQuantity(bytes);
     const missing = missingBases.slice(0, MAX_MISSING_BASES);
     const warning =
       missing.length === 0
         ? ""
         : ` Some differential backups cannot be restored, because these full backups are missing: ${missing.join(", ")}. Put them back, or take a new full backup.`;
-    const { missingBases: _earlier, ...current } = known;
+    const { missingBases: _earlier, ...current } = baseStatus;
     const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.${warning}`;
     return {
       ...current,
@@ -191,11 +191,11 @@ export function buildBackupStoreStatus(
       ...withReadyCondition({ status: "True", reason: HEALTHY_REASON, message }),
     };
   }
-  if (seen.is === "failed") {
-    const detail = seen.reason === "DeadlineExceeded" ? describeLastCheckStatus(status) : "";
-    const message = `Failed to check ${location}: ${seen.why}${detail}`;
+  if (jobState.kind === "failed") {
+    const detail = jobState.reason === "DeadlineExceeded" ? describeLastCheckStatus(status) : "";
+    const message = `Failed to check ${location}: ${jobState.cause}${detail}`;
     return {
-      ...known,
+      ...baseStatus,
       phase: "Unreachable",
       checkedAt: formatRfc3339(now),
       ...withReadyCondition({ status: "False", reason: "Unreachable", message }),
@@ -203,11 +203,11 @@ export function buildBackupStoreStatus(
   }
   // The previous result remains valid while the store is checked again.
   const isKnown = status.phase !== undefined && status.observedGeneration === metadata.generation;
-  const isHindered = seen.is === "waiting" && seen.isHindered;
+  const isHindered = jobState.kind === "waiting" && jobState.isBlocked;
   if (isKnown && !isHindered) return status;
-  const message = seen.is === "waiting" ? `Waiting for ${seen.why}.` : "Checking the store.";
+  const message = jobState.kind === "waiting" ? `Waiting for ${jobState.cause}.` : "Checking the store.";
   return {
-    ...known,
+    ...baseStatus,
     phase: "Checking",
     ...withReadyCondition({ status: "Unknown", reason: "Checking", message }),
   };

@@ -9,14 +9,14 @@ const withStore = (store: object) => ({
   backup: { stores: [{ name: "main", ...store }], archive: { enabled: false } },
 });
 
-let w: BackupTestHarness;
-beforeEach(() => void (w = new BackupTestHarness()));
+let harness: BackupTestHarness;
+beforeEach(() => void (harness = new BackupTestHarness()));
 
 async function startBackup(store: object) {
-  await w.createReadyCluster(withStore(store));
-  w.createBackup("nightly");
-  await w.run();
-  return w.jobs()[0];
+  await harness.createReadyCluster(withStore(store));
+  harness.createBackup("nightly");
+  await harness.reconcile();
+  return harness.jobs()[0];
 }
 
 test.each([
@@ -25,21 +25,21 @@ test.each([
   ["azure", { container: "shop", encryptionScope: "finance" }],
 ])("a backup Job receives the settings of %s", async (kind, settings) => {
   const job = await startBackup({ [kind]: settings, httpsProxy: { url } });
-  expect(w.getJobConfig(job).store).toEqual({ kind, prefix: "", ...settings, httpsProxy: { url } });
+  expect(harness.getJobConfig(job).store).toEqual({ kind, prefix: "", ...settings, httpsProxy: { url } });
 });
 
 test("mounts copies of only the proxy's login and CA from another namespace", async () => {
   const ref = { name: "shared", namespace: "platform" };
   const login = { username: btoa("me"), password: btoa("secret") };
   const ca = { "ca.crt": btoa("certificate") };
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "v1",
     kind: "Secret",
     metadata: ref,
     data: { ...login, ...ca, "tls.key": btoa("key") },
   });
   const httpsProxy = { url, secretName: "shared", caSecretName: "shared" };
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackupStore",
     metadata: ref,
@@ -49,10 +49,11 @@ test("mounts copies of only the proxy's login and CA from another namespace", as
   const { containers, volumes } = job.spec.template.spec;
   const readMount = (path: string) => {
     const mount = containers[0].volumeMounts.find(({ mountPath }) => mountPath === path);
-    return w.kube.find(`Secret retail/${volumes.find(({ name }) => name === mount.name).secret.secretName}`)
-      .data;
+    return harness.kube.find(
+      `Secret retail/${volumes.find(({ name }) => name === mount.name).secret.secretName}`,
+    ).data;
   };
-  const config = w.getJobConfig(job).store.httpsProxy;
+  const config = harness.getJobConfig(job).store.httpsProxy;
   expect(readMount(config.credentials)).toEqual(login);
   expect(readMount(config.ca.replace("/ca.crt", ""))).toEqual(ca);
 });
@@ -77,24 +78,28 @@ describe.each([
     path: "5e0c/base/20261121T120000Z-00000001",
     store: { name: "main", s3, httpsProxy: recorded },
   };
-  beforeEach(() => void w.createBackup("nightly", { deletionPolicy: "delete" }));
+  beforeEach(() => void harness.createBackup("nightly", { deletionPolicy: "delete" }));
 
   test("for a restore", async () => {
-    w.kube.put({ ...w.backup("nightly"), status });
+    harness.kube.put({ ...harness.backup("nightly"), status });
     const cluster = buildSampleCluster(withStore(current));
-    const source = await resolveRestoreSource(w.kube, { backup: "nightly" }, { cluster, asking: "retail" });
-    expect(source.place.place).toEqual({ s3, httpsProxy: expected });
+    const source = await resolveRestoreSource(
+      harness.kube,
+      { backup: "nightly" },
+      { cluster, backupNamespace: "retail" },
+    );
+    expect(source.resolvedStore.resolvedStore).toEqual({ s3, httpsProxy: expected });
   });
 
   test("for its deletion", async () => {
-    w.kube.put(buildSampleCluster(withStore(current)));
-    const backup = w.backup("nightly");
-    w.kube.put({
+    harness.kube.put(buildSampleCluster(withStore(current)));
+    const backup = harness.backup("nightly");
+    harness.kube.put({
       ...backup,
-      metadata: { ...backup.metadata, deletionTimestamp: new Date(w.nowMs).toISOString() },
+      metadata: { ...backup.metadata, deletionTimestamp: new Date(harness.nowMs).toISOString() },
       status,
     });
-    await w.sweep();
-    expect(w.getJobConfig(w.jobs()[0]).store.httpsProxy).toEqual(expected);
+    await harness.sweep();
+    expect(harness.getJobConfig(harness.jobs()[0]).store.httpsProxy).toEqual(expected);
   });
 });

@@ -25,20 +25,23 @@ type Backup = MySQLBackup & KubeObject;
 export class BackupSweeper {
   readonly removals;
   readonly schedules;
-  readonly surveys;
-  private readonly lost;
+  readonly storeChecks;
+  private readonly lostSnapshots;
   private readonly guard;
 
   constructor(
-    private readonly ports: ObjectControllerDependencies,
+    private readonly dependencies: ObjectControllerDependencies,
     settings: ControllerSettings,
-    private readonly known: BackupReconcilerDependencies,
+    private readonly caches: BackupReconcilerDependencies,
   ) {
-    this.removals = new PerObjectController(defineBackupRemovalLoop(ports, settings), ports);
-    this.guard = new BackupDeletionGuard(ports, known);
-    this.schedules = new BackupScheduleController(ports, known, this.guard);
-    this.surveys = new PerObjectController(defineStoreHealthCheckLoop(ports, settings), ports);
-    this.lost = new LostSnapshotDetector(ports, settings, known.book);
+    this.removals = new PerObjectController(defineBackupRemovalLoop(dependencies, settings), dependencies);
+    this.guard = new BackupDeletionGuard(dependencies, caches);
+    this.schedules = new BackupScheduleController(dependencies, caches, this.guard);
+    this.storeChecks = new PerObjectController(
+      defineStoreHealthCheckLoop(dependencies, settings),
+      dependencies,
+    );
+    this.lostSnapshots = new LostSnapshotDetector(dependencies, settings, caches.historyCache);
   }
 
   /** Returns the keys of the clusters that need a reconcile. Lists the schedules unless they are given. */
@@ -46,32 +49,32 @@ export class BackupSweeper {
     now: Date,
     schedules?: readonly (MySQLBackupSchedule & KubeObject)[],
   ): Promise<readonly string[]> {
-    const { kube, log } = this.ports;
-    const { open, book } = this.known;
+    const { kube, log } = this.dependencies;
+    const { openRecords, historyCache } = this.caches;
     let all: readonly Backup[] = [];
     const keys = await resyncRecords<Backup>(
       {
         kube,
-        open,
+        open: openRecords,
         ...(log && { log }),
-        listed: (found) => {
+        onListed: (found) => {
           all = found;
-          book.replaceAll(found);
+          historyCache.replaceAll(found);
           this.guard.update(found, now);
         },
-        isKept: this.guard.isKept,
+        isExemptFromExpiry: this.guard.isKept,
         expire: (store, backup) => this.expire(store, backup),
-        refuse: (store, backup, problem) =>
-          rejectBackup({ store, book }, backup, "Refused", formatValidationProblem(problem)),
+        onNamespaceDenied: (store, backup, problem) =>
+          rejectBackup({ store, historyCache }, backup, "Refused", formatValidationProblem(problem)),
       },
       now,
     );
     all.forEach((backup) => this.removals.enqueueIfDue(backup));
-    await adoptRecreatedBackups(this.ports, all, this.known.getCluster);
+    await adoptRecreatedBackups(this.dependencies, all, this.caches.getCluster);
     const [overdue] = await Promise.all([
       this.schedules.sweep(all, schedules),
-      this.surveys.sweep(),
-      this.lost.check(all),
+      this.storeChecks.sweep(),
+      this.lostSnapshots.check(all),
     ]);
     await this.guard.updateStatuses(all, (backup) => overdue.has(backup) || isBackupExpired(backup, now));
     return keys;

@@ -10,31 +10,31 @@ import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/contr
 import type { KubeObject } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(async () => {
-  w = new BackupTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 type Arrange = () => void;
-const spec = (change: object) => () => w.applySpec({ backup: SAMPLE_BACKUP_STORES, ...change });
+const spec = (change: object) => () => harness.applySpec({ backup: SAMPLE_BACKUP_STORES, ...change });
 const shared = (own: object) => () => {
   const ref = { name: "shared", namespace: "platform" };
-  w.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
+  harness.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
   const kind = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore" };
-  w.kube.put({
+  harness.kube.put({
     ...kind,
     metadata: ref,
     spec: { gcs: { bucket: "all" }, secretName: "keys", ...own },
   } as never);
 };
 const member = (name: string, change: object): void =>
-  void w.agents.members.set(name, { ...w.agents.members.get(name)!, ...change });
+  void harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
 /** Makes the API server reject Jobs. */
-const refusesJobs = (why: string) => () => {
-  const create = w.kube.create.bind(w.kube);
-  w.kube.create = async (object) => {
-    if (object.kind === "Job") throw new KubeError(403, "create Job", why);
+const refusesJobs = (reason: string) => () => {
+  const create = harness.kube.create.bind(harness.kube);
+  harness.kube.create = async (object) => {
+    if (object.kind === "Job") throw new KubeError(403, "create Job", reason);
     return create(object);
   };
 };
@@ -45,22 +45,22 @@ const queueEvent = (kind: "Job" | "Pod", reason: string, message: string) => () 
 
 function simulateKubernetes(): void {
   if (!pendingEvent) return;
-  const [job] = w.jobs();
+  const [job] = harness.jobs();
   if (!job) return;
   const waits = [
     { type: "PodScheduled", status: "False", message: "waiting for ephemeral volume controller" },
   ];
-  w.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
-  if (pendingEvent.kind === "Pod") w.startJobs({ phase: "Pending", conditions: waits });
-  const pod = w.findJobPod(job.metadata.name);
-  if (pod) w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+  harness.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
+  if (pendingEvent.kind === "Pod") harness.startJobs({ phase: "Pending", conditions: waits });
+  const pod = harness.findJobPod(job.metadata.name);
+  if (pod) harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
   const event = {
     type: "Warning",
     involvedObject: { uid: pendingEvent.kind === "Pod" ? "pod-1" : "job-1" },
     ...pendingEvent,
   };
-  const at = { lastTimestamp: new Date(w.nowMs).toISOString() };
-  w.kube.put({
+  const at = { lastTimestamp: new Date(harness.nowMs).toISOString() };
+  harness.kube.put({
     ...event,
     ...at,
     apiVersion: "v1",
@@ -127,85 +127,89 @@ describe("a blocked MySQLBackup", () => {
     ],
   ])("reports %s", async (_, arrange, own, waitsFor) => {
     arrange();
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
     arrange();
-    w.createBackup("nightly", own);
-    w.createBackup("second", own);
-    await w.run();
+    harness.createBackup("nightly", own);
+    harness.createBackup("second", own);
+    await harness.reconcile();
     simulateKubernetes();
-    w.nowMs += 10_000;
-    await w.run();
-    const conditions = w.backup("nightly")?.status?.conditions ?? [];
+    harness.nowMs += 10_000;
+    await harness.reconcile();
+    const conditions = harness.backup("nightly")?.status?.conditions ?? [];
     const said = conditions.map(({ type, status, message }) => [
       type,
       status,
       message.replace(/^Waiting for /, ""),
     ]);
-    expect(w.backup("nightly")?.status?.phase).toBe("Pending");
+    expect(harness.backup("nightly")?.status?.phase).toBe("Pending");
     expect(said).toEqual([
       ["Complete", "False", expect.stringMatching(waitsFor)],
       ["Failed", "False", expect.stringMatching(waitsFor)],
     ]);
     // A backup that is queued behind it reports the same cause.
-    const [words = ""] =
+    const [expectedMessage = ""] =
       /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waiting for (pod \S+ to start: )?/, "") ?? "") ?? [];
-    expect(w.describeBackup("second")).toContain(words);
+    expect(harness.describeBackup("second")).toContain(expectedMessage);
   });
 
   test("reports a cluster that does not exist", async () => {
-    w.kube.objects.delete("MySQLCluster retail/shop");
-    w.createBackup("nightly");
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for cluster shop, which does not exist.");
+    harness.kube.objects.delete("MySQLCluster retail/shop");
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe(
+      "Pending: Waiting for cluster shop, which does not exist.",
+    );
   });
 
   test("emits one warning when only the numbers in the cause change", async () => {
     queueEvent("Job", "FailedCreate", "Error creating: exceeded quota: q, used: pods=5")();
-    w.createBackup("nightly");
-    await w.run();
+    harness.createBackup("nightly");
+    await harness.reconcile();
     for (const count of [5, 6, 7]) {
       pendingEvent = { ...pendingEvent!, message: `Error creating: exceeded quota: q, used: pods=${count}` };
       simulateKubernetes();
-      w.nowMs += 10_000;
-      await w.run();
+      harness.nowMs += 10_000;
+      await harness.reconcile();
     }
-    expect(w.events("Refused")).toEqual([
+    expect(harness.events("Refused")).toEqual([
       "Waiting for Kubernetes to create the Job's pod: exceeded quota: q, used: pods=5. Raise the limit.",
     ]);
   });
 
   test("recreates its Job when scratch.size changes", async () => {
     const size = () =>
-      w.jobs()[0]?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral
+      harness.jobs()[0]?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral
         ?.volumeClaimTemplate?.spec.resources?.requests?.["storage"];
     queueEvent("Pod", "FailedBinding", "but request is 12Gi")();
-    w.createBackup("nightly");
-    await w.run();
-    const path = w.backup("nightly")?.status?.path;
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    const path = harness.backup("nightly")?.status?.path;
     simulateKubernetes();
-    w.nowMs += 10_000;
-    await w.run();
+    harness.nowMs += 10_000;
+    await harness.reconcile();
     const before = size();
-    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, scratch: { size: "5Gi" } } });
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    await w.run();
-    expect([before, size(), w.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
+    harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, scratch: { size: "5Gi" } } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    await harness.reconcile();
+    expect([before, size(), harness.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
   });
 
   test.each([
     ["8192Mi", "8Gi"],
     ["1Gi", "2Gi"],
   ])("gives its Job the higher of job.memoryLimit %s and the default", async (memoryLimit, expected) => {
-    w.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, job: { memoryLimit } } });
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    w.createBackup("nightly");
-    await w.run();
-    expect(w.jobs()[0]?.spec?.template.spec?.containers[0]?.resources?.limits?.["memory"]).toBe(expected);
+    harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, job: { memoryLimit } } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    expect(harness.jobs()[0]?.spec?.template.spec?.containers[0]?.resources?.limits?.["memory"]).toBe(
+      expected,
+    );
   });
 
   test("uses a scratch StorageClass that deletes volumes even when the data volumes are retained", async () => {
     const storageClass = (name: string, reclaimPolicy: string) =>
-      w.kube.put({
+      harness.kube.put({
         apiVersion: "storage.k8s.io/v1",
         kind: "StorageClass",
         metadata: { name },
@@ -214,11 +218,11 @@ describe("a blocked MySQLBackup", () => {
       });
     storageClass("keep", "Retain");
     storageClass("gp3", "Delete");
-    w.applySpec({ backup: SAMPLE_BACKUP_STORES, storage: { storageClass: "keep" } });
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    w.createBackup("nightly");
-    await w.run();
-    const { volumes = [] } = w.jobs()[0]?.spec?.template.spec ?? {};
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, storage: { storageClass: "keep" } });
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    const { volumes = [] } = harness.jobs()[0]?.spec?.template.spec ?? {};
     const [scratch] = volumes.flatMap(({ ephemeral }) => ephemeral?.volumeClaimTemplate?.spec ?? []);
     expect(scratch?.storageClassName).toBe("gp3");
   });
@@ -226,19 +230,20 @@ describe("a blocked MySQLBackup", () => {
   test("waits up to a minute for a newly started member to measure its data size", async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 100 * 2 ** 30 };
     for (const name of ["shop-1", "shop-2"]) member(name, { disk });
-    w.createBackup("nightly");
-    await w.run();
-    expect(w.describeBackup("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
-    w.nowMs += 60_000;
-    await w.run();
-    expect(w.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
+    harness.createBackup("nightly");
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
+    harness.nowMs += 60_000;
+    await harness.reconcile();
+    expect(harness.describeBackup("nightly")).toMatch(/^Pending: Backing up shop-1/);
   });
 });
 
 describe("a MySQLBackupStore", () => {
-  const status = () => (w.kube.find("MySQLBackupStore retail/main") as unknown as MySQLBackupStore).status;
+  const status = () =>
+    (harness.kube.find("MySQLBackupStore retail/main") as unknown as MySQLBackupStore).status;
   const make = (): void =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackupStore",
       spec: { gcs: { bucket: "all" } },
@@ -248,7 +253,7 @@ describe("a MySQLBackupStore", () => {
   test("reports a rejected Job", async () => {
     refusesJobs("exceeded quota: jobs")();
     make();
-    await w.sweep();
+    await harness.sweep();
     expect(status()?.conditions?.[0]?.message).toBe(
       "Waiting for Kubernetes to accept the Job: create Job: exceeded quota: jobs.",
     );
@@ -256,30 +261,32 @@ describe("a MySQLBackupStore", () => {
 
   test("reports a rejected pod, and keeps that cause when the Job times out", async () => {
     make();
-    await w.sweep();
+    await harness.sweep();
     queueEvent("Job", "FailedCreate", "Error creating: violates PodSecurity")();
     simulateKubernetes();
-    w.nowMs += 10_000;
-    await w.sweep();
-    const why = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
-    expect(status()?.conditions?.[0]?.message).toContain(why);
+    harness.nowMs += 10_000;
+    await harness.sweep();
+    const reason = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
+    expect(status()?.conditions?.[0]?.message).toContain(reason);
     const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
-    w.kube.put({ ...w.jobs()[0], status: { conditions } } as never);
-    await w.sweep();
+    harness.kube.put({ ...harness.jobs()[0], status: { conditions } } as never);
+    await harness.sweep();
     expect(status()).toMatchObject({ phase: "Unreachable" });
     expect(status()?.conditions?.[0]?.message).toContain(
-      `gs://all: The Job exceeded its deadline. Last status: ${why}`,
+      `gs://all: The Job exceeded its deadline. Last status: ${reason}`,
     );
   });
 });
 
 describe("a MySQLBackupSchedule", () => {
   const readyMessage = () => {
-    const { status } = w.kube.find("MySQLBackupSchedule retail/hourly") as unknown as MySQLBackupSchedule;
+    const { status } = harness.kube.find(
+      "MySQLBackupSchedule retail/hourly",
+    ) as unknown as MySQLBackupSchedule;
     return status?.conditions?.find(({ type }) => type === "Ready")?.message;
   };
   const schedule = (spec: object = {}): void =>
-    w.kube.put({
+    harness.kube.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackupSchedule",
       metadata: { name: "hourly", namespace: "retail", uid: "s", generation: 1 },
@@ -287,8 +294,8 @@ describe("a MySQLBackupSchedule", () => {
     });
   /** Advances to the next full hour and runs the schedule. */
   const anHourLater = async (): Promise<void> => {
-    w.nowMs = Math.ceil(w.nowMs / 3_600_000) * 3_600_000;
-    await w.sweep();
+    harness.nowMs = Math.ceil(harness.nowMs / 3_600_000) * 3_600_000;
+    await harness.sweep();
   };
 
   test.each([
@@ -299,17 +306,17 @@ describe("a MySQLBackupSchedule", () => {
     ],
     ["a cron expression that never matches", { schedule: "0 0 31 6 *" }, /never matches a date/],
     ["that it is suspended", { suspend: true }, /Set spec\.suspend: false to resume/],
-  ])("reports %s", async (_, spec, words) => {
+  ])("reports %s", async (_, spec, expectedMessage) => {
     schedule(spec);
-    await w.sweep();
-    expect(readyMessage()).toMatch(words);
+    await harness.sweep();
+    expect(readyMessage()).toMatch(expectedMessage);
   });
 
   test("reports a run skipped because of an unfinished backup", async () => {
     schedule();
-    await w.sweep();
+    await harness.sweep();
     await anHourLater();
-    w.open.update(w.kube.all("MySQLBackup")[0] as never);
+    harness.openBackups.update(harness.kube.all("MySQLBackup")[0] as never);
     await anHourLater();
     expect(readyMessage()).toMatch(
       /Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/,
@@ -318,20 +325,20 @@ describe("a MySQLBackupSchedule", () => {
 
   test("reports a missing store, and later the failure of the backup that waited for it", async () => {
     schedule({ template: { store: "away", deadline: "2h" } });
-    await w.sweep();
+    await harness.sweep();
     await anHourLater();
-    const [first] = w.kube.all("MySQLBackup");
-    w.open.update(first as never);
-    await w.run();
+    const [first] = harness.kube.all("MySQLBackup");
+    harness.openBackups.update(first as never);
+    await harness.reconcile();
     await anHourLater();
     expect(readyMessage()).toBe("Waiting for store away to be added to spec.backup.stores of cluster shop.");
-    w.nowMs += 2 * 3_600_000;
+    harness.nowMs += 2 * 3_600_000;
     const created = { creationTimestamp: "2026-11-21T13:00:00Z" };
     const name = first?.metadata.name ?? "";
     const metadata = { ...first?.metadata, name, ...created };
-    w.kube.put({ ...w.backup(name), metadata } as KubeObject);
-    await w.run();
-    await w.sweep();
+    harness.kube.put({ ...harness.backup(name), metadata } as KubeObject);
+    await harness.reconcile();
+    await harness.sweep();
     expect(readyMessage()).toMatch(
       /The latest backup, hourly-\d+, failed: The backup timed out before starting, while waiting for store away to be added to spec\.backup\.stores\.$/,
     );

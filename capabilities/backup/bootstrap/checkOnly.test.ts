@@ -14,7 +14,7 @@ async function startCheck(): Promise<BackupTestHarness> {
     data,
   } as never);
   harness.kube.put(buildSampleCluster({ bootstrap: { clone: { ...SOURCE, checkOnly: true } } }));
-  await harness.run();
+  await harness.reconcile();
   harness.startJobs();
   return harness;
 }
@@ -27,7 +27,7 @@ test.each([
   const harness = await startCheck();
   expect(harness.condition("PreflightPassed").status).toBe("Unknown");
   harness.finishJob("shop-init-4b0c1a5e", { error });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.condition("PreflightPassed")).toMatchObject({ status, reason });
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "CheckOnly" });
 });
@@ -36,7 +36,7 @@ test("checkOnly creates no volume or instance, and removing it starts the copy w
   const harness = await startCheck();
   expect(JSON.stringify(harness.jobs())).toContain("checkOnly");
   harness.finishJob("shop-init-4b0c1a5e", { error: "found 0 problems." });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "CheckOnly" });
   expect(harness.condition("Stalled").message).toContain("found 0 problems. Remove checkOnly");
   expect([harness.kube.all("PersistentVolumeClaim"), harness.listStatefulSetNames()]).toEqual([[], []]);
@@ -48,8 +48,8 @@ test("checkOnly creates no volume or instance, and removing it starts the copy w
     spec: { ...checked.spec, bootstrap: { clone: SOURCE } },
   };
   harness.kube.put(changed);
-  await harness.run();
-  await harness.run();
+  await harness.reconcile();
+  await harness.reconcile();
   expect(harness.kube.all("PersistentVolumeClaim")).toHaveLength(1);
   expect(JSON.stringify(harness.jobs())).not.toContain("checkOnly");
   expect(harness.condition("Stalled").status).toBe("False");

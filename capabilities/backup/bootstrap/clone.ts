@@ -13,8 +13,10 @@ import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
 import { buildPeriodicRetryPolicy, type BootstrapPlanLookup } from "./firstVolume";
 
 export function findClusterToClone(context: ReconcileContext): Promise<SourceClusterLookup> {
-  const place = resolveClusterReference(context.cluster, context.cluster.spec.bootstrap?.clone);
-  return place ? findLocalSourceCluster(context, place, "clone") : findReplicationSourceCluster(context);
+  const sourceRef = resolveClusterReference(context.cluster, context.cluster.spec.bootstrap?.clone);
+  return sourceRef
+    ? findLocalSourceCluster(context, sourceRef, "clone")
+    : findReplicationSourceCluster(context);
 }
 
 export async function resolveCloneBootstrap(context: ReconcileContext): Promise<BootstrapPlanLookup> {
@@ -31,10 +33,10 @@ export async function resolveCloneBootstrap(context: ReconcileContext): Promise<
   return {
     command: "clone",
     ...cloning,
-    place: { place: {} },
-    mark: `cluster ${site.name}`,
-    doing: `Cloning cluster ${site.name}`,
-    failed: "The initial clone failed",
+    resolvedStore: { location: {} },
+    contentsId: `cluster ${site.name}`,
+    activity: `Cloning cluster ${site.name}`,
+    failurePrefix: "The initial clone failed",
     ...buildPeriodicRetryPolicy(context),
   };
 }

@@ -33,15 +33,15 @@ import {
 
 export interface BootstrapJobPlan extends VolumeFilling {
   /** The prefix of an error message: `The restore failed`. */
-  readonly failed: string;
+  readonly failurePrefix: string;
   /** A failed Job is retried when this value changes. */
-  readonly version: string;
+  readonly inputsVersion: string;
   /** Every reconcile reads the Job's inputs, so a correction triggers a retry. */
-  readonly isSeen?: true;
+  readonly retriesOnEdit?: true;
   /** Failures may be transient, so the Job is retried periodically. */
-  readonly isRepeated?: true;
+  readonly retriesPeriodically?: true;
   /** Emitted once, before anything is created. */
-  readonly warning?: () => Promise<string | undefined>;
+  readonly findWarning?: () => Promise<string | undefined>;
 }
 
 /** A wait with the reason BackupInProgress ends without user action, so it never stalls the cluster. */
@@ -52,11 +52,16 @@ export type BootstrapPlanLookup =
 
 type FirstVolumeFacts = Partial<ObservedClusterState>;
 /** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
-function describeRetry(job: string, { isSeen, isRepeated, isTrial }: BootstrapJobPlan): string {
-  if (isTrial === true)
+function describeRetry(
+  job: string,
+  { retriesOnEdit, retriesPeriodically, isCheckOnly }: BootstrapJobPlan,
+): string {
+  if (isCheckOnly === true)
     return `Remove checkOnly to start the copy, or delete Job ${job} to repeat the check.`;
-  if (isSeen === true) return "Correct the SQL or the spec, and the Job will be retried within a minute.";
-  const when = isRepeated === true ? `within ${RETRY_INTERVAL_MS / 60_000} minutes` : "after an hour";
+  if (retriesOnEdit === true)
+    return "Correct the SQL or the spec, and the Job will be retried within a minute.";
+  const when =
+    retriesPeriodically === true ? `within ${RETRY_INTERVAL_MS / 60_000} minutes` : "after an hour";
   return `Retrying ${when}. To retry immediately, change the spec or delete Job ${job}.`;
 }
 
@@ -65,15 +70,15 @@ const RETRY_INTERVAL_MS = 300_000;
 export const buildPeriodicRetryPolicy = ({
   cluster,
   now,
-}: ReconcileContext): Pick<BootstrapJobPlan, "version" | "isRepeated"> => ({
-  version: `${cluster.metadata.generation}-${Math.floor(now.getTime() / RETRY_INTERVAL_MS)}`,
-  isRepeated: true,
+}: ReconcileContext): Pick<BootstrapJobPlan, "inputsVersion" | "retriesPeriodically"> => ({
+  inputsVersion: `${cluster.metadata.generation}-${Math.floor(now.getTime() / RETRY_INTERVAL_MS)}`,
+  retriesPeriodically: true,
 });
 
 /** `purpose` names and labels the Job. `find` is called only until the volume is filled. */
 export async function bootstrapFirstVolume(
   context: ReconcileContext,
-  purpose: string,
+  component: string,
   find: () => Promise<BootstrapPlanLookup>,
 ): Promise<FirstVolumeFacts> {
   const instance = getFirstInstanceName(context);
@@ -86,14 +91,14 @@ export async function bootstrapFirstVolume(
       bootstrapResult: {},
     };
   if (volume === "foreign") {
-    const what = `Volume ${ref.name} already exists and will not be overwritten.`;
-    return reportFailure(`${what} Delete it, or choose another name for the cluster.`);
+    const problem = `Volume ${ref.name} already exists and will not be overwritten.`;
+    return reportFailure(`${problem} Delete it, or choose another name for the cluster.`);
   }
   const plan = await find();
   if ("failure" in plan) return reportFailure(plan.failure);
   if ("waitsFor" in plan) return reportWait(context, plan);
   if (volume === "none") await warn(context, plan);
-  return runBootstrapJob(context, plan, { instance, purpose });
+  return runBootstrapJob(context, plan, { instance, component });
 }
 
 /** Objects can be applied in any order, so a missing one does not stall the cluster immediately. */
@@ -106,7 +111,7 @@ function reportWait(
   const message = `Waiting for ${waitsFor}.`;
   const sinceMs = Date.parse(cluster.metadata.creationTimestamp ?? "");
   const isStuck = now.getTime() - sinceMs > MISSING_OBJECT_GRACE_MS && reason !== "BackupInProgress";
-  return { restoring: { message }, ...(isStuck && { firstDataWait: message }) };
+  return { bootstrapProgress: { message }, ...(isStuck && { bootstrapBlocker: message }) };
 }
 
 /** A cluster must never start on a partly restored volume, even if the restore is removed from the spec. */
@@ -121,9 +126,9 @@ export async function rejectPartlyRestoredVolume(context: ReconcileContext): Pro
 
 async function warn(
   { cluster, kube, log, now }: ReconcileContext,
-  { warning }: BootstrapJobPlan,
+  { findWarning }: BootstrapJobPlan,
 ): Promise<void> {
-  const message = await warning?.();
+  const message = await findWarning?.();
   if (message === undefined) return;
   await recordKubeEvents(
     { kube, ...(log && { log }) },
@@ -139,32 +144,32 @@ const MAX_ERROR_LENGTH = 3_000;
 async function runBootstrapJob(
   context: ReconcileContext,
   plan: BootstrapJobPlan,
-  { instance, purpose }: Pick<VolumeFillTarget, "instance" | "purpose">,
+  { instance, component }: Pick<VolumeFillTarget, "instance" | "component">,
 ): Promise<FirstVolumeFacts> {
   const { cluster, kube, name } = context;
   const { affinity } = cluster.spec.pod;
-  const { version } = plan;
-  const job = `${name}-${purpose}`;
+  const { inputsVersion } = plan;
+  const jobNamePrefix = `${name}-${component}`;
   const target: VolumeFillTarget = {
     instance,
     cluster,
-    purpose,
-    job,
-    version,
+    component,
+    jobNamePrefix,
+    inputsVersion,
     ...(affinity && { affinity }),
   };
   const progress = await reconcileVolumeFill(context, target, plan).catch((error: unknown) =>
     reportRejectedJob(plan, error),
   );
-  if (progress.is === "filled") return { bootstrapResult: {} };
-  if (progress.is === "under way")
+  if (progress.kind === "filled") return { bootstrapResult: {} };
+  if (progress.kind === "inProgress")
     return {
-      restoring: { message: progress.message },
-      ...(progress.isHindered && { firstDataWait: progress.message }),
+      bootstrapProgress: { message: progress.message },
+      ...(progress.isBlocked && { bootstrapBlocker: progress.message }),
     };
-  const error = `${plan.failed}: ${progress.why}`.slice(0, MAX_ERROR_LENGTH);
+  const error = `${plan.failurePrefix}: ${progress.cause}`.slice(0, MAX_ERROR_LENGTH);
   const bootstrapResult = { error };
-  if (progress.version === version)
+  if (progress.inputsVersion === inputsVersion)
     return {
       ...reportFailure(`${ensureFullStop(error)} ${describeRetry(progress.job, plan)}`),
       bootstrapResult,
@@ -172,8 +177,8 @@ async function runBootstrapJob(
   await removeJob(kube, getVolumeFillJobRef(context, target));
   // The outcome of a trial must not be shown as an error while the real copy runs.
   return {
-    restoring: { message: "Retrying the bootstrap Job." },
-    bootstrapResult: progress.wasTrial ? {} : bootstrapResult,
+    bootstrapProgress: { message: "Retrying the bootstrap Job." },
+    bootstrapResult: progress.wasCheckOnly ? {} : bootstrapResult,
   };
 }
 
@@ -182,12 +187,12 @@ async function runBootstrapJob(
  * errors.
  */
 function reportRejectedJob(
-  { doing }: BootstrapJobPlan,
+  { activity }: BootstrapJobPlan,
   error: unknown,
 ): Awaited<ReturnType<typeof reconcileVolumeFill>> {
-  const why = describeJobRejection(error);
-  if (why === undefined) throw error;
-  return { is: "under way", message: `${doing}: waiting for ${why}.`, isHindered: true };
+  const reason = describeJobRejection(error);
+  if (reason === undefined) throw error;
+  return { kind: "inProgress", message: `${activity}: waiting for ${reason}.`, isBlocked: true };
 }
 
 /** Recovers `status.restored` when the first primary opened before the controller could write it. */
@@ -215,25 +220,29 @@ export function getBootstrapError({
 /** Sets Stalled if the bootstrap has failed and no retry has succeeded yet, or if it needs user action. */
 export function buildBootstrapConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const { spec } = facts.cluster;
-  const { restoring, firstDataWait } = facts.observed;
+  const { bootstrapProgress, bootstrapBlocker } = facts.observed;
   const reason =
     bootstrapsWithSql(spec) || bootstrapsFromExternalServer(spec) ? "InitFailed" : "RestoreFailed";
   const isCheck = getExternalSourceSpec(spec)?.checkOnly === true;
-  if (restoring?.failure !== undefined)
-    return [stalledCondition(isCheck ? "CheckOnly" : reason, restoring.failure)];
-  if (firstDataWait !== undefined)
+  if (bootstrapProgress?.failure !== undefined)
+    return [stalledCondition(isCheck ? "CheckOnly" : reason, bootstrapProgress.failure)];
+  if (bootstrapBlocker !== undefined)
     return [
       stalledCondition(
         reason,
-        `${firstDataWait} The bootstrap continues automatically once this is resolved.`,
+        `${bootstrapBlocker} The bootstrap continues automatically once this is resolved.`,
       ),
     ];
   const error = getBootstrapError(facts);
   if (error === undefined) return [];
-  return [stalledCondition(reason, restoring ? `A retry is in progress after this error. ${error}` : error)];
+  return [
+    stalledCondition(reason, bootstrapProgress ? `A retry is in progress after this error. ${error}` : error),
+  ];
 }
 
-const reportFailure = (failure: string): FirstVolumeFacts => ({ restoring: { message: failure, failure } });
+const reportFailure = (failure: string): FirstVolumeFacts => ({
+  bootstrapProgress: { message: failure, failure },
+});
 
 /** The first instance bootstraps the cluster. */
 const getFirstInstanceName = ({ cluster }: ReconcileContext): string =>

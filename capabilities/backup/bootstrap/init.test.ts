@@ -8,24 +8,24 @@ import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/contr
 const JOB = "shop-init-4b0c1a5e";
 const VOLUME = "PersistentVolumeClaim retail/data-shop-0-0";
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(() => {
-  w = new BackupTestHarness();
+  harness = new BackupTestHarness();
 });
 
 const create = async (init: NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>, more = {}) => {
-  w.kube.put(buildSampleCluster({ ...more, bootstrap: { init } }));
-  await w.run();
+  harness.kube.put(buildSampleCluster({ ...more, bootstrap: { init } }));
+  await harness.reconcile();
 };
 const put = (kind: "ConfigMap" | "Secret", name: string, data: Record<string, string>) =>
-  w.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as never);
-const message = () => w.condition("Reconciling").message;
+  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as never);
+const message = () => harness.condition("Reconciling").message;
 
 test("needs no Job for only a database and an owner, which go into the application Secret", async () => {
   await create({ database: "orders", owner: "web", timeZones: true });
-  expect(w.jobs()).toEqual([]);
-  expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
-  const secret = w.kube.find("Secret retail/shop-app") as { data?: Record<string, string> } | undefined;
+  expect(harness.jobs()).toEqual([]);
+  expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+  const secret = harness.kube.find("Secret retail/shop-app") as { data?: Record<string, string> } | undefined;
   const read = (key: string) => Buffer.from(secret?.data?.[key] ?? "", "base64").toString();
   expect([read("database"), read("username")]).toEqual(["orders", "web"]);
   expect(read("uri")).toMatch(/^mysql:\/\/web:[^@]+@.*\/orders$/);
@@ -41,16 +41,16 @@ describe("bootstrapping from SQL", () => {
       { database: "orders", owner: "web", charset: "latin1", sqlFrom },
       { config: { sql_mode: "ANSI" } },
     );
-    expect(w.listStatefulSetNames()).toEqual([]);
-    expect(w.cluster().status?.phase).toBe("Creating");
-    expectToMatchGoldenFile(w.getNormalisedJobs(), join(__dirname, "testdata/init.yaml"));
-    w.startJobs();
-    await w.run();
+    expect(harness.listStatefulSetNames()).toEqual([]);
+    expect(harness.cluster().status?.phase).toBe("Creating");
+    expectToMatchGoldenFile(harness.getNormalisedJobs(), join(__dirname, "testdata/init.yaml"));
+    harness.startJobs();
+    await harness.reconcile();
     expect(message()).toBe("Running SQL from ConfigMap schema, Secret accounts.");
-    w.finishJob(JOB, {});
-    await w.run();
-    expect(w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"]).toBe("sql");
-    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+    harness.finishJob(JOB, {});
+    await harness.reconcile();
+    expect(harness.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"]).toBe("sql");
+    expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
   test("waits for a missing ConfigMap or Secret key", async () => {
@@ -58,29 +58,31 @@ describe("bootstrapping from SQL", () => {
     expect(message()).toBe("Waiting for ConfigMap schema, which does not exist.");
     put("ConfigMap", "schema", { "1.sql": "SELECT 1" });
     put("Secret", "accounts", { other: "" });
-    await w.run();
+    await harness.reconcile();
     expect(message()).toBe("Waiting for key users.sql in Secret accounts.");
-    expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
+    expect([harness.jobs(), harness.listStatefulSetNames()]).toEqual([[], []]);
   });
 
   test("reports the file and line of an error, and retries when the SQL changes", async () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABEL t (a INT)" });
     await create({ sqlFrom: [{ configMap: "schema" }] });
-    w.startJobs();
-    w.finishJob(JOB, { error: "ConfigMap schema, 1.sql, line 1: ERROR 1064 (42000): You have an error" });
-    await w.run();
-    expect(w.cluster().status?.phase).toBe("Failed");
-    expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "InitFailed" });
-    expect(w.condition("Stalled").message).toMatch(
+    harness.startJobs();
+    harness.finishJob(JOB, {
+      error: "ConfigMap schema, 1.sql, line 1: ERROR 1064 (42000): You have an error",
+    });
+    await harness.reconcile();
+    expect(harness.cluster().status?.phase).toBe("Failed");
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "InitFailed" });
+    expect(harness.condition("Stalled").message).toMatch(
       /^spec\.bootstrap\.init failed: ConfigMap schema, 1\.sql, line 1: ERROR 1064/,
     );
-    await w.run();
-    expect(w.jobs()).toHaveLength(1);
+    await harness.reconcile();
+    expect(harness.jobs()).toHaveLength(1);
     put("ConfigMap", "schema", { "1.sql": "CREATE TABLE t (a INT)" });
-    await w.run();
-    await w.run();
-    expect(w.condition("Stalled").message).toMatch(/^A retry is in progress .*ERROR 1064/);
-    expect(w.jobs()).toHaveLength(1);
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.condition("Stalled").message).toMatch(/^A retry is in progress .*ERROR 1064/);
+    expect(harness.jobs()).toHaveLength(1);
   });
 
   test("reads SQL files from a backup store", async () => {
@@ -88,7 +90,7 @@ describe("bootstrapping from SQL", () => {
       { sqlFrom: [{ store: "main", path: "dumps/shop.sql.gz" }] },
       { backup: SAMPLE_BACKUP_STORES },
     );
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
       store: { bucket: "shop-mysql" },
       sql: [{ title: "store main", path: "dumps/shop.sql.gz" }],
     });

@@ -41,8 +41,8 @@ const SQL_MOUNT_PATH = "/etc/porpoise/sql";
 /** Runs before the instances reconciler, as the bootstrap restore does. */
 export const bootstrapInitReconciler: Reconciler = {
   name: "init",
-  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
-  only: "running",
+  permissions: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION],
+  runsOnlyWhen: "running",
   podsDependOnIt: true,
   reconcile: reconcileBootstrapInit,
   conditions: buildPreflightConditions,
@@ -69,10 +69,12 @@ export async function reconcileBootstrapInit(
   const initSpec = cluster.spec.bootstrap?.init;
   const isMigration = bootstrapsFromExternalServer(cluster.spec);
   if (initialised || !(isMigration || bootstrapsWithSql(cluster.spec))) return {};
-  const { restoring, ...facts } = await bootstrapFirstVolume(context, "init", () =>
+  const { bootstrapProgress, ...facts } = await bootstrapFirstVolume(context, "init", () =>
     isMigration ? planMigration(context) : planSqlJob(context, initSpec ?? {}),
   );
-  return restoring ? { ...facts, restoring: { ...restoring, isCreation: true } } : facts;
+  return bootstrapProgress
+    ? { ...facts, bootstrapProgress: { ...bootstrapProgress, isFromScripts: true } }
+    : facts;
 }
 
 /** Plans the initial copy of an external server, which supplies the SQL statements. */
@@ -92,17 +94,17 @@ async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLo
   return {
     command: "move-in",
     config,
-    mark: "outside",
-    place: { place: {} },
+    contentsId: "outside",
+    resolvedStore: { location: {} },
     secrets: found.volumes,
-    doing: `Copying the databases of ${formatExternalSourceName(source)}`,
-    failed: "The initial copy failed",
+    activity: `Copying the databases of ${formatExternalSourceName(source)}`,
+    failurePrefix: "The initial copy failed",
     ...(source.checkOnly === true && {
-      isTrial: true,
-      doing: `Checking ${formatExternalSourceName(source)}`,
-      failed: "The preflight check has ended",
+      isCheckOnly: true,
+      activity: `Checking ${formatExternalSourceName(source)}`,
+      failurePrefix: "The preflight check has ended",
     }),
-    version: `${cluster.metadata.generation}-${found.version}`,
+    inputsVersion: `${cluster.metadata.generation}-${found.version}`,
   };
 }
 
@@ -112,12 +114,12 @@ async function planSqlJob(context: ReconcileContext, initSpec: InitSpec): Promis
   const { cluster, kube, namespace, name, observed } = context;
   const sources = await findSources(context, initSpec);
   if ("waitsFor" in sources) return sources;
-  const { place, found } = sources;
+  const { resolvedStore, scripts } = sources;
   const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.appSecret(name) };
   const app = await kube.get<Secret>(ref);
   const { charset, collation } = initSpec;
   const config: InitJobConfig = {
-    ...(place && { store: buildStoreConfig(place.place) }),
+    ...(resolvedStore && { store: buildStoreConfig(resolvedStore.location) }),
     data: POD_PATHS.data,
     options: selectSchemaAffectingOptions(observed.options ?? {}),
     // A Secret that the user created before the cluster may specify different names.
@@ -125,25 +127,25 @@ async function planSqlJob(context: ReconcileContext, initSpec: InitSpec): Promis
     owner: decodeSecretValue(app, "username"),
     ...(charset !== undefined && { charset }),
     ...(collation !== undefined && { collation }),
-    sql: found.map(({ source }) => source),
+    sql: scripts.map(({ source }) => source),
   };
-  const titles = found.map(({ source }) => source.title).join(", ");
+  const titles = scripts.map(({ source }) => source.title).join(", ");
   return {
     command: "init",
     config,
-    mark: "sql",
-    place: place ?? { place: {} },
-    secrets: found.flatMap(({ mounted }) => mounted ?? []),
-    doing: titles === "" ? `Creating database ${config.database}` : `Running SQL from ${titles}`,
-    failed: "spec.bootstrap.init failed",
-    version: [cluster.metadata.generation, ...found.map(({ version }) => version)].join("-"),
-    ...(found.every(({ mounted }) => mounted) && { isSeen: true }),
+    contentsId: "sql",
+    resolvedStore: resolvedStore ?? { location: {} },
+    secrets: scripts.flatMap(({ volumes }) => volumes ?? []),
+    activity: titles === "" ? `Creating database ${config.database}` : `Running SQL from ${titles}`,
+    failurePrefix: "spec.bootstrap.init failed",
+    inputsVersion: [cluster.metadata.generation, ...scripts.map(({ version }) => version)].join("-"),
+    ...(scripts.every(({ volumes }) => volumes) && { retriesOnEdit: true }),
   };
 }
 
 interface ResolvedSql {
   readonly source: InitSqlSource;
-  readonly mounted?: PodVolumes;
+  readonly volumes?: PodVolumes;
   /**
    * The source object's resourceVersion, so that an edit triggers a retry. A digest would let anyone who can
    * read Jobs test guesses of passwords in the SQL.
@@ -151,36 +153,37 @@ interface ResolvedSql {
   readonly version: string;
 }
 
-type Sources = { readonly place?: ResolvedBackupStore; readonly found: readonly ResolvedSql[] };
+type Sources = { readonly resolvedStore?: ResolvedBackupStore; readonly scripts: readonly ResolvedSql[] };
 
 async function findSources(
   context: ReconcileContext,
   { sqlFrom = [] }: InitSpec,
 ): Promise<Sources | { readonly waitsFor: string }> {
   const { cluster, kube, namespace } = context;
-  const found: ResolvedSql[] = [];
-  let place: ResolvedBackupStore | undefined;
-  for (const [at, { store, path, ...named }] of sqlFrom.entries()) {
+  const scripts: ResolvedSql[] = [];
+  let resolvedStore: ResolvedBackupStore | undefined;
+  for (const [index, { store, path, ...named }] of sqlFrom.entries()) {
     if (store === undefined) {
-      const one = await resolveSqlObject(context, { ...named, at });
+      const one = await resolveSqlObject(context, { ...named, index });
       if ("waitsFor" in one) return one;
-      found.push(one);
+      scripts.push(one);
       continue;
     }
-    const own = findClusterBackupStore(cluster, store);
-    const there = "waitsFor" in own ? own : await resolveBackupStore(kube, own, namespace);
-    if ("waitsFor" in there) return there;
-    place = there;
-    found.push({ source: { title: `store ${store}`, ...(path !== undefined && { path }) }, version: "" });
+    const storeEntry = findClusterBackupStore(cluster, store);
+    const lookup =
+      "waitsFor" in storeEntry ? storeEntry : await resolveBackupStore(kube, storeEntry, namespace);
+    if ("waitsFor" in lookup) return lookup;
+    resolvedStore = lookup;
+    scripts.push({ source: { title: `store ${store}`, ...(path !== undefined && { path }) }, version: "" });
   }
-  return { found, ...(place && { place }) };
+  return { scripts, ...(resolvedStore && { resolvedStore }) };
 }
 
 interface InitSource {
   readonly configMap?: string;
   readonly secret?: string;
   readonly key?: string;
-  readonly at: number;
+  readonly index: number;
 }
 
 type WithData = KubeObject & {
@@ -191,7 +194,7 @@ type WithData = KubeObject & {
 /** Looks up a ConfigMap or Secret in the cluster's namespace. */
 async function resolveSqlObject(
   { kube, namespace }: ReconcileContext,
-  { configMap, secret = "", key, at }: InitSource,
+  { configMap, secret = "", key, index }: InitSource,
 ): Promise<ResolvedSql | { readonly waitsFor: string }> {
   const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
   const object = await kube.get<WithData>({ apiVersion: "v1", kind, namespace, name });
@@ -202,15 +205,15 @@ async function resolveSqlObject(
   if (Object.keys(data).length === 0) return { waitsFor: `a key in ${title}, which is empty` };
   const items = key === undefined ? {} : { items: [{ key, path: key }] };
   const volume: V1Volume = {
-    name: `sql-${at}`,
+    name: `sql-${index}`,
     ...(configMap === undefined
       ? { secret: { secretName: name, defaultMode: SECRET_FILE_MODE, ...items } }
       : { configMap: { name, defaultMode: SECRET_FILE_MODE, ...items } }),
   };
-  const folder = `${SQL_MOUNT_PATH}/${at}`;
+  const folder = `${SQL_MOUNT_PATH}/${index}`;
   return {
     source: { title, folder, ...(configMap === undefined && { isSecret: true }) },
-    mounted: mountReadOnly(volume, folder),
+    volumes: mountReadOnly(volume, folder),
     version: object.metadata.resourceVersion ?? "",
   };
 }

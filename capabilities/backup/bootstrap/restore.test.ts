@@ -16,47 +16,49 @@ const JOB = "shop-restore-4b0c1a5e";
 const VOLUME = "PersistentVolumeClaim retail/data-shop-0-0";
 const FROM_STORE = { backup: SAMPLE_BACKUP_STORES, bootstrap: { restore: { store: "main", path: PATH } } };
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(() => {
-  w = new BackupTestHarness();
+  harness = new BackupTestHarness();
 });
 const create = async (spec: MySQLClusterSpec) => {
-  w.kube.put(buildSampleCluster(spec));
-  await w.run();
+  harness.kube.put(buildSampleCluster(spec));
+  await harness.reconcile();
 };
-const mark = () => w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
+const mark = () => harness.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
 
 test("restores a backup by store and path with a Job, and then creates the instances", async () => {
   await create(FROM_STORE);
-  expect(w.listStatefulSetNames()).toEqual([]);
-  expect(w.cluster().status?.phase).toBe("Restoring");
-  expect(w.condition("Reconciling")).toMatchObject({ status: "True", reason: "Restoring" });
-  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({
+  expect(harness.listStatefulSetNames()).toEqual([]);
+  expect(harness.cluster().status?.phase).toBe("Restoring");
+  expect(harness.condition("Reconciling")).toMatchObject({ status: "True", reason: "Restoring" });
+  expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
     path: PATH,
     data: "/data",
     store: { bucket: "shop-mysql" },
   });
   expectToMatchGoldenFile(
-    [...w.getNormalisedJobs(), { ...w.kube.find(VOLUME), resourceVersion: 0 }].map(withoutVersion),
+    [...harness.getNormalisedJobs(), { ...harness.kube.find(VOLUME), resourceVersion: 0 }].map(
+      withoutVersion,
+    ),
     join(__dirname, "testdata/restore.yaml"),
   );
-  w.startJobs();
-  w.reportJobProgress(JOB, {
+  harness.startJobs();
+  harness.reportJobProgress(JOB, {
     phase: "fetching",
     bytes: 2 ** 30,
     totalBytes: 4 * 2 ** 30,
     bytesPerSecond: 2 ** 24,
   });
-  await w.run();
-  expect(w.condition("Reconciling").message).toBe(
+  await harness.reconcile();
+  expect(harness.condition("Reconciling").message).toBe(
     `Restoring s3://shop-mysql/prod/${PATH}: fetching, 1Gi of 4Gi, 25%, about 4m left.`,
   );
-  expect(w.listStatefulSetNames()).toEqual([]);
-  w.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
+  expect(harness.listStatefulSetNames()).toEqual([]);
+  harness.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
   expect(mark()).toBe(PATH);
-  expect(w.jobs()).toEqual([]);
-  expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+  expect(harness.jobs()).toEqual([]);
+  expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
 test("passes a point-in-time target to the Job and reports the result in an event and the status", async () => {
@@ -66,85 +68,97 @@ test("passes a point-in-time target to the Job and reports the result in an even
     backup: SAMPLE_BACKUP_STORES,
     bootstrap: { restore: { store: "main", path: "5e0c", to, skipGtids } },
   });
-  expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: "5e0c", to, skipGtids });
-  w.startJobs();
-  w.reportJobProgress(JOB, {
+  expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ path: "5e0c", to, skipGtids });
+  harness.startJobs();
+  harness.reportJobProgress(JOB, {
     phase: "replaying",
     bytes: 2 ** 30,
     totalBytes: 4 * 2 ** 30,
     bytesPerSecond: 2 ** 24,
   });
-  await w.run();
-  expect(w.condition("Reconciling").message).toBe(
+  await harness.reconcile();
+  expect(harness.condition("Reconciling").message).toBe(
     "Restoring s3://shop-mysql/prod/5e0c: replaying, 1Gi of 4Gi, 25%, about 4m left.",
   );
   const restoredTo = "2026-11-21T09:40:59.123456Z";
-  w.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, restoredTo });
-  await w.run();
+  harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, restoredTo });
+  await harness.reconcile();
   const { gtids = "" } = SUCCESSFUL_BACKUP_RESULT;
-  const said = `Restored s3://shop-mysql/prod/${PATH} and replayed transactions up to ${restoredTo}. Executed GTID set: ${gtids}.`;
-  expect(w.events("Succeeded")).toEqual([said]);
-  await w.run();
-  expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
+  const expectedEvent = `Restored s3://shop-mysql/prod/${PATH} and replayed transactions up to ${restoredTo}. Executed GTID set: ${gtids}.`;
+  expect(harness.events("Succeeded")).toEqual([expectedEvent]);
+  await harness.reconcile();
+  expect(harness.cluster().status?.restored).toEqual({
+    path: PATH,
+    time: restoredTo,
+    to: restoredTo,
+    gtid: gtids,
+  });
   // The status keeps the result even if the volume is deleted.
-  w.syncStatefulSets();
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  await w.run();
-  w.kube.objects.delete(VOLUME);
-  await w.run();
-  expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  await harness.reconcile();
+  harness.kube.objects.delete(VOLUME);
+  await harness.reconcile();
+  expect(harness.cluster().status?.restored).toEqual({
+    path: PATH,
+    time: restoredTo,
+    to: restoredTo,
+    gtid: gtids,
+  });
 });
 
 test("never restores again once the cluster has had a primary, even if the volume is deleted", async () => {
-  await w.createReadyCluster(FROM_STORE).catch(() => undefined);
-  w.startJobs();
-  w.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
-  w.syncStatefulSets();
-  w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  await w.run();
-  w.kube.objects.delete(VOLUME);
-  await w.run();
-  expect(w.jobs()).toEqual([]);
-  expect(w.condition("StorageHealthy").reason).toBe("Deleted");
+  await harness.createReadyCluster(FROM_STORE).catch(() => undefined);
+  harness.startJobs();
+  harness.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  await harness.reconcile();
+  harness.kube.objects.delete(VOLUME);
+  await harness.reconcile();
+  expect(harness.jobs()).toEqual([]);
+  expect(harness.condition("StorageHealthy").reason).toBe("Deleted");
 });
 
 test("resumes a bootstrap restore after a controller restart", async () => {
   await create(FROM_STORE);
-  w.startJobs();
-  w.restartController();
-  await w.run();
-  expect([w.jobs().length, w.listStatefulSetNames()]).toEqual([1, []]);
+  harness.startJobs();
+  harness.restartController();
+  await harness.reconcile();
+  expect([harness.jobs().length, harness.listStatefulSetNames()]).toEqual([1, []]);
   // The Job is lost with its node. No instance may start on the partly filled volume.
-  w.kube.objects.delete(`Job retail/${JOB}`);
-  await w.run();
-  expect([w.jobs().length, w.listStatefulSetNames(), mark()]).toEqual([1, [], "begun"]);
+  harness.kube.objects.delete(`Job retail/${JOB}`);
+  await harness.reconcile();
+  expect([harness.jobs().length, harness.listStatefulSetNames(), mark()]).toEqual([1, [], "begun"]);
 });
 
 describe("a failed bootstrap restore", () => {
   beforeEach(async () => {
     await create(FROM_STORE);
-    w.startJobs();
-    w.finishJob(JOB, { error: "No backup at this path." }, 1);
-    await w.run();
+    harness.startJobs();
+    harness.finishJob(JOB, { error: "No backup at this path." }, 1);
+    await harness.reconcile();
   });
 
   test("is reported in the Stalled condition and is not retried immediately", async () => {
-    expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "RestoreFailed" });
-    expect(w.condition("Stalled").message).toMatch(
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "RestoreFailed" });
+    expect(harness.condition("Stalled").message).toMatch(
       /^The restore failed: No backup at this path\. Retrying after an hour/,
     );
-    expect(w.cluster().status?.phase).toBe("Failed");
-    await w.run();
-    expect([w.jobs().length, w.listStatefulSetNames()]).toEqual([1, []]);
+    expect(harness.cluster().status?.phase).toBe("Failed");
+    await harness.reconcile();
+    expect([harness.jobs().length, harness.listStatefulSetNames()]).toEqual([1, []]);
   });
 
   test("is retried when the spec changes", async () => {
-    w.applySpec({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
-    await w.run();
-    await w.run();
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ store: { kind: "gcs", bucket: "right" } });
-    expect(w.condition("Stalled").message).toMatch(/^A retry is in progress .*No backup at this path/);
+    harness.applySpec({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
+      store: { kind: "gcs", bucket: "right" },
+    });
+    expect(harness.condition("Stalled").message).toMatch(/^A retry is in progress .*No backup at this path/);
   });
 });
 
@@ -152,27 +166,32 @@ describe("bootstrapping from a MySQLBackup", () => {
   const spec = { bootstrap: { restore: { backup: "nightly" } } };
   const STATUS = { phase: "Succeeded", path: PATH, store: SAMPLE_BACKUP_STORES.stores?.[0] };
   const backup = (status: object, clusterNamespace?: string) => {
-    w.createBackup("nightly", { ...(clusterNamespace !== undefined && { clusterNamespace }) });
-    w.kube.put({ ...w.backup("nightly")!, status } as never);
+    harness.createBackup("nightly", { ...(clusterNamespace !== undefined && { clusterNamespace }) });
+    harness.kube.put({ ...harness.backup("nightly")!, status } as never);
   };
 
   test("uses the store and path in the backup's status", async () => {
     backup(STATUS);
     await create(spec);
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
-    expect(w.events("BackupPassedOver")).toEqual([]);
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
+      path: PATH,
+      store: { bucket: "shop-mysql" },
+    });
+    expect(harness.events("BackupPassedOver")).toEqual([]);
   });
 
   test("reports the backup's name and time", async () => {
     backup(STATUS);
     await create(spec);
-    w.startJobs();
-    w.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH });
-    await w.run();
-    expect(w.events("Succeeded").join()).toContain(`Restored nightly from s3://shop-mysql/prod/${PATH}.`);
-    await w.run();
+    harness.startJobs();
+    harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH });
+    await harness.reconcile();
+    expect(harness.events("Succeeded").join()).toContain(
+      `Restored nightly from s3://shop-mysql/prod/${PATH}.`,
+    );
+    await harness.reconcile();
     const { gtids: gtid } = SUCCESSFUL_BACKUP_RESULT;
-    expect(w.cluster().status?.restored).toEqual({
+    expect(harness.cluster().status?.restored).toEqual({
       backup: "nightly",
       path: PATH,
       time: "2026-11-21T12:05:00Z",
@@ -184,40 +203,42 @@ describe("bootstrapping from a MySQLBackup", () => {
     backup(STATUS);
     const spec = { cluster: "shop", name: "api" };
     const metadata = { name: "shop-api", namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } };
-    w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec } as never);
+    harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec } as never);
     await create({ bootstrap: { restore: { backup: "nightly" } } });
-    w.startJobs();
-    w.finishJob(JOB, {
+    harness.startJobs();
+    harness.finishJob(JOB, {
       ...SUCCESSFUL_BACKUP_RESULT,
       path: PATH,
       accounts: ["api@%", "late@10.%", "report@%"],
     });
-    await w.run();
-    expect(w.events("Succeeded").join()).toContain(
+    await harness.reconcile();
+    expect(harness.events("Succeeded").join()).toContain(
       "Accounts that no MySQLUser manages can still log in with their passwords from the backup: late@10.%, report@%.",
     );
-    await w.run();
-    expect(w.cluster().status?.restored?.accounts).toEqual(["late@10.%", "report@%"]);
+    await harness.reconcile();
+    expect(harness.cluster().status?.restored?.accounts).toEqual(["late@10.%", "report@%"]);
   });
 
   test("warns when a cluster of the same name has a newer backup", async () => {
     backup({ ...STATUS, endTime: "2026-11-21T02:35:00Z" });
-    w.createBackup("newest");
+    harness.createBackup("newest");
     const status = { phase: "Succeeded", path: "77aa/base/x", endTime: "2026-11-30T02:35:00Z" };
-    w.kube.put({ ...w.backup("newest")!, status } as never);
+    harness.kube.put({ ...harness.backup("newest")!, status } as never);
     await create(spec);
-    expect(w.events("BackupPassedOver")).toEqual([
+    expect(harness.events("BackupPassedOver")).toEqual([
       "shop is being restored from backup nightly from 2026-11-21T02:35:00Z, but a newer backup exists: newest from 2026-11-30T02:35:00Z. To use it, delete shop and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.",
     ]);
   });
 
   test("waits until the backup exists and has succeeded", async () => {
     await create(spec);
-    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly, which does not exist.");
+    expect(harness.condition("Reconciling").message).toBe(
+      "Waiting for MySQLBackup nightly, which does not exist.",
+    );
     backup({ phase: "Running" });
-    await w.run();
-    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
-    expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
+    await harness.reconcile();
+    expect(harness.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
+    expect([harness.jobs(), harness.listStatefulSetNames()]).toEqual([[], []]);
   });
 
   test.each([
@@ -228,34 +249,34 @@ describe("bootstrapping from a MySQLBackup", () => {
       "platform",
       /belongs to a cluster in namespace platform\. Specify its store and path instead\./,
     ],
-  ])("rejects a backup %s", async (_, status, namespace, says) => {
+  ])("rejects a backup %s", async (_, status, namespace, expectedMessage) => {
     backup(status, namespace);
     await create(spec);
-    expect(w.condition("Stalled").message).toMatch(says);
-    expect(w.jobs()).toEqual([]);
+    expect(harness.condition("Stalled").message).toMatch(expectedMessage);
+    expect(harness.jobs()).toEqual([]);
   });
 });
 
 test("creates no instance when spec.bootstrap.restore is removed during the restore", async () => {
   await create(FROM_STORE);
-  w.startJobs();
-  w.applySpec({ backup: SAMPLE_BACKUP_STORES });
-  await w.run();
-  expect(w.listStatefulSetNames()).toEqual([]);
-  expect(w.condition("Stalled").message).toMatch(
+  harness.startJobs();
+  harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
+  await harness.reconcile();
+  expect(harness.listStatefulSetNames()).toEqual([]);
+  expect(harness.condition("Stalled").message).toMatch(
     /^Volume data-shop-0-0 contains an incomplete restore, .* Add the field again/,
   );
 });
 
 test("does not restore over an existing volume", async () => {
-  w.kube.put({
+  harness.kube.put({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
     metadata: { name: "data-shop-0-0", namespace: "retail" },
   });
   await create(FROM_STORE);
-  expect(w.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 already exists/);
-  expect([w.jobs(), w.listStatefulSetNames()]).toEqual([[], []]);
+  expect(harness.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 already exists/);
+  expect([harness.jobs(), harness.listStatefulSetNames()]).toEqual([[], []]);
 });
 
 function withoutVersion(object: object): object {

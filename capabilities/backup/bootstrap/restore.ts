@@ -47,8 +47,8 @@ import { selectSchemaAffectingOptions } from "./sqlOptions";
 /** Runs before the instances reconciler, because no instance may be created during the restore. */
 export const bootstrapRestoreReconciler: Reconciler = {
   name: "restore",
-  rights: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION, READ_SNAPSHOT_PERMISSION],
-  only: "running",
+  permissions: [...BACKUP_JOB_PERMISSIONS, VOLUME_FILL_PERMISSION, READ_SNAPSHOT_PERMISSION],
+  runsOnlyWhen: "running",
   podsDependOnIt: true,
   reconcile: reconcileBootstrapRestore,
   // The condition and the error also cover the Jobs of init.ts.
@@ -90,7 +90,7 @@ async function bootstrapFromCluster(context: ReconcileContext): Promise<Partial<
     const found = await planRestoreJob(context, { store, path });
     return "config" in found ? { ...found, ...buildPeriodicRetryPolicy(context) } : found;
   });
-  if (!facts.restoring) await deleteCloneCredentials(context);
+  if (!facts.bootstrapProgress) await deleteCloneCredentials(context);
   return facts;
 }
 
@@ -105,18 +105,19 @@ async function planSnapshotJob(context: ReconcileContext, name: string): Promise
     data: POD_PATHS.data,
     options: selectSchemaAffectingOptions(observed.options ?? {}),
   };
-  const declared = await listManagedAccounts(context);
+  const declaredAccounts = await listManagedAccounts(context);
   return {
     command: "adopt",
     config,
-    place: { place: {} },
+    resolvedStore: { location: {} },
     secrets: [],
-    mark: path,
+    contentsId: path,
     snapshot,
-    doing: `Restoring ${path}`,
-    failed: "The restore from spec.storage.dataSource failed",
-    outcome: (result) => describeOutcome(result, { location: path, backup: undefined, declared }),
-    version: String(cluster.metadata.generation),
+    activity: `Restoring ${path}`,
+    failurePrefix: "The restore from spec.storage.dataSource failed",
+    describeOutcome: (result) =>
+      describeOutcome(result, { location: path, backup: undefined, declaredAccounts }),
+    inputsVersion: String(cluster.metadata.generation),
   };
 }
 
@@ -125,18 +126,18 @@ async function planRestoreJob(
   restoreSpec: BootstrapRestoreSpec,
 ): Promise<BootstrapPlanLookup> {
   const { cluster, kube, namespace, observed } = context;
-  const source = await resolveRestoreSource(kube, restoreSpec, { cluster, asking: namespace });
+  const source = await resolveRestoreSource(kube, restoreSpec, { cluster, backupNamespace: namespace });
   if (!("path" in source)) return source;
-  const { place, path, snapshot } = source;
+  const { resolvedStore, path, snapshot } = source;
   if (cluster.spec.replicaOf && source.isPartial)
     return {
       failure: `MySQLBackup ${restoreSpec.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
     };
   const { backup, to, skipGtids } = restoreSpec;
-  const location = formatStoreUrl(place.place, path);
-  const declared = await listManagedAccounts(context);
+  const location = formatStoreUrl(resolvedStore.location, path);
+  const declaredAccounts = await listManagedAccounts(context);
   const config: RestoreJobConfig = {
-    store: buildStoreConfig(place.place),
+    store: buildStoreConfig(resolvedStore.location),
     path,
     data: POD_PATHS.data,
     options: selectSchemaAffectingOptions(observed.options ?? {}),
@@ -149,16 +150,20 @@ async function planRestoreJob(
   return {
     command: "restore",
     config,
-    place,
+    resolvedStore,
     secrets: mountBackupEncryptionKey(cluster),
-    mark: path,
+    contentsId: path,
     ...(snapshot && { snapshot }),
-    doing: backup === undefined ? `Restoring ${location}` : `Restoring ${backup} from ${location}`,
-    failed: "The restore failed",
-    outcome: (result) =>
-      describeOutcome(result, { location: formatStoreUrl(place.place, result.path), backup, declared }),
-    version: String(cluster.metadata.generation),
-    warning: () => describeNewerBackup(context, restoreSpec),
+    activity: backup === undefined ? `Restoring ${location}` : `Restoring ${backup} from ${location}`,
+    failurePrefix: "The restore failed",
+    describeOutcome: (result) =>
+      describeOutcome(result, {
+        location: formatStoreUrl(resolvedStore.location, result.path),
+        backup,
+        declaredAccounts,
+      }),
+    inputsVersion: String(cluster.metadata.generation),
+    findWarning: () => describeNewerBackup(context, restoreSpec),
   };
 }
 
@@ -179,13 +184,13 @@ async function describeNewerBackup(
       kube.list<BackupResourceView & KubeObject>({ ...query, labels: { [LABEL.cluster]: one } }),
     ),
   );
-  const { what, newer } = describeRestoreSource({
+  const { summary: origin, newerBackup } = describeRestoreSource({
     name,
     restore,
     backups: [...(named ? [named] : []), ...lists.flat()],
   });
-  if (newer === undefined) return undefined;
-  return `${name} is being restored from ${what}, but a newer backup exists: ${newer}. To use it, delete ${name} and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.`;
+  if (newerBackup === undefined) return undefined;
+  return `${name} is being restored from ${origin}, but a newer backup exists: ${newerBackup}. To use it, delete ${name} and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.`;
 }
 
 /**
@@ -208,10 +213,14 @@ function describeOutcome(
   {
     location,
     backup,
-    declared,
-  }: { readonly location: string; readonly backup: string | undefined; readonly declared: readonly string[] },
-): NonNullable<ReturnType<NonNullable<BootstrapJobPlan["outcome"]>>> {
-  const accounts = all.filter((one) => !declared.some((name) => one.startsWith(`${name}@`)));
+    declaredAccounts,
+  }: {
+    readonly location: string;
+    readonly backup: string | undefined;
+    readonly declaredAccounts: readonly string[];
+  },
+): NonNullable<ReturnType<NonNullable<BootstrapJobPlan["describeOutcome"]>>> {
+  const accounts = all.filter((one) => !declaredAccounts.some((name) => one.startsWith(`${name}@`)));
   const until = restoredTo === undefined ? "" : ` and replayed transactions up to ${restoredTo}`;
   const restored: NonNullable<ObservedClusterState["restored"]> = {
     ...(backup !== undefined && { backup }),
@@ -222,10 +231,10 @@ function describeOutcome(
     ...(accounts.length > 0 && { accounts }),
   };
   const held = gtids === undefined ? "" : ` Executed GTID set: ${gtids === "" ? "empty" : gtids}.`;
-  const what = backup === undefined ? location : `${backup} from ${location}`;
+  const origin = backup === undefined ? location : `${backup} from ${location}`;
   const open =
     accounts.length === 0
       ? ""
       : ` Accounts that no MySQLUser manages can still log in with their passwords from the backup: ${accounts.join(", ")}.`;
-  return { message: `Restored ${what}${until}.${open}${held}`, note: JSON.stringify(restored) };
+  return { message: `Restored ${origin}${until}.${open}${held}`, claimAnnotation: JSON.stringify(restored) };
 }

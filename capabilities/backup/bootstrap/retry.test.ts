@@ -21,27 +21,27 @@ const FROM_SQL = {
 };
 const FROM_SNAPSHOT: MySQLClusterSpec = { storage: { dataSource: { name: "monday" } } };
 
-let w: BackupTestHarness;
+let harness: BackupTestHarness;
 beforeEach(() => {
-  w = new BackupTestHarness();
+  harness = new BackupTestHarness();
   const metadata = { name: "monday", namespace: "retail" };
-  w.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
+  harness.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
 });
 
 async function create(spec: MySQLClusterSpec): Promise<void> {
-  w.kube.put(buildSampleCluster(spec, { creationTimestamp: new Date(w.nowMs).toISOString() }));
-  await w.run();
+  harness.kube.put(buildSampleCluster(spec, { creationTimestamp: new Date(harness.nowMs).toISOString() }));
+  await harness.reconcile();
 }
 
 async function endJob(answer: object): Promise<void> {
-  w.startJobs();
-  w.finishJob(w.jobs()[0].metadata.name, answer);
-  await w.run();
+  harness.startJobs();
+  harness.finishJob(harness.jobs()[0].metadata.name, answer);
+  await harness.reconcile();
 }
 
 function deleteJob(): void {
-  w.kube.objects.delete(`Job retail/${w.jobs()[0].metadata.name}`);
-  w.collectGarbage();
+  harness.kube.objects.delete(`Job retail/${harness.jobs()[0].metadata.name}`);
+  harness.collectGarbage();
 }
 
 describe.each([
@@ -50,20 +50,20 @@ describe.each([
   ["SQL files", FROM_SQL, "InitFailed", "Creating"],
 ])("a new cluster from %s", (_, spec, reason, phase) => {
   test("replaces the unbound claim and the Job when a mistyped StorageClass is corrected", async () => {
-    w.kube.put({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "fast" } });
+    harness.kube.put({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "fast" } });
     const onClass = (base: MySQLClusterSpec, storageClass: string) => ({
       ...base,
       storage: { ...base.storage, storageClass },
     });
     await create(onClass(spec, "typo"));
-    w.kube.put({ ...w.kube.find(VOLUME), status: { phase: "Pending" } } as KubeObject);
-    await w.run();
-    expect(w.listDeleteCalls("Job")).toEqual([]);
-    w.applySpec(onClass(spec, "fast"));
-    await w.run();
-    await w.run();
-    expect(w.kube.find(VOLUME)).toMatchObject({ spec: { storageClassName: "fast" } });
-    expect(w.jobs()).toHaveLength(1);
+    harness.kube.put({ ...harness.kube.find(VOLUME), status: { phase: "Pending" } } as KubeObject);
+    await harness.reconcile();
+    expect(harness.listDeleteCalls("Job")).toEqual([]);
+    harness.applySpec(onClass(spec, "fast"));
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.kube.find(VOLUME)).toMatchObject({ spec: { storageClassName: "fast" } });
+    expect(harness.jobs()).toHaveLength(1);
   });
 
   test("reports the latest error during each retry, across controller restarts", async () => {
@@ -72,54 +72,57 @@ describe.each([
       await endJob({ error });
       deleteJob();
       for (let run = 0; run < 2; run += 1) {
-        w.restartController();
-        await w.run();
-        w.startJobs();
-        expect(w.condition("Stalled")).toEqual({
+        harness.restartController();
+        await harness.reconcile();
+        harness.startJobs();
+        expect(harness.condition("Stalled")).toEqual({
           status: "True",
           reason,
           message: expect.stringContaining(error),
         });
-        expect(w.cluster().status?.phase).toBe(phase);
+        expect(harness.cluster().status?.phase).toBe(phase);
       }
     }
     await endJob(SUCCESSFUL_BACKUP_RESULT);
-    expect(w.condition("Stalled").status).toBe("False");
-    expect(w.cluster().status?.bootstrapError).toBeUndefined();
+    expect(harness.condition("Stalled").status).toBe("False");
+    expect(harness.cluster().status?.bootstrapError).toBeUndefined();
   });
 });
 
 test("keeps the error when the controller cannot read the volume", async () => {
   await create(FROM_SQL);
   await endJob({ error: "Access denied." });
-  const get = w.kube.get.bind(w.kube);
-  w.kube.get = (ref) =>
+  const get = harness.kube.get.bind(harness.kube);
+  harness.kube.get = (ref) =>
     ref.kind === "PersistentVolumeClaim" ? Promise.reject(new Error("injected")) : get(ref);
-  await expect(w.run()).rejects.toThrow("injected");
-  expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "InitFailed" });
+  await expect(harness.reconcile()).rejects.toThrow("injected");
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "InitFailed" });
 });
 
 test("does not keep reporting a wait that has ended", async () => {
   await create({ ...FROM_STORE, backup: {} });
-  w.nowMs += 61_000;
-  await w.run();
-  expect(w.condition("Stalled").reason).toBe("RestoreFailed");
-  w.applySpec(FROM_STORE);
-  await w.run();
-  expect(w.condition("Stalled").status).toBe("False");
+  harness.nowMs += 61_000;
+  await harness.reconcile();
+  expect(harness.condition("Stalled").reason).toBe("RestoreFailed");
+  harness.applySpec(FROM_STORE);
+  await harness.reconcile();
+  expect(harness.condition("Stalled").status).toBe("False");
 });
 
 test("retries a snapshot on a new volume when the used one is slow to be deleted", async () => {
   await create(FROM_SNAPSHOT);
-  const used = w.kube.find(VOLUME)!;
+  const used = harness.kube.find(VOLUME)!;
   await endJob({ error: "The disk is full." });
-  expect(w.kube.find(VOLUME)).toBeUndefined();
+  expect(harness.kube.find(VOLUME)).toBeUndefined();
   // Kubernetes keeps a deleted claim until the pod of the failed Job is gone.
-  w.kube.put({ ...used, metadata: { ...used.metadata, deletionTimestamp: new Date(w.nowMs).toISOString() } });
+  harness.kube.put({
+    ...used,
+    metadata: { ...used.metadata, deletionTimestamp: new Date(harness.nowMs).toISOString() },
+  });
   deleteJob();
-  await w.run();
-  w.kube.objects.delete(VOLUME);
-  await w.run();
-  expect(w.kube.find(VOLUME)).toMatchObject({ spec: { dataSource: { name: "monday" } } });
-  expect(w.jobs()).toHaveLength(1);
+  await harness.reconcile();
+  harness.kube.objects.delete(VOLUME);
+  await harness.reconcile();
+  expect(harness.kube.find(VOLUME)).toMatchObject({ spec: { dataSource: { name: "monday" } } });
+  expect(harness.jobs()).toHaveLength(1);
 });

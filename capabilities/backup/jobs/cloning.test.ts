@@ -8,14 +8,14 @@ const STATUS = { primary: "old-0", version: "9.7.4", image: "their/mysql" };
 
 function planForSource(status: MySQLCluster["status"], spec = {}) {
   const cluster = { ...buildSampleCluster(spec, { name: "old", namespace: "east" }), status };
-  const access = { "repl-username": "", "repl-password": "", "ca.crt": "" };
+  const credentials = { "repl-username": "", "repl-password": "", "ca.crt": "" };
   return planCloneJob(buildSampleCluster(), {
     name: "east/old",
     clusterId: "id",
     cluster,
     primary,
-    access,
-    agents: [],
+    credentials,
+    agentUsernames: [],
   });
 }
 

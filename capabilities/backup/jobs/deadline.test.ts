@@ -14,8 +14,8 @@ const getJob = () => harness.jobs()[0];
 const getDeadlineHours = (): number => Math.round(getJob().spec!.activeDeadlineSeconds! / 3_600);
 
 async function startJob(): Promise<void> {
-  await harness.run();
-  await harness.run();
+  await harness.reconcile();
+  await harness.reconcile();
   const creationTimestamp = new Date(harness.nowMs).toISOString();
   harness.kube.put({ ...getJob(), metadata: { ...getJob().metadata, creationTimestamp } });
   harness.startJobs();
@@ -31,7 +31,7 @@ async function advanceFor(hours: number, clockSkewMs = 0): Promise<void> {
     bytesPerSecond: 1,
     advancedAtMs,
   });
-  await harness.run();
+  await harness.reconcile();
 }
 
 async function startBackup(deadline?: string): Promise<void> {
@@ -64,7 +64,7 @@ describe.each([
     await advanceFor(20);
     expect(getDeadlineHours()).toBe(64);
     harness.nowMs += 10 * HOUR_MS;
-    await harness.run();
+    await harness.reconcile();
     expect(getDeadlineHours()).toBe(64);
   });
 });

@@ -12,26 +12,26 @@ const MIN_EXTENSION_SECONDS = 3_600;
 const getCreationMs = ({ metadata }: Job): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
 
 /** Returns the deadline that the Job's last progress has earned. The Job's clock is not trusted to be ahead. */
-function computeDeadlineSeconds(job: Job, seen: BackupJobState<unknown>, now: Date): number {
+function computeDeadlineSeconds(job: Job, jobState: BackupJobState<unknown>, now: Date): number {
   const current = job.spec?.activeDeadlineSeconds ?? Infinity;
-  const progressMs = seen.is === "running" ? seen.progress?.advancedAtMs : undefined;
+  const progressMs = jobState.kind === "running" ? jobState.progress?.advancedAtMs : undefined;
   if (progressMs === undefined) return current;
   const workedMs = Math.min(progressMs, now.getTime()) - getCreationMs(job);
-  const earned = Math.ceil(workedMs / 1_000) + RESTORE_JOB_DEADLINE_SECONDS;
-  return earned - current >= MIN_EXTENSION_SECONDS ? earned : current;
+  const extendedSeconds = Math.ceil(workedMs / 1_000) + RESTORE_JOB_DEADLINE_SECONDS;
+  return extendedSeconds - current >= MIN_EXTENSION_SECONDS ? extendedSeconds : current;
 }
 
-export const isJobOverdue = (job: Job, seen: BackupJobState<unknown>, now: Date): boolean =>
-  now.getTime() - getCreationMs(job) >= 1_000 * computeDeadlineSeconds(job, seen, now);
+export const isJobOverdue = (job: Job, jobState: BackupJobState<unknown>, now: Date): boolean =>
+  now.getTime() - getCreationMs(job) >= 1_000 * computeDeadlineSeconds(job, jobState, now);
 
 /** Moves the deadline to a day after the Job's last progress. Do not call this if the user set the deadline. */
 export async function extendJobDeadline(
   { kube, now }: { readonly kube: Pick<KubeClient, "patch">; readonly now: Date },
   job: Job,
-  seen: BackupJobState<unknown>,
+  jobState: BackupJobState<unknown>,
 ): Promise<void> {
   const { name, namespace } = job.metadata;
-  const activeDeadlineSeconds = computeDeadlineSeconds(job, seen, now);
+  const activeDeadlineSeconds = computeDeadlineSeconds(job, jobState, now);
   if (activeDeadlineSeconds > (job.spec?.activeDeadlineSeconds ?? Infinity))
     await kube.patch(
       { apiVersion: "batch/v1", kind: "Job", name, namespace },

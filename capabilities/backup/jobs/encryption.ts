@@ -16,16 +16,16 @@ interface JobParts {
   /** Merged into the Job's configuration. */
   readonly config: { readonly encryption?: KeyringConfig };
   readonly secrets: readonly PodVolumes[];
-  readonly memory: readonly PodVolumes[];
+  readonly memoryVolumes: readonly PodVolumes[];
 }
 
 export function buildJobKeyringSettings(encryption: MySQLClusterSpec["encryption"]): JobParts {
-  if (encryption === undefined) return { config: {}, secrets: [], memory: [] };
+  if (encryption === undefined) return { config: {}, secrets: [], memoryVolumes: [] };
   const reference = toKeyReference(encryption.keyring);
   const source = "file" in reference ? reference : { ...reference, secret: POD_PATHS.keyringSecret };
   return {
     config: { encryption: { ...source, folder: POD_PATHS.keyring } },
     secrets: buildKeyringSecretVolumes(reference),
-    memory: [KEYRING_MEMORY_VOLUME],
+    memoryVolumes: [KEYRING_MEMORY_VOLUME],
   };
 }

@@ -39,21 +39,24 @@ import { buildClaimSpecFromSnapshot, type ReadyVolumeSnapshot } from "./snapshot
 export interface VolumeFillSource {
   readonly command: BackupJobInput["command"];
   readonly config: object;
-  readonly place: ResolvedBackupStore;
+  readonly resolvedStore: ResolvedBackupStore;
   /** The volume is created from this snapshot, so the Job only has to start mysqld on the data. */
   readonly snapshot?: ReadyVolumeSnapshot;
   /** The Job gets an emptyDir volume instead of the claim, and reports its outcome as a failure. */
-  readonly isTrial?: true;
+  readonly isCheckOnly?: true;
   /** Volumes that the Job reads in addition to its store. */
   readonly secrets: MysqldJobOptions["secrets"];
   /** The MySQL image, if it differs from the cluster's. */
   readonly image?: string;
   /** Describes the activity, without a full stop: `Restoring s3://…`. */
-  readonly doing: string;
+  readonly activity: string;
   /** The annotation value that identifies the contents of the filled volume. */
-  readonly mark: string;
+  readonly contentsId: string;
   /** Describes the result. `message` becomes an event, and `note` is stored on the claim. */
-  readonly outcome?: (result: SuccessfulJobResult) => { readonly message: string; readonly note: string };
+  readonly describeOutcome?: (result: SuccessfulJobResult) => {
+    readonly message: string;
+    readonly claimAnnotation: string;
+  };
 }
 
 /** The volume to fill and the Job that fills it. */
@@ -64,28 +67,28 @@ export interface VolumeFillTarget {
   /** The volume may be bound to the Job's node, so the Job must run where the instance can. */
   readonly affinity?: V1Affinity;
   /** `job` is the prefix of the Job's name, and `purpose` is its component label. */
-  readonly job: string;
-  readonly purpose: string;
+  readonly jobNamePrefix: string;
+  readonly component: string;
   /** Stored in an annotation on the Job. */
-  readonly version: string;
+  readonly inputsVersion: string;
   /**
    * Fails a Job that has not started within this time. For callers that have a fallback; unlimited by
    * default.
    */
-  readonly beginWithinMs?: number;
+  readonly startTimeoutMs?: number;
 }
 
 export type VolumeFillProgress =
-  | { readonly is: "filled" }
+  | { readonly kind: "filled" }
   /** `isHindered` means that the pod is blocked by something that may not resolve automatically. */
-  | { readonly is: "under way"; readonly message: string; readonly isHindered?: true }
+  | { readonly kind: "inProgress"; readonly message: string; readonly isBlocked?: true }
   /** `version` is the target's version when the Job was created. */
   | {
-      readonly is: "failed";
-      readonly why: string;
+      readonly kind: "failed";
+      readonly cause: string;
       readonly job: string;
-      readonly version?: string;
-      readonly wasTrial?: true;
+      readonly inputsVersion?: string;
+      readonly wasCheckOnly?: true;
     };
 
 const BEGUN = "begun";
@@ -118,51 +121,51 @@ type JobIdentity = Pick<BackupJobInput, "name" | "namespace" | "labels">;
 
 export const getVolumeFillJobRef = (
   { cluster, name, namespace }: ReconcileContext,
-  { job, purpose }: VolumeFillTarget,
+  { jobNamePrefix, component }: VolumeFillTarget,
 ): JobIdentity => ({
-  name: buildJobName({ name: job, uid: cluster.metadata.uid }),
+  name: buildJobName({ name: jobNamePrefix, uid: cluster.metadata.uid }),
   namespace,
-  labels: buildClusterLabels(name, purpose),
+  labels: buildClusterLabels(name, component),
 });
 
 /** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "begun". */
 export async function reconcileVolumeFill(
   context: ReconcileContext,
   target: VolumeFillTarget,
-  filling: VolumeFillSource,
+  source: VolumeFillSource,
 ): Promise<VolumeFillProgress> {
   const job = await readJob(context.kube, getVolumeFillJobRef(context, target));
-  if (job && (await hasSupersededClaim(context, target, filling))) {
+  if (job && (await hasSupersededClaim(context, target, source))) {
     await removeJob(context.kube, getVolumeFillJobRef(context, target));
     await deletePartlyFilledClaim(context, target.instance);
     return {
-      is: "under way",
+      kind: "inProgress",
       message: `Recreating the claim of ${target.instance} with the new storage settings.`,
     };
   }
-  return job ? monitorJob(context, { target, filling, job }) : startJob(context, target, filling);
+  return job ? monitorJob(context, { target, source, job }) : startJob(context, target, source);
 }
 
 async function startJob(
   context: ReconcileContext,
   target: VolumeFillTarget,
-  filling: VolumeFillSource,
+  source: VolumeFillSource,
 ): Promise<VolumeFillProgress> {
   const { settings, kube, log, now, name } = context;
   const { instance, cluster, affinity } = target;
-  const made = buildClaim(cluster, filling);
-  const own = { ...made.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
+  const template = buildClaim(cluster, source);
+  const own = { ...template.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
   const { apiVersion, kind, ...claim } = getDataClaimRef(context, instance);
   const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: BEGUN } };
   // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
   const existing = await kube.get<KubeObject>(getDataClaimRef(context, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
-    return { is: "under way", message: `Waiting for volume ${claim.name} to be deleted.` };
-  if (!filling.isTrial) await kube.create({ ...made, apiVersion, kind, metadata: marked });
-  const { command, config, place: store, doing } = filling;
+    return { kind: "inProgress", message: `Waiting for volume ${claim.name} to be deleted.` };
+  if (!source.isCheckOnly) await kube.create({ ...template, apiVersion, kind, metadata: marked });
+  const { command, config, resolvedStore: store, activity } = source;
   const input: BackupJobInput = {
     ...getVolumeFillJobRef(context, target),
-    annotations: { [ANNOTATION.generation]: target.version },
+    annotations: { [ANNOTATION.generation]: target.inputsVersion },
     owner: { ...buildClusterOwnerReference(context.cluster), controller: false, blockOwnerDeletion: false },
     command,
     config,
@@ -170,82 +173,85 @@ async function startJob(
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
   const job = buildMysqldJob(input, {
-    cluster: overrideClusterImage(cluster, filling.image),
+    cluster: overrideClusterImage(cluster, source.image),
     settings,
     // The volume's node must also have capacity for the instance.
     resources: withDefaultResourceLimits(buildMysqlResources(cluster)),
-    asMember: { affinity },
-    data: filling.isTrial
+    memberPlacement: { affinity },
+    dataVolume: source.isCheckOnly
       ? { name: TRIAL_VOLUME, emptyDir: {} }
       : { name: "data", persistentVolumeClaim: { claimName: claim.name } },
     dataPath: POD_PATHS.data,
-    secrets: filling.secrets,
+    secrets: source.secrets,
   });
   await ensureJob(kube, job, input);
-  const message = filling.isTrial ? `${doing}.` : `${doing} (target volume: ${claim.name}).`;
+  const message = source.isCheckOnly ? `${activity}.` : `${activity} (target volume: ${claim.name}).`;
   await recordKubeEvents(
     { kube, ...(log && { log }) },
     context.cluster,
     [{ reason: "Started", message }],
     now,
   );
-  return { is: "under way", message };
+  return { kind: "inProgress", message };
 }
 
 function buildClaim(
   cluster: DefaultedCluster,
   { snapshot }: VolumeFillSource,
 ): ReturnType<typeof buildDataClaimTemplate> {
-  const made = buildDataClaimTemplate(cluster);
-  return snapshot && made.spec ? { ...made, spec: buildClaimSpecFromSnapshot(snapshot, made.spec) } : made;
+  const template = buildDataClaimTemplate(cluster);
+  return snapshot && template.spec
+    ? { ...template, spec: buildClaimSpecFromSnapshot(snapshot, template.spec) }
+    : template;
 }
 
 interface RunningFill {
   readonly target: VolumeFillTarget;
-  readonly filling: VolumeFillSource;
+  readonly source: VolumeFillSource;
   readonly job: Job;
 }
 
 async function monitorJob(
   context: ReconcileContext,
-  { target, filling, job }: RunningFill,
+  { target, source, job }: RunningFill,
 ): Promise<VolumeFillProgress> {
   const { kube } = context;
-  const at = getVolumeFillJobRef(context, target);
-  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at, now: context.now });
-  if (seen.is === "done") {
-    await recordCompletion(context, { target, filling }, seen.result);
-    await removeJob(kube, at);
-    return { is: "filled" };
+  const jobRef = getVolumeFillJobRef(context, target);
+  const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef, now: context.now });
+  if (jobState.kind === "done") {
+    await recordCompletion(context, { target, source }, jobState.result);
+    await removeJob(kube, jobRef);
+    return { kind: "filled" };
   }
-  if (seen.is === "failed") {
+  if (jobState.kind === "failed") {
     // The failed Job may have modified the data, so the retry gets a new volume from the snapshot.
-    if (filling.snapshot) await deletePartlyFilledClaim(context, target.instance);
-    return buildFailure(job, seen.why);
+    if (source.snapshot) await deletePartlyFilledClaim(context, target.instance);
+    return buildFailure(job, jobState.cause);
   }
   const sinceMs = Date.parse(job.metadata.creationTimestamp ?? "") || context.now.getTime();
-  if (seen.is === "waiting" && context.now.getTime() - sinceMs > (target.beginWithinMs ?? Infinity))
+  if (jobState.kind === "waiting" && context.now.getTime() - sinceMs > (target.startTimeoutMs ?? Infinity))
     return {
-      is: "failed",
-      why: `The Job timed out before starting, while waiting for ${seen.why}.`,
-      job: at.name,
+      kind: "failed",
+      cause: `The Job timed out before starting, while waiting for ${jobState.cause}.`,
+      job: jobRef.name,
     };
-  const input = { ...at, store: filling.place };
-  if (seen.is === "waiting") await ensureJobDependencies(kube, job, input);
-  if (seen.is === "waiting" || !seen.progress) await grantProgressReporting(kube, job, { input, pods });
-  await extendJobDeadline(context, job, seen);
-  return buildProgress(seen, filling.doing);
+  const input = { ...jobRef, store: source.resolvedStore };
+  if (jobState.kind === "waiting") await ensureJobDependencies(kube, job, input);
+  if (jobState.kind === "waiting" || !jobState.progress)
+    await grantProgressReporting(kube, job, { input, pods });
+  await extendJobDeadline(context, job, jobState);
+  return buildProgress(jobState, source.activity);
 }
 
-function buildFailure({ metadata, spec }: Job, why: string): VolumeFillProgress {
-  const wasTrial = spec?.template.spec?.volumes?.some(({ name }) => name === TRIAL_VOLUME) === true;
-  const version = metadata.annotations?.[ANNOTATION.generation];
+function buildFailure({ metadata, spec }: Job, cause: string): VolumeFillProgress {
+  const wasCheckOnly = spec?.template.spec?.volumes?.some(({ name }) => name === TRIAL_VOLUME) === true;
+  const inputsVersion = metadata.annotations?.[ANNOTATION.generation];
   return {
-    is: "failed",
-    why,
+    kind: "failed",
+    cause,
     job: metadata.name,
-    ...(version !== undefined && { version }),
-    ...(wasTrial && { wasTrial }),
+    ...(inputsVersion !== undefined && { inputsVersion }),
+    ...(wasCheckOnly && { wasCheckOnly }),
   };
 }
 
@@ -257,25 +263,25 @@ async function deletePartlyFilledClaim(context: ReconcileContext, instance: stri
 }
 
 const buildProgress = (
-  seen: Parameters<typeof describeJobProgress>[0],
-  doing: string,
+  jobState: Parameters<typeof describeJobProgress>[0],
+  activity: string,
 ): VolumeFillProgress => ({
-  is: "under way",
-  message: describeJobProgress(seen, doing),
-  ...(seen.is === "waiting" && seen.isHindered && { isHindered: true }),
+  kind: "inProgress",
+  message: describeJobProgress(jobState, activity),
+  ...(jobState.kind === "waiting" && jobState.isBlocked && { isBlocked: true }),
 });
 
 /** Marks the claim before anything else, so that a filled volume is never filled again. */
 async function recordCompletion(
   context: ReconcileContext,
-  { target, filling }: Pick<RunningFill, "target" | "filling">,
+  { target, source }: Pick<RunningFill, "target" | "source">,
   result: SuccessfulJobResult,
 ): Promise<void> {
   const { kube, log, cluster, now } = context;
-  const outcome = filling.outcome?.(result);
+  const outcome = source.describeOutcome?.(result);
   const annotations = {
-    [ANNOTATION.restored]: filling.mark,
-    ...(outcome && { [ANNOTATION.restoredData]: outcome.note }),
+    [ANNOTATION.restored]: source.contentsId,
+    ...(outcome && { [ANNOTATION.restoredData]: outcome.claimAnnotation }),
   };
   await kube.patch(getDataClaimRef(context, target.instance), { metadata: { annotations } });
   if (!outcome) return;

@@ -13,10 +13,10 @@ import type { Job } from "./jobs";
 
 export type BackupJobState<Result> =
   /** `why` is a `waitsFor` phrase. `isHindered` means that the blocker may not resolve automatically. */
-  | { readonly is: "waiting"; readonly why: string; readonly pod?: string; readonly isHindered?: true }
-  | { readonly is: "running"; readonly pod: string; readonly progress?: JobProgress }
-  | { readonly is: "done"; readonly result: Result }
-  | { readonly is: "failed"; readonly why: string; readonly reason?: "DeadlineExceeded" };
+  | { readonly kind: "waiting"; readonly cause: string; readonly pod?: string; readonly isBlocked?: true }
+  | { readonly kind: "running"; readonly pod: string; readonly progress?: JobProgress }
+  | { readonly kind: "done"; readonly result: Result }
+  | { readonly kind: "failed"; readonly cause: string; readonly reason?: "DeadlineExceeded" };
 
 export const findPodOwnedByJob = ({ metadata }: Job, pods: readonly Pod[]): Pod | undefined =>
   pods.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
@@ -34,17 +34,17 @@ export function deriveJobState<Result extends object>(
   const ended = containerStatuses.find((one) => one.name === "backup")?.state?.terminated;
   if (ended) return parseResult(ended);
   if (hasTimedOut(job)) return TIMED_OUT;
-  if (deletionTimestamp !== undefined) return { is: "failed", why: `Job pod ${name} was deleted.` };
-  if (phase === "Failed") return { is: "failed", why: describePodFailure(pod) };
+  if (deletionTimestamp !== undefined) return { kind: "failed", cause: `Job pod ${name} was deleted.` };
+  if (phase === "Failed") return { kind: "failed", cause: describePodFailure(pod) };
   if (phase === "Running") return buildRunningState(pod);
-  const why = describeJobBlocker(job, pod, events);
-  if (why !== undefined) return { is: "waiting", pod: name, why, isHindered: true };
-  return { is: "waiting", pod: name, why: `pod ${name} to start (see kubectl describe pod ${name})` };
+  const cause = describeJobBlocker(job, pod, events);
+  if (cause !== undefined) return { kind: "waiting", pod: name, cause, isBlocked: true };
+  return { kind: "waiting", pod: name, cause: `pod ${name} to start (see kubectl describe pod ${name})` };
 }
 
 function buildRunningState<Result>({ metadata: { name, annotations } }: Pod): BackupJobState<Result> {
   const progress = parseProgress(annotations?.[JOB_PROGRESS_ANNOTATION]);
-  return { is: "running", pod: name, ...(progress && { progress }) };
+  return { kind: "running", pod: name, ...(progress && { progress }) };
 }
 
 /** Describes a pod that failed before backup.js could report a result. */
@@ -58,9 +58,9 @@ function describePodFailure({ metadata, status }: Pod): string {
 
 /** Kubernetes has terminated the Job and its pod. */
 const TIMED_OUT = {
-  is: "failed",
+  kind: "failed",
   reason: "DeadlineExceeded",
-  why: "The Job exceeded its deadline.",
+  cause: "The Job exceeded its deadline.",
 } as const;
 
 const findFailedCondition = ({ status }: Job) =>
@@ -74,12 +74,12 @@ function deriveStateWithoutPod<Result>(job: Job, events: readonly StoredKubeEven
   const failed = findFailedCondition(job);
   // The Job had a pod, but the pod or its node was deleted.
   if (failed || (status?.failed ?? 0) > 0)
-    return { is: "failed", why: `The pod of Job ${metadata.name} no longer exists.` };
-  const why = describeJobBlocker(job, undefined, events);
-  if (why !== undefined) return { is: "waiting", why, isHindered: true };
+    return { kind: "failed", cause: `The pod of Job ${metadata.name} no longer exists.` };
+  const cause = describeJobBlocker(job, undefined, events);
+  if (cause !== undefined) return { kind: "waiting", cause, isBlocked: true };
   return {
-    is: "waiting",
-    why: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name})`,
+    kind: "waiting",
+    cause: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name})`,
   };
 }
 
@@ -89,9 +89,9 @@ type Terminated = NonNullable<V1ContainerStatus["state"]>["terminated"];
 function parseResult<Result extends object>(ended: NonNullable<Terminated>): BackupJobState<Result> {
   const answer = tryParseObject(ended.message);
   const error = answer && (answer as { readonly error?: unknown }).error;
-  if (typeof error === "string") return { is: "failed", why: error };
-  if (ended.exitCode !== 0 || !answer) return { is: "failed", why: describeExit(ended) };
-  return { is: "done", result: answer as Result };
+  if (typeof error === "string") return { kind: "failed", cause: error };
+  if (ended.exitCode !== 0 || !answer) return { kind: "failed", cause: describeExit(ended) };
+  return { kind: "done", result: answer as Result };
 }
 
 function describeExit(ended: Terminated): string {

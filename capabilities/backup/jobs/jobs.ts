@@ -10,7 +10,7 @@ import {
   buildPodTemplate,
   buildDownwardApiEnvVar,
   type BundleContainerDefinition,
-  type PodDefinition,
+  type PodTemplateDefinition,
 } from "../../core/cluster/pods/pod";
 import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
 import {
@@ -126,14 +126,14 @@ export function buildStoreOnlyJob(
   const { affinity, pod = {} }: JobPlacement = cluster ? buildBackupPodOptions(cluster) : {};
   // Containers and hooks that were written for a backup may need MySQL's programs or a backup's data.
   const { initContainers: _first, sidecars: _beside, lifecycle: _hooks, ...inherited } = pod;
-  const serviceAccountName = input.store.place.serviceAccountName ?? pod.serviceAccountName;
+  const serviceAccountName = input.store.location.serviceAccountName ?? pod.serviceAccountName;
   const container = buildStoreOnlyContainer(input);
   return buildJob(input, settings, {
     cluster,
     ...addStoreVolumeAffinity(input.store, affinity, cluster),
     options: { ...inherited, ...input.store.pod },
     // Workload identity uses a separate token.
-    account: { serviceAccountName, automountServiceAccountToken: false },
+    serviceAccount: { serviceAccountName, automountServiceAccountToken: false },
     container: { ...container, env: [...container.env, ...((pod.env ?? []) as V1EnvVar[])] },
   });
 }
@@ -152,7 +152,7 @@ export function buildStoreOnlyContainer(
   const empty = Object.entries({ ...folders, tmp: POD_PATHS.tmp });
   return {
     ...buildBaseContainer(input, SMALL_JOB_RESOURCES),
-    runsOn: "porpoise",
+    imageComponent: "porpoise",
     volumes: [
       ...buildStoreVolumes(input.store, input.name),
       ...secrets,
@@ -170,9 +170,9 @@ export interface MysqldJobOptions {
    * Set if the Job writes to a member's volume. It must then run where that member can and as the same user, so
    * spec.backup.job.pod does not apply.
    */
-  readonly asMember?: Pick<JobPlacement, "affinity">;
+  readonly memberPlacement?: Pick<JobPlacement, "affinity">;
   /** The volume that receives the data. */
-  readonly data: V1Volume;
+  readonly dataVolume: V1Volume;
   readonly dataPath: string;
   /** Additional volumes that the Job reads. */
   readonly secrets: readonly PodVolumes[];
@@ -180,8 +180,8 @@ export interface MysqldJobOptions {
 
 /** Builds a Job that runs its own mysqld, with the cluster's image and node selection. */
 export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions): Job {
-  const { cluster, settings, resources, asMember, data, dataPath } = engine;
-  const { affinity, pod }: JobPlacement = asMember ?? buildBackupPodOptions(cluster);
+  const { cluster, settings, resources, memberPlacement, dataVolume, dataPath } = engine;
+  const { affinity, pod }: JobPlacement = memberPlacement ?? buildBackupPodOptions(cluster);
   // Swapping databases reads no data, and must not depend on a key provider.
   const encryption = input.command === "exchange" ? undefined : cluster.spec.encryption;
   const keyring = buildJobKeyringSettings(encryption);
@@ -195,7 +195,7 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
     cluster,
     ...addStoreVolumeAffinity(input.store, affinity, cluster),
     options: addKeyProviderToJob(pod ?? {}, provider),
-    account: {
+    serviceAccount: {
       serviceAccountName: getJobServiceAccountName({
         ...input,
         serviceAccountName: pod?.serviceAccountName ?? provider?.serviceAccountName,
@@ -204,10 +204,10 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
     container: {
       ...programContainer,
       env: [...programContainer.env, ...((pod?.env ?? []) as V1EnvVar[])],
-      runsOn: "engine",
+      imageComponent: "engine",
       volumes: [
-        buildMysqldVolumes({ name: data.name, path: dataPath, volume: data }),
-        ...keyring.memory,
+        buildMysqldVolumes({ name: dataVolume.name, path: dataPath, volume: dataVolume }),
+        ...keyring.memoryVolumes,
         ...engine.secrets,
         ...keyring.secrets,
         ...buildStoreVolumes(input.store, input.name),
@@ -226,7 +226,7 @@ const listRequiredFiles = ({ command }: BackupCommandInput): string[] => [
 /** The store's ServiceAccount takes precedence, because it carries the workload identity. */
 export const getJobServiceAccountName = (
   input: Pick<BackupJobInput, "store" | "name" | "serviceAccountName">,
-): string => input.store.place.serviceAccountName ?? input.serviceAccountName ?? input.name;
+): string => input.store.location.serviceAccountName ?? input.serviceAccountName ?? input.name;
 
 /** The pod reads its configuration from one of these annotations. */
 export function buildBackupPodMetadata({
@@ -243,7 +243,8 @@ export function buildBackupPodMetadata({
 function buildJob(
   input: BackupJobInput,
   settings: ControllerSettings,
-  recipe: Omit<PodDefinition, "graceSeconds"> & Partial<Pick<PodDefinition, "graceSeconds">>,
+  definition: Omit<PodTemplateDefinition, "graceSeconds"> &
+    Partial<Pick<PodTemplateDefinition, "graceSeconds">>,
 ): Job {
   const { name, namespace, labels, annotations, owner } = input;
   const own = buildBackupPodMetadata(input);
@@ -263,10 +264,10 @@ function buildJob(
           labels: own.labels,
           annotations: {
             ...own.annotations,
-            ...buildAutoscalerAnnotations(recipe.affinity),
+            ...buildAutoscalerAnnotations(definition.affinity),
           },
         },
-        recipe: { runsOnce: true, graceSeconds: 10, ...recipe },
+        definition: { runsOnce: true, graceSeconds: 10, ...definition },
       }),
     },
   };
@@ -285,19 +286,19 @@ function buildAutoscalerAnnotations({ podAffinity }: V1Affinity = {}): Record<st
 }
 
 /** Azure workload identity applies only to pods with this label. */
-const buildIdentityLabel = ({ place }: ResolvedBackupStore): Record<string, string> =>
-  place.azure && place.secretName === undefined ? { "azure.workload.identity/use": "true" } : {};
+const buildIdentityLabel = ({ location }: ResolvedBackupStore): Record<string, string> =>
+  location.azure && location.secretName === undefined ? { "azure.workload.identity/use": "true" } : {};
 
 const buildBaseContainer = (
   input: BackupCommandInput,
   resources: V1ResourceRequirements,
-): Omit<BundleContainerDefinition, "runsOn" | "volumes"> => ({
+): Omit<BundleContainerDefinition, "imageComponent" | "volumes"> => ({
   name: "backup",
-  program: {
+  invocation: {
     bundle: "backup.js",
     // As in the agent, a small young generation frees the garbage from streaming sooner.
     nodeOptions: ["--max-semi-space-size=1"],
-    words: [input.command, `${CONFIG.directory}/${CONFIG.file}`],
+    args: [input.command, `${CONFIG.directory}/${CONFIG.file}`],
     files: listRequiredFiles(input),
   },
   env: buildEnvironment(resources),

@@ -155,18 +155,20 @@ async function buildSecretCopies(
   kube: Pick<KubeClient, "get">,
   { name, namespace, store }: LaunchInput,
 ): Promise<Secret[]> {
-  const { home } = store;
-  if (home === undefined) return [];
-  const copies = listStoreSecrets(store, name).map(async ({ original, mounted, isRead }): Promise<Secret> => {
-    const ref = { apiVersion: "v1", kind: "Secret", namespace: home, name: original };
-    const data = selectCredentialKeys(
-      await kube.get<Secret>(ref),
-      `the backup store's Secret ${home}/${original}`,
-      isRead,
-    );
-    const metadata = { name: mounted, namespace, labels: LABELS };
-    return { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
-  });
+  const { secretsNamespace } = store;
+  if (secretsNamespace === undefined) return [];
+  const copies = listStoreSecrets(store, name).map(
+    async ({ sourceName, mountedName, isEntryNeeded }): Promise<Secret> => {
+      const ref = { apiVersion: "v1", kind: "Secret", namespace: secretsNamespace, name: sourceName };
+      const data = selectCredentialKeys(
+        await kube.get<Secret>(ref),
+        `the backup store's Secret ${secretsNamespace}/${sourceName}`,
+        isEntryNeeded,
+      );
+      const metadata = { name: mountedName, namespace, labels: LABELS };
+      return { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
+    },
+  );
   return Promise.all(copies);
 }
 
@@ -175,12 +177,14 @@ async function buildSecretCopies(
  */
 function selectCredentialKeys(
   found: Secret | undefined,
-  what: string,
+  description: string,
   isRead: (key: string, text: string) => boolean,
 ): NonNullable<Secret["data"]> {
-  if (!found) throw new StoreSecretCopyError(`${what}, which does not exist`);
+  if (!found) throw new StoreSecretCopyError(`${description}, which does not exist`);
   if (found.type === "kubernetes.io/service-account-token")
-    throw new StoreSecretCopyError(`${what} to contain store credentials instead of a ServiceAccount token`);
+    throw new StoreSecretCopyError(
+      `${description} to contain store credentials instead of a ServiceAccount token`,
+    );
   const data = Object.entries(found.data ?? {});
   return Object.fromEntries(
     data.filter(([key, value]) => isRead(key, Buffer.from(value, "base64").toString("utf8"))),

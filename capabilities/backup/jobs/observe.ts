@@ -11,21 +11,28 @@ import { findPodOwnedByJob, deriveJobState, type BackupJobState } from "./jobSta
 const MIN_AGE_FOR_EVENTS_MS = 3_000;
 
 export interface JobObservation<Result> {
-  readonly seen: BackupJobState<Result>;
+  readonly jobState: BackupJobState<Result>;
   readonly pods: readonly Pod[];
 }
 
 export async function observeJob<Result extends object>(
   kube: Pick<KubeClient, "list">,
   job: Job,
-  { at, now }: { readonly at: Pick<BackupJobInput, "name" | "namespace" | "labels">; readonly now: Date },
+  {
+    jobRef,
+    now,
+  }: { readonly jobRef: Pick<BackupJobInput, "name" | "namespace" | "labels">; readonly now: Date },
 ): Promise<JobObservation<Result>> {
-  const pods = await listJobPods(kube, at);
-  const seen = deriveJobState<Result>(job, pods);
+  const pods = await listJobPods(kube, jobRef);
+  const jobState = deriveJobState<Result>(job, pods);
   const ageMs = now.getTime() - (Date.parse(job.metadata.creationTimestamp ?? "") || 0);
-  if (seen.is !== "waiting" || ageMs < MIN_AGE_FOR_EVENTS_MS) return { seen, pods };
+  if (jobState.kind !== "waiting" || ageMs < MIN_AGE_FOR_EVENTS_MS) return { jobState, pods };
   return {
-    seen: deriveJobState<Result>(job, pods, await readRelatedEvents(kube, job, findPodOwnedByJob(job, pods))),
+    jobState: deriveJobState<Result>(
+      job,
+      pods,
+      await readRelatedEvents(kube, job, findPodOwnedByJob(job, pods)),
+    ),
     pods,
   };
 }
@@ -41,13 +48,13 @@ async function readRelatedEvents(
 ): Promise<readonly StoredKubeEvent[]> {
   const { namespace } = metadata;
   const claims = pod && !isPodSchedulable(pod) ? listPodClaimNames({ spec }, pod.metadata.name) : [];
-  const about = [
+  const involvedObjects = [
     { "involvedObject.uid": (pod ?? { metadata }).metadata.uid ?? "" },
     ...claims.map((name) => ({
       "involvedObject.kind": "PersistentVolumeClaim",
       "involvedObject.name": name,
     })),
   ];
-  const lists = about.map((fields) => listKubeEvents(kube, namespace, fields));
+  const lists = involvedObjects.map((fields) => listKubeEvents(kube, namespace, fields));
   return (await Promise.all(lists)).flat();
 }

@@ -9,19 +9,19 @@ export const BACKUP_POD_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
     verbs: APPLY,
-    why: "gives each backup, restore and archiver pod its own ServiceAccount",
+    reason: "gives each backup, restore and archiver pod its own ServiceAccount",
   },
   {
     apiVersion: "rbac.authorization.k8s.io/v1",
     kinds: ["Role", "RoleBinding"],
     verbs: APPLY,
-    why: "allows each backup, restore and archiver pod to report progress in its own annotations",
+    reason: "allows each backup, restore and archiver pod to report progress in its own annotations",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
     verbs: APPLY,
-    why: "copies the credentials of a backup store in another namespace for the pods that use it",
+    reason: "copies the credentials of a backup store in another namespace for the pods that use it",
   },
 ];
 
@@ -30,19 +30,19 @@ export const BACKUP_JOB_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: "batch/v1",
     kinds: ["Job"],
     verbs: ["get", "create", "delete"],
-    why: "takes, restores, deletes and counts backups",
+    reason: "takes, restores, deletes and counts backups",
   },
   {
     apiVersion: "batch/v1",
     kinds: ["Job"],
     verbs: ["patch"],
-    why: "extends the deadline of a backup or restore that is making progress",
+    reason: "extends the deadline of a backup or restore that is making progress",
   },
   {
     apiVersion: "storage.k8s.io/v1",
     kinds: ["StorageClass"],
     verbs: ["list"],
-    why: "checks whether a backup's scratch volume is deleted with its pod",
+    reason: "checks whether a backup's scratch volume is deleted with its pod",
   },
   ...BACKUP_POD_PERMISSIONS,
 ];
@@ -52,5 +52,5 @@ export const VOLUME_FILL_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["PersistentVolumeClaim"],
   verbs: ["get", "create", "patch", "delete"],
-  why: "creates the volume that a backup is restored to and marks it as restored",
+  reason: "creates the volume that a backup is restored to and marks it as restored",
 };

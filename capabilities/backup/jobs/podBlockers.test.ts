@@ -42,7 +42,7 @@ let count = 0;
 const buildEvent = (
   reason: string,
   message: string,
-  about: object = { uid: "pod" },
+  involvedObject: object = { uid: "pod" },
   type = "Warning",
 ): StoredKubeEvent => ({
   apiVersion: "v1",
@@ -50,7 +50,7 @@ const buildEvent = (
   type,
   reason,
   message,
-  involvedObject: about,
+  involvedObject,
   metadata: { name: `e${++count}`, namespace: "retail" },
   lastTimestamp: new Date(Date.UTC(2026, 10, 21, 12, 0, count)).toISOString(),
 });
@@ -62,8 +62,10 @@ const FORBIDDEN =
   'ephemeral volume scratch: create PVC one-a1-x-scratch: persistentvolumeclaims "one-a1-x-scratch" is forbidden: ';
 
 const describeWait = (pods: readonly Pod[], events: readonly StoredKubeEvent[]) => {
-  const seen = deriveJobState(job, pods, events);
-  return seen.is === "waiting" ? { why: seen.why, isHindered: seen.isHindered === true } : seen;
+  const jobState = deriveJobState(job, pods, events);
+  return jobState.kind === "waiting"
+    ? { cause: jobState.cause, isHindered: jobState.isBlocked === true }
+    : jobState;
 };
 
 describe("a blocked Job reports the cause and any remedy for", () => {
@@ -202,8 +204,8 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       'serviceaccount "writer" not found. Create the ServiceAccount, or remove serviceAccountName from the store',
     ],
   ])("%s", (_, pods, events, end) => {
-    const { why, isHindered } = describeWait(pods, events) as { why: string; isHindered: boolean };
-    expect([why.slice(-end.length), isHindered]).toEqual([end, true]);
+    const { cause, isHindered } = describeWait(pods, events) as { cause: string; isHindered: boolean };
+    expect([cause.slice(-end.length), isHindered]).toEqual([end, true]);
   });
 });
 

@@ -84,8 +84,8 @@ function findSchedulingError(
  * resolved.
  */
 function findStartupError({ metadata, status }: Pod, events: readonly StoredKubeEvent[]): string | undefined {
-  const trouble = findPodProblem({ status });
-  if (trouble) return trouble.message;
+  const problem = findPodProblem({ status });
+  if (problem) return problem.message;
   const last = findLatestEvent(events.filter(({ involvedObject }) => involvedObject?.uid === metadata.uid));
   return last?.type === "Warning" ? last.message : undefined;
 }

@@ -42,20 +42,20 @@ export function formatRemainingTime(seconds: number): string {
   return unit === "s" ? `${count * size}s` : `${count}${unit}`;
 }
 
-type UnfinishedJobState = Extract<BackupJobState<SuccessfulJobResult>, { is: "waiting" | "running" }>;
+type UnfinishedJobState = Extract<BackupJobState<SuccessfulJobResult>, { kind: "waiting" | "running" }>;
 
 /** `activity` describes what the Job is doing, without a full stop. */
-export function describeJobProgress(seen: UnfinishedJobState, activity: string): string {
-  if (seen.is === "waiting") return `${activity}: waiting for ${seen.why}.`;
-  if (!seen.progress) return `${activity}.`;
-  const { step = "", done = "", total, percent, left } = formatJobProgress(seen.progress);
+export function describeJobProgress(jobState: UnfinishedJobState, activity: string): string {
+  if (jobState.kind === "waiting") return `${activity}: waiting for ${jobState.cause}.`;
+  if (!jobState.progress) return `${activity}.`;
+  const { step = "", done = "", total, percent, left } = formatJobProgress(jobState.progress);
   const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
-  const part = seen.progress.part === undefined ? "" : ` ${seen.progress.part}`;
+  const part = jobState.progress.part === undefined ? "" : ` ${jobState.progress.part}`;
   return `${activity}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
 }
 
-export const describeRestoreProgress = (seen: UnfinishedJobState, location: string): string =>
-  describeJobProgress(seen, `Restoring ${location}`);
+export const describeRestoreProgress = (jobState: UnfinishedJobState, location: string): string =>
+  describeJobProgress(jobState, `Restoring ${location}`);
 
 /** Errors from Jobs and from Kubernetes may or may not end with a full stop. */
 export const ensureFullStop = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);

@@ -14,11 +14,11 @@ import { buildStoreConfig } from "./stores";
 export function buildRestoreJobConfig(
   { cluster }: Pick<ReconcileContext, "cluster">,
   { spec: { to, skipGtids } }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids"> },
-  { place, path, snapshot }: ResolvedRestoreSource,
+  { resolvedStore, path, snapshot }: ResolvedRestoreSource,
 ): Omit<RestoreJobConfig, "data"> {
   const { rateLimit } = cluster.spec.backup ?? {};
   return {
-    store: buildStoreConfig(place.place),
+    store: buildStoreConfig(resolvedStore.location),
     path,
     ...locateBackupEncryptionKey(cluster),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
@@ -36,9 +36,9 @@ export async function catchJobRejection(create: () => Promise<void>): Promise<st
     await create();
     return undefined;
   } catch (error) {
-    const why = describeJobRejection(error);
-    if (why === undefined) throw error;
-    return why;
+    const reason = describeJobRejection(error);
+    if (reason === undefined) throw error;
+    return reason;
   }
 }
 

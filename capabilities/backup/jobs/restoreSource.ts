@@ -40,7 +40,7 @@ export interface BackupReference {
 }
 
 export interface ResolvedRestoreSource {
-  readonly place: ResolvedBackupStore;
+  readonly resolvedStore: ResolvedBackupStore;
   readonly path: string;
   /** The VolumeSnapshot that holds the data. Absent if the data is in the store. */
   readonly snapshot?: ReadyVolumeSnapshot;
@@ -56,20 +56,20 @@ export type RestoreSourceLookup =
 interface LookupScope {
   readonly cluster: DefaultedCluster;
   /** The namespace of the MySQLBackup. The Job runs in the cluster's namespace. */
-  readonly asking: string;
+  readonly backupNamespace: string;
 }
 
 export async function resolveRestoreSource(
   kube: Pick<KubeClient, "get">,
   { backup, store, path = "" }: BackupReference,
-  { cluster, asking }: LookupScope,
+  { cluster, backupNamespace }: LookupScope,
 ): Promise<RestoreSourceLookup> {
   const { namespace } = cluster.metadata;
   if (backup !== undefined)
-    return resolveFromBackupObject(kube, { namespace: asking, name: backup }, cluster);
+    return resolveFromBackupObject(kube, { namespace: backupNamespace, name: backup }, cluster);
   const named = findClusterBackupStore(cluster, store);
-  const place = "waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace);
-  return "waitsFor" in place ? place : { place, path };
+  const resolvedStore = "waitsFor" in named ? named : await resolveBackupStore(kube, named, namespace);
+  return "waitsFor" in resolvedStore ? resolvedStore : { resolvedStore, path };
 }
 
 async function resolveFromBackupObject(
@@ -77,14 +77,14 @@ async function resolveFromBackupObject(
   named: { readonly namespace: string; readonly name: string },
   cluster: DefaultedCluster,
 ): Promise<RestoreSourceLookup> {
-  const home = cluster.metadata.namespace;
+  const jobNamespace = cluster.metadata.namespace;
   const { name } = named;
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, ...named };
   const backup = await kube.get<MySQLBackup & KubeObject>(ref);
   if (!backup) return { waitsFor: `MySQLBackup ${name}, which does not exist` };
   const { clusterNamespace = named.namespace } = backup.spec;
   // The backup's store refers to Secrets in its own cluster's namespace.
-  if (clusterNamespace !== home)
+  if (clusterNamespace !== jobNamespace)
     return {
       failure: `MySQLBackup ${name} belongs to a cluster in namespace ${clusterNamespace}. Specify its store and path instead.`,
     };
@@ -97,12 +97,12 @@ async function resolveFromBackupObject(
     return {
       failure: `MySQLBackup ${name} does not record where its data is. Specify its store and path instead.`,
     };
-  const place = "waitsFor" in store ? store : await resolveBackupStore(kube, store, home);
-  if ("waitsFor" in place) return place;
+  const resolvedStore = "waitsFor" in store ? store : await resolveBackupStore(kube, store, jobNamespace);
+  if ("waitsFor" in resolvedStore) return resolvedStore;
   if (taken === undefined)
-    return { place, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
-  const snapshot = await findReadyVolumeSnapshot(kube, home, taken);
-  return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
+    return { resolvedStore, path: own, ...(!coversAllDatabases(backup) && { isPartial: true }) };
+  const snapshot = await findReadyVolumeSnapshot(kube, jobNamespace, taken);
+  return "waitsFor" in snapshot ? snapshot : { resolvedStore, path: own, snapshot };
 }
 
 function describeFailedBackup(backup: MySQLBackup): string {

@@ -4,7 +4,7 @@ import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../test/ki
 import { buildStoreOnlyJob } from "./jobs";
 import { addStoreVolumeAffinity } from "./sameNode";
 
-const place = { place: {}, oneNode: "backups" };
+const place = { location: {}, singleNodeClaim: "backups" };
 const term = {
   labelSelector: { matchLabels: { "porpoise.dev/claim": "backups" } },
   topologyKey: "kubernetes.io/hostname",
@@ -28,7 +28,7 @@ test("only prefers co-location with the store's other pods when the pod must run
 });
 
 test("adds no affinity for a store that many nodes can mount", () => {
-  expect(addStoreVolumeAffinity({ place: {} })).toEqual({});
+  expect(addStoreVolumeAffinity({ location: {} })).toEqual({});
 });
 
 const listPreferences = (spec: Parameters<typeof buildSampleCluster>[0]) =>
@@ -56,7 +56,7 @@ test.each([
 
 test.each([
   ["omits safe-to-evict from a Job that must join another pod", place, undefined],
-  ["marks any other Job as not safe to evict", { place: {} }, "false"],
+  ["marks any other Job as not safe to evict", { location: {} }, "false"],
 ])("%s", (_, store, expected) => {
   const owner = { apiVersion: "v1", kind: "Owner", name: "owner", uid: "1" };
   const input = { name: "job", namespace: "retail", labels: {}, config: {}, owner, deadlineSeconds: 1 };

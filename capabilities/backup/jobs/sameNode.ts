@@ -18,8 +18,8 @@ const toLabelValue = (claim: string): string =>
     ? claim
     : createHash("sha256").update(claim).digest("hex").slice(0, 32);
 
-export const buildStoreClaimLabel = ({ oneNode }: ResolvedBackupStore): Record<string, string> =>
-  oneNode === undefined ? {} : { [LABEL.claim]: toLabelValue(oneNode) };
+export const buildStoreClaimLabel = ({ singleNodeClaim }: ResolvedBackupStore): Record<string, string> =>
+  singleNodeClaim === undefined ? {} : { [LABEL.claim]: toLabelValue(singleNodeClaim) };
 
 /**
  * The first pod permanently binds a node-local volume to its node, and an in-place restore must mount that volume
@@ -46,16 +46,16 @@ function preferMemberNodes(cluster: ClusterView | undefined): V1WeightedPodAffin
  * preferred.
  */
 export function addStoreVolumeAffinity(
-  place: ResolvedBackupStore,
+  resolvedStore: ResolvedBackupStore,
   affinity?: V1Affinity,
   cluster?: ClusterView,
 ): { readonly affinity?: V1Affinity } {
-  if (place.oneNode === undefined) return affinity ? { affinity } : {};
+  if (resolvedStore.singleNodeClaim === undefined) return affinity ? { affinity } : {};
   const { podAffinity = {} } = affinity ?? {};
   const { requiredDuringSchedulingIgnoredDuringExecution: required = [] } = podAffinity;
   const { preferredDuringSchedulingIgnoredDuringExecution: preferred = [] } = podAffinity;
   const term: V1PodAffinityTerm = {
-    labelSelector: { matchLabels: buildStoreClaimLabel(place) },
+    labelSelector: { matchLabels: buildStoreClaimLabel(resolvedStore) },
     topologyKey: "kubernetes.io/hostname",
   };
   const members = preferMemberNodes(cluster);

@@ -27,13 +27,16 @@ export async function findScratchStorageClass(
   kube: Pick<KubeClient, "list">,
   { spec, metadata: { namespace } }: DefaultedCluster,
 ): Promise<string | undefined> {
-  const named = spec.backup?.scratch?.storageClass;
-  const data = spec.storage.storageClass;
+  const requestedClass = spec.backup?.scratch?.storageClass;
+  const dataClass = spec.storage.storageClass;
   const kind = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace };
   // Without permission to list StorageClasses, use the configured class unchanged.
   const classes = await kube.list<StorageClass & KubeObject>(kind).catch(() => []);
   return selectScratchStorageClass(
-    { ...(named !== undefined && { named }), ...(data !== undefined && { data }) },
+    {
+      ...(requestedClass !== undefined && { requestedClass }),
+      ...(dataClass !== undefined && { dataClass }),
+    },
     classes,
   ).name;
 }

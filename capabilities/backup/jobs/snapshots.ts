@@ -20,7 +20,7 @@ export const READ_SNAPSHOT_PERMISSION: RbacPermission = {
   apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
   kinds: [VOLUME_SNAPSHOT_TYPE.kind],
   verbs: ["get"],
-  why: "finds the snapshot that a volume is restored from",
+  reason: "finds the snapshot that a volume is restored from",
 };
 
 export const TAKE_SNAPSHOT_PERMISSIONS: readonly RbacPermission[] = [
@@ -28,13 +28,13 @@ export const TAKE_SNAPSHOT_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
     kinds: [VOLUME_SNAPSHOT_TYPE.kind],
     verbs: ["get", "list", "create", "delete"],
-    why: "takes backups with method snapshot and checks that they still exist",
+    reason: "takes backups with method snapshot and checks that they still exist",
   },
   {
     apiVersion: SNAPSHOT_CLASS_TYPE.apiVersion,
     kinds: [SNAPSHOT_CLASS_TYPE.kind],
     verbs: ["list"],
-    why: "finds the snapshot class for a volume's CSI driver",
+    reason: "finds the snapshot class for a volume's CSI driver",
   },
 ];
 
@@ -75,8 +75,8 @@ export async function findReadyVolumeSnapshot(
   const found = await kube.get<VolumeSnapshot>(getVolumeSnapshotRef(namespace, name));
   if (!found) return { waitsFor: `VolumeSnapshot ${name}, which does not exist` };
   const { readyToUse, restoreSize, error } = found.status ?? {};
-  const why = error?.message === undefined ? "" : ` (${error.message})`;
-  if (readyToUse !== true) return { waitsFor: `VolumeSnapshot ${name} to be ready to use${why}` };
+  const reason = error?.message === undefined ? "" : ` (${error.message})`;
+  if (readyToUse !== true) return { waitsFor: `VolumeSnapshot ${name} to be ready to use${reason}` };
   return { name, ...(restoreSize !== undefined && { size: restoreSize }) };
 }
 
@@ -146,7 +146,7 @@ export async function buildEphemeralSnapshotVolume(
     .list<StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" })
     .catch(() => []);
   const chosen = selectScratchStorageClass(
-    storageClass === undefined ? {} : { data: storageClass },
+    storageClass === undefined ? {} : { dataClass: storageClass },
     classes,
   ).name;
   const spec = buildClaimSpecFromSnapshot(snapshot, {

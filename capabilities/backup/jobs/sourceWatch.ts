@@ -52,7 +52,13 @@ export function buildSourceWatchJob(
 ): Job {
   const { name: clusterName, namespace } = cluster.metadata;
   const [name, labels] = [resourceNames.sourceWatch(clusterName), buildClusterLabels(clusterName, COMPONENT)];
-  const input: BackupCommandInput = { name, labels, command: "watch-source", config, store: { place: {} } };
+  const input: BackupCommandInput = {
+    name,
+    labels,
+    command: "watch-source",
+    config,
+    store: { location: {} },
+  };
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -65,12 +71,12 @@ export function buildSourceWatchJob(
       template: buildPodTemplate({
         settings,
         metadata: buildBackupPodMetadata(input),
-        recipe: {
+        definition: {
           cluster,
           runsOnce: true,
           graceSeconds: 5,
           options: { tolerations: cluster.spec.pod.tolerations },
-          account: { automountServiceAccountToken: false },
+          serviceAccount: { automountServiceAccountToken: false },
           container: buildStoreOnlyContainer(input, { secrets }),
         },
       }),

@@ -27,11 +27,11 @@ const PROXY_CA_PATH = "/etc/porpoise/store-proxy-ca";
 const STORE_PATH = "/store";
 
 export interface ResolvedBackupStore {
-  readonly place: StoreLocationSpec;
+  readonly location: StoreLocationSpec;
   /** The namespace of the store's Secrets, if it differs from the Job's. */
-  readonly home?: string;
+  readonly secretsNamespace?: string;
   /** The name of the store's claim, if only one node can mount it at a time. */
-  readonly oneNode?: string;
+  readonly singleNodeClaim?: string;
   /** The pod settings of a MySQLBackupStore. They apply only in its own namespace, where its Secrets are. */
   readonly pod?: MySQLBackupStore["spec"]["pod"];
 }
@@ -54,10 +54,10 @@ export async function addStoreNodeConstraint(
   found: ResolvedBackupStore,
   namespace: string,
 ): Promise<ResolvedBackupStore> {
-  const claim = found.place.pvc?.claimName;
+  const claim = found.location.pvc?.claimName;
   if (claim === undefined || (await readClaimAccessModes(kube, claim, namespace)).includes("ReadWriteMany"))
     return found;
-  return { ...found, oneNode: claim };
+  return { ...found, singleNodeClaim: claim };
 }
 
 /** Returns an empty list if the claim does not exist yet. */
@@ -77,15 +77,15 @@ export async function resolveStoreReference(
   store: ClusterStoreEntry,
   namespace: string,
 ): Promise<StoreLookup> {
-  const { ref, name: _name, ...place } = store;
-  if (ref === undefined) return { place };
+  const { ref, name: _name, ...location } = store;
+  if (ref === undefined) return { location };
   const home = ref.namespace ?? namespace;
-  const what = `${MYSQLBACKUPSTORE_KIND} ${home === namespace ? "" : `${home}/`}${ref.name}`;
+  const description = `${MYSQLBACKUPSTORE_KIND} ${home === namespace ? "" : `${home}/`}${ref.name}`;
   const named = { apiVersion: API_VERSION, kind: MYSQLBACKUPSTORE_KIND, namespace: home, name: ref.name };
   const found = await kube.get<MySQLBackupStore>(named);
-  if (!found) return { waitsFor: `${what}, which does not exist` };
+  if (!found) return { waitsFor: `${description}, which does not exist` };
   if (findAccessDenial({ metadata: { namespace } }, "useStore", found))
-    return { waitsFor: `${what} to allow namespace ${namespace} in spec.allowedNamespaces` };
+    return { waitsFor: `${description} to allow namespace ${namespace} in spec.allowedNamespaces` };
   return resolveStoreObject(found, namespace);
 }
 
@@ -94,10 +94,10 @@ export function resolveStoreObject(
   { metadata, spec }: MySQLBackupStore,
   namespace: string,
 ): ResolvedBackupStore {
-  const { allowedNamespaces: _allowed, pod, ...place } = spec;
+  const { allowedNamespaces: _allowed, pod, ...location } = spec;
   return metadata.namespace === namespace
-    ? { place, ...(pod && { pod }) }
-    : { place, home: metadata.namespace };
+    ? { location, ...(pod && { pod }) }
+    : { location, secretsNamespace: metadata.namespace };
 }
 
 /** Builds the store configuration that backup.js reads. */
@@ -159,45 +159,56 @@ const buildProxyConfig = ({
 /** A Secret that a store refers to. One in another namespace is copied to the Job's for the Job's lifetime. */
 interface StoreSecret {
   /** Its name in the store's namespace. */
-  readonly original: string;
+  readonly sourceName: string;
   /** Its name in the Job's namespace. */
-  readonly mounted: string;
+  readonly mountedName: string;
   readonly volume: string;
   readonly path: string;
   /** Selects the entries that the Job reads. No others are copied. */
-  readonly isRead: (key: string, text: string) => boolean;
+  readonly isEntryNeeded: (key: string, text: string) => boolean;
 }
 
 /** Copied Secrets are named after `job`. */
-export function listStoreSecrets({ place, home }: ResolvedBackupStore, job: string): StoreSecret[] {
-  const { s3, httpsProxy } = place;
-  const isCredential: StoreSecret["isRead"] = (key, text) =>
-    isStoreCredential(buildStoreConfig(place).kind, key, text);
+export function listStoreSecrets(
+  { location, secretsNamespace }: ResolvedBackupStore,
+  job: string,
+): StoreSecret[] {
+  const { s3, httpsProxy } = location;
+  const isCredential: StoreSecret["isEntryNeeded"] = (key, text) =>
+    isStoreCredential(buildStoreConfig(location).kind, key, text);
   const isLogin = (key: string): boolean => PROXY_CREDENTIAL_KEYS.includes(key);
   const isCa = (key: string): boolean => key === "ca.crt";
   const candidates = [
-    [place.secretName, "store", "store-credentials", CREDENTIALS_PATH, isCredential],
+    [location.secretName, "store", "store-credentials", CREDENTIALS_PATH, isCredential],
     [s3?.caSecretName, "ca", "store-ca", CA_PATH, isCa],
     [httpsProxy?.secretName, "store-proxy", "store-proxy", PROXY_CREDENTIALS_PATH, isLogin],
     [httpsProxy?.caSecretName, "store-proxy-ca", "store-proxy-ca", PROXY_CA_PATH, isCa],
   ] as const;
-  return candidates.flatMap(([original, suffix, volume, path, isRead]) =>
-    original === undefined
+  return candidates.flatMap(([sourceName, suffix, volume, path, isEntryNeeded]) =>
+    sourceName === undefined
       ? []
-      : [{ original, mounted: home === undefined ? original : `${job}-${suffix}`, volume, path, isRead }],
+      : [
+          {
+            sourceName,
+            mountedName: secretsNamespace === undefined ? sourceName : `${job}-${suffix}`,
+            volume,
+            path,
+            isEntryNeeded,
+          },
+        ],
   );
 }
 
 /** Builds the volumes that a Job's pod needs to access the store. */
 export function buildStoreVolumes(found: ResolvedBackupStore, job: string): PodVolumes[] {
-  const { pvc, nfs } = found.place;
+  const { pvc, nfs } = found.location;
   const source: Omit<V1Volume, "name"> | undefined = pvc
     ? { persistentVolumeClaim: { claimName: pvc.claimName } }
     : nfs && { nfs: { server: nfs.server, path: nfs.path } };
   return [
     ...(source ? [mountWritable({ name: "store", ...source }, STORE_PATH)] : []),
-    ...listStoreSecrets(found, job).map(({ volume, mounted, path }) =>
-      mountReadOnly(buildSecretVolume(volume, mounted), path),
+    ...listStoreSecrets(found, job).map(({ volume, mountedName, path }) =>
+      mountReadOnly(buildSecretVolume(volume, mountedName), path),
     ),
   ];
 }

@@ -39,10 +39,10 @@ export class RestoreTestController {
   /** All schedules as of the last sweep. Undefined before the first one. */
   schedules: readonly Schedule[] | undefined;
   /** The tests in progress, by the UID of their schedule. */
-  private readonly running = new Map<string | undefined, { schedule: Schedule; run: RestoreTestRun }>();
+  private readonly runningTests = new Map<string | undefined, { schedule: Schedule; run: RestoreTestRun }>();
 
   constructor(
-    private readonly ports: ObjectControllerDependencies,
+    private readonly dependencies: ObjectControllerDependencies,
     private readonly settings: ControllerSettings,
   ) {
     this.loop = new PerObjectController<Schedule>(
@@ -52,36 +52,36 @@ export class RestoreTestController {
         isDue: needsRestoreTestReconcile,
         run: (schedule, now) => this.reconcile(schedule, now),
       },
-      ports,
+      dependencies,
     );
   }
 
   /** Until the first sweep any backup may be under test, so none is deleted. */
   isUnderTest({ metadata: { namespace, name } }: MySQLBackup): boolean {
     if (this.schedules === undefined) return true;
-    return [...this.running.values()].some(
+    return [...this.runningTests.values()].some(
       ({ schedule, run }) => schedule.metadata.namespace === namespace && run.backup === name,
     );
   }
 
   async sweep(): Promise<void> {
-    const before = [...this.running];
+    const before = [...this.runningTests];
     const schedules = await this.loop.sweep();
     // The list may be older than what a reconcile has recorded meanwhile.
-    for (const schedule of schedules) if (!this.running.has(schedule.metadata.uid)) this.track(schedule);
+    for (const schedule of schedules) if (!this.runningTests.has(schedule.metadata.uid)) this.track(schedule);
     this.schedules = schedules;
     for (const [uid, { schedule, run }] of before) {
       if (schedules.some(({ metadata }) => metadata.uid === uid)) continue;
       // A schedule in another namespace cannot own its Job, so Kubernetes does not delete it.
-      await removeJob(this.ports.kube, getRestoreTestJobRef(schedule, run));
-      this.running.delete(uid);
+      await removeJob(this.dependencies.kube, getRestoreTestJobRef(schedule, run));
+      this.runningTests.delete(uid);
     }
   }
 
   private track(schedule: Schedule): void {
     const run = schedule.status?.restoreTest?.current;
-    if (run) this.running.set(schedule.metadata.uid, { schedule, run });
-    else this.running.delete(schedule.metadata.uid);
+    if (run) this.runningTests.set(schedule.metadata.uid, { schedule, run });
+    else this.runningTests.delete(schedule.metadata.uid);
   }
 
   private async reconcile(stored: Schedule, now: Date): Promise<ReconcileResult | undefined> {
@@ -100,7 +100,7 @@ export class RestoreTestController {
     if (observed.phase !== "CleaningUp" || !observed.lastResult) return { requeueAfterMs: POLL_INTERVAL_MS };
     const { reason, message } = observed.lastResult;
     await recordKubeEvents(
-      this.ports,
+      this.dependencies,
       written,
       [{ reason: reason === "Succeeded" ? reason : "Failed", message }],
       now,
@@ -118,7 +118,7 @@ export class RestoreTestController {
     if ("waitsFor" in cluster) return buildWaitingTestStatus(status, cluster.waitsFor);
     if (cluster.spec.paused === true)
       return buildWaitingTestStatus(status, `cluster ${name} to be resumed (spec.paused)`);
-    const backups = await this.ports.kube.list<MySQLBackup>({
+    const backups = await this.dependencies.kube.list<MySQLBackup>({
       apiVersion: API_VERSION,
       kind: MYSQLBACKUP_KIND,
       namespace: schedule.metadata.namespace,
@@ -137,12 +137,12 @@ export class RestoreTestController {
     const cluster = await this.readCluster(schedule);
     if ("waitsFor" in cluster)
       return {
-        is: "failed",
+        kind: "failed",
         reason: "RestoreFailed",
         message: `It was cancelled, because it needs ${cluster.waitsFor}.`,
       };
     return advanceRestoreTest({
-      kube: this.ports.kube,
+      kube: this.dependencies.kube,
       settings: this.settings,
       now,
       schedule,
@@ -155,7 +155,7 @@ export class RestoreTestController {
   private async readCluster(schedule: Schedule): Promise<DefaultedCluster | { readonly waitsFor: string }> {
     const metadata = { namespace: getClusterNamespace(schedule), name: schedule.spec.cluster };
     const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", ...metadata };
-    const cluster = await this.ports.kube.get<MySQLCluster>(ref);
+    const cluster = await this.dependencies.kube.get<MySQLCluster>(ref);
     const denial = findAccessDenial(schedule, "restore", cluster ?? { metadata });
     if (denial) return denial;
     return cluster
@@ -166,7 +166,7 @@ export class RestoreTestController {
   /** Deletes the Job with its volume, and then releases the backup. */
   private async cleanUp(schedule: Schedule, now: Date): Promise<undefined> {
     const { current, ...restoreTest } = schedule.status?.restoreTest ?? {};
-    if (current) await removeJob(this.ports.kube, getRestoreTestJobRef(schedule, current));
+    if (current) await removeJob(this.dependencies.kube, getRestoreTestJobRef(schedule, current));
     await this.writeStatus(schedule, planRestoreTest({ ...schedule, status: { restoreTest } }, now));
   }
 
@@ -178,7 +178,11 @@ export class RestoreTestController {
     const status = { ...schedule.status, restoreTest };
     const patch = computeMergePatch(schedule.status, status);
     if (!patch) return schedule;
-    const stored = await this.ports.kube.patchStatus(toObjectRef(schedule), patch, metadata.resourceVersion);
+    const stored = await this.dependencies.kube.patchStatus(
+      toObjectRef(schedule),
+      patch,
+      metadata.resourceVersion,
+    );
     const { resourceVersion } = stored.metadata;
     const written = { ...schedule, metadata: { ...metadata, resourceVersion }, status };
     this.track(written);

@@ -65,31 +65,31 @@ export async function advanceRestoreTest(context: RestoreTestContext): Promise<R
   const at = getRestoreTestJobRef(schedule, run);
   const job = await readJob(kube, at);
   if (!job && schedule.status?.restoreTest?.phase === "Running")
-    return { is: "failed", reason: "RestoreFailed", message: `Job ${at.name} was deleted.` };
+    return { kind: "failed", reason: "RestoreFailed", message: `Job ${at.name} was deleted.` };
   const seen = await (job ? monitorJob(context, job) : createJob(context));
-  if (seen.is !== "waiting" || now.getTime() - Date.parse(run.startTime) < START_TIMEOUT_MS) return seen;
+  if (seen.kind !== "waiting" || now.getTime() - Date.parse(run.startTime) < START_TIMEOUT_MS) return seen;
   const message = `The Job did not start within an hour, while waiting for ${seen.waitsFor}.`;
-  return { is: "failed", reason: "NotStarted", message };
+  return { kind: "failed", reason: "NotStarted", message };
 }
 
 async function monitorJob(
   { kube, now, schedule, run }: RestoreTestContext,
   job: Job,
 ): Promise<RestoreTestObservation> {
-  const at = getRestoreTestJobRef(schedule, run);
-  const { seen, pods } = await observeJob<RestoreTestResult>(kube, job, { at, now });
-  if (seen.is === "done") {
+  const jobRef = getRestoreTestJobRef(schedule, run);
+  const { jobState, pods } = await observeJob<RestoreTestResult>(kube, job, { jobRef, now });
+  if (jobState.kind === "done") {
     const backup = await readBackup({ kube, schedule, run });
-    return { is: "restored", result: seen.result, dataTime: backup && getBackupDataTime(backup) };
+    return { kind: "restored", result: jobState.result, dataTime: backup && getBackupDataTime(backup) };
   }
-  if (seen.is === "failed") return { is: "failed", reason: "RestoreFailed", message: seen.why };
-  await extendJobDeadline({ kube, now }, job, seen);
+  if (jobState.kind === "failed") return { kind: "failed", reason: "RestoreFailed", message: jobState.cause };
+  await extendJobDeadline({ kube, now }, job, jobState);
   // The Job names its ServiceAccount, so the store is not needed to find it.
-  if (seen.is === "waiting" || !seen.progress)
-    await grantProgressReporting(kube, job, { input: { ...at, store: { place: {} } }, pods });
-  return seen.is === "waiting"
-    ? { is: "waiting", waitsFor: seen.why }
-    : { is: "running", message: describeJobProgress(seen, `Testing backup ${run.backup}`) };
+  if (jobState.kind === "waiting" || !jobState.progress)
+    await grantProgressReporting(kube, job, { input: { ...jobRef, store: { location: {} } }, pods });
+  return jobState.kind === "waiting"
+    ? { kind: "waiting", waitsFor: jobState.cause }
+    : { kind: "running", message: describeJobProgress(jobState, `Testing backup ${run.backup}`) };
 }
 
 function readBackup({
@@ -111,16 +111,16 @@ async function createJob(context: RestoreTestContext): Promise<RestoreTestObserv
   const { kube, settings, schedule, cluster, run } = context;
   const { namespace } = schedule.metadata;
   const backup = await readBackup(context);
-  if (!backup) return { is: "failed", reason: "NotStarted", message: "The MySQLBackup was deleted." };
-  const source = await resolveRestoreSource(kube, run, { cluster, asking: namespace });
-  if ("waitsFor" in source) return { is: "waiting", waitsFor: source.waitsFor };
-  if ("failure" in source) return { is: "failed", reason: "NotStarted", message: source.failure };
+  if (!backup) return { kind: "failed", reason: "NotStarted", message: "The MySQLBackup was deleted." };
+  const source = await resolveRestoreSource(kube, run, { cluster, backupNamespace: namespace });
+  if ("waitsFor" in source) return { kind: "waiting", waitsFor: source.waitsFor };
+  if ("failure" in source) return { kind: "failed", reason: "NotStarted", message: source.failure };
   const input: BackupJobInput = {
     ...getRestoreTestJobRef(schedule, run),
     owner: getRestoreJobOwner(schedule, cluster),
     command: "restore-test",
     config: buildConfig(context, backup, source),
-    store: source.place,
+    store: source.resolvedStore,
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
   const job = buildMysqldJob(input, {
@@ -128,12 +128,12 @@ async function createJob(context: RestoreTestContext): Promise<RestoreTestObserv
     cluster: overrideClusterImage(cluster, cluster.status?.image),
     settings,
     resources: scaleJobLimits(RESTORE_JOB_RESOURCES, cluster),
-    data: await buildTemporaryVolume(context, backup, source),
+    dataVolume: await buildTemporaryVolume(context, backup, source),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: mountBackupEncryptionKey(cluster),
   });
   const refusal = await catchJobRejection(async () => void (await ensureJob(kube, job, input)));
-  return { is: "waiting", waitsFor: refusal ?? `Job ${input.name} to start` };
+  return { kind: "waiting", waitsFor: refusal ?? `Job ${input.name} to start` };
 }
 
 function buildConfig(

@@ -18,21 +18,22 @@ const DAILY = { schedule: "0 6 * * *" };
 const PASSED = { recoverySeconds: 754, restoredTo: "2026-11-21T11:59:40.000000Z" };
 const [MAIN_STORE, OTHER_STORE] = SAMPLE_BACKUP_STORES.stores!;
 
-let world: JobTestHarness;
+let harness: JobTestHarness;
 let controller: RestoreTestController;
 let namespace: string;
 
-const now = () => new Date(world.nowMs);
-const readSchedule = () => world.kube.find<MySQLBackupSchedule>(`MySQLBackupSchedule ${namespace}/nightly`)!;
+const now = () => new Date(harness.nowMs);
+const readSchedule = () =>
+  harness.kube.find<MySQLBackupSchedule>(`MySQLBackupSchedule ${namespace}/nightly`)!;
 const readStatus = () => readSchedule().status?.restoreTest;
 const reconcile = () => controller.loop.reconcileKey(`${namespace}/nightly`);
 
 function restartController(): void {
-  controller = new RestoreTestController({ kube: world.kube, now }, SAMPLE_CONTROLLER_SETTINGS);
+  controller = new RestoreTestController({ kube: harness.kube, now }, SAMPLE_CONTROLLER_SETTINGS);
 }
 
 function putCluster(spec: MySQLClusterSpec = {}): void {
-  world.kube.put({
+  harness.kube.put({
     apiVersion: API_VERSION,
     kind: "MySQLCluster",
     metadata: { name: "shop", namespace: "retail", uid: "cluster-uid" },
@@ -42,7 +43,7 @@ function putCluster(spec: MySQLClusterSpec = {}): void {
 }
 
 function putBackup(name: string, ageHours: number, spec: object = {}, status: object = {}): MySQLBackup {
-  const endTime = new Date(world.nowMs - ageHours * HOUR_MS).toISOString();
+  const endTime = new Date(harness.nowMs - ageHours * HOUR_MS).toISOString();
   const backup = {
     apiVersion: API_VERSION,
     kind: "MySQLBackup",
@@ -57,13 +58,13 @@ function putBackup(name: string, ageHours: number, spec: object = {}, status: ob
       ...status,
     },
   } as MySQLBackup;
-  world.kube.put(backup);
+  harness.kube.put(backup);
   return backup;
 }
 
 async function applySchedule(spec: Partial<MySQLBackupScheduleSpec> = {}, request?: string): Promise<void> {
   const annotations = request === undefined ? {} : { [ANNOTATION.testRestore]: request };
-  world.kube.put({
+  harness.kube.put({
     apiVersion: API_VERSION,
     kind: "MySQLBackupSchedule",
     metadata: { name: "nightly", namespace, uid: "4b0c1a5e-0000", generation: 1, annotations },
@@ -81,31 +82,31 @@ async function applySchedule(spec: Partial<MySQLBackupScheduleSpec> = {}, reques
 }
 
 async function finishJob(result: object, exitCode = 0): Promise<void> {
-  world.nowMs += 60_000;
-  world.startJobs();
-  world.finishJob(world.jobs()[0].metadata.name, result, exitCode);
+  harness.nowMs += 60_000;
+  harness.startJobs();
+  harness.finishJob(harness.jobs()[0].metadata.name, result, exitCode);
   await reconcile();
 }
 
 function expectCleanedUp(reason: string): void {
   expect(readStatus()).toMatchObject({ phase: "Scheduled", lastResult: { reason } });
   expect(readStatus()?.current).toBeUndefined();
-  expect(world.jobs()).toEqual([]);
+  expect(harness.jobs()).toEqual([]);
 }
 
 async function scrape(): Promise<string[]> {
   const registry = new Registry();
   registerRestoreTestMetrics(
     [registry],
-    () => [world.cluster()],
+    () => [harness.cluster()],
     () => [readSchedule()],
   );
   return (await registry.metrics()).split("\n").filter((line) => line.startsWith("porpoise"));
 }
 
 beforeEach(() => {
-  world = new JobTestHarness();
-  world.nowMs = Date.parse("2026-11-21T12:00:00Z");
+  harness = new JobTestHarness();
+  harness.nowMs = Date.parse("2026-11-21T12:00:00Z");
   namespace = "retail";
   restartController();
   putCluster();
@@ -121,7 +122,7 @@ test("runs one test after missed runs, records the recovery time and deletes the
     );
   expect(readStatus()).toMatchObject({ phase: "Scheduled", nextRun: "2026-11-22T06:00:00Z" });
   expect(isDue()).toBe(false);
-  world.nowMs += 72 * HOUR_MS;
+  harness.nowMs += 72 * HOUR_MS;
   expect(isDue()).toBe(true);
   await reconcile();
   await finishJob(PASSED);
@@ -137,8 +138,8 @@ test("gives the Job both keys, the assertion, the cluster's image and a volume t
   });
   putBackup("large", 1, {}, { dataSize: "100Gi" });
   await applySchedule({ restoreTest: { ...DAILY, assertion: { sql: "SELECT 1", timeout: "1m" } } });
-  const job = world.jobs()[0];
-  expect(world.getJobConfig(job)).toMatchObject({
+  const job = harness.jobs()[0];
+  expect(harness.getJobConfig(job)).toMatchObject({
     path: "5e0c/base/large",
     to: { latest: true },
     key: "/etc/porpoise/key/key",
@@ -175,8 +176,8 @@ test.each([
   ],
   ["from before the current timeline", {}, { timelineStarts: ["2026-11-21T11:00:00Z"] }],
 ])("does not test a backup %s", async (_, metadata, backup) => {
-  const cluster = world.cluster();
-  world.kube.put({
+  const cluster = harness.cluster();
+  harness.kube.put({
     ...cluster,
     metadata: { ...cluster.metadata, ...metadata },
     status: { ...cluster.status, backup },
@@ -215,21 +216,21 @@ test.each([
 ] as const)("replays no binary logs after %s", async (_, ageHours, template, status) => {
   putBackup("latest", ageHours, template, status);
   await applySchedule({ template });
-  expect(world.getJobConfig(world.jobs()[0])).not.toHaveProperty("to");
+  expect(harness.getJobConfig(harness.jobs()[0])).not.toHaveProperty("to");
 });
 
 test("waits for the first backup, and while the cluster is paused", async () => {
   putBackup("latest", 0, {}, { phase: "Running" });
   await applySchedule();
   expect(readStatus()?.message).toContain("Waiting for a successful backup");
-  world.nowMs += 5 * HOUR_MS;
+  harness.nowMs += 5 * HOUR_MS;
   putBackup("latest", 0);
   putCluster({ paused: true });
   await reconcile();
   expect(readStatus()?.message).toContain("spec.paused");
   putCluster();
   await reconcile();
-  expect(world.jobs()).toHaveLength(1);
+  expect(harness.jobs()).toHaveLength(1);
 });
 
 test.each([
@@ -260,37 +261,37 @@ test.each([
   ["2020-01-01", true, false],
   ["2200-01-01", false, false],
 ])("tests enabled on %s with suspend=%s expect a success: %s", async (date, suspend, isExpected) => {
-  world.nowMs = Date.parse(date);
+  harness.nowMs = Date.parse(date);
   await applySchedule({ suspend });
   expect((await scrape()).some((line) => line.includes("expected_since"))).toBe(isExpected);
 });
 
 test("shows the Job's progress, and extends its deadline while it advances", async () => {
   await applySchedule();
-  world.startJobs();
-  const [job] = world.jobs();
-  world.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp: now().toISOString() } });
-  world.nowMs += 20 * HOUR_MS;
-  const progress = { bytes: 1_024, totalBytes: 4_096, bytesPerSecond: 1, advancedAtMs: world.nowMs };
-  world.reportJobProgress(job.metadata.name, { phase: "fetching", ...progress });
+  harness.startJobs();
+  const [job] = harness.jobs();
+  harness.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp: now().toISOString() } });
+  harness.nowMs += 20 * HOUR_MS;
+  const progress = { bytes: 1_024, totalBytes: 4_096, bytesPerSecond: 1, advancedAtMs: harness.nowMs };
+  harness.reportJobProgress(job.metadata.name, { phase: "fetching", ...progress });
   await reconcile();
   expect(readStatus()).toMatchObject({ phase: "Running", message: expect.stringContaining("25%") });
-  expect(world.jobs().map(({ spec }) => spec?.activeDeadlineSeconds)).toEqual([44 * 3_600]);
+  expect(harness.jobs().map(({ spec }) => spec?.activeDeadlineSeconds)).toEqual([44 * 3_600]);
 });
 
 test("fails a test whose pod does not start", async () => {
   await applySchedule();
-  world.startJobs({ phase: "Pending" });
-  world.nowMs += HOUR_MS;
+  harness.startJobs({ phase: "Pending" });
+  harness.nowMs += HOUR_MS;
   await reconcile();
   expectCleanedUp("NotStarted");
 });
 
 test.each(["Job", "MySQLCluster"])("fails a running test whose %s is deleted", async (kind) => {
   await applySchedule();
-  world.startJobs();
+  harness.startJobs();
   await reconcile();
-  world.kube.objects.delete(`${kind} retail/${world.kube.all(kind)[0].metadata.name}`);
+  harness.kube.objects.delete(`${kind} retail/${harness.kube.all(kind)[0].metadata.name}`);
   await reconcile();
   expectCleanedUp("RestoreFailed");
 });
@@ -298,15 +299,15 @@ test.each(["Job", "MySQLCluster"])("fails a running test whose %s is deleted", a
 test("cancels a test when tests are disabled", async () => {
   await applySchedule();
   await applySchedule({ restoreTest: { ...DAILY, enabled: false } });
-  expect([readStatus(), world.jobs()]).toEqual([undefined, []]);
+  expect([readStatus(), harness.jobs()]).toEqual([undefined, []]);
 });
 
 test("keeps the result and deletes the Job after an interrupted cleanup", async () => {
   await applySchedule();
-  const remove = world.kube.delete.bind(world.kube);
-  world.kube.delete = () => Promise.reject(new Error("connection lost"));
+  const remove = harness.kube.delete.bind(harness.kube);
+  harness.kube.delete = () => Promise.reject(new Error("connection lost"));
   await expect(finishJob(PASSED)).rejects.toThrow("connection lost");
-  world.kube.delete = remove;
+  harness.kube.delete = remove;
   restartController();
   await reconcile();
   expectCleanedUp("Succeeded");
@@ -329,7 +330,7 @@ test("protects the backup under test from retention, also across a restart", asy
 
 test("a suspended schedule tests only on request", async () => {
   await applySchedule({ suspend: true });
-  expect([readStatus()?.phase, world.jobs()]).toEqual(["Suspended", []]);
+  expect([readStatus()?.phase, harness.jobs()]).toEqual(["Suspended", []]);
   await applySchedule({ suspend: true }, "now");
   await finishJob(PASSED);
   expect(readStatus()).toMatchObject({ phase: "Suspended", lastSuccess: PASSED });
@@ -349,11 +350,11 @@ test("a schedule in another namespace needs trust, and its deletion removes the 
   putCluster({ allowedNamespaces: ["west"] });
   await applySchedule();
   expect(readStatus()?.message).toContain("trustedNamespaces");
-  expect([world.jobs(), await scrape()]).toEqual([[], []]);
+  expect([harness.jobs(), await scrape()]).toEqual([[], []]);
   putCluster({ trustedNamespaces: ["west"] });
   await reconcile();
-  expect(world.jobs()).toMatchObject([{ metadata: { namespace: "retail" } }]);
-  world.kube.objects.delete("MySQLBackupSchedule west/nightly");
+  expect(harness.jobs()).toMatchObject([{ metadata: { namespace: "retail" } }]);
+  harness.kube.objects.delete("MySQLBackupSchedule west/nightly");
   await controller.sweep();
-  expect(world.jobs()).toEqual([]);
+  expect(harness.jobs()).toEqual([]);
 });

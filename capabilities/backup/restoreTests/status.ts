@@ -43,7 +43,7 @@ export function planRestoreTest(schedule: MySQLBackupSchedule, now: Date): Resto
   const stored = schedule.status?.restoreTest;
   const problem = validateCronSchedule(times);
   const isActive = !problem && schedule.spec.suspend !== true;
-  const next = isActive ? parseCronSchedule(times).next(now) : undefined;
+  const next = isActive ? parseCronSchedule(times).nextRun(now) : undefined;
   const status: RestoreTestStatus = {
     ...stored,
     observedGeneration: schedule.metadata.generation,
@@ -53,7 +53,7 @@ export function planRestoreTest(schedule: MySQLBackupSchedule, now: Date): Resto
   if (status.current) return status;
   if (!problem) return { ...status, message: undefined, ...decideStart(schedule, now) };
   const field = problem.field === "schedule" ? "spec.restoreTest.schedule" : "spec.timeZone";
-  const message = `${field}: ${problem.what}; got ${times[problem.field]}. No restore tests run until this is corrected.`;
+  const message = `${field}: ${problem.message}; got ${times[problem.field]}. No restore tests run until this is corrected.`;
   return { ...status, phase: "Invalid", message };
 }
 
@@ -69,11 +69,11 @@ function decideStart(schedule: MySQLBackupSchedule, now: Date): RestoreTestStatu
 }
 
 export type RestoreTestObservation =
-  | { readonly is: "waiting"; readonly waitsFor: string }
-  | { readonly is: "running"; readonly message: string }
-  | { readonly is: "failed"; readonly reason: "NotStarted" | "RestoreFailed"; readonly message: string }
+  | { readonly kind: "waiting"; readonly waitsFor: string }
+  | { readonly kind: "running"; readonly message: string }
+  | { readonly kind: "failed"; readonly reason: "NotStarted" | "RestoreFailed"; readonly message: string }
   | {
-      readonly is: "restored";
+      readonly kind: "restored";
       readonly result: RestoreTestResult;
       /** The time of the backup's data, which is the recovery point unless binary logs were replayed. */
       readonly dataTime?: string | undefined;
@@ -88,21 +88,21 @@ export const buildWaitingTestStatus = (status: RestoreTestStatus, waitsFor: stri
 export function buildObservedTestStatus(
   status: RestoreTestStatus,
   { backup }: RestoreTestRun,
-  seen: RestoreTestObservation,
+  observation: RestoreTestObservation,
   now: Date,
 ): RestoreTestStatus {
-  if (seen.is === "waiting") return buildWaitingTestStatus(status, seen.waitsFor);
-  if (seen.is === "running")
-    return { ...status, phase: "Running", message: seen.message.slice(0, MAX_MESSAGE_LENGTH) };
+  if (observation.kind === "waiting") return buildWaitingTestStatus(status, observation.waitsFor);
+  if (observation.kind === "running")
+    return { ...status, phase: "Running", message: observation.message.slice(0, MAX_MESSAGE_LENGTH) };
   const endTime = formatRfc3339(now);
   const finished = { ...status, phase: "CleaningUp", message: undefined } as const;
   const fail = ({ reason, message }: Omit<NonNullable<RestoreTestStatus["lastResult"]>, "endTime">) => {
     const text = `The restore test of backup ${backup} failed: ${ensureFullStop(message)}`;
     return { ...finished, lastResult: { reason, endTime, message: text.slice(0, MAX_MESSAGE_LENGTH) } };
   };
-  if (seen.is === "failed") return fail(seen);
-  const { fault, recoverySeconds, restoredTo } = seen.result;
-  const point = restoredTo ?? seen.dataTime;
+  if (observation.kind === "failed") return fail(observation);
+  const { fault, recoverySeconds, restoredTo } = observation.result;
+  const point = restoredTo ?? observation.dataTime;
   const source = restoredTo === undefined ? "the time of the backup's data" : "the last archived commit";
   const pointNote = point === undefined ? "" : ` The recovery point was ${point}, ${source}.`;
   if (fault) return fail({ reason: fault.reason, message: `${ensureFullStop(fault.message)}${pointNote}` });

@@ -9,11 +9,11 @@ import type { ClusterMembers } from "../../core/cluster/members/members";
  * may be the last copy.
  */
 export function chooseRestoreInstance(
-  { all, leader, findHealthProblem: lacks }: ClusterMembers,
+  { all, leader, findHealthProblem }: ClusterMembers,
   node?: string,
 ): { readonly name: string } | { readonly waitsFor: string } {
   if (!leader) return { waitsFor: "a primary" };
-  const fit = all.filter((one) => one.kind === "voter" && lacks(one) === undefined);
+  const fit = all.filter((one) => one.kind === "voter" && findHealthProblem(one) === undefined);
   const free = fit.filter(({ member }) => member?.disk?.formerBytes === undefined);
   const freeBytes = ({ member }: ObservedInstance): number => member?.disk?.freeBytes ?? 0;
   const isLast = ({ name }: ObservedInstance): number => Number(name === leader.name);

@@ -20,9 +20,9 @@ type Step = DatabaseSwapConfig["step"];
 
 /** `why` and `waitsFor` are for display only. */
 export type DatabaseSwapProgress =
-  | { readonly is: "under way"; readonly waitsFor: string }
-  | { readonly is: "done"; readonly refused: readonly string[] }
-  | { readonly is: "failed"; readonly why: string };
+  | { readonly kind: "inProgress"; readonly waitsFor: string }
+  | { readonly kind: "done"; readonly failedObjects: readonly string[] }
+  | { readonly kind: "failed"; readonly cause: string };
 
 /** The Job waits up to a minute for a transaction and five minutes for a primary. */
 const DEADLINE_SECONDS = 1_800;
@@ -35,7 +35,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<Step, string>> = {
   giveUp: "drop the restored databases",
 };
 
-const NO_STORE = { place: {} };
+const NO_STORE = { location: {} };
 
 const getStepJobRef = ({ name, namespace }: ReconcileContext, { metadata }: MySQLRestore, step: Step) => ({
   name: buildJobName({ name: `${step.toLowerCase()}-${metadata.name}`, uid: metadata.uid ?? "" }),
@@ -60,7 +60,7 @@ async function createStepJob(
   const { kube, cluster, settings } = context;
   const at = getStepJobRef(context, restore, step);
   const login = await ensureRestoreUser(context, restore);
-  if (login !== undefined) return { is: "under way", waitsFor: login };
+  if (login !== undefined) return { kind: "inProgress", waitsFor: login };
   const id = deriveRestoreId(restore.metadata.uid ?? "");
   const config: DatabaseSwapConfig = { step, id, login: BACKUP_POD_PATHS.login };
   const input: BackupJobInput = {
@@ -75,12 +75,12 @@ async function createStepJob(
     settings,
     resources: DATABASE_SWAP_JOB_RESOURCES,
     secrets: mountRestoreUserSecret(restore),
-    data: { name: "scratch", emptyDir: {} },
+    dataVolume: { name: "scratch", emptyDir: {} },
     dataPath: BACKUP_POD_PATHS.scratch,
   });
   const refusal = await catchJobRejection(async () => void (await ensureJob(kube, job, input)));
-  if (refusal !== undefined) return { is: "under way", waitsFor: refusal };
-  return { is: "under way", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}` };
+  if (refusal !== undefined) return { kind: "inProgress", waitsFor: refusal };
+  return { kind: "inProgress", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}` };
 }
 
 /** Call this only after the result is recorded: until then the Job is the only place that has it. */
@@ -97,17 +97,20 @@ export async function checkDatabaseSwapStep(
   step: Step,
 ): Promise<DatabaseSwapProgress | undefined> {
   const { kube, now } = context;
-  const at = getStepJobRef(context, restore, step);
-  const job = await readJob(kube, at);
+  const jobRef = getStepJobRef(context, restore, step);
+  const job = await readJob(kube, jobRef);
   if (!job) return undefined;
-  const { seen } = await observeJob<Exclude<DatabaseSwapResult, { error: string }>>(kube, job, { at, now });
-  if (seen.is === "done") return { is: "done", refused: seen.result.refused };
-  if (seen.is === "failed") {
-    const madeMs = Date.parse(job.metadata.creationTimestamp ?? "") || 0;
-    if (now.getTime() - madeMs > RETRY_DELAY_MS) await removeJob(kube, at);
-    return { is: "failed", why: seen.why };
+  const { jobState } = await observeJob<Exclude<DatabaseSwapResult, { error: string }>>(kube, job, {
+    jobRef,
+    now,
+  });
+  if (jobState.kind === "done") return { kind: "done", failedObjects: jobState.result.refused };
+  if (jobState.kind === "failed") {
+    const createdMs = Date.parse(job.metadata.creationTimestamp ?? "") || 0;
+    if (now.getTime() - createdMs > RETRY_DELAY_MS) await removeJob(kube, jobRef);
+    return { kind: "failed", cause: jobState.cause };
   }
-  if (seen.is === "waiting") await ensureJobDependencies(kube, job, at);
-  const why = seen.is === "waiting" ? `. The Job is waiting for ${seen.why}` : "";
-  return { is: "under way", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}${why}` };
+  if (jobState.kind === "waiting") await ensureJobDependencies(kube, job, jobRef);
+  const why = jobState.kind === "waiting" ? `. The Job is waiting for ${jobState.cause}` : "";
+  return { kind: "inProgress", waitsFor: `Job ${jobRef.name} to ${STEP_DESCRIPTIONS[step]}${why}` };
 }

@@ -10,39 +10,39 @@ import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/ki
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import type { KubeObject } from "../../../lib/kube/objects";
 
-let w: RestoreTestHarness;
+let harness: RestoreTestHarness;
 beforeEach(async () => {
-  w = new RestoreTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness = new RestoreTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
 const reconcileTimes = async (count: number): Promise<void> => {
-  for (let i = 0; i < count; i++) await w.run();
+  for (let i = 0; i < count; i++) await harness.reconcile();
 };
-const users = (): KubeObject[] => w.kube.all("MySQLUser");
-const jobs = (): string[] => w.jobs().map(({ metadata }) => metadata.name);
+const users = (): KubeObject[] => harness.kube.all("MySQLUser");
+const jobs = (): string[] => harness.jobs().map(({ metadata }) => metadata.name);
 
 /** Simulates the MySQLUser controller. */
 async function markUsersReady(): Promise<void> {
   const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "It is in MySQL." }];
-  for (const user of users()) w.kube.put({ ...user, status: { conditions } } as KubeObject);
-  await w.run();
+  for (const user of users()) harness.kube.put({ ...user, status: { conditions } } as KubeObject);
+  await harness.reconcile();
 }
 
 /** Finishes the only Job with the given result. */
 async function finishJob(answer: object, exitCode = 0): Promise<void> {
-  w.startJobs();
-  w.finishJob(jobs()[0] ?? "", answer, exitCode);
-  await w.run();
+  harness.startJobs();
+  harness.finishJob(jobs()[0] ?? "", answer, exitCode);
+  await harness.reconcile();
 }
 
 /** Advances a restore until the databases are loaded and about to be swapped in. */
 async function loadDatabases(): Promise<void> {
-  w.createRestore("back", { databases: ["shop", "orders"] });
+  harness.createRestore("back", { databases: ["shop", "orders"] });
   await reconcileTimes(2);
   await markUsersReady();
   await finishJob(SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
+  await harness.reconcile();
 }
 
 async function loadAndSwap(): Promise<void> {
@@ -51,30 +51,32 @@ async function loadAndSwap(): Promise<void> {
 }
 
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
-  w.createRestore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
+  harness.createRestore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
   await reconcileTimes(2);
-  expect(w.describeRestore("back")).toBe("Preparing: Waiting for MySQLUser back-00000001 to become ready.");
+  expect(harness.describeRestore("back")).toBe(
+    "Preparing: Waiting for MySQLUser back-00000001 to become ready.",
+  );
   expect(jobs()).toEqual([]);
   await markUsersReady();
-  expect(w.describeRestore("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
+  expect(harness.describeRestore("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
   expectToMatchGoldenFile(
-    [...users().map(({ spec }) => spec), ...w.getNormalisedJobs()],
+    [...users().map(({ spec }) => spec), ...harness.getNormalisedJobs()],
     join(__dirname, "testdata/databases.yaml"),
   );
-  expect([w.isClosed(), w.orders]).toEqual([false, []]);
+  expect([harness.isClosed(), harness.listAgentRequests]).toEqual([false, []]);
 });
 
 test("swaps the databases, removes the account and awaits the conclusion", async () => {
   await loadDatabases();
   expect(jobs()).toEqual(["take-back-00000001"]);
-  expect(w.describeRestore("back")).toMatch(
+  expect(harness.describeRestore("back")).toMatch(
     /^Preparing: Waiting for Job take-back-00000001 to swap in the restored databases/,
   );
   await finishJob({ refused: ["view shop.odd: no such table"] });
-  expect(w.describeRestore("back")).toMatch(
+  expect(harness.describeRestore("back")).toMatch(
     /^AwaitingConclusion: Restored databases shop, orders as of \S+\. .*in porpoise_former_00000001_shop, porpoise_former_00000001_orders; .* MySQL could not recreate: view shop.odd: no such table.$/,
   );
-  expect([users(), jobs(), w.isClosed(), w.orders]).toEqual([[], [], false, []]);
+  expect([users(), jobs(), harness.isClosed(), harness.listAgentRequests]).toEqual([[], [], false, []]);
   await reconcileTimes(2);
   expect(jobs()).toEqual([]);
 });
@@ -82,16 +84,16 @@ test("swaps the databases, removes the account and awaits the conclusion", async
 test.each([
   ["accept", "Accepted: Accepted the restore of databases shop, orders and deleted the pre-restore data."],
   ["revert", "Reverted: Reverted databases shop, orders to the pre-restore data."],
-] as const)("concludes a database restore with %s and cleans up", async (conclude, told) => {
+] as const)("concludes a database restore with %s and cleans up", async (conclude, expectedMessage) => {
   await loadAndSwap();
-  w.changeRestore("back", { conclude });
-  await w.run();
+  harness.changeRestore("back", { conclude });
+  await harness.reconcile();
   await markUsersReady();
-  expect(w.jobs().map((job) => w.getJobConfig(job))).toEqual([
+  expect(harness.jobs().map((job) => harness.getJobConfig(job))).toEqual([
     { step: conclude, id: "00000001", login: "/etc/porpoise/login" },
   ]);
   await finishJob({ refused: [] });
-  expect([w.describeRestore("back"), users(), jobs()]).toEqual([told, [], []]);
+  expect([harness.describeRestore("back"), users(), jobs()]).toEqual([expectedMessage, [], []]);
 });
 
 test.each([
@@ -107,32 +109,36 @@ test.each([
   ],
 ])("restores tables into %s without closing the cluster, and reverts", async (into, awaiting, reverted) => {
   const tables = ["orders", "items"].map((name) => ({ database: "app", name }));
-  w.createRestore("back", { tables, ...(into !== undefined && { into }) });
+  harness.createRestore("back", { tables, ...(into !== undefined && { into }) });
   await reconcileTimes(2);
   await markUsersReady();
-  expect(w.jobs().map((job) => w.getJobConfig(job))).toMatchObject([
+  expect(harness.jobs().map((job) => harness.getJobConfig(job))).toMatchObject([
     { databases: [], selection: { tables, ...(into !== undefined && { into }) } },
   ]);
   await finishJob(SUCCESSFUL_BACKUP_RESULT);
-  await w.run();
+  await harness.reconcile();
   await finishJob({ refused: [] });
-  expect(w.describeRestore("back")).toMatch(awaiting);
-  w.changeRestore("back", { conclude: "revert" });
-  await w.run();
+  expect(harness.describeRestore("back")).toMatch(awaiting);
+  harness.changeRestore("back", { conclude: "revert" });
+  await harness.reconcile();
   await markUsersReady();
   await finishJob({ refused: [] });
-  expect([w.describeRestore("back"), w.isClosed(), w.orders]).toEqual([`Reverted: ${reverted}`, false, []]);
+  expect([harness.describeRestore("back"), harness.isClosed(), harness.listAgentRequests]).toEqual([
+    `Reverted: ${reverted}`,
+    false,
+    [],
+  ]);
 });
 
 test("reports why a database restore failed and leaves nothing behind", async () => {
-  w.createRestore("back", { databases: ["sales"] });
+  harness.createRestore("back", { databases: ["sales"] });
   await reconcileTimes(2);
   await markUsersReady();
   await finishJob({ error: "there is no database sales; there are: shop" }, 1);
-  await w.run();
+  await harness.reconcile();
   expect(jobs()).toEqual(["giveup-back-00000001"]);
   await finishJob({ refused: [] });
-  expect(w.describeRestore("back")).toBe(
+  expect(harness.describeRestore("back")).toBe(
     "Failed: Failed to restore database sales: there is no database sales; there are: shop. The current data is unchanged.",
   );
   expect([users(), jobs()]).toEqual([[], []]);
@@ -144,38 +150,38 @@ test("retries the swap when tables are busy", async () => {
     { error: "shop cannot be exchanged: connection 7 of web@10.0.0.1 has a transaction on shop.t" },
     1,
   );
-  expect(w.describeRestore("back")).toMatch(
+  expect(harness.describeRestore("back")).toMatch(
     /^Preparing: Waiting for a retry after this error: shop cannot be exchanged: connection 7/,
   );
-  w.nowMs += 61_000;
+  harness.nowMs += 61_000;
   await reconcileTimes(2);
   expect(jobs()).toEqual(["take-back-00000001"]);
 });
 
 test("drops the loaded data if deleted before the swap, and reports where the pre-restore data is if deleted after it", async () => {
   await loadDatabases();
-  const gone = new Date(w.nowMs).toISOString();
+  const gone = new Date(harness.nowMs).toISOString();
   await finishJob({ error: "busy" }, 1);
-  w.changeRestore("back", {}, gone);
-  await w.run();
+  harness.changeRestore("back", {}, gone);
+  await harness.reconcile();
   expect(jobs()).toContain("giveup-back-00000001");
-  w.startJobs();
-  w.finishJob("giveup-back-00000001", { refused: [] });
-  await w.run();
-  expect([w.getRestore("back")?.metadata.finalizers ?? [], users()]).toEqual([[], []]);
+  harness.startJobs();
+  harness.finishJob("giveup-back-00000001", { refused: [] });
+  await harness.reconcile();
+  expect([harness.getRestore("back")?.metadata.finalizers ?? [], users()]).toEqual([[], []]);
 
-  w.createRestore("later", { databases: ["shop"] });
+  harness.createRestore("later", { databases: ["shop"] });
   await reconcileTimes(2);
   await markUsersReady();
-  w.startJobs();
-  w.finishJob("later-00000002", SUCCESSFUL_BACKUP_RESULT);
+  harness.startJobs();
+  harness.finishJob("later-00000002", SUCCESSFUL_BACKUP_RESULT);
   await reconcileTimes(2);
-  w.startJobs();
-  w.finishJob("take-later-00000002", { refused: [] });
-  await w.run();
-  w.changeRestore("later", {}, gone);
-  await w.run();
-  expect(w.events("Accepted").at(-1)).toContain(
+  harness.startJobs();
+  harness.finishJob("take-later-00000002", { refused: [] });
+  await harness.reconcile();
+  harness.changeRestore("later", {}, gone);
+  await harness.reconcile();
+  expect(harness.events("Accepted").at(-1)).toContain(
     "The pre-restore data remains in porpoise_former_00000002_shop.",
   );
 });
@@ -183,7 +189,7 @@ test("drops the loaded data if deleted before the swap, and reports where the pr
 test("removes the restore's account when the cluster is deleted", async () => {
   await loadDatabases();
   expect(users()).toHaveLength(1);
-  w.kube.objects.delete("MySQLCluster retail/shop");
-  await w.run();
-  expect([w.describeRestore("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
+  harness.kube.objects.delete("MySQLCluster retail/shop");
+  await harness.reconcile();
+  expect([harness.describeRestore("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
 });

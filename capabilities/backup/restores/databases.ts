@@ -89,13 +89,13 @@ async function continueLoading({ context, store }: RestoreContext, restore: MySQ
   const login = await ensureRestoreUser(context, restore);
   if (login !== undefined) return recordRestoreWait(store, restore, login);
   const progress = await prepareRestoredData(context, restore, createLoadJob);
-  if (progress.is === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
-  if (progress.is === "running") return recordRestoreProgress(store, restore, progress);
+  if (progress.kind === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
+  if (progress.kind === "running") return recordRestoreProgress(store, restore, progress);
   await writeRecordStatus(
     store,
     restore,
-    progress.is === "failed"
-      ? buildAbandonedDatabaseRestoreStatus(restore, progress.why, now)
+    progress.kind === "failed"
+      ? buildAbandonedDatabaseRestoreStatus(restore, progress.cause, now)
       : buildPreparedRestoreStatus({ ...restore.status, phase: "Preparing" }, progress.restoredTo),
   );
   await removeRestoreJob(context, restore);
@@ -104,11 +104,11 @@ async function continueLoading({ context, store }: RestoreContext, restore: MySQ
 async function createLoadJob(
   context: ReconcileContext,
   restore: MySQLRestore,
-  { source, at }: RestoreJobRequest,
+  { source, jobRef }: RestoreJobRequest,
 ): Promise<void> {
   const { cluster, settings, kube, observed } = context;
   const { instances = [] } = observed;
-  const room = findLeastFreeSpace(instances);
+  const freeSpace = findLeastFreeSpace(instances);
   const { databases = [], tables, into } = restore.spec;
   const config: PartialRestoreConfig = {
     ...buildRestoreJobConfig(context, restore, source),
@@ -117,14 +117,14 @@ async function createLoadJob(
     id: deriveRestoreId(restore.metadata.uid ?? ""),
     databases,
     ...(tables && { selection: { tables, into } }),
-    ...(room && { room }),
+    ...(freeSpace && { room: freeSpace }),
   };
   const input: BackupJobInput = {
-    ...at,
+    ...jobRef,
     owner: getRestoreJobOwner(restore, cluster),
     command: "databases",
     config,
-    store: source.place,
+    store: source.resolvedStore,
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
   const [largest] = [...instances].sort((a, b) => usedBytes(b) - usedBytes(a));
@@ -132,7 +132,7 @@ async function createLoadJob(
     cluster,
     settings,
     resources: scaleJobLimits(RESTORE_JOB_RESOURCES, cluster),
-    data: buildScratchVolume(cluster, largest, await findScratchStorageClass(kube, cluster)),
+    dataVolume: buildScratchVolume(cluster, largest, await findScratchStorageClass(kube, cluster)),
     dataPath: BACKUP_POD_PATHS.scratch,
     secrets: [
       ...mountBackupEncryptionKey(cluster),
@@ -159,27 +159,27 @@ function findLeastFreeSpace(instances: readonly ObservedInstance[]): DatabaseRes
 async function swapInDatabases(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const progress = await runDatabaseSwapStep(context, restore, "take");
-  if (progress.is === "under way") return recordRestoreWait(store, restore, progress.waitsFor);
-  if (progress.is === "failed")
+  if (progress.kind === "inProgress") return recordRestoreWait(store, restore, progress.waitsFor);
+  if (progress.kind === "failed")
     return void (await writeRecordStatus(
       store,
       restore,
-      buildRestoreRetryStatus(restore, progress.why, context.now),
+      buildRestoreRetryStatus(restore, progress.cause, context.now),
     ));
-  await recordSwap(work, restore, progress.refused);
+  await recordSwap(work, restore, progress.failedObjects);
 }
 
 /** Returns the updated restore. */
 async function recordSwap(
   { context, store }: RestoreContext,
   restore: MySQLRestore,
-  refused: readonly string[],
+  failedObjects: readonly string[],
 ): Promise<MySQLRestore> {
   const { restoredTo = "" } = restore.status ?? {};
   const origin = await describeRestoreOrigin(context, restore);
   const about = {
-    former: listPreRestoreDatabases(restore).join(", "),
-    refused,
+    preRestoreDatabases: listPreRestoreDatabases(restore).join(", "),
+    failedObjects,
     origin,
   };
   // The account goes first, because nothing returns to this step once the phase has changed.
@@ -204,16 +204,18 @@ async function concludeDatabases({ context, store }: RestoreContext, restore: My
   const { conclude } = restore.spec;
   if (conclude === undefined) return;
   const progress = await runDatabaseSwapStep(context, restore, conclude);
-  if (progress.is === "under way") return recordRestoreWait(store, restore, progress.waitsFor);
-  if (progress.is === "failed")
+  if (progress.kind === "inProgress") return recordRestoreWait(store, restore, progress.waitsFor);
+  if (progress.kind === "failed")
     return void (await writeRecordStatus(
       store,
       restore,
-      buildRestoreRetryStatus(restore, progress.why, context.now),
+      buildRestoreRetryStatus(restore, progress.cause, context.now),
     ));
   await deleteRestoreUser(context, restore);
   const refused =
-    progress.refused.length === 0 ? "" : ` MySQL could not recreate: ${progress.refused.join("; ")}.`;
+    progress.failedObjects.length === 0
+      ? ""
+      : ` MySQL could not recreate: ${progress.failedObjects.join("; ")}.`;
   const message = `${describeConclusion(restore)}${refused}`;
   await finishRestore(store, restore, { phase: conclude === "accept" ? "Accepted" : "Reverted", message });
   await removeDatabaseSwapJob(context, restore, conclude);
@@ -237,17 +239,17 @@ async function cleanUpAndFail(
   failure: string,
 ): Promise<void> {
   const progress = await runDatabaseSwapStep(context, restore, "giveUp");
-  if (progress.is !== "done" && !isOverdue(context, restore.status?.swap?.closedTime))
+  if (progress.kind !== "done" && !isOverdue(context, restore.status?.swap?.closedTime))
     return recordRestoreWait(
       store,
       restore,
-      progress.is === "failed" ? `a retry after this error: ${progress.why}` : progress.waitsFor,
+      progress.kind === "failed" ? `a retry after this error: ${progress.cause}` : progress.waitsFor,
     );
   await deleteRestoreUser(context, restore);
-  const left = progress.is === "done" ? "" : ` ${describeLeftovers(restore)}`;
+  const left = progress.kind === "done" ? "" : ` ${describeLeftovers(restore)}`;
   const message = `Failed to restore ${describeRestoreScope(restore.spec)}: ${ensureFullStop(failure)} The current data is unchanged.${left}`;
   await finishRestore(store, restore, { phase: "Failed", message });
-  if (progress.is === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
+  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
 }
 
 const describeLeftovers = ({ metadata }: MySQLRestore): string =>
@@ -271,13 +273,13 @@ export async function cleanUpDeletedDatabaseRestore(
     return removeLoginAndFinalizer(work, restore);
   await removeRestoreJob(context, restore);
   const taking = await checkDatabaseSwapStep(context, restore, "take");
-  if (taking?.is === "done")
-    return removeLoginAndFinalizer(work, await recordSwap(work, restore, taking.refused));
+  if (taking?.kind === "done")
+    return removeLoginAndFinalizer(work, await recordSwap(work, restore, taking.failedObjects));
   const isOver = isOverdue(context, restore.metadata.deletionTimestamp);
-  if (taking?.is === "under way" && !isOver) return;
+  if (taking?.kind === "inProgress" && !isOver) return;
   const progress = await runDatabaseSwapStep(context, restore, "giveUp");
-  if (progress.is !== "done" && !isOver) return;
-  if (progress.is === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
+  if (progress.kind !== "done" && !isOver) return;
+  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
   else await emitRecordEvent(store, restore, "Failed", describeLeftovers(restore));
   await removeLoginAndFinalizer(work, restore);
 }

@@ -24,7 +24,7 @@ class InterruptedRestores extends RestoreTestHarness {
   writes = 0;
   canFail: (written: KubeObject | KubeObjectRef) => boolean = () => true;
   /** The result of the next Job that finishes. */
-  answer: object = { ...SUCCESSFUL_BACKUP_RESULT, refused: ["view shop.broken"] };
+  nextJobResult: object = { ...SUCCESSFUL_BACKUP_RESULT, refused: ["view shop.broken"] };
 
   failWrite(number: number, when: "before" | "after"): void {
     const wrap = (target: object, method: string): void => {
@@ -44,19 +44,19 @@ class InterruptedRestores extends RestoreTestHarness {
   /** Runs the controller, and simulates Kubernetes and the Jobs between reconciles. */
   async runUntil(isDone: () => boolean, playAgents?: () => void): Promise<void> {
     for (let run = 0; run < MAX_RECONCILES; run += 1) {
-      await this.run().catch((error: Error) => expect(error.message).toContain("injected"));
+      await this.reconcile().catch((error: Error) => expect(error.message).toContain("injected"));
       if (isDone()) return;
       const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
       for (const user of this.kube.all("MySQLUser"))
         this.kube.put({ ...user, status: { conditions } } as KubeObject);
       this.startJobs();
-      for (const { metadata } of this.jobs()) this.finishJob(metadata.name, this.answer);
+      for (const { metadata } of this.jobs()) this.finishJob(metadata.name, this.nextJobResult);
       playAgents?.();
     }
     throw new Error(`not done after ${MAX_RECONCILES} runs: ${String(isDone)}`);
   }
 
-  isIn(...phases: string[]): boolean {
+  isInPhase(...phases: string[]): boolean {
     return phases.includes(this.getRestore("back").status?.phase ?? "");
   }
 }
@@ -65,71 +65,74 @@ type Conclusion = "accept" | "revert";
 /**
  * Calls `arm` where failure injection should start, and returns a result that the failures must not affect.
  */
-type Scenario = (w: InterruptedRestores, arm: () => void) => Promise<unknown>;
+type Scenario = (harness: InterruptedRestores, arm: () => void) => Promise<unknown>;
 
-const newCluster: Scenario = async (w, arm) => {
-  w.kube.put(
+const newCluster: Scenario = async (harness, arm) => {
+  harness.kube.put(
     buildSampleCluster({
       backup: SAMPLE_BACKUP_STORES,
       bootstrap: { restore: { store: "main", path: "5e0c/base/x" } },
     }),
   );
-  w.answer = { ...SUCCESSFUL_BACKUP_RESULT, accounts: ["joe@%"] };
+  harness.nextJobResult = { ...SUCCESSFUL_BACKUP_RESULT, accounts: ["joe@%"] };
   arm();
   let hasJobEnded = false;
-  await w.runUntil(
-    () => w.cluster().status?.phase === "Ready",
+  await harness.runUntil(
+    () => harness.cluster().status?.phase === "Ready",
     () => {
       if (!hasJobEnded)
-        expect(w.listStatefulSetNames(), "no instance starts before its data is restored").toEqual([]);
-      hasJobEnded ||= w.jobs().length > 0;
-      w.syncStatefulSets();
-      if (w.listStatefulSetNames().length > 0) w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+        expect(harness.listStatefulSetNames(), "no instance starts before its data is restored").toEqual([]);
+      hasJobEnded ||= harness.jobs().length > 0;
+      harness.syncStatefulSets();
+      if (harness.listStatefulSetNames().length > 0) harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     },
   );
-  expect(w.cluster().status?.restored?.accounts).toEqual(["joe@%"]);
-  return Object.keys(w.cluster().status?.restored ?? {}).sort();
+  expect(harness.cluster().status?.restored?.accounts).toEqual(["joe@%"]);
+  return Object.keys(harness.cluster().status?.restored ?? {}).sort();
 };
 
 /**
  * The first Job fails, and its retry succeeds. The scenario ends with the restore, because `newCluster` covers
  * the creation of the instances. The controller does not tell a dump from a physical backup.
  */
-async function fillAfterFailedJob(w: InterruptedRestores, spec: MySQLClusterSpec, arm: () => void) {
-  const volume = () => w.kube.find("PersistentVolumeClaim retail/data-shop-0-0");
-  const hasInstances = (): boolean => w.listStatefulSetNames().includes("shop-0");
-  w.kube.put(buildSampleCluster(spec));
-  w.answer = { error: "The disk is full." };
+async function fillAfterFailedJob(harness: InterruptedRestores, spec: MySQLClusterSpec, arm: () => void) {
+  const volume = () => harness.kube.find("PersistentVolumeClaim retail/data-shop-0-0");
+  const hasInstances = (): boolean => harness.listStatefulSetNames().includes("shop-0");
+  harness.kube.put(buildSampleCluster(spec));
+  harness.nextJobResult = { error: "The disk is full." };
   arm();
-  await w.runUntil(() => w.cluster().status?.phase === "Failed");
+  await harness.runUntil(() => harness.cluster().status?.phase === "Failed");
   expect(volume() === undefined, "only a snapshot's volume is replaced").toBe(spec.storage !== undefined);
-  w.answer = SUCCESSFUL_BACKUP_RESULT;
-  w.kube.objects.delete(`Job retail/${w.jobs()[0].metadata.name}`);
-  w.collectGarbage();
-  await w.runUntil(hasInstances, () => {
+  harness.nextJobResult = SUCCESSFUL_BACKUP_RESULT;
+  harness.kube.objects.delete(`Job retail/${harness.jobs()[0].metadata.name}`);
+  harness.collectGarbage();
+  await harness.runUntil(hasInstances, () => {
     if (volume()?.metadata.annotations?.[ANNOTATION.restored] === "begun")
-      expect(w.condition("Stalled").message).toContain("The disk is full.");
+      expect(harness.condition("Stalled").message).toContain("The disk is full.");
   });
-  await w.runUntil(() => w.condition("Stalled").status === "False");
-  expect(w.kube.find(`Secret retail/${resourceNames.link("shop")}`)).toBeUndefined();
+  await harness.runUntil(() => harness.condition("Stalled").status === "False");
+  expect(harness.kube.find(`Secret retail/${resourceNames.link("shop")}`)).toBeUndefined();
   return volume()?.metadata.annotations?.[ANNOTATION.restored];
 }
 
-const fromSnapshot: Scenario = async (w, arm) => {
+const fromSnapshot: Scenario = async (harness, arm) => {
   const metadata = { name: "monday", namespace: "retail" };
-  w.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
-  w.canFail = isOfRestore;
+  harness.kube.put({ ...VOLUME_SNAPSHOT_TYPE, metadata, status: { readyToUse: true } } as KubeObject);
+  harness.canFail = isOfRestore;
   const spec = { storage: { dataSource: { name: "monday" } } };
-  expect(await fillAfterFailedJob(w, spec, arm)).toBe("VolumeSnapshot monday");
+  expect(await fillAfterFailedJob(harness, spec, arm)).toBe("VolumeSnapshot monday");
 };
 
-const fromClone: Scenario = async (w, arm) => {
-  w.kube.put(buildSampleCluster({ instances: 1 }, { name: "donor", uid: "donor" }));
-  await reconcileCluster(w.ports, "retail/donor");
-  w.kube.put({ ...w.kube.find("MySQLCluster retail/donor"), status: { primary: "donor-0" } } as never);
-  w.canFail = isOfRestore;
+const fromClone: Scenario = async (harness, arm) => {
+  harness.kube.put(buildSampleCluster({ instances: 1 }, { name: "donor", uid: "donor" }));
+  await reconcileCluster(harness.dependencies, "retail/donor");
+  harness.kube.put({
+    ...harness.kube.find("MySQLCluster retail/donor"),
+    status: { primary: "donor-0" },
+  } as never);
+  harness.canFail = isOfRestore;
   const spec = { bootstrap: { clone: { cluster: "donor" } } };
-  expect(await fillAfterFailedJob(w, spec, arm)).toBe("cluster retail/donor");
+  expect(await fillAfterFailedJob(harness, spec, arm)).toBe("cluster retail/donor");
 };
 
 /** The cluster, its first volume, the Job with its companions, and the Secret with the donor's account. */
@@ -144,52 +147,55 @@ function isOfRestore(written: KubeObject | KubeObjectRef): boolean {
 
 const inPlace =
   (conclude: Conclusion): Scenario =>
-  async (w, arm) => {
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  async (harness, arm) => {
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
     const effects: string[] = [];
     let handled = 0;
     const playAgents = (): void => {
-      const { members } = w.agents;
+      const { members } = harness.agents;
       const isSwapped = (): boolean =>
-        members.get("shop-1")?.clusterId === w.getRestore("back").status?.swap?.clusterId;
-      for (const order of w.orders.slice(handled)) {
-        if (order.startsWith("transfer")) w.openMembers("shop-1");
+        members.get("shop-1")?.clusterId === harness.getRestore("back").status?.swap?.clusterId;
+      for (const order of harness.listAgentRequests.slice(handled)) {
+        if (order.startsWith("transfer")) harness.openMembers("shop-1");
         else if (order.startsWith("swap") && !isSwapped()) {
           expect([...members.values()].filter(({ role }) => role === "primary")).toEqual([]);
-          w.completeDataSwap("shop-1");
+          harness.completeDataSwap("shop-1");
           effects.push(order);
         } else if (effects.at(-1) !== order) effects.push(order);
       }
-      handled = w.orders.length;
-      if (w.isClosed() && !isSwapped()) w.closeMembers();
+      handled = harness.listAgentRequests.length;
+      if (harness.isClosed() && !isSwapped()) harness.closeMembers();
     };
-    w.createRestore("back");
+    harness.createRestore("back");
     arm();
-    await w.runUntil(() => w.isIn("AwaitingConclusion"), playAgents);
-    w.changeRestore("back", { conclude });
-    await w.runUntil(() => w.isIn("Accepted", "Reverted") && !w.isClosed(), playAgents);
+    await harness.runUntil(() => harness.isInPhase("AwaitingConclusion"), playAgents);
+    harness.changeRestore("back", { conclude });
+    await harness.runUntil(
+      () => harness.isInPhase("Accepted", "Reverted") && !harness.isClosed(),
+      playAgents,
+    );
     playAgents();
     expect(effects).toEqual([
       "swap prepared of shop-1",
       ...(conclude === "revert" ? ["swap former of shop-1"] : []),
       "discard former of shop-1",
     ]);
-    return w.describeRestore("back");
+    return harness.describeRestore("back");
   };
 
 const singleDatabases =
   (conclude: Conclusion): Scenario =>
-  async (w, arm) => {
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    w.createRestore("back", { databases: ["shop"] });
+  async (harness, arm) => {
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    harness.createRestore("back", { databases: ["shop"] });
     arm();
-    await w.runUntil(() => w.isIn("AwaitingConclusion"));
-    await w.runUntil(() => w.kube.all("MySQLUser").length === 0);
-    expect(w.describeRestore("back")).toContain("view shop.broken");
-    w.changeRestore("back", { conclude });
-    await w.runUntil(() => w.isIn("Accepted", "Reverted"));
-    expect(w.kube.all("MySQLUser")).toEqual([]);
-    return w.describeRestore("back");
+    await harness.runUntil(() => harness.isInPhase("AwaitingConclusion"));
+    await harness.runUntil(() => harness.kube.all("MySQLUser").length === 0);
+    expect(harness.describeRestore("back")).toContain("view shop.broken");
+    harness.changeRestore("back", { conclude });
+    await harness.runUntil(() => harness.isInPhase("Accepted", "Reverted"));
+    expect(harness.kube.all("MySQLUser")).toEqual([]);
+    return harness.describeRestore("back");
   };
 
 describe.each<[string, Scenario]>([
@@ -210,25 +216,25 @@ describe.each<[string, Scenario]>([
   test.each(sampleVariants(failures, SAMPLING_INTERVAL))(
     "completes when write %i fails %s it takes effect",
     async (number, when) => {
-      const w = new InterruptedRestores();
-      await expect(scenario(w, () => w.failWrite(number, when))).resolves.toEqual(expected);
+      const harness = new InterruptedRestores();
+      await expect(scenario(harness, () => harness.failWrite(number, when))).resolves.toEqual(expected);
     },
   );
 });
 
 test("keeps the error of a failed database swap visible until a retry succeeds", async () => {
-  const w = new InterruptedRestores();
-  const failed = () => w.getRestore("back").status?.conditions?.find(({ type }) => type === "Failed");
-  const isTaking = (): boolean => w.describeRestore("back").includes("Waiting for Job take-");
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  w.createRestore("back", { databases: ["shop"] });
-  await w.runUntil(isTaking);
-  w.answer = { error: "The tables are locked." };
-  await w.runUntil(() => !isTaking());
-  w.nowMs += 61_000;
-  await w.runUntil(isTaking);
+  const harness = new InterruptedRestores();
+  const failed = () => harness.getRestore("back").status?.conditions?.find(({ type }) => type === "Failed");
+  const isTaking = (): boolean => harness.describeRestore("back").includes("Waiting for Job take-");
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness.createRestore("back", { databases: ["shop"] });
+  await harness.runUntil(isTaking);
+  harness.nextJobResult = { error: "The tables are locked." };
+  await harness.runUntil(() => !isTaking());
+  harness.nowMs += 61_000;
+  await harness.runUntil(isTaking);
   expect(failed()).toMatchObject({ status: "False", reason: "Error", message: "The tables are locked." });
-  w.answer = { refused: [] };
-  await w.runUntil(() => w.isIn("AwaitingConclusion"));
+  harness.nextJobResult = { refused: [] };
+  await harness.runUntil(() => harness.isInPhase("AwaitingConclusion"));
   expect(failed()?.reason).toBe(HEALTHY_REASON);
 });

@@ -17,8 +17,8 @@ import { buildFinishedRestoreStatus } from "./status";
 export type RestoreValidator = (restore: MySQLRestore, cluster: MySQLCluster) => readonly ValidationProblem[];
 
 export interface RestoreReconcilerDependencies {
-  readonly open: OpenRecordIndex<MySQLRestore>;
-  readonly rules: RestoreValidator;
+  readonly openRecords: OpenRecordIndex<MySQLRestore>;
+  readonly validate: RestoreValidator;
 }
 
 export type RestoreRecordStore = ClusterRecordStore<MySQLRestore>;
@@ -28,14 +28,14 @@ const IN_PROGRESS_PHASES = ["Preparing", "Replaying", "Swapping", "AwaitingConcl
 
 export const RESTORE_RECORD_KIND: RecordKindDefinition<MySQLRestore> = {
   kind: MYSQLRESTORE_KIND,
-  isEnded: ({ status }) => FINAL_PHASES.includes(status?.phase ?? ""),
+  isFinished: ({ status }) => FINAL_PHASES.includes(status?.phase ?? ""),
   isDisruptive: true,
-  isHeld: isRestoreAwaitingCleanup,
+  needsCleanup: isRestoreAwaitingCleanup,
   getOutcomeDetails: ({ status }) => ({ endTime: status?.endTime }),
   buildRecreatedStatus: (restore, { phase, message }, now) =>
     buildFinishedRestoreStatus(
       restore,
-      { phase: phase === "Accepted" || phase === "Reverted" ? phase : "Failed", why: "Refused", message },
+      { phase: phase === "Accepted" || phase === "Reverted" ? phase : "Failed", reason: "Refused", message },
       now,
     ),
   trim: (object) => withoutThirdPartyMetadata(object as MySQLRestore),
@@ -47,32 +47,32 @@ export const RESTORE_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLRESTORE_KIND],
     verbs: ["get", "list", "watch", "patch"],
-    why: "runs restores, and removes the finalizer of a deleted restore after cleaning up",
+    reason: "runs restores, and removes the finalizer of a deleted restore after cleaning up",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLRESTORE_KIND],
-    part: "status",
+    subresource: "status",
     verbs: ["patch"],
-    why: "reports progress and result",
+    reason: "reports progress and result",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND],
     verbs: ["get", "create", "delete"],
-    why: "creates and removes the temporary account that restores individual databases",
+    reason: "creates and removes the temporary account that restores individual databases",
   },
   {
     apiVersion: "v1",
     kinds: ["Node"],
     verbs: ["list"],
-    why: "fails a restore whose volumes no single node can attach. Optional",
+    reason: "fails a restore whose volumes no single node can attach. Optional",
   },
   {
     apiVersion: "v1",
     kinds: ["PersistentVolume"],
     verbs: ["get"],
-    why: "finds the nodes that can attach a restore's volumes. Optional",
+    reason: "finds the nodes that can attach a restore's volumes. Optional",
   },
 ];
 

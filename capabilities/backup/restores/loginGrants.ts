@@ -5,5 +5,5 @@ import { getSeriesFeatures } from "../../../api/mysql/series";
 export const buildRestoreUserGrants = (version: string | number): NonNullable<MySQLUserSpec["grants"]> => [
   { scope: "*.*", preset: "admin", grantOption: true },
   // Views and stored programs keep their definers, even definers that no longer exist.
-  { scope: "*.*", privileges: [...getSeriesFeatures(version).anyDefiner] },
+  { scope: "*.*", privileges: [...getSeriesFeatures(version).definerPrivileges] },
 ];

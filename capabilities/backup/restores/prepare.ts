@@ -42,16 +42,16 @@ import { findVolumeNodeConflict } from "./volumeNodeConflict";
 
 /** `waitsFor` and `message` are for display only. */
 export type RestorePreparationState =
-  | { readonly is: "waiting"; readonly waitsFor: string }
+  | { readonly kind: "waiting"; readonly waitsFor: string }
   | {
-      readonly is: "running";
+      readonly kind: "running";
       readonly message: string;
-      readonly replays: boolean;
+      readonly isReplaying: boolean;
       /** The Job is blocked by something that may not resolve automatically. */
-      readonly isHindered?: true;
+      readonly isBlocked?: true;
     }
-  | { readonly is: "done"; readonly restoredTo: string }
-  | { readonly is: "failed"; readonly why: string };
+  | { readonly kind: "done"; readonly restoredTo: string }
+  | { readonly kind: "failed"; readonly cause: string };
 
 export const getRestoreJobRef = (
   restore: MySQLRestore,
@@ -60,11 +60,11 @@ export const getRestoreJobRef = (
 
 export interface RestoreJobRequest {
   readonly source: RestoreData;
-  readonly at: Pick<BackupJobInput, "name" | "namespace" | "labels">;
+  readonly jobRef: Pick<BackupJobInput, "name" | "namespace" | "labels">;
 }
 
 /** A backup, or a clone of another cluster. For a clone, `path` is only a description. */
-type RestoreData = ResolvedRestoreSource & { readonly cloning?: CloneJobPlan };
+type RestoreData = ResolvedRestoreSource & { readonly clonePlan?: CloneJobPlan };
 
 export async function resolveRestoreData(
   context: ReconcileContext,
@@ -72,7 +72,7 @@ export async function resolveRestoreData(
 ): Promise<RestoreData | Exclude<RestoreSourceLookup, ResolvedRestoreSource>> {
   const { kube, cluster } = context;
   if (restore.spec.followed !== true)
-    return resolveRestoreSource(kube, restore.spec, { cluster, asking: restore.metadata.namespace });
+    return resolveRestoreSource(kube, restore.spec, { cluster, backupNamespace: restore.metadata.namespace });
   return resolveSourceClusterClone(context);
 }
 
@@ -81,15 +81,17 @@ async function resolveSourceClusterClone(
   context: ReconcileContext,
 ): Promise<RestoreData | Exclude<RestoreSourceLookup, ResolvedRestoreSource>> {
   const { cluster } = context;
-  const writer = parseNamespacedClusterName(readForcedDemotion(cluster)?.by);
+  const writer = parseNamespacedClusterName(readForcedDemotion(cluster)?.writerName);
   if (!writer && cluster.spec.replicaOf === undefined)
     return { failure: `Cannot use spec.followed because ${context.name} is not a replica cluster.` };
   const site = await (writer
     ? findLocalSourceCluster(context, writer)
     : findReplicationSourceCluster(context));
   if ("waitsFor" in site) return site;
-  const cloning = planCloneJob(cluster, site);
-  return "config" in cloning ? { place: { place: {} }, path: `the data of ${site.name}`, cloning } : cloning;
+  const clonePlan = planCloneJob(cluster, site);
+  return "config" in clonePlan
+    ? { resolvedStore: { location: {} }, path: `the data of ${site.name}`, clonePlan }
+    : clonePlan;
 }
 
 /**
@@ -107,19 +109,21 @@ export async function prepareRestoredData(
 ): Promise<RestorePreparationState> {
   const { kube, cluster, namespace } = context;
   const source = await resolveRestoreData(context, restore);
-  if ("waitsFor" in source) return { is: "waiting", waitsFor: source.waitsFor };
-  if ("failure" in source) return { is: "failed", why: source.failure };
-  const at = {
+  if ("waitsFor" in source) return { kind: "waiting", waitsFor: source.waitsFor };
+  if ("failure" in source) return { kind: "failed", cause: source.failure };
+  const jobRef = {
     ...getRestoreJobRef(restore, namespace),
     labels: buildClusterLabels(cluster.metadata.name, "restore"),
   };
-  const input = { ...at, store: source.place };
-  const location = source.cloning ? source.path : formatStoreUrl(source.place.place, source.path);
-  const job = await readJob(kube, at);
+  const input = { ...jobRef, store: source.resolvedStore };
+  const location = source.clonePlan
+    ? source.path
+    : formatStoreUrl(source.resolvedStore.location, source.path);
+  const job = await readJob(kube, jobRef);
   if (!job) {
-    const refusal = await catchJobRejection(() => createJob(context, restore, { source, at }));
-    if (refusal !== undefined) return { is: "waiting", waitsFor: refusal };
-    return { is: "running", message: `Restoring ${location}.`, replays: false };
+    const refusal = await catchJobRejection(() => createJob(context, restore, { source, jobRef }));
+    if (refusal !== undefined) return { kind: "waiting", waitsFor: refusal };
+    return { kind: "running", message: `Restoring ${location}.`, isReplaying: false };
   }
   return monitorJob(context, job, { input, location });
 }
@@ -131,29 +135,37 @@ async function monitorJob(
   {
     input,
     location,
-  }: { readonly input: RestoreJobRequest["at"] & Pick<BackupJobInput, "store">; readonly location: string },
+  }: {
+    readonly input: RestoreJobRequest["jobRef"] & Pick<BackupJobInput, "store">;
+    readonly location: string;
+  },
 ): Promise<RestorePreparationState> {
   const { kube, now } = context;
-  const { seen, pods } = await observeJob<SuccessfulJobResult>(kube, job, { at: input, now });
-  if (seen.is === "failed") return { is: "failed", why: seen.why };
-  if (seen.is === "done") {
-    const { restoredTo, begunAt } = seen.result;
-    return { is: "done", restoredTo: restoredTo ?? begunAt };
+  const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef: input, now });
+  if (jobState.kind === "failed") return { kind: "failed", cause: jobState.cause };
+  if (jobState.kind === "done") {
+    const { restoredTo, begunAt } = jobState.result;
+    return { kind: "done", restoredTo: restoredTo ?? begunAt };
   }
-  if (seen.is === "running") {
-    if (!seen.progress) await grantProgressReporting(kube, job, { input, pods });
-    await extendJobDeadline(context, job, seen);
-    const replays = seen.progress?.phase === "replaying";
-    return { is: "running", message: describeRestoreProgress(seen, location), replays };
+  if (jobState.kind === "running") {
+    if (!jobState.progress) await grantProgressReporting(kube, job, { input, pods });
+    await extendJobDeadline(context, job, jobState);
+    const isReplaying = jobState.progress?.phase === "replaying";
+    return { kind: "running", message: describeRestoreProgress(jobState, location), isReplaying };
   }
   const conflict = pods.every(isPodSchedulable)
     ? undefined
     : await findVolumeNodeConflict(context, job, input.store);
-  if (conflict !== undefined) return { is: "failed", why: conflict };
+  if (conflict !== undefined) return { kind: "failed", cause: conflict };
   await catchJobRejection(() => ensureJobDependencies(kube, job, input)); // A rejection is reported through the pod.
   await grantProgressReporting(kube, job, { input, pods });
-  const hindered = seen.isHindered === true && { isHindered: true as const };
-  return { is: "running", message: describeRestoreProgress(seen, location), replays: false, ...hindered };
+  const blocked = jobState.isBlocked === true && { isBlocked: true as const };
+  return {
+    kind: "running",
+    message: describeRestoreProgress(jobState, location),
+    isReplaying: false,
+    ...blocked,
+  };
 }
 
 export const removeRestoreJob = (
@@ -178,35 +190,35 @@ export async function mountRestoreSourceSnapshot(
 async function createJobOnMemberVolume(
   context: ReconcileContext,
   restore: MySQLRestore,
-  { source, at }: RestoreJobRequest,
+  { source, jobRef }: RestoreJobRequest,
 ): Promise<void> {
   const { cluster, settings, kube, name } = context;
   const { instance = "" } = restore.status ?? {};
-  const { cloning } = source;
+  const { clonePlan } = source;
   const config = {
-    ...(cloning?.config ?? buildRestoreJobConfig(context, restore, source)),
+    ...(clonePlan?.config ?? buildRestoreJobConfig(context, restore, source)),
     data: POD_PATHS.data,
     beside: true,
   };
   const input: BackupJobInput = {
-    ...at,
+    ...jobRef,
     owner: getRestoreJobOwner(restore, cluster),
 
-    command: cloning ? "clone" : "restore",
+    command: clonePlan ? "clone" : "restore",
     config,
-    store: source.place,
+    store: source.resolvedStore,
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };
   const member = resolveClusterForMember(cluster, { name: instance, group: INSTANCES_GROUP });
   const job = buildMysqldJob(input, {
-    cluster: overrideClusterImage(member, cloning?.image),
+    cluster: overrideClusterImage(member, clonePlan?.image),
     settings,
     // Only a replay can use more than the defaults.
     resources: restore.spec.to ? scaleJobLimits(RESTORE_JOB_RESOURCES, cluster) : RESTORE_JOB_RESOURCES,
-    asMember: { affinity: buildInstanceAffinity(name, instance) },
-    data: { name: "data", persistentVolumeClaim: { claimName: resourceNames.dataVolume(instance) } },
+    memberPlacement: { affinity: buildInstanceAffinity(name, instance) },
+    dataVolume: { name: "data", persistentVolumeClaim: { claimName: resourceNames.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
-    secrets: cloning?.secrets ?? [
+    secrets: clonePlan?.secrets ?? [
       ...mountBackupEncryptionKey(cluster),
       ...(await mountRestoreSourceSnapshot(context, source)),
     ],

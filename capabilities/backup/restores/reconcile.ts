@@ -59,32 +59,32 @@ import {
 
 export async function reconcileRestores(
   context: ReconcileContext,
-  known: RestoreReconcilerDependencies,
+  dependencies: RestoreReconcilerDependencies,
 ): Promise<Partial<ObservedClusterState>> {
-  const store = getRecordStoreFromContext(context, known.open);
+  const store = getRecordStoreFromContext(context, dependencies.openRecords);
   if (store === undefined) return {};
   const all = await readOpenRecords(store);
   for (const restore of all.filter(isRestoreAwaitingCleanup))
-    await cleanUpDeletedRestore({ context, store, known }, restore);
+    await cleanUpDeletedRestore({ context, store, dependencies }, restore);
   const open = all.filter((one) => !isRestoreAwaitingCleanup(one));
   const first = open.find(isRestoreInProgress) ?? open[0];
   for (const restore of open)
     if (restore !== first)
       await recordRestoreWait(store, restore, `MySQLRestore ${first?.metadata.name ?? ""} to be concluded`);
   if (!first) return {};
-  const closing: Closing = {};
-  await advanceRestore({ context, store, known, closing }, first);
-  return closing;
+  const swapObservation: SwapObservation = {};
+  await advanceRestore({ context, store, dependencies, swapObservation }, first);
+  return swapObservation;
 }
 
 /** Set when this reconcile closes the cluster, so that later reconcilers, such as backups, start nothing. */
-type Closing = { exchange?: ObservedClusterState["exchange"] };
+type SwapObservation = { inPlaceRestore?: ObservedClusterState["inPlaceRestore"] };
 
 interface RestoreContext {
   readonly context: ReconcileContext;
   readonly store: RestoreRecordStore;
-  readonly known: RestoreReconcilerDependencies;
-  readonly closing?: Closing;
+  readonly dependencies: RestoreReconcilerDependencies;
+  readonly swapObservation?: SwapObservation;
 }
 
 async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -109,18 +109,21 @@ async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Prom
   }
 }
 
-async function startRestore({ context, store, known }: RestoreContext, restore: MySQLRestore): Promise<void> {
+async function startRestore(
+  { context, store, dependencies }: RestoreContext,
+  restore: MySQLRestore,
+): Promise<void> {
   const { cluster, now } = context;
-  const refusal = formatAdmissionDenial(known.rules(restore, cluster));
+  const refusal = formatAdmissionDenial(dependencies.validate(restore, cluster));
   if (refusal !== undefined)
-    return finishRestore(store, restore, { phase: "Failed", why: "Refused", message: refusal });
+    return finishRestore(store, restore, { phase: "Failed", reason: "Refused", message: refusal });
   const busy = isDatabaseRestore(restore) ? undefined : findBlockingActivity(context);
   if (busy !== undefined) return recordRestoreWait(store, restore, busy);
   const source = await resolveRestoreData(context, restore);
   if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
   if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
   if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
-  const node = await findStoreVolumeNode(context.kube, source.place, context.namespace);
+  const node = await findStoreVolumeNode(context.kube, source.resolvedStore, context.namespace);
   const chosen = chooseRestoreInstance(context.members, node);
   if ("waitsFor" in chosen) return recordRestoreWait(store, restore, chosen.waitsFor);
   const origin = await describeRestoreOrigin(context, restore);
@@ -140,14 +143,14 @@ async function startRestore({ context, store, known }: RestoreContext, restore: 
 async function continuePreparing({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { now } = context;
   const progress = await prepareRestoredData(context, restore);
-  if (progress.is === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
-  if (progress.is === "failed") {
+  if (progress.kind === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
+  if (progress.kind === "failed") {
     await discardData(context, restore, "prepared");
     await removeRestoreJob(context, restore);
-    const message = `Failed to prepare the restored data: ${ensureFullStop(progress.why)} The current data is unchanged.`;
+    const message = `Failed to prepare the restored data: ${ensureFullStop(progress.cause)} The current data is unchanged.`;
     return finishRestore(store, restore, { phase: "Failed", message });
   }
-  if (progress.is === "running") return recordRestoreProgress(store, restore, progress);
+  if (progress.kind === "running") return recordRestoreProgress(store, restore, progress);
   const message = "The restored data is ready to be swapped in.";
   const status = buildInProgressRestoreStatus(restore, { reason: "Running", message }, now);
   await writeRecordStatus(
@@ -178,29 +181,29 @@ async function executeSwapStep(
 ): Promise<void> {
   const { context, store } = work;
   const { now } = context;
-  if (work.closing && (step.do === "close" || step.do === "takeBack")) {
+  if (work.swapObservation && (step.action === "close" || step.action === "rollBack")) {
     const { instance } = restore.status ?? {};
-    work.closing.exchange = {
+    work.swapObservation.inPlaceRestore = {
       name: restore.metadata.name,
-      closed: true,
-      ...(instance !== undefined && { keptOn: instance }),
+      isSwapping: true,
+      ...(instance !== undefined && { preRestoreDataOn: instance }),
     };
   }
   const write = (status: NonNullable<MySQLRestore["status"]>) => writeRecordStatus(store, restore, status);
-  switch (step.do) {
+  switch (step.action) {
     case "wait":
       return recordRestoreWait(store, restore, step.waitsFor);
     case "transfer":
       return requestSwitchover(work, restore, step.from);
     case "close":
       return void (await write(buildSwappingRestoreStatus(restore, { clusterId: randomUUID() }, now)));
-    case "takeBack":
+    case "rollBack":
       return void (await write(
-        buildSwappingRestoreStatus(restore, { clusterId: randomUUID(), failure: step.why }, now),
+        buildSwappingRestoreStatus(restore, { clusterId: randomUUID(), failure: step.reason }, now),
       ));
     case "reopen":
-      return void (await write(buildSwapCancelledStatus(restore, step.why, now)));
-    case "order":
+      return void (await write(buildSwapCancelledStatus(restore, step.reason, now)));
+    case "requestSwap":
       return requestSwap(work, await write(buildSwapRequestedStatus(restore, now)));
     case "finish":
       return completeSwap(work, restore);
@@ -217,13 +220,13 @@ async function requestSwap({ context, store }: RestoreContext, restore: MySQLRes
     ...(follows && { follows }),
   });
   // The request may or may not have arrived, so it is repeated until the agent responds.
-  if ("silent" in answer)
-    return recordRestoreWait(store, restore, `${instance} to swap its data: ${answer.silent}`);
-  if (!("refused" in answer)) return warnIfAccountsWereRestored(store, restore, answer);
+  if ("unreachable" in answer)
+    return recordRestoreWait(store, restore, `${instance} to swap its data: ${answer.unreachable}`);
+  if (!("refusal" in answer)) return warnIfAccountsWereRestored(store, restore, answer);
   // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
   if (restore.status?.swap?.failure !== undefined)
-    return recordRestoreWait(store, restore, `${instance} to swap its data back: ${answer.refused}`);
-  await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, answer.refused, context.now));
+    return recordRestoreWait(store, restore, `${instance} to swap its data back: ${answer.refusal}`);
+  await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, answer.refusal, context.now));
 }
 
 async function warnIfAccountsWereRestored(
@@ -289,11 +292,11 @@ async function discardData(
   what: "prepared" | "former",
 ): Promise<string | undefined> {
   const answer = await sendToAgent(context, restore, { step: "discard", what });
-  if ("silent" in answer) return answer.silent;
-  return "refused" in answer ? answer.refused : undefined;
+  if ("unreachable" in answer) return answer.unreachable;
+  return "refusal" in answer ? answer.refusal : undefined;
 }
 
-type AgentResponse = InPlaceRestoreResponse | { readonly refused: string } | { readonly silent: string };
+type AgentResponse = InPlaceRestoreResponse | { readonly refusal: string } | { readonly unreachable: string };
 
 /** Sends a request to the agent of the restoring instance. */
 async function sendToAgent(
@@ -305,10 +308,10 @@ async function sendToAgent(
   const found = context.observed.instances?.find(({ name }) => name === instance);
   const address = found && getAgentAddress(context, found);
   const { credentials } = context.observed;
-  if (!credentials || !address) return { silent: "its pod is not running" };
+  if (!credentials || !address) return { unreachable: "its pod is not running" };
   return context.agents
     .restore(address, credentials, request)
-    .catch((error: unknown) => ({ silent: `its agent did not respond (${getErrorMessage(error)})` }));
+    .catch((error: unknown) => ({ unreachable: `its agent did not respond (${getErrorMessage(error)})` }));
 }
 
 /**
@@ -316,7 +319,7 @@ async function sendToAgent(
  * unusable.
  */
 async function cleanUpDeletedRestore(
-  { context, store, known }: RestoreContext,
+  { context, store, dependencies }: RestoreContext,
   restore: MySQLRestore,
 ): Promise<void> {
   if (isDatabaseRestore(restore)) return cleanUpDeletedDatabaseRestore({ context, store }, restore);
@@ -326,7 +329,7 @@ async function cleanUpDeletedRestore(
   const sinceMs = context.now.getTime() - Date.parse(swap?.orderedTime ?? "");
   const isLost = own === undefined && sinceMs > RESTORE_UNRESPONSIVE_TIMEOUT_MS;
   if (isDataSwapRequested(restore, context.clusterId) && !isLost)
-    return advanceRestore({ context, store, known }, restore);
+    return advanceRestore({ context, store, dependencies }, restore);
   if (phase === "Preparing" || phase === "Replaying") {
     await removeRestoreJob(context, restore);
     await discardData(context, restore, "prepared");
@@ -347,6 +350,6 @@ function findBlockingActivity(context: ReconcileContext, isUrgent = false): stri
 function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataSwapInput {
   const { clusterId, members, now, observed } = context;
   const { instances = [] } = observed;
-  const busy = findBlockingActivity(context, selectDataToSwapIn(restore) === "former");
-  return { restore, clusterId, instances, members, now, busy };
+  const blockingActivity = findBlockingActivity(context, selectDataToSwapIn(restore) === "former");
+  return { restore, clusterId, instances, members, now, blockingActivity };
 }

@@ -36,22 +36,28 @@ export const createOpenRestoreIndex = (
 ): OpenRecordIndex<MySQLRestore> => new OpenRecordIndex(RESTORE_RECORD_KIND, isAdmitted);
 
 /** Runs before the members reconciler, which passes the result to the agents. */
-export const createDataSwapReconciler = (known: RestoreReconcilerDependencies): Reconciler => ({
+export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependencies): Reconciler => ({
   name: "exchange",
   async reconcile(context) {
-    const store = getRecordStoreFromContext(context, known.open);
+    const store = getRecordStoreFromContext(context, dependencies.openRecords);
     if (store === undefined) return {};
     const restore = (await readOpenRecords(store)).find(isRestoreInProgress);
     if (!restore) return {};
     const { instance, swap } = restore.status ?? {};
-    const closed = (isRestoreAwaitingCleanup(restore) ? isDataSwapRequested : isClosedForDataSwap)(
+    const isSwapping = (isRestoreAwaitingCleanup(restore) ? isDataSwapRequested : isClosedForDataSwap)(
       restore,
       context.clusterId,
     );
-    const follows = restore.spec.followed === true && { follows: true as const };
-    const kept = instance !== undefined && { keptOn: instance };
+    const follows = restore.spec.followed === true && { isFromSource: true as const };
+    const kept = instance !== undefined && { preRestoreDataOn: instance };
     return {
-      exchange: { name: restore.metadata.name, closed, clusterId: swap?.clusterId, ...kept, ...follows },
+      inPlaceRestore: {
+        name: restore.metadata.name,
+        isSwapping,
+        clusterId: swap?.clusterId,
+        ...kept,
+        ...follows,
+      },
     };
   },
 });
@@ -60,21 +66,21 @@ export const createDataSwapReconciler = (known: RestoreReconcilerDependencies): 
  * Runs after the members and operations reconcilers, because it needs the members' statuses and yields to
  * operations.
  */
-export const createRestoreReconciler = (known: RestoreReconcilerDependencies): Reconciler => ({
+export const createRestoreReconciler = (dependencies: RestoreReconcilerDependencies): Reconciler => ({
   name: "restores",
-  rights: [...RESTORE_PERMISSIONS, ...BACKUP_JOB_PERMISSIONS],
-  reconcile: (context) => reconcileRestores(context, known),
-  comeAgainMs: (_, { exchange: now }) => (now?.closed === true ? REQUEUE_BUSY_MS : undefined),
-  hold: (held, ports) => reconcileWhileHeld(known, held, ports),
+  permissions: [...RESTORE_PERMISSIONS, ...BACKUP_JOB_PERMISSIONS],
+  reconcile: (context) => reconcileRestores(context, dependencies),
+  requeueAfterMs: (_, { inPlaceRestore: now }) => (now?.isSwapping === true ? REQUEUE_BUSY_MS : undefined),
+  onSuspended: (held, ports) => reconcileWhileHeld(dependencies, held, ports),
 });
 
 /** While the cluster is not being reconciled, started restores pause and deleted ones are released. */
 async function reconcileWhileHeld(
-  { open }: RestoreReconcilerDependencies,
+  { openRecords }: RestoreReconcilerDependencies,
   held: SuspendedCluster,
   ports: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, open, held);
+  const store = getRecordStore(ports, openRecords, held);
   if (!store) return undefined;
   const { key, cluster, waitsFor } = held;
   const { kube } = ports;
@@ -87,7 +93,7 @@ async function reconcileWhileHeld(
       await deleteRestoreUser({ kube, namespace }, restore);
     if (isRestoreAwaitingCleanup(restore)) await releaseDeletedRestore(store, restore);
     else if (isGone(restore))
-      await finishRestore(store, restore, { phase: "Failed", why: "ClusterMissing", message });
+      await finishRestore(store, restore, { phase: "Failed", reason: "ClusterMissing", message });
     else await recordRestoreWait(store, restore, `${waitsFor ?? ""}${describeWriteOutage(restore)}`);
   }
   return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
@@ -103,27 +109,27 @@ export function sweepRestores(
   {
     kube,
     log,
-    open,
+    openRecords,
   }: {
     readonly kube: KubeClient;
     readonly log?: ControllerLogger;
-    readonly open: OpenRecordIndex<MySQLRestore>;
+    readonly openRecords: OpenRecordIndex<MySQLRestore>;
   },
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
-    open,
+    open: openRecords,
     ...(log && { log }),
     expire: () => Promise.resolve(),
-    refuse: (
+    onNamespaceDenied: (
       store: RestoreRecordStore,
       restore: MySQLRestore,
       problem: Parameters<typeof formatValidationProblem>[0],
     ) =>
       finishRestore(store, restore, {
         phase: "Failed",
-        why: "Refused",
+        reason: "Refused",
         message: formatValidationProblem(problem),
       }),
   };

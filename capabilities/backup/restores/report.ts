@@ -29,16 +29,16 @@ export async function recordRestoreWait(
 export async function recordRestoreProgress(
   store: RestoreRecordStore,
   restore: MySQLRestore,
-  { message, replays, isHindered }: Extract<RestorePreparationState, { is: "running" }>,
+  { message, isReplaying, isBlocked }: Extract<RestorePreparationState, { kind: "running" }>,
 ): Promise<void> {
   const status = buildInProgressRestoreStatus(
     restore,
-    { reason: "Running", message, isHeldUp: isHindered === true },
+    { reason: "Running", message, isBlocked: isBlocked === true },
     store.now,
   );
-  await writeRecordStatus(store, restore, { ...status, phase: replays ? "Replaying" : "Preparing" });
+  await writeRecordStatus(store, restore, { ...status, phase: isReplaying ? "Replaying" : "Preparing" });
   const before = restore.status?.conditions?.find(({ type }) => type === "Complete")?.message;
-  if (isHindered && hasBlockerMessageChanged(message, before))
+  if (isBlocked && hasBlockerMessageChanged(message, before))
     await emitRecordEvent(store, restore, "Refused", message);
 }
 

@@ -42,13 +42,13 @@ export function buildInProgressRestoreStatus(
   {
     reason,
     message,
-    isHeldUp = false,
-  }: { readonly reason: ConditionReason; readonly message: string; readonly isHeldUp?: boolean },
+    isBlocked = false,
+  }: { readonly reason: ConditionReason; readonly message: string; readonly isBlocked?: boolean },
   now: Date,
 ): MySQLRestoreStatus {
   const all: readonly ObservedCondition[] = [
     { type: "Complete", status: "False", reason, message },
-    findAttemptErrorCondition(status) ?? (isHeldUp ? { ...NO_ERROR, message } : NO_ERROR),
+    findAttemptErrorCondition(status) ?? (isBlocked ? { ...NO_ERROR, message } : NO_ERROR),
   ];
   return {
     ...status,
@@ -65,7 +65,7 @@ export function buildWaitingRestoreStatus(
   const reason = restore.status?.startTime === undefined ? "Queued" : "Running";
   const status = buildInProgressRestoreStatus(
     restore,
-    { reason, message: ensureFullStop(`Waiting for ${waitsFor}`), isHeldUp: true },
+    { reason, message: ensureFullStop(`Waiting for ${waitsFor}`), isBlocked: true },
     now,
   );
   return { ...status, phase: status.phase ?? "Pending" };
@@ -201,23 +201,23 @@ export function buildAbandonedDatabaseRestoreStatus(
 export interface DatabaseSwapSummary {
   /** The result of `describeRestoreOrigin`. */
   readonly origin: string;
-  readonly former: string;
+  readonly preRestoreDatabases: string;
   /** The objects that MySQL could not recreate. */
-  readonly refused: readonly string[];
+  readonly failedObjects: readonly string[];
 }
 
 export function buildSwappedDatabasesStatus(
   restore: MySQLRestore,
-  { former, refused, origin }: DatabaseSwapSummary,
+  { preRestoreDatabases, failedObjects, origin }: DatabaseSwapSummary,
   now: Date,
 ): MySQLRestoreStatus {
-  const broken = refused.length === 0 ? "" : ` MySQL could not recreate: ${refused.join("; ")}.`;
+  const broken = failedObjects.length === 0 ? "" : ` MySQL could not recreate: ${failedObjects.join("; ")}.`;
   const { spec } = restore;
   const scope = describeRestoreScope(spec);
   const restored = `Restored ${scope}${origin} as of ${restore.status?.restoredTo ?? ""}`;
   const message =
     spec.into === undefined
-      ? `${restored}. Check the data, then set spec.conclude: "accept" deletes the pre-restore data in ${former}; ` +
+      ? `${restored}. Check the data, then set spec.conclude: "accept" deletes the pre-restore data in ${preRestoreDatabases}; ` +
         `"revert" switches back to it and discards all writes to ${scope} since the restore.${broken}`
       : `${restored} into database ${spec.into}. Copy back the rows that you need, then set spec.conclude: ` +
         `"revert" drops ${describeRestoredCopies(spec)}; "accept" drops nothing.`;
@@ -227,14 +227,14 @@ export function buildSwappedDatabasesStatus(
 
 export interface RestoreOutcome {
   readonly phase: "Accepted" | "Reverted" | "Failed";
-  readonly why?: RestoreFailureReason;
+  readonly reason?: RestoreFailureReason;
   /** A complete sentence. */
   readonly message: string;
 }
 
 export function buildFinishedRestoreStatus(
   { metadata, status = {} }: MySQLRestore,
-  { phase, why = "Error", message }: RestoreOutcome,
+  { phase, reason = "Error", message }: RestoreOutcome,
   now: Date,
 ): MySQLRestoreStatus {
   const isDone = phase !== "Failed";
@@ -245,7 +245,7 @@ export function buildFinishedRestoreStatus(
       reason: isDone ? HEALTHY_REASON : "NotDone",
       message,
     },
-    { type: "Failed", status: isDone ? "False" : "True", reason: isDone ? HEALTHY_REASON : why, message },
+    { type: "Failed", status: isDone ? "False" : "True", reason: isDone ? HEALTHY_REASON : reason, message },
   ];
   const conditions = mergeConditions(status, all, now);
   return {
@@ -263,6 +263,6 @@ function mergeConditions(
   now: Date,
 ): MySQLRestoreStatus["conditions"] {
   const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
-  const known = conditions as readonly StatusCondition[];
-  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), known);
+  const existing = conditions as readonly StatusCondition[];
+  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
 }

@@ -13,16 +13,16 @@ const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
  */
 export async function findStoreVolumeNode(
   kube: Pick<KubeClient, "get" | "list">,
-  place: ResolvedBackupStore,
+  resolvedStore: ResolvedBackupStore,
   namespace: string,
 ): Promise<string | undefined> {
-  const { oneNode: name } = place;
+  const { singleNodeClaim: name } = resolvedStore;
   if (name === undefined) return undefined;
   const pods = await kube.list<Pod>({
     apiVersion: "v1",
     kind: "Pod",
     namespace,
-    labels: buildStoreClaimLabel(place),
+    labels: buildStoreClaimLabel(resolvedStore),
   });
   const user = pods.find(({ spec, status }) => spec?.nodeName !== undefined && status?.phase === "Running");
   if (user) return user.spec?.nodeName;

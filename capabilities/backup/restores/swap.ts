@@ -17,24 +17,24 @@ export interface DataSwapInput {
   readonly instances: readonly ObservedInstance[];
   readonly members: ClusterMembers;
   /** A `waitsFor` phrase for an activity that must finish first. */
-  readonly busy?: string;
+  readonly blockingActivity?: string;
   readonly now: Date;
 }
 
 /** `why` is a complete clause without a full stop. */
 export type DataSwapStep =
-  | { readonly do: "wait"; readonly waitsFor: string }
+  | { readonly action: "wait"; readonly waitsFor: string }
   /** Switch over to the restoring member, so that the data it sets aside contains every commit. */
-  | { readonly do: "transfer"; readonly from: string }
+  | { readonly action: "transfer"; readonly from: string }
   /** Allow no primary from now on. */
-  | { readonly do: "close" }
-  | { readonly do: "order" }
+  | { readonly action: "close" }
+  | { readonly action: "requestSwap" }
   /** Resume with the current data and retry later. */
-  | { readonly do: "reopen"; readonly why: string }
+  | { readonly action: "reopen"; readonly reason: string }
   /** Swap the pre-restore data back in, because the member cannot serve the restored data. */
-  | { readonly do: "takeBack"; readonly why: string }
+  | { readonly action: "rollBack"; readonly reason: string }
   /** The cluster is serving the swapped data. */
-  | { readonly do: "finish" };
+  | { readonly action: "finish" };
 
 /** Kept short because clients are blocked meanwhile. */
 const CLOSE_TIMEOUT_MS = 30_000;
@@ -64,10 +64,10 @@ export const isDataSwapRequested = (restore: MySQLRestore, clusterId: string): b
 
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
-  const { restore, members, busy, now } = situation;
+  const { restore, members, blockingActivity, now } = situation;
   const { leader, electable } = members;
   const { instance = "", swap } = restore.status ?? {};
-  if (busy !== undefined) return wait(busy);
+  if (blockingActivity !== undefined) return wait(blockingActivity);
   const lastMs = Date.parse(swap?.closedTime ?? "");
   const hasFailed = swap !== undefined && swap.clusterId === undefined;
   if (hasFailed && now.getTime() - lastMs < RETRY_DELAY_MS)
@@ -77,43 +77,44 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(`${joinNames(silent)} to respond, because every instance must acknowledge the data swap`);
   const old = electable.filter(({ member }) => member === undefined || !agentReportsClosedState(member));
   if (old.length > 0) return wait(`${joinNames(old)} to be upgraded to the current agent version`);
-  if (selectDataToSwapIn(restore) === "former") return { do: "close" };
+  if (selectDataToSwapIn(restore) === "former") return { action: "close" };
   if (leader === undefined) return wait("a primary");
-  return leader.name === instance ? { do: "close" } : { do: "transfer", from: leader.name };
+  return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
 }
 
 /** Applies from when the cluster is closed until it serves the swapped data. */
 export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep {
   const { restore, clusterId, instances, members } = situation;
   const { instance = "", swap = {} } = restore.status ?? {};
-  const own = instances.find(({ name }) => name === instance)?.member;
+  const restoringMember = instances.find(({ name }) => name === instance)?.member;
   if (clusterId === swap.clusterId)
     return members.leader
-      ? { do: "finish" }
-      : wait(`${instance} to start serving: ${own?.phase ?? "its agent is not responding"}`);
-  if (own && own.clusterId === swap.clusterId) return decideWhileOpening(situation, own);
+      ? { action: "finish" }
+      : wait(`${instance} to start serving: ${restoringMember?.phase ?? "its agent is not responding"}`);
+  if (restoringMember && restoringMember.clusterId === swap.clusterId)
+    return decideWhileOpening(situation, restoringMember);
   if (swap.orderedTime === undefined) return decideWhileClosing(situation);
   // The member may have received the request, so no other member may become the primary until it responds.
-  return own ? { do: "order" } : wait(describeUnresponsiveMember(situation, instance));
+  return restoringMember ? { action: "requestSwap" } : wait(describeUnresponsiveMember(situation, instance));
 }
 
 /** The member is always briefly unavailable during a swap, so the remedy appears only after a timeout. */
 function describeUnresponsiveMember({ restore, now }: DataSwapInput, instance: string): string {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  const what = `${instance} to respond after the data swap request`;
-  if (sinceMs < RESTORE_UNRESPONSIVE_TIMEOUT_MS) return what;
-  return `${what}. If its volume is lost, delete the MySQLRestore so that the other members resume with the pre-restore data`;
+  const awaited = `${instance} to respond after the data swap request`;
+  if (sinceMs < RESTORE_UNRESPONSIVE_TIMEOUT_MS) return awaited;
+  return `${awaited}. If its volume is lost, delete the MySQLRestore so that the other members resume with the pre-restore data`;
 }
 
 function decideWhileClosing({ restore, members, clusterId, now }: DataSwapInput): DataSwapStep {
   const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, clusterId));
-  if (open.length === 0) return { do: "order" };
+  if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
-  const why = `${joinNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
+  const reason = `${joinNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
   // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
   const canReopen = restore.status?.swap?.failure === undefined;
   return canReopen && sinceMs > CLOSE_TIMEOUT_MS
-    ? { do: "reopen", why }
+    ? { action: "reopen", reason }
     : wait(`${joinNames(open)} to stop serving for the data swap`);
 }
 
@@ -131,10 +132,10 @@ function decideWhileOpening(
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
   if (selectDataToSwapIn(restore) === "former" || sinceMs < OPEN_TIMEOUT_MS)
     return wait(`${name} to start serving: ${phase}`);
-  const why = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
-  return { do: "takeBack", why };
+  const reason = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
+  return { action: "rollBack", reason };
 }
 
 const joinNames = (instances: readonly ObservedInstance[]): string =>
   instances.map(({ name }) => name).join(", ");
-const wait = (waitsFor: string): DataSwapStep => ({ do: "wait", waitsFor });
+const wait = (waitsFor: string): DataSwapStep => ({ action: "wait", waitsFor });

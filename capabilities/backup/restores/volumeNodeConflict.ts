@@ -20,9 +20,9 @@ interface ClaimedVolume {
 export async function findVolumeNodeConflict(
   context: Pick<ReconcileContext, "kube" | "namespace">,
   job: Job,
-  { place }: ResolvedBackupStore,
+  { location }: ResolvedBackupStore,
 ): Promise<string | undefined> {
-  const storeClaim = place.pvc?.claimName;
+  const storeClaim = location.pvc?.claimName;
   const dataClaim = job.spec?.template.spec?.volumes?.find(
     ({ name }) => name === "data",
   )?.persistentVolumeClaim;

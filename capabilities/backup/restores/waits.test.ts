@@ -10,14 +10,14 @@ import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import { KubeError } from "../../../lib/kube/port";
 
-let w: RestoreTestHarness;
+let harness: RestoreTestHarness;
 beforeEach(() => {
-  w = new RestoreTestHarness();
+  harness = new RestoreTestHarness();
 });
 
 /** What Kubernetes reports about the Job or its pod. */
 interface KubernetesReport {
-  readonly of: "Job" | "Pod";
+  readonly objectKind: "Job" | "Pod";
   readonly reason: string;
   readonly message: string;
   readonly status?: object;
@@ -31,18 +31,18 @@ const image = { waiting: { reason: "ErrImagePull", message: "pull access denied"
 const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
   [
     "a rejected pod",
-    { of: "Job", reason: "FailedCreate", message: "Error creating: violates PodSecurity" },
+    { objectKind: "Job", reason: "FailedCreate", message: "Error creating: violates PodSecurity" },
     /Kubernetes to create the Job's pod: violates PodSecurity\. Change the namespace's Pod Security level/,
   ],
   [
     "an exceeded quota",
-    { of: "Job", reason: "FailedCreate", message: "Error creating: exceeded quota: q, used: pods=5" },
+    { objectKind: "Job", reason: "FailedCreate", message: "Error creating: exceeded quota: q, used: pods=5" },
     /exceeded quota: q, used: pods=5\. Raise the limit/,
   ],
   [
     "an image pull failure",
     {
-      of: "Pod",
+      objectKind: "Pod",
       reason: "x",
       message: "",
       status: { ...SCHEDULED, containerStatuses: [{ name: "backup", state: image }] },
@@ -51,13 +51,13 @@ const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
   ],
   [
     "a missing encryption key Secret",
-    { of: "Pod", reason: "FailedMount", message: 'secret "backup-key" not found', status: SCHEDULED },
+    { objectKind: "Pod", reason: "FailedMount", message: 'secret "backup-key" not found', status: SCHEDULED },
     /secret "backup-key" not found\. Create the missing Secret or key/,
   ],
   [
     "a store volume that is attached to another node",
     {
-      of: "Pod",
+      objectKind: "Pod",
       reason: "FailedAttachVolume",
       message: "Multi-Attach error for volume pvc-1",
       status: SCHEDULED,
@@ -67,7 +67,7 @@ const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
   [
     "insufficient node memory",
     {
-      of: "Pod",
+      objectKind: "Pod",
       reason: "x",
       message: "",
       status: noNode("0/3 nodes are available: 3 Insufficient memory."),
@@ -76,15 +76,15 @@ const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
   ],
 ];
 
-function simulateKubernetes({ of, reason, message, status = {} }: KubernetesReport): void {
-  const [job] = w.jobs();
+function simulateKubernetes({ objectKind, reason, message, status = {} }: KubernetesReport): void {
+  const [job] = harness.jobs();
   if (!job) throw new Error("there is no Job");
-  w.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
-  if (of === "Pod") w.startJobs({ phase: "Pending", ...status });
-  const pod = w.findJobPod(job.metadata.name);
-  if (pod) w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
-  const lastTimestamp = new Date(w.nowMs).toISOString();
-  const involvedObject = { uid: of === "Pod" ? "pod-1" : "job-1" };
+  harness.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
+  if (objectKind === "Pod") harness.startJobs({ phase: "Pending", ...status });
+  const pod = harness.findJobPod(job.metadata.name);
+  if (pod) harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+  const lastTimestamp = new Date(harness.nowMs).toISOString();
+  const involvedObject = { uid: objectKind === "Pod" ? "pod-1" : "job-1" };
   const event = {
     type: message === "" ? "Normal" : "Warning",
     reason,
@@ -92,7 +92,7 @@ function simulateKubernetes({ of, reason, message, status = {} }: KubernetesRepo
     lastTimestamp,
     involvedObject,
   };
-  w.kube.put({
+  harness.kube.put({
     ...event,
     apiVersion: "v1",
     kind: "Event",
@@ -101,31 +101,31 @@ function simulateKubernetes({ of, reason, message, status = {} }: KubernetesRepo
 }
 
 const refusesJobs = (): void => {
-  const create = w.kube.create.bind(w.kube);
-  w.kube.create = async (object) => {
+  const create = harness.kube.create.bind(harness.kube);
+  harness.kube.create = async (object) => {
     if (object.kind === "Job") throw new KubeError(403, "create Job", "exceeded quota: jobs");
     return create(object);
   };
 };
 
 describe("a MySQLRestore", () => {
-  beforeEach(() => w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES }));
+  beforeEach(() => harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES }));
   const conditionMessages = (name: string): string[] =>
-    (w.getRestore(name).status?.conditions ?? []).map(({ message }) => message);
+    (harness.getRestore(name).status?.conditions ?? []).map(({ message }) => message);
 
   test.each(BLOCKERS)("reports %s", async (_, report, expected) => {
-    w.createRestore("back");
-    await w.run();
-    await w.run();
+    harness.createRestore("back");
+    await harness.reconcile();
+    await harness.reconcile();
     simulateKubernetes(report);
-    w.nowMs += 10_000;
-    await w.run();
+    harness.nowMs += 10_000;
+    await harness.reconcile();
     expect(conditionMessages("back")).toEqual([
       expect.stringMatching(expected),
       expect.stringMatching(expected),
     ]);
-    await w.run();
-    expect(w.events("Refused")).toEqual([expect.stringMatching(expected)]);
+    await harness.reconcile();
+    expect(harness.events("Refused")).toEqual([expect.stringMatching(expected)]);
   });
 
   test.each<[string, Partial<MySQLRestoreSpec>, RegExp]>([
@@ -136,8 +136,8 @@ describe("a MySQLRestore", () => {
       /^Waiting for MySQLBackup nightly, which does not exist\.$/,
     ],
   ])("reports %s", async (_, spec, expected) => {
-    w.createRestore("back", spec);
-    await w.run();
+    harness.createRestore("back", spec);
+    await harness.reconcile();
     expect(conditionMessages("back")).toEqual([
       expect.stringMatching(expected),
       expect.stringMatching(expected),
@@ -146,9 +146,9 @@ describe("a MySQLRestore", () => {
 
   test("reports a rejected Job", async () => {
     refusesJobs();
-    w.createRestore("back");
-    await w.run();
-    await w.run();
+    harness.createRestore("back");
+    await harness.reconcile();
+    await harness.reconcile();
     const expected = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
     expect(conditionMessages("back")).toEqual([
       expect.stringMatching(expected),
@@ -172,19 +172,19 @@ describe("a MySQLRestore", () => {
           spec: { accessModes: ["ReadWriteOnce"], volumeName: name },
         },
       ];
-      for (const object of objects) w.kube.put({ apiVersion: "v1", ...object });
+      for (const object of objects) harness.kube.put({ apiVersion: "v1", ...object });
     };
     bindClaim("backups", "node-1");
-    w.createRestore("back", { store: "disk" });
-    await w.run();
-    await w.run();
-    bindClaim(`data-${w.getRestore("back").status?.instance}-0`, "node-2");
+    harness.createRestore("back", { store: "disk" });
+    await harness.reconcile();
+    await harness.reconcile();
+    bindClaim(`data-${harness.getRestore("back").status?.instance}-0`, "node-2");
     const message =
       "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 node(s) had volume node affinity conflict.";
-    simulateKubernetes({ of: "Pod", reason: "x", message: "", status: noNode(message) });
-    w.nowMs += 10_000;
-    await w.run();
-    expect(w.describeRestore("back")).toMatch(
+    simulateKubernetes({ objectKind: "Pod", reason: "x", message: "", status: noNode(message) });
+    harness.nowMs += 10_000;
+    await harness.reconcile();
+    expect(harness.describeRestore("back")).toMatch(
       /^Failed: Failed to prepare the restored data: No node can attach both the store's volume backups and the member's volume data-shop-\d-0\..* The current data is unchanged\.$/,
     );
   });
@@ -195,30 +195,30 @@ describe("a new cluster", () => {
     backup: SAMPLE_BACKUP_STORES,
     bootstrap: { restore: { store: "main", path: "5e0c/base/x" } },
   };
-  const ofSql: MySQLClusterSpec = { bootstrap: { init: { sqlFrom: [{ configMap: "schema" }] } } };
+  const fromSql: MySQLClusterSpec = { bootstrap: { init: { sqlFrom: [{ configMap: "schema" }] } } };
   const schema = { apiVersion: "v1", kind: "ConfigMap", data: { "1.sql": "SELECT 1" } };
   const create = async (spec: MySQLClusterSpec): Promise<void> => {
     const cluster = buildSampleCluster(spec);
-    const creationTimestamp = new Date(w.nowMs).toISOString();
-    w.kube.put({ ...cluster, metadata: { ...cluster.metadata, creationTimestamp } });
-    w.kube.put({ ...schema, metadata: { name: "schema", namespace: "retail" } });
-    await w.run();
+    const creationTimestamp = new Date(harness.nowMs).toISOString();
+    harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, creationTimestamp } });
+    harness.kube.put({ ...schema, metadata: { name: "schema", namespace: "retail" } });
+    await harness.reconcile();
   };
-  const stalled = () => w.condition("Stalled");
+  const stalled = () => harness.condition("Stalled");
 
   test.each(BLOCKERS)(
     "reports %s while bootstrapping from a backup or from SQL",
     async (_, report, expected) => {
       for (const [spec, reason] of [
         [restored, "RestoreFailed"],
-        [ofSql, "InitFailed"],
+        [fromSql, "InitFailed"],
       ] as const) {
-        w = new RestoreTestHarness();
+        harness = new RestoreTestHarness();
         await create(spec);
         simulateKubernetes(report);
-        w.nowMs += 10_000;
-        await w.run();
-        expect(w.condition("Reconciling").message).toMatch(expected);
+        harness.nowMs += 10_000;
+        await harness.reconcile();
+        expect(harness.condition("Reconciling").message).toMatch(expected);
         expect(stalled()).toMatchObject({ status: "True", reason, message: expect.stringMatching(expected) });
       }
     },
@@ -248,18 +248,18 @@ describe("a new cluster", () => {
   ])("is stalled when %s is still missing after a minute", async (_, spec, expected) => {
     await create(spec);
     expect(stalled().status).toBe("False");
-    w.nowMs += 61_000;
-    await w.run();
+    harness.nowMs += 61_000;
+    await harness.reconcile();
     expect(stalled()).toMatchObject({ status: "True", message: expect.stringMatching(expected) });
   });
 
   test("is not stalled while its backup is still running", async () => {
-    w.createBackup("nightly");
-    w.kube.put({ ...w.backup("nightly")!, status: { phase: "Running" } } as never);
+    harness.createBackup("nightly");
+    harness.kube.put({ ...harness.backup("nightly")!, status: { phase: "Running" } } as never);
     await create({ bootstrap: { restore: { backup: "nightly" } } });
-    w.nowMs += 61_000;
-    await w.run();
-    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
+    harness.nowMs += 61_000;
+    await harness.reconcile();
+    expect(harness.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
     expect(stalled().status).toBe("False");
   });
 });

@@ -43,7 +43,7 @@ function setUp() {
 
 test("creates the package ConfigMaps before the workload that needs them", async () => {
   const { kube, maps, names } = setUp();
-  kube.refused.add("StatefulSet retail/shop-0");
+  kube.rejectedKeys.add("StatefulSet retail/shop-0");
   await expect(maps.wrapClient().apply(set(agent))).rejects.toThrow("refused by the test");
   expect(names()).toEqual([mapOf(agent)]);
   expect(kube.all("ConfigMap")).toMatchObject([

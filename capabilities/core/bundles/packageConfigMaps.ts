@@ -39,13 +39,14 @@ export const PACKAGE_CONFIGMAP_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: "v1",
     kinds: ["ConfigMap"],
     verbs: ["list", "create", "delete"],
-    why: "delivers Porpoise's code to pods when there is no Porpoise image, and deletes the code of earlier releases",
+    reason:
+      "delivers Porpoise's code to pods when there is no Porpoise image, and deletes the code of earlier releases",
   },
   ...WORKLOAD_KINDS.map(({ apiVersion, kind }): RbacPermission => ({
     apiVersion,
     kinds: [kind],
     verbs: ["list"],
-    why: "determines which code ConfigMaps are still in use",
+    reason: "determines which code ConfigMaps are still in use",
   })),
 ];
 
@@ -57,7 +58,7 @@ export interface CodePackageSource {
 }
 
 export class PackageConfigMapManager {
-  private readonly pieces: ReadonlyMap<string, BundleChunk>;
+  private readonly chunks: ReadonlyMap<string, BundleChunk>;
   /** Keyed by "namespace/name". */
   private readonly lastSeenMs = new Map<string, number>();
   private lastPrunedMs: number;
@@ -67,7 +68,7 @@ export class PackageConfigMapManager {
     private readonly source: CodePackageSource,
   ) {
     this.lastPrunedMs = source.nowMs();
-    this.pieces = new Map(source.packages.flatMap(listBundleChunks).map((piece) => [piece.configMap, piece]));
+    this.chunks = new Map(source.packages.flatMap(listBundleChunks).map((chunk) => [chunk.configMap, chunk]));
   }
 
   /** Returns a client that creates a workload's ConfigMaps before it writes the workload. */
@@ -88,7 +89,7 @@ export class PackageConfigMapManager {
   /** Throws a KubeError if a ConfigMap is rejected, for example by a quota or RBAC. */
   private async ensureForWorkload(object: KubeObject): Promise<void> {
     const { namespace = "" } = object.metadata;
-    const wanted = listProjectedConfigMaps(object).filter((name) => this.pieces.has(name));
+    const wanted = listProjectedConfigMaps(object).filter((name) => this.chunks.has(name));
     const nowMs = this.source.nowMs();
     const isKnown = (name: string) =>
       nowMs - (this.lastSeenMs.get(`${namespace}/${name}`) ?? 0) < PACKAGE_CACHE_TTL_MS;
@@ -98,10 +99,10 @@ export class PackageConfigMapManager {
   }
 
   private async ensureConfigMap(namespace: string, name: string, exists: boolean): Promise<void> {
-    const piece = this.pieces.get(name);
-    if (!piece) return;
-    const data = exists ? "" : this.source.read(piece.file).toString("base64");
-    if (!exists) await this.kube.create(buildBundleConfigMap(piece, { data, namespace }));
+    const chunk = this.chunks.get(name);
+    if (!chunk) return;
+    const data = exists ? "" : this.source.read(chunk.file).toString("base64");
+    if (!exists) await this.kube.create(buildBundleConfigMap(chunk, { data, namespace }));
     this.lastSeenMs.set(`${namespace}/${name}`, this.source.nowMs());
   }
 
@@ -109,7 +110,7 @@ export class PackageConfigMapManager {
     const maps = await this.kube.list({
       ...CONFIG_MAP,
       namespace,
-      labelled: [LABEL.package],
+      requiredLabels: [LABEL.package],
       metadataOnly: true,
     });
     return new Set(maps.map(({ metadata }) => metadata.name));
@@ -125,7 +126,7 @@ export class PackageConfigMapManager {
   }
 
   private async prune(): Promise<void> {
-    const maps = await this.kube.list({ ...CONFIG_MAP, labelled: [LABEL.package], metadataOnly: true });
+    const maps = await this.kube.list({ ...CONFIG_MAP, requiredLabels: [LABEL.package], metadataOnly: true });
     const spaces = new Set(maps.map(({ metadata }) => metadata.namespace ?? ""));
     for (const namespace of spaces) {
       const old = maps.filter(({ metadata }) => metadata.namespace === namespace && this.isOld(metadata));
@@ -139,8 +140,8 @@ export class PackageConfigMapManager {
   }
 
   private isOld({ namespace = "", name, creationTimestamp }: KubeObject["metadata"]): boolean {
-    const madeMs = creationTimestamp === undefined ? 0 : Date.parse(creationTimestamp);
-    const lastMs = Math.max(madeMs, this.lastSeenMs.get(`${namespace}/${name}`) ?? 0);
+    const createdMs = creationTimestamp === undefined ? 0 : Date.parse(creationTimestamp);
+    const lastMs = Math.max(createdMs, this.lastSeenMs.get(`${namespace}/${name}`) ?? 0);
     return this.source.nowMs() - lastMs > PRUNE_GRACE_MS;
   }
 

@@ -15,7 +15,7 @@ import type { ControllerSettings } from "./settings";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
 
 export interface ApplicationHosts {
-  readonly front: string;
+  readonly main: string;
   readonly primary: string;
   readonly replicas: string;
 }
@@ -27,7 +27,7 @@ export function buildApplicationHosts(
 ): ApplicationHosts {
   const host = (service: string): string => `${service}.${namespace}.svc.${clusterDomain}`;
   return {
-    front: host(resourceNames.service(name)),
+    main: host(resourceNames.service(name)),
     primary: host(resourceNames.primaryService(name)),
     replicas: host(resourceNames.replicasService(name)),
   };
@@ -35,7 +35,7 @@ export function buildApplicationHosts(
 
 /** Chooses the host that the PEM certificate is valid for. An unreadable certificate excludes neither. */
 export function selectHostByCertificate(
-  { front, primary }: Pick<ApplicationHosts, "front" | "primary">,
+  { main, primary }: Pick<ApplicationHosts, "main" | "primary">,
   certificate: string,
 ): string {
   const isValidFor = (host: string): boolean => {
@@ -45,12 +45,12 @@ export function selectHostByCertificate(
       return true;
     }
   };
-  return !isValidFor(front) && isValidFor(primary) ? primary : front;
+  return !isValidFor(main) && isValidFor(primary) ? primary : main;
 }
 
 interface ApplicationHostContext {
   readonly kube: Pick<KubeClient, "get">;
-  readonly cache?: Pick<KubeObjectCache, "get" | "syncedIn">;
+  readonly cache?: Pick<KubeObjectCache, "get" | "isNamespaceSynced">;
   readonly cluster: DefaultedCluster;
   readonly name: string;
   readonly namespace: string;
@@ -64,14 +64,14 @@ export async function readApplicationHost(context: ApplicationHostContext): Prom
   const service = resourceNames.service(name);
   const ref = { apiVersion: "v1", kind: "Service", namespace, name: service };
   // The applier determines the Service's owner from the same sources.
-  const cached = cache?.syncedIn(namespace) ? cache.get(ref) : undefined;
+  const cached = cache?.isNamespaceSynced(namespace) ? cache.get(ref) : undefined;
   const stored = cached ?? (await kube.get<KubeObject>(ref));
-  const ours = {
+  const expectedMetadata = {
     name: service,
     labels: { [LABEL.cluster]: name },
     ownerReferences: [buildClusterOwnerReference(cluster)],
   };
-  if (findForeignObject(stored, { metadata: ours }, "no pod")) return hosts.primary;
+  if (findForeignObject(stored, { metadata: expectedMetadata }, "no pod")) return hosts.primary;
   return selectHostByCertificate(
     hosts,
     decodeSecretValue(secrets.get(resourceNames.tlsSecret(name)), "tls.crt"),

@@ -3,7 +3,7 @@ import { parseDurationMs } from "../../../api/kinds/duration";
 import type { MysqlOptionSources } from "../../../api/plan/effectiveOptions";
 import { resolveGroupSpec } from "../../../api/plan/groups";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { MemberGroupName } from "../../../api/kinds/members";
+import type { PodTemplateGroup } from "../../../api/kinds/members";
 import { parseInstanceOrdinal } from "../../../api/kinds/names";
 import {
   applyClusterDefaults,
@@ -14,22 +14,22 @@ import {
 export interface DefaultedCluster extends MySQLCluster {
   readonly spec: DefaultedMySQLClusterSpec & Pick<MysqlOptionSources, "fileOptions">;
   /** Notes on the option files of `spec.configFrom`. Absent if there are no such files. */
-  readonly files?: OptionFileReport;
+  readonly optionFileReport?: OptionFileReport;
   /** The spec as the user wrote it, while `spec` holds back its major upgrade (run/heldUpgrade.ts). */
-  readonly heldSpec?: DefaultedCluster["spec"];
+  readonly pendingUpgradeSpec?: DefaultedCluster["spec"];
 }
 
 export interface OptionFileReport {
   /** The ignored lines, as one message per file. */
-  readonly left: readonly string[];
+  readonly ignoredLines: readonly string[];
   /** Messages about skipped groups and options that need no action. */
-  readonly others: readonly string[];
+  readonly notices: readonly string[];
 }
 
 /** Returns the cluster with the resource, storage and pod settings of one member group. */
 export function resolveClusterForGroup(
   cluster: DefaultedCluster,
-  group: MemberGroupName,
+  group: PodTemplateGroup,
   ordinal?: number,
 ): DefaultedCluster {
   return { ...cluster, spec: resolveGroupSpec(cluster.spec, group, ordinal) };
@@ -38,7 +38,7 @@ export function resolveClusterForGroup(
 /** Returns the cluster with the settings of one member, including its per-instance overrides. */
 export const resolveClusterForMember = (
   cluster: DefaultedCluster,
-  { name, group }: { readonly name: string; readonly group: MemberGroupName },
+  { name, group }: { readonly name: string; readonly group: PodTemplateGroup },
 ): DefaultedCluster =>
   resolveClusterForGroup(cluster, group, parseInstanceOrdinal(cluster.metadata.name, name));
 

@@ -1,7 +1,7 @@
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { MemberGroupName, MemberKind } from "../../../api/kinds/members";
+import type { PodTemplateGroup, MemberKind } from "../../../api/kinds/members";
 import type { PersistentApiRejection } from "../../../lib/kube/errors";
 import type { StatefulSet } from "../../../lib/kube/objects";
 import type { PodProblem } from "./pods/podProblem";
@@ -9,27 +9,27 @@ import type { PendingPodResize } from "./pods/podResize";
 
 export interface StatefulSetUpdate {
   readonly stored: StatefulSet;
-  readonly wanted: StatefulSet;
+  readonly desired: StatefulSet;
 }
 
 /** The state of one member in one reconcile, as reported by Kubernetes and by its agent. */
 export interface ObservedInstance {
   readonly name: string;
   /** False if the member is no longer in the spec, after a scale-in. */
-  readonly wanted: boolean;
+  readonly isInSpec: boolean;
   /**
    * The member is in the spec, but its previous pod and volume are being deleted, after a scale-in or for an
    * automatic replacement. It is left out of the agents' intent until they are gone.
    */
-  readonly leaving?: boolean;
+  readonly isBeingRemoved?: boolean;
   readonly kind: MemberKind;
-  readonly group: MemberGroupName;
+  readonly group: PodTemplateGroup;
   /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
   readonly replicas?: number;
   /** The StatefulSet of a wanted instance, before this reconcile applied it. */
-  readonly storedSet?: StatefulSet;
+  readonly storedStatefulSet?: StatefulSet;
   /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
-  readonly fillsFrom?: string;
+  readonly populatingFrom?: string;
   /** The desired state of the pod and mysqld. Absent if the member is no longer in the spec. */
   readonly target?: {
     readonly revision: string;
@@ -41,17 +41,17 @@ export interface ObservedInstance {
      * A restart requested by a MySQLOperation or kubectl. With `force`, it does not wait for all other
      * members to be ready.
      */
-    readonly restart?: { readonly why: string; readonly force: boolean };
+    readonly restart?: { readonly reason: string; readonly force: boolean };
     /** Why CPU and memory could not be resized in place. */
-    readonly resizeFailed?: string;
+    readonly resizeFailure?: string;
     /** A `waitsFor` phrase, set while the pod must be neither created nor restarted. */
     readonly blockedBy?: string;
     /** Set by `spec.readOnly`: as the primary, this member must reject client writes. */
     readonly refusesWrites?: true;
     /** Kubernetes has observed this revision of the StatefulSet, so a new pod will use it. */
-    readonly settled: boolean;
+    readonly isRevisionObserved: boolean;
     /** Set if the new pod template is applied only after its preflight checks (ADR 0050). */
-    readonly pendingSet?: StatefulSetUpdate;
+    readonly pendingUpdate?: StatefulSetUpdate;
   };
   readonly pod?: {
     readonly uid?: string;
@@ -69,9 +69,9 @@ export interface ObservedInstance {
     /** No main container has run yet. A pod that waits for a volume or a scheduler reports no error. */
     readonly neverStarted?: true;
     /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */
-    readonly trouble?: PodProblem;
+    readonly problem?: PodProblem;
     /** The options with which mysqld first started in this pod. */
-    readonly startedWith?: MyCnfOptions;
+    readonly startupOptions?: MyCnfOptions;
     /** The revision of the pod template. Absent on pods from a release that did not record it. */
     readonly revision?: string;
     /** The actual image of the MySQL container, which a mutating webhook may have rewritten. */
@@ -82,13 +82,13 @@ export interface ObservedInstance {
     readonly oomKill?: { readonly at: string; readonly restartedAt?: string };
   };
   /** A pending in-place resize. Absent if none is needed, or if the pod will be restarted instead. */
-  readonly sizing?: PendingPodResize;
+  readonly pendingResize?: PendingPodResize;
   /** The PersistentVolumeClaim was deleted while in use, and will disappear with the pod. */
   readonly volumeDeleted?: true;
   /** The data is in an emptyDir volume (`spec.storage.emptyDir`), and will disappear with the pod. */
-  readonly dataInPod?: true;
+  readonly usesEmptyDir?: true;
   /** Why Kubernetes refuses to create the pod. */
-  readonly refused?: PersistentApiRejection;
+  readonly podRejection?: PersistentApiRejection;
   /** The pod is running, but the controller has no TLS credentials that match those of its agent. */
   readonly certificateMismatch?: true;
   /** The status reported by the agent. Absent if the agent did not respond. */
@@ -114,14 +114,14 @@ export function isImageUpgradePending({ pod, target }: Pick<ObservedInstance, "p
 export function describeInstanceState({
   pod,
   member,
-  refused,
-  fillsFrom,
+  podRejection,
+  populatingFrom,
   certificateMismatch,
 }: ObservedInstance): string {
   if (member) return member.phase || member.mysqld;
-  if (!pod && fillsFrom !== undefined) return `populating the volume from MySQLBackup ${fillsFrom}`;
-  if (!pod) return refused ? `pod cannot be created: ${refused.message}` : "pod does not exist yet";
-  if (pod.trouble) return formatPodProblem(pod.trouble);
+  if (!pod && populatingFrom !== undefined) return `populating the volume from MySQLBackup ${populatingFrom}`;
+  if (!pod) return podRejection ? `pod cannot be created: ${podRejection.message}` : "pod does not exist yet";
+  if (pod.problem) return formatPodProblem(pod.problem);
   if (pod.terminating) return "pod is terminating";
   if (certificateMismatch) return "agent's certificate does not match the cluster's Secrets";
   return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
@@ -129,7 +129,9 @@ export function describeInstanceState({
 
 export const hasStartupProblem = ({
   pod,
-  refused,
+  podRejection,
   member,
-}: Pick<ObservedInstance, "pod" | "refused" | "member">): boolean =>
-  [pod?.trouble, refused, member?.cause, member?.startupFailure].some((problem) => problem !== undefined);
+}: Pick<ObservedInstance, "pod" | "podRejection" | "member">): boolean =>
+  [pod?.problem, podRejection, member?.cause, member?.startupFailure].some(
+    (problem) => problem !== undefined,
+  );

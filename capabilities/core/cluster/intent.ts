@@ -74,16 +74,23 @@ export function buildAgentIntent(
     readonly cluster: DefaultedCluster;
     readonly initialised: boolean;
     /** No member may be the primary for now, although the pods keep running. */
-    readonly closed?: boolean;
+    readonly isClosedToWrites?: boolean;
     /** `spec.stopped` is blocked (stopOrder.ts), so the cluster keeps serving. */
-    readonly isHeld?: boolean;
+    readonly isStopBlocked?: boolean;
   },
-  instances: readonly Pick<ObservedInstance, "name" | "leaving" | "pod">[],
+  instances: readonly Pick<ObservedInstance, "name" | "isBeingRemoved" | "pod">[],
 ): Omit<ClusterIntent, "onlineConfig"> {
-  const { cluster, clusterId, formerClusterIds, initialised, closed = false, isHeld = false } = context;
+  const {
+    cluster,
+    clusterId,
+    formerClusterIds,
+    initialised,
+    isClosedToWrites = false,
+    isStopBlocked = false,
+  } = context;
   const { failover, services, encryption } = cluster.spec;
   const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
-  const leaving = new Set(instances.flatMap((one) => (one.leaving ? [one.name] : [])));
+  const leaving = new Set(instances.flatMap((one) => (one.isBeingRemoved ? [one.name] : [])));
   return {
     epoch: getIntentEpoch(cluster),
     generation: cluster.metadata.generation ?? 1,
@@ -100,7 +107,9 @@ export function buildAgentIntent(
     autoFailover: failover.auto,
     ...(failover.onDivergence === "rebuild" && { rebuildDiverged: true }),
     ...(bootstrapsWithData(cluster.spec) && { restored: true }),
-    ...(((isStopRequested(cluster) && !isHeld) || closed || isAwaitingFinalArchive(cluster)) && {
+    ...(((isStopRequested(cluster) && !isStopBlocked) ||
+      isClosedToWrites ||
+      isAwaitingFinalArchive(cluster)) && {
       stopped: true,
     }),
     ...buildZoneIntent(cluster, instances),
@@ -194,10 +203,10 @@ export function buildMemberOnlineConfig(
   cluster: DefaultedCluster,
   instance: ObservedInstance,
 ): ClusterIntent["onlineConfig"] {
-  const { name, kind, group, pod, sizing } = instance;
+  const { name, kind, group, pod, pendingResize } = instance;
   if (kind === "witness") return {};
   const present = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
-  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(sizing, present));
+  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(pendingResize, present));
   // The option is always sent, because an omitted option keeps its previous value.
   const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
   const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };

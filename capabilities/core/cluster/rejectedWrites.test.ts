@@ -30,14 +30,14 @@ const REASONS: Readonly<Record<string, Rejection>> = {
 
 /** Rejects writes of one kind once `refuse` has been called. */
 class RejectingCluster extends ClusterTestHarness {
-  private refused: { readonly kind: string; readonly why: Rejection } | undefined;
+  private rejected: { readonly kind: string; readonly rejection: Rejection } | undefined;
 
   constructor() {
     super();
     const { kube } = this;
     const pass = (verb: string, { kind }: Pick<KubeObjectRef, "kind">): void => {
-      if (this.refused?.kind !== kind) return;
-      const [status, reason] = this.refused.why;
+      if (this.rejected?.kind !== kind) return;
+      const [status, reason] = this.rejected.rejection;
       throw new KubeError(status, `${verb} ${kind}`, reason);
     };
     const guarded: KubeClient = Object.assign(Object.create(kube) as FakeKube, {
@@ -48,16 +48,16 @@ class RejectingCluster extends ClusterTestHarness {
         kube.patch<T>(ref, change)
       ),
     });
-    this.ports = createFakeControllerDependencies(guarded as FakeKube, this.agents, () => this.nowMs);
+    this.dependencies = createFakeControllerDependencies(guarded as FakeKube, this.agents, () => this.nowMs);
   }
 
-  refuse(kind: string, why: Rejection): void {
-    this.refused = { kind, why };
+  refuse(kind: string, rejection: Rejection): void {
+    this.rejected = { kind, rejection };
   }
 
   /** Ignores errors, which the work queue would retry. */
-  async runs(times: number): Promise<void> {
-    for (let i = 0; i < times; i++) await this.run().catch(() => undefined);
+  async reconcileTimes(times: number): Promise<void> {
+    for (let i = 0; i < times; i++) await this.reconcile().catch(() => undefined);
   }
 }
 
@@ -68,65 +68,71 @@ const KINDS = [
 ];
 
 test("the rejection cases cover every kind that a cluster owns", async () => {
-  const w = new RejectingCluster();
-  await w.createReadyCluster(SPEC);
-  const made = [...w.kube.objects.values()].map(({ kind }) => kind);
+  const harness = new RejectingCluster();
+  await harness.createReadyCluster(SPEC);
+  const created = [...harness.kube.objects.values()].map(({ kind }) => kind);
   const others = ["MySQLCluster", "Event", "Pod", "EndpointSlice"];
-  expect([...new Set(made)].filter((kind) => !others.includes(kind)).sort()).toEqual([...KINDS].sort());
+  expect([...new Set(created)].filter((kind) => !others.includes(kind)).sort()).toEqual([...KINDS].sort());
 });
 
-const cases = KINDS.flatMap((kind) => Object.entries(REASONS).map(([name, why]) => ({ kind, name, why })));
+const cases = KINDS.flatMap((kind) =>
+  Object.entries(REASONS).map(([name, rejection]) => ({ kind, name, why: rejection })),
+);
 
-describe.each(sampleVariants(cases, 3))("$kind rejected by $name", ({ kind, why }) => {
+describe.each(sampleVariants(cases, 3))("$kind rejected by $name", ({ kind, why: rejection }) => {
   test("a running cluster still applies other changes and deletions, and reports the reason once", async () => {
-    const w = new RejectingCluster();
-    await w.createReadyCluster(SPEC);
-    w.refuse(kind, why);
+    const harness = new RejectingCluster();
+    await harness.createReadyCluster(SPEC);
+    harness.refuse(kind, rejection);
     // Every owned object is changed or has been deleted, and the pool is removed.
-    w.kube.objects.delete("Secret retail/shop-app");
-    w.applySpec({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.runs(4);
-    const made = w.kube.all("PodDisruptionBudget").concat(w.kube.all("ConfigMap"), w.kube.all("Service"));
-    const unchanged = made.filter((one) => one.kind !== kind && one.metadata.labels?.["team"] !== "retail");
+    harness.kube.objects.delete("Secret retail/shop-app");
+    harness.applySpec({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcileTimes(4);
+    const created = harness.kube
+      .all("PodDisruptionBudget")
+      .concat(harness.kube.all("ConfigMap"), harness.kube.all("Service"));
+    const unchanged = created.filter(
+      (one) => one.kind !== kind && one.metadata.labels?.["team"] !== "retail",
+    );
     expect(unchanged.map((one) => `${one.kind} ${one.metadata.name}`)).toEqual([]);
-    expect(w.kube.find("StatefulSet retail/shop-eu-0")).toBeUndefined();
-    expect(w.kube.find("Service retail/shop-eu")).toBeUndefined();
-    expect(w.cluster().status).toMatchObject({ primary: "shop-0", observedGeneration: 2 });
+    expect(harness.kube.find("StatefulSet retail/shop-eu-0")).toBeUndefined();
+    expect(harness.kube.find("Service retail/shop-eu")).toBeUndefined();
+    expect(harness.cluster().status).toMatchObject({ primary: "shop-0", observedGeneration: 2 });
     if (kind === "PersistentVolumeClaim") return; // The change does not affect volumes.
-    expect(w.condition("Stalled").message).toContain(why[1]);
-    expect(w.events("Refused")).toHaveLength(1);
+    expect(harness.condition("Stalled").message).toContain(rejection[1]);
+    expect(harness.events("Refused")).toHaveLength(1);
   });
 });
 
 test.each(KINDS)(
   "keeps the status and reports any failed read when the controller may not list %s",
   async (kind) => {
-    const w = new RejectingCluster();
-    await w.createReadyCluster(SPEC);
-    const list = w.kube.list.bind(w.kube);
-    w.kube.list = async (query) => {
+    const harness = new RejectingCluster();
+    await harness.createReadyCluster(SPEC);
+    const list = harness.kube.list.bind(harness.kube);
+    harness.kube.list = async (query) => {
       if (query.kind === kind) throw new KubeError(403, `list ${kind}`, "no right to it");
       return list(query);
     };
-    await w.runs(2);
+    await harness.reconcileTimes(2);
     const isRead = ["Secret", "Service", "StatefulSet", "PersistentVolumeClaim"].includes(kind);
-    if (isRead) expect(w.condition("Stalled").message).toContain(`list ${kind}: no right to it`);
-    expect(w.cluster().status?.primary).toBe("shop-0");
+    if (isRead) expect(harness.condition("Stalled").message).toContain(`list ${kind}: no right to it`);
+    expect(harness.cluster().status?.primary).toBe("shop-0");
   },
 );
 
 describe.each(KINDS)("a new cluster whose %s is rejected", (kind) => {
   test("reports the rejection and creates the objects that do not depend on it", async () => {
-    const w = new RejectingCluster();
-    w.kube.put(buildSampleCluster(SPEC));
-    w.refuse(kind, QUOTA);
-    await w.runs(2);
-    const isMade = (one: string): boolean => w.kube.all(one).length > 0;
-    if (kind === "PersistentVolumeClaim") return expect(isMade("StatefulSet")).toBe(true);
-    expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "QuotaExceeded" });
+    const harness = new RejectingCluster();
+    harness.kube.put(buildSampleCluster(SPEC));
+    harness.refuse(kind, QUOTA);
+    await harness.reconcileTimes(2);
+    const exists = (one: string): boolean => harness.kube.all(one).length > 0;
+    if (kind === "PersistentVolumeClaim") return expect(exists("StatefulSet")).toBe(true);
+    expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "QuotaExceeded" });
     for (const one of ["Service", "ConfigMap", "PodDisruptionBudget"])
-      expect([one, isMade(one)]).toEqual([one, one !== kind]);
+      expect([one, exists(one)]).toEqual([one, one !== kind]);
   });
 });
 
@@ -138,14 +144,14 @@ const OPTIONAL: MySQLClusterSpec = {
 test.each(["Certificate", "Deployment"])(
   "reports a rejected %s without blocking other changes",
   async (kind) => {
-    const w = new RejectingCluster();
-    await w.createReadyCluster();
-    w.refuse(kind, QUOTA);
-    w.applySpec({ ...OPTIONAL, inheritedMetadata: { labels: { team: "retail" } } });
-    await w.runs(4);
-    expect(w.kube.all(kind)).toEqual([]);
-    const services = w.kube.all("Service").map(({ metadata }) => metadata.labels?.["team"]);
+    const harness = new RejectingCluster();
+    await harness.createReadyCluster();
+    harness.refuse(kind, QUOTA);
+    harness.applySpec({ ...OPTIONAL, inheritedMetadata: { labels: { team: "retail" } } });
+    await harness.reconcileTimes(4);
+    expect(harness.kube.all(kind)).toEqual([]);
+    const services = harness.kube.all("Service").map(({ metadata }) => metadata.labels?.["team"]);
     expect(new Set(services)).toEqual(new Set(["retail"]));
-    expect(w.condition("Stalled").message).toContain(QUOTA[1]);
+    expect(harness.condition("Stalled").message).toContain(QUOTA[1]);
   },
 );

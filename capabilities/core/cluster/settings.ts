@@ -15,10 +15,10 @@ export interface ControllerSettings {
   /**
    * The repository of the MySQL images, set if a cluster uses an image from elsewhere (api/mysql/catalog.ts).
    */
-  readonly engineRepository?: string;
+  readonly mysqlRepository?: string;
   readonly clusterDomain: string;
   /** No MySQL image repository is configured, so existing clusters keep theirs (run/pinnedRepository.ts). */
-  readonly keepsEngine?: boolean;
+  readonly pinsMysqlRepository?: boolean;
   /** The platform is known not to be OpenShift, which assigns SELinux levels itself and rejects any other. */
   readonly setsSelinuxLevel?: boolean;
   /** Porpoise's code packages. Present only if the installation has no Porpoise image. */
@@ -33,7 +33,7 @@ export function readControllerSettings(
   return {
     images,
     clusterDomain: environment["PORPOISE_CLUSTER_DOMAIN"] ?? "cluster.local",
-    keepsEngine: environment[COMPONENT_IMAGES.engine.variable] === undefined,
+    pinsMysqlRepository: environment[COMPONENT_IMAGES.engine.envVariable] === undefined,
     // Kubernetes sets this from an annotation that OpenShift adds to the controller's pod. It is empty elsewhere.
     setsSelinuxLevel: environment["PORPOISE_OPENSHIFT_SCC"] === "",
     ...(images.porpoise === "" && { packages: readPackages() }),
@@ -44,11 +44,11 @@ export function readControllerSettings(
 function readPackages(): readonly ProgramBundle[] {
   const files = readdirSync(BUNDLE_CHUNKS_FOLDER).sort();
   return (["agent", "backup"] as const).map((name) => {
-    const pieces = files.filter((file) => file.startsWith(`${name}-`));
-    if (pieces.length === 0) throw new Error(`the ${name} package is missing from ${BUNDLE_CHUNKS_FOLDER}`);
+    const chunks = files.filter((file) => file.startsWith(`${name}-`));
+    if (chunks.length === 0) throw new Error(`the ${name} package is missing from ${BUNDLE_CHUNKS_FOLDER}`);
     const hash = createHash("sha256");
-    for (const file of pieces) hash.update(readPackageChunk(file));
-    return { name, digest: hash.digest("hex"), pieces: pieces.length };
+    for (const file of chunks) hash.update(readPackageChunk(file));
+    return { name, digest: hash.digest("hex"), pieces: chunks.length };
   });
 }
 
@@ -77,13 +77,19 @@ export function readAgentBundle(
 
 /** Reads overrides for the liveness probe's time limits, which are meant for tests and tuning. */
 export function readLivenessLimits(environment: Readonly<Record<string, string | undefined>>): {
-  readonly watchMs?: number;
-  readonly sweepMs?: number;
+  readonly maxWatchIdleMs?: number;
+  readonly maxResyncAgeMs?: number;
 } {
   const readMs = (name: string) => {
     const seconds = Number(environment[name]);
     return Number.isFinite(seconds) && seconds > 0 ? seconds * 1_000 : undefined;
   };
-  const [watchMs, sweepMs] = [readMs("PORPOISE_WATCH_LIMIT_SECONDS"), readMs("PORPOISE_SWEEP_LIMIT_SECONDS")];
-  return { ...(watchMs !== undefined && { watchMs }), ...(sweepMs !== undefined && { sweepMs }) };
+  const [maxWatchIdleMs, maxResyncAgeMs] = [
+    readMs("PORPOISE_WATCH_LIMIT_SECONDS"),
+    readMs("PORPOISE_SWEEP_LIMIT_SECONDS"),
+  ];
+  return {
+    ...(maxWatchIdleMs !== undefined && { maxWatchIdleMs }),
+    ...(maxResyncAgeMs !== undefined && { maxResyncAgeMs }),
+  };
 }

@@ -55,19 +55,19 @@ export const createRemotePrimaryClient = (
   async order(request) {
     if (request.do !== "await")
       throw new Error("cannot send commands to a MySQLCluster in another Kubernetes cluster");
-    const answer = await own.order({ ...request, do: "far" });
-    if (whileAsking && answer.status.phase === "follows" && answer.asks !== true)
+    const response = await own.order({ ...request, do: "far" });
+    if (whileAsking && response.status.phase === "follows" && response.asks !== true)
       throw new Error("the remote cluster no longer requests promotion");
-    return answer;
+    return response;
   },
 });
 
 export async function createPeerPrimaryClient(
   context: ReconcileContext,
-  place: NamespacedClusterName,
+  clusterRef: NamespacedClusterName,
   primary: string | undefined,
 ): Promise<SitePrimaryClient | undefined> {
-  const agent = primary === undefined ? undefined : await resolvePeerAgent(context, place, primary);
+  const agent = primary === undefined ? undefined : await resolvePeerAgent(context, clusterRef, primary);
   return agent && { order: (request) => context.agents.sendSiteCommand(...agent, request) };
 }
 

@@ -8,33 +8,36 @@ import { OperationTestHarness } from "../../../test/kit/controller/operationHarn
 import { decodeSecretValue } from "../cluster/secrets/secrets";
 import { findRemoteSourceCluster, findLocalSourceCluster } from "./sourceCluster";
 
-const agents = ["porpoise", "porpoise_repl"];
+const agentUsernames = ["porpoise", "porpoise_repl"];
 
 test("a source hands out the link account once its agent creates it, and also while it has no primary", async () => {
-  const world = new OperationTestHarness();
-  await world.createReadyCluster();
-  const { kube } = world;
+  const harness = new OperationTestHarness();
+  await harness.createReadyCluster();
+  const { kube } = harness;
   const password = decodeSecretValue(kube.find<Secret>("Secret retail/shop-system"), "repl-password");
   const find = async () => {
-    await world.run();
+    await harness.reconcile();
     return findLocalSourceCluster(
       { kube, cluster: buildSampleCluster({}, { name: "replica" }) },
       { namespace: "retail", name: "shop" },
     );
   };
-  const leader = world.agents.members.get("shop-0")!;
+  const leader = harness.agents.members.get("shop-0")!;
 
-  await kube.patchStatus({ ...world.cluster(), namespace: "retail", name: "shop" }, { linkAccount: null });
-  world.agents.members.set("shop-0", { ...leader, safetyLevel: undefined });
+  await kube.patchStatus({ ...harness.cluster(), namespace: "retail", name: "shop" }, { linkAccount: null });
+  harness.agents.members.set("shop-0", { ...leader, safetyLevel: undefined });
   expect(await find()).toMatchObject({
-    access: { "repl-username": "porpoise_repl", "repl-password": password },
+    credentials: { "repl-username": "porpoise_repl", "repl-password": password },
   });
 
-  const access = { "repl-username": "porpoise_link", "repl-password": deriveLinkLogin(password).password };
-  world.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
-  expect(await find()).toMatchObject({ access, agents });
-  world.agents.members.clear();
-  expect(await find()).toMatchObject({ access, agents });
+  const credentials = {
+    "repl-username": "porpoise_link",
+    "repl-password": deriveLinkLogin(password).password,
+  };
+  harness.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
+  expect(await find()).toMatchObject({ credentials, agentUsernames });
+  harness.agents.members.clear();
+  expect(await find()).toMatchObject({ credentials, agentUsernames });
 });
 
 test.each([
@@ -52,6 +55,6 @@ test.each([
   const cluster = buildSampleCluster({
     replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] },
   });
-  const access = { "repl-username": username, "repl-password": "secret" };
-  expect(await findRemoteSourceCluster({ kube, cluster })).toMatchObject({ access, agents });
+  const credentials = { "repl-username": username, "repl-password": "secret" };
+  expect(await findRemoteSourceCluster({ kube, cluster })).toMatchObject({ credentials, agentUsernames });
 });

@@ -26,9 +26,9 @@ export interface ResolvedSourceCluster {
   /** Absent if only the source's archive is read. */
   readonly primary?: ArchiverConfig["source"];
   /** Credentials that allow only reading the source's binary log and cloning its data. */
-  readonly access: Readonly<Record<"repl-username" | "repl-password" | "ca.crt", string>>;
+  readonly credentials: Readonly<Record<"repl-username" | "repl-password" | "ca.crt", string>>;
   /** The user names of the source's agent accounts. */
-  readonly agents: readonly string[];
+  readonly agentUsernames: readonly string[];
 }
 
 export type SourceClusterLookup =
@@ -42,8 +42,8 @@ export const SOURCE_CREDENTIALS_PATH = "/etc/porpoise/other";
 
 export const buildSourceCredentialsSecret = (
   context: ReconcileContext,
-  { access }: ResolvedSourceCluster,
-): Secret => buildSecret(context, resourceNames.link(context.name), access);
+  { credentials }: ResolvedSourceCluster,
+): Secret => buildSecret(context, resourceNames.link(context.name), credentials);
 
 /**
  * Defaults to the referring cluster's namespace. Returns undefined if the reference names no local cluster.
@@ -66,10 +66,19 @@ export async function findLocalSourceCluster(
   if (!cluster) return { waitsFor: `cluster ${sourceName}, which does not exist` };
   const denial = findAccessDenial(own, action, cluster);
   if (denial) return { waitsFor: denial.waitsFor, denial };
-  const [theirs, ours] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(getSeriesFeatures);
+  const [sourceFeatures, ownFeatures] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(
+    getSeriesFeatures,
+  );
   // A former primary cluster may replicate from a source of a later series, as far as MySQL allows.
-  if (theirs && ours && MYSQL_SERIES.indexOf(theirs) > MYSQL_SERIES.indexOf(ours) && !own.status?.term)
-    return { waitsFor: `spec.version to be set to ${theirs.name}, which source cluster ${sourceName} runs` };
+  if (
+    sourceFeatures &&
+    ownFeatures &&
+    MYSQL_SERIES.indexOf(sourceFeatures) > MYSQL_SERIES.indexOf(ownFeatures) &&
+    !own.status?.term
+  )
+    return {
+      waitsFor: `spec.version to be set to ${sourceFeatures.name}, which source cluster ${sourceName} runs`,
+    };
   return readLocalSource(context, cluster);
 }
 
@@ -78,8 +87,8 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
   const sourceName = `${namespace}/${name}`;
   const clusterId = cluster.metadata.annotations?.[ANNOTATION.clusterId];
   const [system, agent, tls] = await Promise.all(
-    [resourceNames.systemSecret, resourceNames.agentSecret, resourceNames.tlsSecret].map((of) =>
-      readSecret(context.kube, namespace, of(name)),
+    [resourceNames.systemSecret, resourceNames.agentSecret, resourceNames.tlsSecret].map((getName) =>
+      readSecret(context.kube, namespace, getName(name)),
     ),
   );
   if (clusterId === undefined || !system || !agent || !tls)
@@ -94,12 +103,12 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
     clusterId,
     cluster,
     primary: getSourceEndpoint(cluster, tls),
-    access: {
+    credentials: {
       "repl-username": username,
       "repl-password": password,
       "ca.crt": decodeSecretValue(agent, "ca.crt"),
     },
-    agents: [decodeSecretValue(system, "username"), replication.username],
+    agentUsernames: [decodeSecretValue(system, "username"), replication.username],
   };
 }
 
@@ -132,8 +141,8 @@ export async function findRemoteSourceCluster(context: LookupContext): Promise<S
   if (endpoint === undefined || secretName === undefined)
     return {
       ...site,
-      access: { "repl-username": "", "repl-password": "", "ca.crt": "" },
-      agents: DEFAULT_AGENT_USERNAMES,
+      credentials: { "repl-username": "", "repl-password": "", "ca.crt": "" },
+      agentUsernames: DEFAULT_AGENT_USERNAMES,
     };
   const { verify = "identity", caSecretName = secretName } = tls;
   const access = await readAccess(context, { secretName, caSecretName });
@@ -144,7 +153,7 @@ export async function findRemoteSourceCluster(context: LookupContext): Promise<S
 async function readAccess(
   context: LookupContext,
   { secretName, caSecretName }: Readonly<Record<"secretName" | "caSecretName", string>>,
-): Promise<Pick<ResolvedSourceCluster, "access" | "agents"> | { readonly waitsFor: string }> {
+): Promise<Pick<ResolvedSourceCluster, "credentials" | "agentUsernames"> | { readonly waitsFor: string }> {
   const [account, authority] = await Promise.all(
     [secretName, caSecretName].map((name) =>
       readSecret(context.kube, context.cluster.metadata.namespace, name),
@@ -163,17 +172,17 @@ async function readAccess(
     decodeSecretValue(one, wanted),
   );
   return {
-    access: {
+    credentials: {
       "repl-username": hasLinkAccount ? LINK_USERNAME : username,
       "repl-password": password,
       "ca.crt": ca,
     },
-    agents: [decodeSecretValue(account, "agent-username") || DEFAULT_AGENT_USERNAMES[0], username],
+    agentUsernames: [decodeSecretValue(account, "agent-username") || DEFAULT_AGENT_USERNAMES[0], username],
   };
 }
 
 /** `spec.replicaOf` must name a Porpoise cluster. */
 export function findReplicationSourceCluster(context: LookupContext): Promise<SourceClusterLookup> {
-  const place = resolveClusterReference(context.cluster, context.cluster.spec.replicaOf);
-  return place ? findLocalSourceCluster(context, place) : findRemoteSourceCluster(context);
+  const clusterRef = resolveClusterReference(context.cluster, context.cluster.spec.replicaOf);
+  return clusterRef ? findLocalSourceCluster(context, clusterRef) : findRemoteSourceCluster(context);
 }

@@ -5,7 +5,7 @@
 import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
 import {
   formatQualifiedName,
-  judgeApprovals,
+  evaluateApprovals,
   listKnownClusterIds,
   type AccessApproval,
 } from "../../../api/kinds/approvals";
@@ -71,7 +71,7 @@ export function withAccessApprovals(cluster: MySQLCluster, status: ClusterStatus
 
 /** During a switchover or after a forced promotion, the spec no longer or not yet names the source. */
 function listAccessRequests(cluster: MySQLCluster): AccessApproval[] {
-  const followed = [readForcedDemotion(cluster)?.by, cluster.status?.replicaOf?.source];
+  const followed = [readForcedDemotion(cluster)?.writerName, cluster.status?.replicaOf?.source];
   const requests: AccessApproval[] = [
     ...listCrossNamespaceSources(cluster).map(({ action, cluster: name }) => ({ action, cluster: name })),
     ...followed.map((name = "") => ({ action: "replicate" as const, cluster: name })),
@@ -101,10 +101,10 @@ function decideRecordedApproval(
   own: AccessApproval | undefined,
   other: MySQLCluster,
 ): AccessApproval | undefined {
-  const verdict = judgeApprovals(cluster, request.action, other);
-  if (verdict.is === "valid" && verdict.approval !== own)
+  const verdict = evaluateApprovals(cluster, request.action, other);
+  if (verdict.kind === "valid" && verdict.approval !== own)
     return copyApproval(cluster, verdict.approval, request) ?? own;
-  if (own || verdict.is !== "absent") return own;
+  if (own || verdict.kind !== "absent") return own;
   return predatesApprovals(cluster, request) && allowsNamespace(other, cluster.metadata.namespace)
     ? request
     : undefined;
@@ -144,9 +144,9 @@ async function readOther(
   kube: ReconcileDependencies["kube"],
   name: string,
 ): Promise<MySQLCluster | undefined> {
-  const place = parseNamespacedClusterName(name);
+  const clusterRef = parseNamespacedClusterName(name);
   try {
-    return place && (await kube.get<MySQLCluster>(buildClusterRef(place)));
+    return clusterRef && (await kube.get<MySQLCluster>(buildClusterRef(clusterRef)));
   } catch (error) {
     if (isForbiddenError(error)) return undefined;
     throw error;

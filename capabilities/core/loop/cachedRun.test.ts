@@ -25,10 +25,14 @@ class ManualWatchSource implements KubeWatchSource {
     return { items: this.kube.all(query.kind), resourceVersion: "1" };
   }
 
-  watch(query: KubeListQuery, _from: string, heard: Parameters<KubeWatchSource["watch"]>[2]): Promise<void> {
-    heard.open();
-    this.streams.push({ query, event: (event) => heard.event(event) });
-    return new Promise((resolve) => heard.signal.addEventListener("abort", () => resolve()));
+  watch(
+    query: KubeListQuery,
+    _from: string,
+    listener: Parameters<KubeWatchSource["watch"]>[2],
+  ): Promise<void> {
+    listener.onOpen();
+    this.streams.push({ query, event: (event) => listener.onEvent(event) });
+    return new Promise((resolve) => listener.signal.addEventListener("abort", () => resolve()));
   }
 
   /** Sends an event for every current object. */
@@ -38,18 +42,18 @@ class ManualWatchSource implements KubeWatchSource {
   }
 }
 
-async function startCachedController(world = new ClusterTestHarness()) {
-  const watched = new ManualWatchSource(world.kube);
+async function startCachedController(harness = new ClusterTestHarness()) {
+  const watched = new ManualWatchSource(harness.kube);
   const cache = new KubeObjectCache(watched, [], {
-    hooks: { changed: () => undefined, failed: () => undefined },
+    hooks: { onChange: () => undefined, onError: () => undefined },
     kinds: listCachedKinds(describeWatches()),
-    told: [],
+    notifyOnlyQueries: [],
   });
   cache.start();
   expect(await cache.whenSynced(1_000)).toBe(true);
-  const resting = new CachedReconcileRunner(cache, reconcileCluster);
+  const idleRunner = new CachedReconcileRunner(cache, reconcileCluster);
   const requests: string[] = [];
-  const kube = new Proxy(world.kube, {
+  const kube = new Proxy(harness.kube, {
     get(target, name) {
       const value: unknown = Reflect.get(target, name);
       if (typeof value !== "function" || !/^(get|list|apply|create|patch|delete)/.test(String(name)))
@@ -62,22 +66,22 @@ async function startCachedController(world = new ClusterTestHarness()) {
   });
   const applier = new KubeObjectApplier(
     kube,
-    () => world.nowMs,
+    () => harness.nowMs,
     (ref) => cache.get(ref),
   );
-  world.ports = { ...world.ports, cache, applier };
+  harness.dependencies = { ...harness.dependencies, cache, applier };
   const run = async (afterMs = 30_000) => {
-    world.nowMs += afterMs;
+    harness.nowMs += afterMs;
     requests.length = 0;
-    await resting.run({ ...world.ports, kube }, "retail/shop");
+    await idleRunner.run({ ...harness.dependencies, kube }, "retail/shop");
     return [...requests];
   };
-  return { world, watched, cache, run, resting };
+  return { world: harness, watched, cache, run, resting: idleRunner };
 }
 
-async function createIdleCluster(world = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
-  await world.createReadyCluster(spec);
-  const controller = await startCachedController(world);
+async function createIdleCluster(harness = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
+  await harness.createReadyCluster(spec);
+  const controller = await startCachedController(harness);
   await controller.run();
   await controller.run();
   controller.watched.deliver();
@@ -100,14 +104,14 @@ test("makes no API request for an idle cluster", async () => {
 });
 
 test("updates the recovery window with one request, and only after new commits", async () => {
-  const world = new ArchiveTestHarness();
-  await world.sweep();
-  const { run, watched, cache } = await createIdleCluster(world, { backup: SAMPLE_BACKUP_STORES });
-  world.startPod();
+  const harness = new ArchiveTestHarness();
+  await harness.sweep();
+  const { run, watched, cache } = await createIdleCluster(harness, { backup: SAMPLE_BACKUP_STORES });
+  harness.startPod();
   watched.deliver();
   const committed = async (): Promise<readonly string[]> => {
-    const to = new Date(world.nowMs + 25_000).toISOString();
-    world.reportArchiveState({ from: "2026-11-20T00:00:00Z", to, lastCommit: to });
+    const to = new Date(harness.nowMs + 25_000).toISOString();
+    harness.reportArchiveState({ from: "2026-11-20T00:00:00Z", to, lastCommit: to });
     watched.deliver();
     return run();
   };
@@ -123,13 +127,13 @@ test("updates the recovery window with one request, and only after new commits",
 });
 
 test("writes volatile values every five minutes, and rereads everything once an hour", async () => {
-  const { world, run, watched, cache } = await createIdleCluster();
-  commit(world, 1_000);
+  const { world: harness, run, watched, cache } = await createIdleCluster();
+  commit(harness, 1_000);
   await run();
   watched.deliver();
   const calls: string[][] = [];
   for (let sweep = 1; sweep <= 120; sweep += 1) {
-    commit(world, 1_000 + sweep);
+    commit(harness, 1_000 + sweep);
     calls.push(await run());
     watched.deliver();
   }
@@ -140,68 +144,68 @@ test("writes volatile values every five minutes, and rereads everything once an 
 });
 
 test("does not write volatile values over a version that the watch has not delivered", async () => {
-  const { world, run, cache } = await createIdleCluster();
-  world.applySpec({ instances: 5 });
-  commit(world, 1_000);
+  const { world: harness, run, cache } = await createIdleCluster();
+  harness.applySpec({ instances: 5 });
+  commit(harness, 1_000);
   for (let sweep = 1; sweep <= 10; sweep += 1) await run();
-  expect(world.listStatefulSetNames()).toHaveLength(5);
+  expect(harness.listStatefulSetNames()).toHaveLength(5);
   cache.stop();
 });
 
 test("reads from the API server before any write", async () => {
-  const { world, watched, run, cache } = await createIdleCluster();
-  world.applySpec({ instances: 5 });
+  const { world: harness, watched, run, cache } = await createIdleCluster();
+  harness.applySpec({ instances: 5 });
   expect(await run()).toEqual([]); // The watch has not delivered the change yet.
   watched.deliver();
   const requests = await run();
   expect(requests[0]).toBe("get");
   expect(requests).toContain("list");
-  expect(world.listStatefulSetNames()).toHaveLength(5);
+  expect(harness.listStatefulSetNames()).toHaveLength(5);
   cache.stop();
 });
 
 test("updates the status when an agent's report no longer matches the cache", async () => {
-  const { world, run, cache } = await createIdleCluster();
+  const { world: harness, run, cache } = await createIdleCluster();
   // The primary steps down, while the stored status still says Ready.
-  const before = world.agents.members.get("shop-0")!;
-  world.agents.members.set("shop-0", { ...before, role: "replica" });
+  const before = harness.agents.members.get("shop-0")!;
+  harness.agents.members.set("shop-0", { ...before, role: "replica" });
   const requests = await run();
   expect(requests).toContain("patchStatus");
-  expect(world.cluster().status?.phase).not.toBe("Ready");
+  expect(harness.cluster().status?.phase).not.toBe("Ready");
   cache.stop();
 });
 
 test("bypasses the cache when a list returns another version of the cluster", async () => {
-  const { world, resting, run, cache } = await createIdleCluster();
-  world.applySpec({ instances: 5 });
-  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
+  const { world: harness, resting: idleRunner, run, cache } = await createIdleCluster();
+  harness.applySpec({ instances: 5 });
+  idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 30_000);
   expect(await run()).toContain("patchStatus");
-  expect(world.listStatefulSetNames()).toHaveLength(5);
+  expect(harness.listStatefulSetNames()).toHaveLength(5);
   cache.stop();
 });
 
 test("uses the cache once it has the version that a list returned", async () => {
-  const { world, watched, resting, run, cache } = await createIdleCluster();
-  world.kube.put(world.cluster());
-  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
+  const { world: harness, watched, resting: idleRunner, run, cache } = await createIdleCluster();
+  harness.kube.put(harness.cluster());
+  idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 30_000);
   watched.deliver();
   expect(await run()).toEqual([]);
   cache.stop();
 });
 
 test("creates a cluster within its budget of API requests, and makes none for the resulting events", async () => {
-  const { world, watched, run, cache } = await startCachedController();
+  const { world: harness, watched, run, cache } = await startCachedController();
   const countRequests = async () => {
     watched.deliver();
     return (await run(100)).length;
   };
-  world.kube.put(buildSampleCluster());
+  harness.kube.put(buildSampleCluster());
   const objects = await countRequests();
-  world.syncStatefulSets();
+  harness.syncStatefulSets();
   const pods = await countRequests();
-  world.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   const primary = await countRequests();
-  expect(world.cluster().status?.phase).toBe("Ready");
+  expect(harness.cluster().status?.phase).toBe("Ready");
   // The budget until Ready is 65, of which admission uses four.
   expect(objects + pods + primary).toBeLessThanOrEqual(61);
   expect(await countRequests()).toBeLessThanOrEqual(8); // Annotates the system Secret.
@@ -213,16 +217,16 @@ test.each([
   { lag: "the MySQLCluster is stale", isDelivered: false },
   { lag: "an intent must be sent", isDelivered: true },
 ])("reads from the API server just after a write if $lag", async ({ isDelivered }) => {
-  const { world, resting, watched, run, cache } = await createIdleCluster();
-  const cluster = world.cluster();
-  world.kube.put({ ...cluster, status: { ...cluster.status, image: "outdated" } } as MySQLCluster);
+  const { world: harness, resting: idleRunner, watched, run, cache } = await createIdleCluster();
+  const cluster = harness.cluster();
+  harness.kube.put({ ...cluster, status: { ...cluster.status, image: "outdated" } } as MySQLCluster);
   // This bypass covers only the next reconcile.
-  resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 25_050);
+  idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 25_050);
   expect(await run()).toContain("patchStatus");
   if (isDelivered) {
     watched.deliver();
     expect(await run(100)).toEqual([]);
-    world.ports.lastIntentByPod.clear();
+    harness.dependencies.lastIntentByPod.clear();
   }
   expect(await run(100)).toContain("get");
   cache.stop();
@@ -234,24 +238,24 @@ test.each([
   ["apps/v1", "Deployment", resourceNames.link("shop")],
   ["v1", "Service", "shop-obsolete"],
 ])("deletes an obsolete %s %s %s once the watch reports it", async (apiVersion, kind, name) => {
-  const { world, watched, run, cache } = await createIdleCluster();
+  const { world: harness, watched, run, cache } = await createIdleCluster();
   const labels = buildClusterLabels("shop", "service");
-  world.kube.put({ apiVersion, kind, metadata: { name, namespace: "retail", labels } });
+  harness.kube.put({ apiVersion, kind, metadata: { name, namespace: "retail", labels } });
   watched.deliver();
   await run();
-  expect(world.listDeleteCalls(kind)).toEqual([`delete ${kind} retail/${name}`]);
+  expect(harness.listDeleteCalls(kind)).toEqual([`delete ${kind} retail/${name}`]);
   cache.stop();
 });
 
 test("keeps the Service of a disabled proxy whose Deployment the watch has not reported", async () => {
-  const { world, watched, run, cache } = await createIdleCluster();
+  const { world: harness, watched, run, cache } = await createIdleCluster();
   const labels = buildClusterLabels("shop", "service");
   const metadata = { name: resourceNames.proxy("shop"), namespace: "retail", labels };
-  world.kube.put({ apiVersion: "v1", kind: "Service", metadata });
+  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata });
   watched.deliver();
-  world.kube.put({ apiVersion: "apps/v1", kind: "Deployment", metadata });
+  harness.kube.put({ apiVersion: "apps/v1", kind: "Deployment", metadata });
   expect(await run()).toContain("list");
-  expect(world.listDeleteCalls("Service")).toEqual([]);
+  expect(harness.listDeleteCalls("Service")).toEqual([]);
   cache.stop();
 });
 
@@ -290,10 +294,10 @@ test("reapplies an object only when it has drifted", async () => {
   kube.put({ ...stored, spec: { a: 2 } } as never);
   expect(await count()).toBe(1);
   expect(await count()).toBe(0);
-  const turned = { ...object, spec: { a: 2, b: 1 } };
-  await applier.applyAll([turned]);
+  const reordered = { ...object, spec: { a: 2, b: 1 } };
+  await applier.applyAll([reordered]);
   kube.calls.length = 0;
-  const again = { ...turned, spec: { b: 1, a: 2 } };
+  const again = { ...reordered, spec: { b: 1, a: 2 } };
   await applier.applyAll([again]);
   expect(kube.calls).toEqual([]);
   // Without Porpoise's marker, the previously applied fields are unknown, so the object is applied again.
@@ -302,13 +306,15 @@ test("reapplies an object only when it has drifted", async () => {
 });
 
 test("a cached reconcile does not log its refused write as a failure", async () => {
-  const { world, cache } = await startCachedController();
+  const { world: harness, cache } = await startCachedController();
   const lines: string[] = [];
   const record = (_: object, message: string) => void lines.push(message);
   const log = { info: record, warn: record, error: record };
-  const { ports } = new ReadOnlyReconcile({ ...world.ports, log }, cache);
-  ports.log?.warn({}, "before the write");
-  await ports.kube.apply(buildSampleCluster()).catch(() => ports.log?.warn({}, "the write failed"));
+  const { dependencies } = new ReadOnlyReconcile({ ...harness.dependencies, log }, cache);
+  dependencies.log?.warn({}, "before the write");
+  await dependencies.kube
+    .apply(buildSampleCluster())
+    .catch(() => dependencies.log?.warn({}, "the write failed"));
   expect(lines).toEqual(["before the write"]);
   cache.stop();
 });

@@ -23,7 +23,10 @@ const CACHE_BYPASS_MS = 5_000;
 /** If the cache has not synced by then, reconciles use the API server. */
 const CACHE_SYNC_TIMEOUT_MS = 20_000;
 
-type ReconcileFunction = (ports: ReconcileDependencies, key: string) => Promise<ReconcileResult | undefined>;
+type ReconcileFunction = (
+  dependencies: ReconcileDependencies,
+  key: string,
+) => Promise<ReconcileResult | undefined>;
 
 interface CacheBypass {
   readonly untilMs: number;
@@ -34,13 +37,13 @@ interface CacheBypass {
 export class CachedReconcileRunner {
   private readonly uncachedRuns = new Map<string, CacheBypass>();
   private readonly missedVersions = new Map<string, CacheBypass>();
-  private readonly started: Promise<boolean>;
+  private readonly cacheSynced: Promise<boolean>;
 
   constructor(
     private readonly cache: KubeObjectCache,
     private readonly reconcile: ReconcileFunction,
   ) {
-    this.started = cache.whenSynced(CACHE_SYNC_TIMEOUT_MS);
+    this.cacheSynced = cache.whenSynced(CACHE_SYNC_TIMEOUT_MS);
   }
 
   /**
@@ -58,36 +61,36 @@ export class CachedReconcileRunner {
   }
 
   /** Reconciles one cluster, from the cache if possible. */
-  async run(ports: ReconcileDependencies, key: string): Promise<ReconcileResult | undefined> {
-    await this.started;
-    const nowMs = ports.now().getTime();
+  async run(dependencies: ReconcileDependencies, key: string): Promise<ReconcileResult | undefined> {
+    await this.cacheSynced;
+    const nowMs = dependencies.now().getTime();
     const [namespace] = key.split("/");
     const [uncached, missed] = [this.uncachedRuns.get(key), this.missedVersions.get(key)].map((bypass) =>
       bypass && nowMs < bypass.untilMs ? bypass : undefined,
     );
     const isCaughtUp = [uncached, missed].every((bypass) => !bypass || this.hasVersion(key, bypass.version));
-    if (this.cache.syncedIn(namespace) && isCaughtUp) {
+    if (this.cache.isNamespaceSynced(namespace) && isCaughtUp) {
       // Other kinds may still lag behind a recent uncached reconcile, whose intent must not be replaced.
-      const attempt = new ReadOnlyReconcile(ports, this.cache, { maySendIntents: !uncached });
-      const outcome = await settle(this.reconcile(attempt.ports, key));
+      const attempt = new ReadOnlyReconcile(dependencies, this.cache, { maySendIntents: !uncached });
+      const outcome = await settle(this.reconcile(attempt.dependencies, key));
       if (!attempt.mustWrite) {
         if (!uncached) this.uncachedRuns.delete(key);
         attempt.flushMetrics();
         return outcome();
       }
     }
-    return this.runUncached(ports, key, nowMs + CACHE_BYPASS_MS);
+    return this.runUncached(dependencies, key, nowMs + CACHE_BYPASS_MS);
   }
 
-  private async runUncached(ports: ReconcileDependencies, key: string, untilMs: number) {
+  private async runUncached(dependencies: ReconcileDependencies, key: string, untilMs: number) {
     this.uncachedRuns.set(key, { untilMs });
     let version: string | undefined;
-    const kube = withResponseListener(ports.kube, (object) => {
-      this.cache.remember(object);
+    const kube = withResponseListener(dependencies.kube, (object) => {
+      this.cache.cacheSecret(object);
       if (object.kind === MYSQLCLUSTER_KIND && getQueueKey(object) === key)
         version = object.metadata.resourceVersion;
     });
-    const result = await this.reconcile({ ...ports, kube }, key);
+    const result = await this.reconcile({ ...dependencies, kube }, key);
     // If nothing is pending, the next reconciles are usually caused by the watch events of these writes.
     if (result === undefined) this.uncachedRuns.set(key, { untilMs, version });
     return result;
@@ -114,24 +117,24 @@ async function settle<T>(work: Promise<T>): Promise<() => T> {
 
 /** Wraps the client so that the listener sees every object that the API server returns. */
 function withResponseListener(kube: KubeClient, listener: (object: KubeObject) => void): KubeClient {
-  const noted = <T extends KubeObject | undefined | false>(object: T): T => {
+  const remember = <T extends KubeObject | undefined | false>(object: T): T => {
     if (object) listener(object);
     return object;
   };
   return overrideKubeMethods(kube, {
-    apply: async (object) => noted(await kube.apply(object)),
-    create: async (object) => noted(await kube.create(object)),
-    patchStatus: async (ref, status, version) => noted(await kube.patchStatus(ref, status, version)),
-    get: async <T extends KubeObject>(ref: KubeObjectRef) => noted(await kube.get<T>(ref)),
-    list: async <T extends KubeObject>(query: KubeListQuery) => (await kube.list<T>(query)).map(noted),
+    apply: async (object) => remember(await kube.apply(object)),
+    create: async (object) => remember(await kube.create(object)),
+    patchStatus: async (ref, status, version) => remember(await kube.patchStatus(ref, status, version)),
+    get: async <T extends KubeObject>(ref: KubeObjectRef) => remember(await kube.get<T>(ref)),
+    list: async <T extends KubeObject>(query: KubeListQuery) => (await kube.list<T>(query)).map(remember),
     patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) =>
-      noted(await kube.patch<T>(ref, change)),
+      remember(await kube.patch<T>(ref, change)),
   });
 }
 
 class WriteRefused extends Error {
-  constructor(what: string) {
-    super(`cannot ${what} during a read-only reconcile`);
+  constructor(operation: string) {
+    super(`cannot ${operation} during a read-only reconcile`);
     this.name = "WriteRefused";
   }
 }
@@ -140,28 +143,29 @@ class WriteRefused extends Error {
 export class ReadOnlyReconcile {
   /** A write was attempted, so the result of this reconcile must be discarded. */
   mustWrite = false;
-  readonly ports: ReconcileDependencies;
+  readonly dependencies: ReconcileDependencies;
   private readonly pendingMetrics: (() => void)[] = [];
 
   constructor(
-    private readonly real: ReconcileDependencies,
+    private readonly realDependencies: ReconcileDependencies,
     private readonly cache: KubeObjectCache,
     private readonly options = { maySendIntents: true },
   ) {
     const kube = this.kube();
-    this.ports = {
-      ...real,
+    this.dependencies = {
+      ...realDependencies,
       kube,
       agents: this.agents(),
       applier: new KubeObjectApplier(
         kube,
-        () => real.now().getTime(),
+        () => realDependencies.now().getTime(),
         (ref) => cache.get(ref) ?? undefined,
-        real.applier.rewritten,
+        realDependencies.applier.mutationTracker,
       ),
-      bundleSentAtByPod: new Overlay(real.bundleSentAtByPod),
-      meter: real.meter && this.meter(real.meter),
-      ...(real.log && { log: this.log(real.log) }),
+      bundleSentAtByPod: new Overlay(realDependencies.bundleSentAtByPod),
+      metricsRecorder:
+        realDependencies.metricsRecorder && this.deferMetrics(realDependencies.metricsRecorder),
+      ...(realDependencies.log && { log: this.log(realDependencies.log) }),
     };
   }
 
@@ -169,14 +173,14 @@ export class ReadOnlyReconcile {
     this.pendingMetrics.forEach((record) => record());
   }
 
-  private refuse(what: string): never {
+  private rejectWrite(operation: string): never {
     this.mustWrite = true;
-    throw new WriteRefused(what);
+    throw new WriteRefused(operation);
   }
 
   private kube(): KubeClient {
-    const refuse = async (what: string): Promise<never> => this.refuse(what);
-    const real = withResponseListener(this.real.kube, (object) => this.cache.remember(object));
+    const refuse = async (operation: string): Promise<never> => this.rejectWrite(operation);
+    const real = withResponseListener(this.realDependencies.kube, (object) => this.cache.cacheSecret(object));
     const reads: Pick<KubeClient, "get" | "list"> = {
       get: async <T extends KubeObject>(ref: KubeObjectRef) => {
         const known = this.cache.get(ref);
@@ -207,15 +211,15 @@ export class ReadOnlyReconcile {
    */
   private getVersionForVolatileUpdate(ref: KubeObjectRef, change: object): string | undefined {
     const { status, metadata } = (this.cache.get(ref) ?? {}) as Partial<MySQLCluster>;
-    const moment = { now: this.real.now(), uid: metadata?.uid };
-    return status && isRoutineStatusUpdate(status, { ...status, ...change }, moment)
+    const throttleContext = { now: this.realDependencies.now(), uid: metadata?.uid };
+    return status && isRoutineStatusUpdate(status, { ...status, ...change }, throttleContext)
       ? metadata?.resourceVersion
       : undefined;
   }
 
   private agents(): AgentClient {
-    const { agents } = this.real;
-    const refuse = async (what: string): Promise<never> => this.refuse(what);
+    const { agents } = this.realDependencies;
+    const refuse = async (operation: string): Promise<never> => this.rejectWrite(operation);
     // Only reading the status and sending an intent are allowed. Intents are monotonic, because an agent
     // keeps the newest. The exception is `initialised: false`, which must never come from stale data.
     return new Proxy(agents, {
@@ -240,10 +244,11 @@ export class ReadOnlyReconcile {
     return { info: forward("info"), warn: forward("warn"), error: forward("error") };
   }
 
-  private meter(real: ReconcileMetricsRecorder): ReconcileMetricsRecorder {
+  private deferMetrics(real: ReconcileMetricsRecorder): ReconcileMetricsRecorder {
     return {
-      reconciler: (...of) => void this.pendingMetrics.push(() => real.reconciler(...of)),
-      agents: (...of) => void this.pendingMetrics.push(() => real.agents(...of)),
+      recordReconciler: (...values) => void this.pendingMetrics.push(() => real.recordReconciler(...values)),
+      recordUnreachableAgents: (...values) =>
+        void this.pendingMetrics.push(() => real.recordUnreachableAgents(...values)),
     };
   }
 }
@@ -261,11 +266,11 @@ function isRecoveryWindowUpdate(status: object): boolean {
 
 /** Reads fall through to the underlying map, which is never modified. */
 class Overlay<K, V> extends Map<K, V> {
-  constructor(private readonly below: ReadonlyMap<K, V>) {
+  constructor(private readonly base: ReadonlyMap<K, V>) {
     super();
   }
 
   override get(key: K): V | undefined {
-    return super.get(key) ?? this.below.get(key);
+    return super.get(key) ?? this.base.get(key);
   }
 }

@@ -28,39 +28,39 @@ const NAMESPACES = ["retail", "lost"];
 
 /** An API server that can deny access to namespaces, fail or hang. */
 class FaultyApiServer extends FakeKube implements KubeWatchSource {
-  readonly withoutRights = new Set<string>();
+  readonly forbiddenNamespaces = new Set<string>();
   /** The kinds whose CRDs are not installed. */
-  readonly absent = new Set<string>();
+  readonly missingKinds = new Set<string>();
   /** The HTTP status with which lists fail, or "hangs" if they never return. */
-  trouble: number | "hangs" | undefined;
-  readonly asked: string[] = [];
+  listFailure: number | "hangs" | undefined;
+  readonly requestedNamespaces: string[] = [];
   private readonly streams: {
     query: KubeListQuery;
-    heard: KubeWatchListener;
+    listener: KubeWatchListener;
     end: (error: Error) => void;
   }[] = [];
 
   override async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
-    await this.pass(query, `list ${query.kind}`);
+    await this.injectFaults(query, `list ${query.kind}`);
     return super.list<T>(query);
   }
 
   async page(query: KubeListQuery): Promise<KubeListPage> {
-    await this.pass(query, `list ${query.kind}`);
+    await this.injectFaults(query, `list ${query.kind}`);
     return { items: await super.list(query), resourceVersion: "1" };
   }
 
-  async watch(query: KubeListQuery, _from: string, heard: KubeWatchListener): Promise<void> {
-    this.asked.push(query.namespace ?? "");
-    if (this.withoutRights.has(query.namespace ?? ""))
+  async watch(query: KubeListQuery, _from: string, listener: KubeWatchListener): Promise<void> {
+    this.requestedNamespaces.push(query.namespace ?? "");
+    if (this.forbiddenNamespaces.has(query.namespace ?? ""))
       throw new WatchRejectedError(403, `watch ${query.kind}`);
-    heard.open();
+    listener.onOpen();
     const bookmark = { apiVersion: "v1", kind: query.kind, metadata: { name: "", resourceVersion: "2" } };
-    const timer = setInterval(() => heard.event({ type: "BOOKMARK", object: bookmark }), MINUTE);
+    const timer = setInterval(() => listener.onEvent({ type: "BOOKMARK", object: bookmark }), MINUTE);
     try {
       await new Promise<void>((resolve, reject) => {
-        this.streams.push({ query, heard, end: reject });
-        heard.signal.addEventListener("abort", () => resolve());
+        this.streams.push({ query, listener, end: reject });
+        listener.signal.addEventListener("abort", () => resolve());
       });
     } finally {
       clearInterval(timer);
@@ -72,16 +72,16 @@ class FaultyApiServer extends FakeKube implements KubeWatchSource {
     this.put(object);
     const stored = this.all(object.kind).at(-1) ?? object;
     const { namespace, labels = {} } = object.metadata;
-    for (const { query, heard } of this.streams) {
-      const isAsked = (query.labelled ?? []).every((label) => label in labels);
-      if (isAsked && query.kind === object.kind && (query.namespace ?? namespace) === namespace)
-        heard.event({ type: "ADDED", object: stored });
+    for (const { query, listener } of this.streams) {
+      const isSelected = (query.requiredLabels ?? []).every((label) => label in labels);
+      if (isSelected && query.kind === object.kind && (query.namespace ?? namespace) === namespace)
+        listener.onEvent({ type: "ADDED", object: stored });
     }
   }
 
   /** Open watches continue until they are cut, because permissions are checked only when a watch starts. */
   revokeAccess(namespace: string): void {
-    this.withoutRights.add(namespace);
+    this.forbiddenNamespaces.add(namespace);
   }
 
   cutWatches(namespace: string): void {
@@ -90,12 +90,12 @@ class FaultyApiServer extends FakeKube implements KubeWatchSource {
       .forEach(({ end }) => end(new Error("cut")));
   }
 
-  private async pass({ namespace = "", kind }: KubeListQuery, what: string): Promise<void> {
-    this.asked.push(namespace);
-    if (this.absent.has(kind)) throw new KubeError(404, what, "not found");
-    if (this.trouble === "hangs") await new Promise(() => undefined);
-    if (typeof this.trouble === "number") throw new KubeError(this.trouble, what, "trouble");
-    if (this.withoutRights.has(namespace)) throw new KubeError(403, what, "forbidden");
+  private async injectFaults({ namespace = "", kind }: KubeListQuery, what: string): Promise<void> {
+    this.requestedNamespaces.push(namespace);
+    if (this.missingKinds.has(kind)) throw new KubeError(404, what, "not found");
+    if (this.listFailure === "hangs") await new Promise(() => undefined);
+    if (typeof this.listFailure === "number") throw new KubeError(this.listFailure, what, "trouble");
+    if (this.forbiddenNamespaces.has(namespace)) throw new KubeError(403, what, "forbidden");
   }
 }
 
@@ -115,16 +115,16 @@ function startController(namespaces: readonly string[], extraWatches: readonly W
   const lines: { message: string; namespace?: string }[] = [];
   const line = (details: object, message: string) => void lines.push({ ...details, message });
   const log = { info: line, warn: line, error: line };
-  const board = new WatchHealthTracker(() => Date.now());
-  const refusals = new NamespaceAccessTracker(namespaces, log, () => Date.now());
+  const watchHealth = new WatchHealthTracker(() => Date.now());
+  const namespaceAccess = new NamespaceAccessTracker(namespaces, log, () => Date.now());
   const ran: string[] = [];
   const operations: string[] = [];
   const cache = createWatchCache(api, {
     namespaces,
-    refusals,
+    namespaceAccess,
     log,
-    board,
-    enqueue: (key, haste) => controller.enqueue(key, haste),
+    watchHealth,
+    enqueue: (key, urgency) => controller.enqueue(key, urgency),
     watches: [
       ...describeWatches().filter(({ isOwned, query }) => isOwned || query.kind === "MySQLCluster"),
       watchResource<MySQLOperation>(OPERATION_RECORD_KIND, ({ metadata }) => {
@@ -133,13 +133,15 @@ function startController(namespaces: readonly string[], extraWatches: readonly W
       ...extraWatches,
     ],
   });
-  const ports = createFakeControllerDependencies(
-    limitKubeToNamespaces(api, namespaces, refusals),
+  const dependencies = createFakeControllerDependencies(
+    limitKubeToNamespaces(api, namespaces, namespaceAccess),
     new FakeAgents(),
     () => Date.now(),
   );
   const run = async (_ports: object, key: string) => void ran.push(key);
-  const controller = new ClusterController(ports, log, { cachedRuns: new CachedReconcileRunner(cache, run) });
+  const controller = new ClusterController(dependencies, log, {
+    cachedRuns: new CachedReconcileRunner(cache, run),
+  });
   cache.start();
   controller.start();
   stop = () => {
@@ -151,9 +153,10 @@ function startController(namespaces: readonly string[], extraWatches: readonly W
     ran,
     operations,
     cache,
-    dead: () => checkControllerLiveness({ watches: board.ages(), sweeps: controller.resyncHealth }),
-    unready: () => checkControllerReadiness(controller.hasSwept, controller.resyncHealth),
-    refused: () => refusals.states.filter((one) => one.refused).map(({ namespace }) => namespace),
+    dead: () =>
+      checkControllerLiveness({ watches: watchHealth.statuses(), resyncs: controller.resyncHealth }),
+    unready: () => checkControllerReadiness(controller.hasResynced, controller.resyncHealth),
+    refused: () => namespaceAccess.states.filter((one) => one.isDenied).map(({ namespace }) => namespace),
   };
 }
 
@@ -170,21 +173,21 @@ describe("the controller", () => {
     const { dead, unready, ran } = startController([]);
     await advance(MINUTE);
     api.put(clusterIn("retail"));
-    for (const trouble of [0, 503, 429]) {
-      api.trouble = trouble;
+    for (const listFailure of [0, 503, 429]) {
+      api.listFailure = listFailure;
       await advance(20 * MINUTE);
       expect(dead()).toEqual([]);
       expect(unready()).toEqual([]);
     }
     expect(ran).toEqual([]);
-    api.trouble = undefined;
+    api.listFailure = undefined;
     await advance(MINUTE);
     expect(ran).toContain("retail/shop");
     expect(dead()).toEqual([]);
   });
 
   test("is live but not ready if the API server is unavailable at startup", async () => {
-    api.trouble = 0;
+    api.listFailure = 0;
     const { dead, unready } = startController([]);
     await advance(20 * MINUTE);
     expect(dead()).toEqual([]);
@@ -194,7 +197,7 @@ describe("the controller", () => {
   test("fails its liveness probe if resyncs keep failing although the API server responds", async () => {
     const { dead } = startController([]);
     await advance(MINUTE);
-    api.trouble = 422;
+    api.listFailure = 422;
     await advance(4 * MINUTE);
     expect(dead()).toEqual([]);
     await advance(2 * MINUTE);
@@ -202,7 +205,7 @@ describe("the controller", () => {
   });
 
   test("fails its liveness probe if resyncs hang", async () => {
-    api.trouble = "hangs";
+    api.listFailure = "hangs";
     const { dead } = startController([]);
     await advance(6 * MINUTE);
     expect(dead()).toEqual(["no resync has finished for 360 s"]);
@@ -220,7 +223,7 @@ describe("the controller", () => {
 test("watches the Secret of a MySQLUser although no cluster owns it", async () => {
   const noted: string[] = [];
   const note = ({ metadata: { name } }: KubeObject): void => void noted.push(name);
-  const secrets = { apiVersion: "v1", kind: "Secret", labelled: [LABEL.user], metadataOnly: true };
+  const secrets = { apiVersion: "v1", kind: "Secret", requiredLabels: [LABEL.user], metadataOnly: true };
   startController([], [{ query: secrets, onChanged: note }]);
   await advance(MINUTE);
   const metadata = { name: "orders-api", namespace: "retail", labels: { [LABEL.user]: "orders-api" } };
@@ -230,11 +233,11 @@ test("watches the Secret of a MySQLUser although no cluster owns it", async () =
 });
 
 test("stays healthy when a CRD is not installed", async () => {
-  api.absent.add("MySQLRestore");
+  api.missingKinds.add("MySQLRestore");
   const { dead, unready, cache, lines } = startController([]);
   await advance(20 * MINUTE);
   expect([dead(), unready()]).toEqual([[], []]);
-  expect(cache.syncedIn("retail")).toBe(true);
+  expect(cache.isNamespaceSynced("retail")).toBe(true);
   expect(lines.length).toBeLessThan(45); // Once in 30 to 60 seconds.
 });
 
@@ -291,24 +294,25 @@ describe("with two watched namespaces", () => {
     api.createAndNotify(clusterIn("retail"));
     await advance(1_000);
     expect(ran).toContain("retail/shop");
-    expect(cache.syncedIn("retail")).toBe(true);
-    expect(cache.syncedIn("lost")).toBe(false);
+    expect(cache.isNamespaceSynced("retail")).toBe(true);
+    expect(cache.isNamespaceSynced("lost")).toBe(false);
     await advance(30 * MINUTE);
     expect([dead(), unready(), refused()]).toEqual([[], [], ["lost"]]);
     // Logged at 0, 5 and 15 minutes, regardless of the number of requests.
     expect(lines.filter(({ message }) => message.includes("skipping a namespace"))).toHaveLength(3);
-    const before = api.asked.filter((namespace) => namespace === "lost").length;
+    const before = api.requestedNamespaces.filter((namespace) => namespace === "lost").length;
     await advance(10 * MINUTE);
-    const perMinute = (api.asked.filter((namespace) => namespace === "lost").length - before) / 10;
+    const perMinute =
+      (api.requestedNamespaces.filter((namespace) => namespace === "lost").length - before) / 10;
     // Seventeen watches each retry every 30 to 60 seconds, and the resync makes two lists.
     expect(perMinute).toBeLessThan(40);
 
-    api.withoutRights.clear();
+    api.forbiddenNamespaces.clear();
     api.put(clusterIn("lost"));
     await advance(90_000);
     expect([dead(), refused()]).toEqual([[], []]);
     expect(lines.at(-1)).toMatchObject({ namespace: "lost", message: "access to the namespace is restored" });
-    expect(cache.syncedIn("lost")).toBe(true);
+    expect(cache.isNamespaceSynced("lost")).toBe(true);
     expect(ran).toContain("lost/shop");
     // Changes now arrive through the watch, without waiting for a resync.
     const seen = ran.length;
@@ -333,7 +337,7 @@ describe("with two watched namespaces", () => {
     expect(refused()).toEqual(["lost"]);
     api.cutWatches("lost");
     await advance(1_000);
-    expect([cache.syncedIn("lost"), cache.syncedIn("retail")]).toEqual([false, true]);
+    expect([cache.isNamespaceSynced("lost"), cache.isNamespaceSynced("retail")]).toEqual([false, true]);
     ran.length = 0;
     await advance(20 * MINUTE);
     expect([dead(), unready()]).toEqual([[], []]);

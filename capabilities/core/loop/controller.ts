@@ -18,13 +18,18 @@ import { getErrorMessage } from "../../../utils/errorMessage";
  * Concurrency is high because a reconcile mostly waits, possibly for an agent that a tenant has made
  * unresponsive. Failures are retried with a backoff from 1 s to 5 min.
  */
-const QUEUE: WorkQueueOptions = { parallel: 16, ofNamespace: 12, baseMs: 1_000, maxMs: 300_000 };
+const QUEUE: WorkQueueOptions = {
+  maxConcurrent: 16,
+  maxPerNamespace: 12,
+  baseBackoffMs: 1_000,
+  maxBackoffMs: 300_000,
+};
 /** Watches can miss events (pepr.md, Watches), so every cluster is reconciled this often. */
 const RESYNC_INTERVAL_MS = 30_000;
 /** The reconciles of a resync are spread over most of the interval. */
 const RESYNC_SPREAD_MS = 24_000;
 /** Long enough for a failover or a switchover to finish. */
-const ENQUEUE_DELAY_MS = { afterFailover: 1_000, afterHandOver: SWITCHOVER_PAUSE_MS } as const;
+const ENQUEUE_DELAY_MS = { afterFailover: 1_000, afterSwitchover: SWITCHOVER_PAUSE_MS } as const;
 /** Conflicts and API server restarts are normal, so the first consecutive failures are only warnings. */
 const ERROR_LOG_THRESHOLD = 3;
 
@@ -32,31 +37,31 @@ export interface ClusterControllerOptions {
   /** Without this, every reconcile reads from the API server. */
   readonly cachedRuns?: CachedReconcileRunner;
   /** Resyncs all resources that refer to clusters. Returns the keys of the clusters to reconcile. */
-  readonly sweepRecords?: () => Promise<readonly string[]>;
+  readonly resyncRecords?: () => Promise<readonly string[]>;
 }
 
 export class ClusterController {
   private readonly queue: WorkQueue;
-  private failedSweeps = 0;
-  private readonly sweeps = new ResyncTracker(() => performance.now());
+  private failedResyncs = 0;
+  private readonly resyncTracker = new ResyncTracker(() => performance.now());
   /** At least one resync has succeeded. */
-  hasSwept = false;
+  hasResynced = false;
   private timer: NodeJS.Timeout | undefined;
-  private readonly delayed = new Map<
+  private readonly delayedRequests = new Map<
     string,
-    { readonly haste: ReconcileUrgency; readonly timer: NodeJS.Timeout }
+    { readonly urgency: ReconcileUrgency; readonly timer: NodeJS.Timeout }
   >();
   metrics?: ControllerMetrics;
 
   constructor(
-    private readonly ports: ReconcileDependencies,
+    private readonly dependencies: ReconcileDependencies,
     private readonly log: ControllerLogger,
     private readonly options: ClusterControllerOptions = {},
   ) {
     this.queue = new WorkQueue(
       {
         run: (key) => this.run(key),
-        failed: (key, failures, error, retryMs) => {
+        onFailure: (key, failures, error, retryMs) => {
           this.metrics?.retries.inc();
           const reconcilers = listFailedReconcilers(error);
           const details = {
@@ -74,29 +79,29 @@ export class ClusterController {
     );
   }
 
-  get depth(): number {
+  get queueDepth(): number {
     return this.queue.depth;
   }
 
-  get oldestMs(): number {
-    return this.queue.oldestMs;
+  get longestWaitMs(): number {
+    return this.queue.longestWaitMs;
   }
 
   get resyncHealth(): ResyncHealth {
-    return this.sweeps.facts;
+    return this.resyncTracker.health;
   }
 
   /** Requests a reconcile. Requests that arrive during a delay are coalesced. */
-  enqueue(key: string, haste: ReconcileUrgency = "now"): void {
-    const waits = this.delayed.get(key);
-    if (waits?.haste === "afterHandOver" || waits?.haste === haste) return;
-    if (haste === "now") return this.queue.add(key);
+  enqueue(key: string, urgency: ReconcileUrgency = "now"): void {
+    const waits = this.delayedRequests.get(key);
+    if (waits?.urgency === "afterSwitchover" || waits?.urgency === urgency) return;
+    if (urgency === "now") return this.queue.add(key);
     clearTimeout(waits?.timer);
     const add = (): void => {
-      this.delayed.delete(key);
+      this.delayedRequests.delete(key);
       this.queue.add(key);
     };
-    this.delayed.set(key, { haste, timer: setTimeout(add, ENQUEUE_DELAY_MS[haste]).unref() });
+    this.delayedRequests.set(key, { urgency, timer: setTimeout(add, ENQUEUE_DELAY_MS[urgency]).unref() });
   }
 
   /** Resyncs immediately, and then periodically. */
@@ -108,15 +113,15 @@ export class ClusterController {
   /** Starts no more reconciles, and resolves when the current ones have finished. */
   stop(): Promise<void> {
     clearInterval(this.timer);
-    this.delayed.forEach(({ timer }) => clearTimeout(timer));
+    this.delayedRequests.forEach(({ timer }) => clearTimeout(timer));
     return this.queue.stop();
   }
 
   private async run(key: string) {
     const startMs = performance.now();
     try {
-      const result = await (this.options.cachedRuns?.run(this.ports, key) ??
-        reconcileCluster(this.ports, key));
+      const result = await (this.options.cachedRuns?.run(this.dependencies, key) ??
+        reconcileCluster(this.dependencies, key));
       this.metrics?.runs.inc({ result: "ok" });
       return result;
     } catch (error) {
@@ -129,7 +134,7 @@ export class ClusterController {
 
   private async resync(): Promise<void> {
     try {
-      const clusters = await this.ports.kube.list<MySQLCluster>({
+      const clusters = await this.dependencies.kube.list<MySQLCluster>({
         apiVersion: API_VERSION,
         kind: MYSQLCLUSTER_KIND,
         trim: trimToClusterPhase,
@@ -137,17 +142,17 @@ export class ClusterController {
       this.options.cachedRuns?.verify(clusters, Date.now());
       this.enqueueAll(clusters);
       await this.resyncRecords();
-      if (this.failedSweeps > 0)
-        this.log.info({ failures: this.failedSweeps }, "resync succeeded after earlier failures");
-      this.failedSweeps = 0;
-      this.sweeps.recordOutcome("done");
-      this.hasSwept = true;
+      if (this.failedResyncs > 0)
+        this.log.info({ failures: this.failedResyncs }, "resync succeeded after earlier failures");
+      this.failedResyncs = 0;
+      this.resyncTracker.recordOutcome("done");
+      this.hasResynced = true;
       this.updateResyncMetrics(clusters);
     } catch (error) {
-      this.sweeps.recordOutcome(classifyResyncOutcome(error));
-      this.failedSweeps += 1;
+      this.resyncTracker.recordOutcome(classifyResyncOutcome(error));
+      this.failedResyncs += 1;
       this.log.warn(
-        { failures: this.failedSweeps, error: getErrorMessage(error) },
+        { failures: this.failedResyncs, error: getErrorMessage(error) },
         "failed to resync the clusters",
       );
     }
@@ -156,26 +161,26 @@ export class ClusterController {
   /** The first resync enqueues all clusters immediately, and first those that changed while no controller ran. */
   private enqueueAll(clusters: readonly MySQLCluster[]): void {
     const enqueue = (cluster: MySQLCluster): void => this.queue.add(getQueueKey(cluster), "routine");
-    if (this.hasSwept) {
+    if (this.hasResynced) {
       const gapMs = RESYNC_SPREAD_MS / clusters.length;
       clusters.forEach((cluster, index) => setTimeout(enqueue, index * gapMs, cluster).unref());
       return;
     }
     const hasChanged = ({ metadata, status }: MySQLCluster) =>
       status?.observedGeneration !== metadata.generation;
-    clusters.filter(hasChanged).forEach((cluster) => this.queue.add(getQueueKey(cluster), "news"));
+    clusters.filter(hasChanged).forEach((cluster) => this.queue.add(getQueueKey(cluster), "change"));
     clusters.filter((cluster) => !hasChanged(cluster)).forEach(enqueue);
   }
 
   private async resyncRecords(): Promise<void> {
-    const keys = (await this.options.sweepRecords?.()) ?? [];
+    const keys = (await this.options.resyncRecords?.()) ?? [];
     // The watch has already reported new records. One tenant's thousands of records must not take priority
     // over other tenants' changes.
-    keys.forEach((key) => this.queue.add(key, this.hasSwept ? "routine" : "news"));
+    keys.forEach((key) => this.queue.add(key, this.hasResynced ? "routine" : "change"));
   }
 
   private updateResyncMetrics(clusters: readonly MySQLCluster[]): void {
-    this.metrics?.lastSweep.set(Date.now() / 1_000);
+    this.metrics?.lastResync.set(Date.now() / 1_000);
     this.metrics?.clusters.reset();
     clusters.forEach(({ status }) => this.metrics?.clusters.inc({ phase: status?.phase ?? "Creating" }));
   }

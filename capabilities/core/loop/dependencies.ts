@@ -26,7 +26,7 @@ export interface ReconcileDependencies {
   readonly agents: AgentClient;
   readonly applier: KubeObjectApplier;
   readonly settings: ControllerSettings;
-  readonly rules: ClusterValidator;
+  readonly validate: ClusterValidator;
   /** Verifies what admission has approved. Without it, no new approval is accepted. */
   readonly approvalKey?: ApprovalKeyProvider;
   /** The reconcilers in execution order (reconcilerOrder.ts). */
@@ -38,7 +38,7 @@ export interface ReconcileDependencies {
   /** When the bundle was sent to each pod UID, in Unix ms. */
   readonly bundleSentAtByPod: Map<string, number>;
   readonly log?: ControllerLogger;
-  readonly meter?: ReconcileMetricsRecorder;
+  readonly metricsRecorder?: ReconcileMetricsRecorder;
   now(): Date;
 }
 

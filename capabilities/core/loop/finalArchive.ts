@@ -38,29 +38,32 @@ import { runReconcilers } from "./runReconcilers";
 
 /** Performs one step. The teardown starts in the reconcile after the last one. */
 export async function reconcileFinalArchive(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   stored: MySQLCluster,
 ): Promise<ReconcileResult> {
   const cluster = toDefaultedCluster(stored);
   const incomplete = buildIncompleteArchiveEvent(cluster, {
-    isClosed: false,
+    isClosedToWrites: false,
     waitsFor: "the archiver, because the namespace is being deleted",
   });
   const hasSkippedBackup = cluster.metadata.annotations?.[ANNOTATION.finalBackup] === "none";
-  if (hasSkippedBackup || (await isNamespaceTerminating(ports.kube, cluster, ports.now())))
-    return finish(ports, cluster, incomplete);
+  if (hasSkippedBackup || (await isNamespaceTerminating(dependencies.kube, cluster, dependencies.now())))
+    return finish(dependencies, cluster, incomplete);
   // The garbage collector would remove the pods. Those that it has already removed are recreated.
-  if (await cancelForegroundDeletion(ports.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
-  const progress = await closeAndArchive(ports, stored).catch((error: unknown) => waitForFailedStep([error]));
-  const step = decideFinalArchiveStep(cluster, progress, ports.now());
-  if (step.do === "finish") return finish(ports, cluster, step.event);
-  if (step.stage !== readFinalArchiveRecord(cluster)?.stage) await recordStage(ports, cluster, step.stage);
-  await reportWait(ports, cluster, step);
+  if (await cancelForegroundDeletion(dependencies.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
+  const progress = await closeAndArchive(dependencies, stored).catch((error: unknown) =>
+    waitForFailedStep([error]),
+  );
+  const step = decideFinalArchiveStep(cluster, progress, dependencies.now());
+  if (step.do === "finish") return finish(dependencies, cluster, step.event);
+  if (step.stage !== readFinalArchiveRecord(cluster)?.stage)
+    await recordStage(dependencies, cluster, step.stage);
+  await reportWait(dependencies, cluster, step);
   return { requeueAfterMs: step.isStuck ? REQUEUE_BLOCKED_MS : REQUEUE_BUSY_MS };
 }
 
 async function closeAndArchive(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   stored: MySQLCluster,
 ): Promise<FinalArchiveProgress> {
   const defaulted = toDefaultedCluster(stored);
@@ -70,18 +73,18 @@ async function closeAndArchive(
     return waitForUser("the stopped cluster to be started");
   const refused = isSpecAccepted(stored)
     ? undefined
-    : formatAdmissionDenial(ports.rules(stored, await readPreviousCluster(ports, stored)));
-  const files = refused === undefined ? await readOptionFiles(ports, defaulted) : { error: refused };
+    : formatAdmissionDenial(dependencies.validate(stored, await readPreviousCluster(dependencies, stored)));
+  const files = refused === undefined ? await readOptionFiles(dependencies, defaulted) : { error: refused };
   if ("error" in files) return waitForUser(`the invalid spec to be corrected (${files.error})`);
-  const secrets = await readClusterSecrets(ports.kube, defaulted);
-  const identity = await ensureClusterIdentity(ports.kube, defaulted, secrets);
+  const secrets = await readClusterSecrets(dependencies.kube, defaulted);
+  const identity = await ensureClusterIdentity(dependencies.kube, defaulted, secrets);
   const identified = withFileOptions(toDefaultedCluster(identity.cluster), files);
   const running = { ...identified, spec: { ...identified.spec, stopped: false } };
-  const { cluster, settings } = holdUncheckedUpgrade(running, ports.settings);
+  const { cluster, settings } = holdUncheckedUpgrade(running, dependencies.settings);
   const { name, namespace } = cluster.metadata;
   const { clusterId, formerClusterIds } = identity;
   const context = {
-    ...ports,
+    ...dependencies,
     settings,
     cluster,
     name,
@@ -91,10 +94,10 @@ async function closeAndArchive(
     initialised: true,
     secrets,
     disruption: new DisruptionGuard(),
-    now: ports.now(),
+    now: dependencies.now(),
   };
-  const { observed, failed } = await runReconcilers(selectReconcilers(ports.reconcilers), context, {});
-  return observed.finalArchive ?? waitForFailedStep(failed);
+  const { observed, errors } = await runReconcilers(selectReconcilers(dependencies.reconcilers), context, {});
+  return observed.finalArchive ?? waitForFailedStep(errors);
 }
 
 function selectReconcilers(all: readonly Reconciler[]): Reconciler[] {
@@ -107,24 +110,24 @@ function selectReconcilers(all: readonly Reconciler[]): Reconciler[] {
 }
 
 const waitForUser = (waitsFor: string): FinalArchiveProgress => ({
-  isClosed: false,
+  isClosedToWrites: false,
   waitsFor,
-  isHopeless: true,
+  needsIntervention: true,
 });
 
 const waitForFailedStep = (errors: readonly unknown[]): FinalArchiveProgress => ({
-  isClosed: false,
+  isClosedToWrites: false,
   waitsFor: `a failed step to succeed (${errors.map(getErrorMessage).join("; ")})`,
 });
 
 async function finish(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   event: ClusterEvent,
 ): Promise<ReconcileResult> {
-  await recordKubeEvents(ports, cluster, [event], ports.now());
-  await recordStage(ports, cluster, "finished");
-  await writeConditions(ports, cluster, listConditionsExcept(cluster, ["FinalArchive"]));
+  await recordKubeEvents(dependencies, cluster, [event], dependencies.now());
+  await recordStage(dependencies, cluster, "finished");
+  await writeConditions(dependencies, cluster, listConditionsExcept(cluster, ["FinalArchive"]));
   return { requeueAfterMs: REQUEUE_SOON_MS };
 }
 
@@ -138,7 +141,7 @@ async function recordStage(
 }
 
 function reportWait(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   { message, isStuck }: Extract<FinalArchiveStep, { readonly do: "wait" }>,
 ): Promise<void> {
@@ -150,7 +153,11 @@ function reportWait(
     observedGeneration: cluster.metadata.generation,
   } as const;
   const current = listConditionsExcept(cluster, ["Protected", "FinalBackup"]);
-  return writeConditions(ports, cluster, setCondition(current, wait, formatRfc3339(ports.now())));
+  return writeConditions(
+    dependencies,
+    cluster,
+    setCondition(current, wait, formatRfc3339(dependencies.now())),
+  );
 }
 
 const listConditionsExcept = ({ status }: DefaultedCluster, reasons: readonly string[]) =>

@@ -7,20 +7,20 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterController } from "./controller";
 
 test("reconciles each cluster once at startup, beginning with those whose spec has changed", async () => {
-  const { ports } = new ClusterTestHarness();
+  const { dependencies } = new ClusterTestHarness();
   const clusters = Array.from({ length: 40 }, (_, index) => ({
     ...buildSampleCluster({}, { name: `shop-${index}`, generation: index === 39 ? 2 : 1 }),
     status: { observedGeneration: 1 },
   }));
   const reconciled: string[] = [];
-  const kube = overrideKubeMethods(ports.kube, {
+  const kube = overrideKubeMethods(dependencies.kube, {
     list: async <T extends KubeObject>({ trim = (object) => object }: KubeListQuery) =>
       clusters.map(trim) as T[],
     get: async ({ name }) => void reconciled.push(name),
   });
   const ignore = () => undefined;
   const controller = new ClusterController(
-    { ...ports, kube, reconcilers: [] },
+    { ...dependencies, kube, reconcilers: [] },
     { info: ignore, warn: ignore, error: ignore },
   );
   controller.start();

@@ -41,9 +41,9 @@ export function holdUncheckedUpgrade(
     config: withoutNewOptions(spec.config),
     fileOptions: withoutNewOptions(spec.fileOptions),
   };
-  const { engineRepository = settings.images.engine } = settings;
+  const { mysqlRepository = settings.images.engine } = settings;
   return {
-    cluster: { ...cluster, spec: held, heldSpec: spec },
-    settings: { ...settings, engineRepository, images: { ...settings.images, engine: image } },
+    cluster: { ...cluster, spec: held, pendingUpgradeSpec: spec },
+    settings: { ...settings, mysqlRepository, images: { ...settings.images, engine: image } },
   };
 }

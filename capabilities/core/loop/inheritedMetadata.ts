@@ -27,13 +27,13 @@ export function addInheritedMetadata<T extends KubeObject>(
 }
 
 export function wrapClientsWithInheritedMetadata(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   inherited: InheritedMetadata | undefined,
 ): ReconcileDependencies {
-  if (inherited === undefined) return ports;
-  const { kube, applier } = ports;
+  if (inherited === undefined) return dependencies;
+  const { kube, applier } = dependencies;
   return {
-    ...ports,
+    ...dependencies,
     kube: overrideKubeMethods(kube, {
       create: (object) => kube.create(addInheritedMetadata(object, inherited)),
       apply: (object) => kube.apply(addInheritedMetadata(object, inherited)),

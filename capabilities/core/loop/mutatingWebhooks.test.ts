@@ -42,15 +42,19 @@ class MutatingKube extends FakeKube {
   }
 }
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 let kube: MutatingKube;
 
 beforeEach(async () => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
   kube = new MutatingKube();
-  Object.assign(w, { kube });
-  w.ports = { ...w.ports, kube, applier: new KubeObjectApplier(kube, () => w.nowMs) };
-  await w.createReadyCluster();
+  Object.assign(harness, { kube });
+  harness.dependencies = {
+    ...harness.dependencies,
+    kube,
+    applier: new KubeObjectApplier(kube, () => harness.nowMs),
+  };
+  await harness.createReadyCluster();
   await reconcileWhileIdle();
 });
 
@@ -58,8 +62,8 @@ beforeEach(async () => {
 async function reconcileWhileIdle(): Promise<string[]> {
   kube.calls.length = 0;
   for (let i = 0; i < 3; i += 1) {
-    w.nowMs += 60_000;
-    await w.run();
+    harness.nowMs += 60_000;
+    await harness.reconcile();
   }
   return kube.calls.filter((call) => /^(apply|delete) /.test(call));
 }
@@ -71,19 +75,19 @@ test("neither reapplies nor restarts anything that a webhook has mutated", async
     "mirror.corp/istio:1",
   ]);
   expect(await reconcileWhileIdle()).toEqual([]);
-  expect(w.cluster().status?.phase).toBe("Ready");
+  expect(harness.cluster().status?.phase).toBe("Ready");
 });
 
 test("restarts each pod once for a spec change despite a mutating webhook", async () => {
-  w.applySpec({ pod: { labels: { team: "retail" } } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.applySpec({ pod: { labels: { team: "retail" } } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   kube.calls.length = 0;
   for (let i = 0; i < 12; i += 1) {
-    await w.run();
-    w.syncStatefulSets();
-    if (w.agents.asked.length > 0) w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    if (harness.agents.requests.length > 0) harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
   }
-  expect(w.listDeleteCalls("Pod")).toEqual(
+  expect(harness.listDeleteCalls("Pod")).toEqual(
     ["shop-2", "shop-1", "shop-0"].map((name) => `delete Pod retail/${name}-0`),
   );
   expect(await reconcileWhileIdle()).toEqual([]);

@@ -10,30 +10,36 @@ const NOTE = "porpoise.dev/mysql-image";
 
 interface Case {
   /** The image of the existing StatefulSet. */
-  readonly runs?: string;
+  readonly runningImage?: string;
   readonly settings?: typeof standard;
   readonly spec?: Parameters<typeof buildSampleCluster>[0];
-  readonly note?: string;
+  readonly annotation?: string;
 }
 
 /** Returns the chosen repository and the annotation. */
-async function resolveRepository({ runs, settings = standard, spec = {}, note }: Case) {
+async function resolveRepository({ runningImage, settings = standard, spec = {}, annotation }: Case) {
   const kube = new FakeKube();
   const labels = { "porpoise.dev/cluster": "shop", "app.kubernetes.io/component": "instance" };
   const metadata = { name: "shop-0", namespace: "retail", labels };
-  const containers = [{ name: "mysql", image: runs }];
+  const containers = [{ name: "mysql", image: runningImage }];
   const set = {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
     metadata,
     spec: { template: { spec: { containers } } },
   };
-  if (runs !== undefined) kube.put(set);
-  const cluster = buildSampleCluster(spec, note === undefined ? {} : { annotations: { [NOTE]: note } });
+  if (runningImage !== undefined) kube.put(set);
+  const cluster = buildSampleCluster(
+    spec,
+    annotation === undefined ? {} : { annotations: { [NOTE]: annotation } },
+  );
   kube.put(cluster);
-  const ports = await withPinnedMysqlImage({ kube, settings } as unknown as ReconcileDependencies, cluster);
-  const noted = await pinMysqlImageRepository(ports, cluster);
-  return [ports.settings.images.engine, noted.metadata.annotations?.[NOTE]];
+  const dependencies = await withPinnedMysqlImage(
+    { kube, settings } as unknown as ReconcileDependencies,
+    cluster,
+  );
+  const noted = await pinMysqlImageRepository(dependencies, cluster);
+  return [dependencies.settings.images.engine, noted.metadata.annotations?.[NOTE]];
 }
 
 const ours = standard.images.engine;
@@ -42,25 +48,25 @@ test.each<[what: string, Case, engine: string, note: string | undefined]>([
   ["pins the default repository for a new cluster", {}, ours, ours],
   [
     "pins the repository that a cluster from an earlier release uses",
-    { runs: "corp:5000/db/mysql:9.7" },
+    { runningImage: "corp:5000/db/mysql:9.7" },
     "corp:5000/db/mysql",
     "corp:5000/db/mysql",
   ],
   [
     "prefers the pinned repository to the running one",
-    { runs: "other/mysql:9.7", note: "corp/mysql" },
+    { runningImage: "other/mysql:9.7", annotation: "corp/mysql" },
     "corp/mysql",
     "corp/mysql",
   ],
   [
     "does not pin the repository of spec.image",
-    { runs: "own/mysql:9.7", spec: { image: "own/mysql:9.7" } },
+    { runningImage: "own/mysql:9.7", spec: { image: "own/mysql:9.7" } },
     ours,
     ours,
   ],
   [
     "uses the installation's repository without pinning it",
-    { runs: "former/mysql:9.7", settings: named },
+    { runningImage: "former/mysql:9.7", settings: named },
     "corp/mysql",
     undefined,
   ],

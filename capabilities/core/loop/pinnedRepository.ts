@@ -14,19 +14,19 @@ import type { ReconcileDependencies } from "./dependencies";
 
 /** Returns the dependencies with this cluster's MySQL image in their settings. */
 export async function withPinnedMysqlImage(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<ReconcileDependencies> {
-  const { settings } = ports;
+  const { settings } = dependencies;
   const taken = getCurrentAdoptedImage(cluster);
-  if (!settings.keepsEngine && taken === undefined) return ports;
-  const repository = settings.keepsEngine
+  if (!settings.pinsMysqlRepository && taken === undefined) return dependencies;
+  const repository = settings.pinsMysqlRepository
     ? (readPinnedMysqlRepository(cluster) ??
-      (await inferRepository(ports, cluster)) ??
+      (await inferRepository(dependencies, cluster)) ??
       settings.images.engine)
     : settings.images.engine;
   const images = { ...settings.images, engine: taken ?? repository };
-  return { ...ports, settings: { ...settings, engineRepository: repository, images } };
+  return { ...dependencies, settings: { ...settings, mysqlRepository: repository, images } };
 }
 
 /** Takes the result of `withPinnedMysqlImage`, and returns the stored cluster. */
@@ -34,9 +34,9 @@ export async function pinMysqlImageRepository(
   { kube, settings }: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<DefaultedCluster> {
-  if (!settings.keepsEngine || readPinnedMysqlRepository(cluster) !== undefined) return cluster;
-  const { engineRepository = settings.images.engine } = settings;
-  const annotations = { [ANNOTATION.engine]: engineRepository };
+  if (!settings.pinsMysqlRepository || readPinnedMysqlRepository(cluster) !== undefined) return cluster;
+  const { mysqlRepository = settings.images.engine } = settings;
+  const annotations = { [ANNOTATION.engine]: mysqlRepository };
   return toDefaultedCluster(
     await kube.patch<MySQLCluster>(toObjectRef(cluster), { metadata: { annotations } }),
   );

@@ -20,13 +20,13 @@ const CLUSTER = "MySQLCluster retail/shop";
 let kube: FakeKube;
 let agents: FakeAgents;
 let nowMs: number;
-let ports: ReconcileDependencies;
+let dependencies: ReconcileDependencies;
 
 beforeEach(() => {
   kube = new FakeKube();
   agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports = createFakeControllerDependencies(kube, agents, () => nowMs);
+  dependencies = createFakeControllerDependencies(kube, agents, () => nowMs);
 });
 
 const cluster = () => kube.find<MySQLCluster>(CLUSTER);
@@ -64,17 +64,17 @@ function serve(primary: string, term = 1): void {
 
 async function ready(): Promise<void> {
   kube.put(buildSampleCluster());
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   runPods();
   serve("shop-0");
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
 }
 
 test("creates all objects in the first reconcile and requeues soon", async () => {
   kube.put(buildSampleCluster());
-  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
-  const made = [...kube.objects.keys()].filter((key) => !key.startsWith("Event")).sort();
-  expect(made).toEqual([
+  expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 1_000 });
+  const created = [...kube.objects.keys()].filter((key) => !key.startsWith("Event")).sort();
+  expect(created).toEqual([
     "ConfigMap retail/shop-config",
     CLUSTER,
     "PodDisruptionBudget retail/shop",
@@ -107,7 +107,7 @@ test("creates all objects in the first reconcile and requeues soon", async () =>
 
 test("makes the cluster the owner of every object with deletion.volumes: delete", async () => {
   kube.put(buildSampleCluster({ deletion: { volumes: "delete" } }));
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   const strays = [...kube.objects.values()].filter(({ kind, metadata }) => {
     return (
       !["MySQLCluster", "Event"].includes(kind) &&
@@ -121,16 +121,16 @@ test("stores the finalizer and cluster ID before sending an intent", async () =>
   await ready();
   const annotations = cluster()?.metadata.annotations ?? {};
   expect(cluster()?.metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
-  const told = [...agents.intents.values()].flat();
-  expect(new Set(told.map(({ clusterId }) => clusterId))).toEqual(
+  const sentIntents = [...agents.intents.values()].flat();
+  expect(new Set(sentIntents.map(({ clusterId }) => clusterId))).toEqual(
     new Set([annotations["porpoise.dev/cluster-id"]]),
   );
-  expect(told).toHaveLength(3);
+  expect(sentIntents).toHaveLength(3);
 });
 
 test("reports Ready and does not requeue when there is a primary and all instances are ready", async () => {
   await ready();
-  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(dependencies, KEY)).toBeUndefined();
   expect(cluster()?.status).toMatchObject({
     phase: "Ready",
     primary: "shop-0",
@@ -146,7 +146,7 @@ test("reports Ready and does not requeue when there is a primary and all instanc
 test("tells each agent once that the cluster is initialised after a primary is seen", async () => {
   await ready();
   expect(cluster()?.metadata.annotations?.["porpoise.dev/initialised"]).toBe("true");
-  for (let i = 0; i < 3; i++) await reconcileCluster(ports, KEY);
+  for (let i = 0; i < 3; i++) await reconcileCluster(dependencies, KEY);
   for (const intents of agents.intents.values()) {
     expect(intents.map(({ initialised }) => initialised)).toEqual([false, true]);
   }
@@ -158,9 +158,9 @@ test("neither bootstraps again nor changes the cluster ID after the status is lo
   const wiped = { ...cluster()!, status: undefined };
   kube.put(wiped);
   agents.intents.clear();
-  await reconcileCluster(ports, KEY);
-  const told = [...agents.intents.values()].flat();
-  expect(told.every(({ initialised, clusterId }) => initialised && clusterId === id)).toBe(true);
+  await reconcileCluster(dependencies, KEY);
+  const sentIntents = [...agents.intents.values()].flat();
+  expect(sentIntents.every(({ initialised, clusterId }) => initialised && clusterId === id)).toBe(true);
   expect(cluster()?.status).toMatchObject({ phase: "Ready", clusterId: id });
 });
 
@@ -169,7 +169,7 @@ test("restores lost annotations from the Secret and the status", async () => {
   const id = cluster()?.metadata.annotations?.["porpoise.dev/cluster-id"];
   const stored = cluster()!;
   kube.put({ ...stored, metadata: { ...stored.metadata, annotations: {} } });
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()?.metadata.annotations).toEqual({
     "porpoise.dev/backup-writer": stored.metadata.uid,
     "porpoise.dev/cluster-id": id,
@@ -181,7 +181,7 @@ test("keeps all passwords and keys in later reconciles", async () => {
   await ready();
   const before = kube.all("Secret").map((secret) => (secret as Secret).data);
   nowMs += 60_000;
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(kube.all("Secret").map((secret) => (secret as Secret).data)).toEqual(before);
   expect(decodeSecretValue(kube.find("Secret retail/shop-system"), "password")).toMatch(
     /^[A-Za-z][\w-]{23}$/,
@@ -190,21 +190,21 @@ test("keeps all passwords and keys in later reconciles", async () => {
 
 test("writes nothing for an idle cluster, and reapplies only an object that has drifted", async () => {
   await ready();
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   kube.calls.length = 0;
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(kube.calls).toEqual([]);
   const { metadata } = kube.find("Service retail/shop")!;
   kube.put({ apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP" } } as never);
   nowMs += 30_000;
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(kube.calls.filter((call) => call.startsWith("apply"))).toEqual(["apply Service retail/shop"]);
 });
 
 test("recreates a deleted StatefulSet in the next reconcile", async () => {
   await ready();
   kube.objects.delete("StatefulSet retail/shop-1");
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(kube.find("StatefulSet retail/shop-1")).toBeDefined();
 });
 
@@ -212,7 +212,7 @@ test("reports FailingOver while there is no primary, and then the new primary", 
   await ready();
   agents.members.delete("shop-0");
   agents.members.set("shop-1", buildSampleMemberStatus("shop-1"));
-  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+  expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 1_000 });
   expect(cluster()?.status).toMatchObject({ phase: "FailingOver" });
   expect(cluster()?.status?.primary).toBeUndefined();
   const record = {
@@ -224,7 +224,7 @@ test("reports FailingOver while there is no primary, and then the new primary", 
   };
   const lastFailover = { ...record, phasesMs: { election: 200, drain: 150, open: 90 } };
   agents.members.set("shop-1", buildSampleMemberStatus("shop-1", { role: "primary", term: 2, lastFailover }));
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()?.status).toMatchObject({
     phase: "Degraded",
     primary: "shop-1",
@@ -243,11 +243,11 @@ test("emits one event each when quorum is lost and regained", async () => {
   await ready();
   agents.members.delete("shop-0");
   agents.members.delete("shop-1");
-  await reconcileCluster(ports, KEY);
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(condition("Available")).toMatchObject({ status: "False", reason: "NoQuorum" });
   serve("shop-2", 2);
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(events()).toEqual(["Created", "QuorumLost", "QuorumRegained"]);
 });
 
@@ -256,7 +256,7 @@ test("reports an invalid spec as Stalled with the webhook's message, and creates
     rejectField(["spec", "config", "log_bin"], "belongs to Porpoise", { got: "OFF", remedy: "Remove it." }),
   ];
   kube.put(buildSampleCluster());
-  expect(await reconcileCluster({ ...ports, rules: rule }, KEY)).toBeUndefined();
+  expect(await reconcileCluster({ ...dependencies, validate: rule }, KEY)).toBeUndefined();
   expect(condition("Stalled")).toMatchObject({
     status: "True",
     reason: "Refused",
@@ -264,29 +264,29 @@ test("reports an invalid spec as Stalled with the webhook's message, and creates
   });
   expect(cluster()?.status?.phase).toBe("Failed");
   expect(kube.all("StatefulSet")).toEqual([]);
-  await reconcileCluster({ ...ports, rules: rule }, KEY);
+  await reconcileCluster({ ...dependencies, validate: rule }, KEY);
   expect(events()).toEqual(["Refused"]);
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(condition("Stalled")?.status).toBe("False");
 });
 
 test("applies the other objects, writes the status and then throws when one object is rejected", async () => {
   kube.put(buildSampleCluster());
-  kube.refused.add("Service retail/shop-replicas");
-  await expect(reconcileCluster(ports, KEY)).rejects.toThrow(
+  kube.rejectedKeys.add("Service retail/shop-replicas");
+  await expect(reconcileCluster(dependencies, KEY)).rejects.toThrow(
     "apply Service retail/shop-replicas: refused by the test",
   );
   expect(kube.find("PodDisruptionBudget retail/shop")).toBeDefined();
   expect(cluster()?.status?.phase).toBe("Failed"); // An administrator must intervene.
   expect(kube.all("StatefulSet")).toEqual([]); // Ownership of the pods' prerequisites could not be verified.
-  kube.refused.clear();
-  await reconcileCluster(ports, KEY);
+  kube.rejectedKeys.clear();
+  await reconcileCluster(dependencies, KEY);
   expect(kube.find("StatefulSet retail/shop-2")).toBeDefined();
 });
 
 test("creates nothing for a paused cluster", async () => {
   kube.put(buildSampleCluster({ paused: true }));
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()?.status?.phase).toBe("Paused");
   expect(kube.all("StatefulSet")).toEqual([]);
 });
@@ -296,10 +296,10 @@ test("renews certificates but changes nothing else in a cluster that is paused f
   const secret = () => decodeSecretValue(kube.find<Secret>("Secret retail/shop-agent"), "tls.crt");
   kube.put({ ...cluster()!, spec: { paused: true, instances: 5 } } as MySQLCluster);
   const before = secret();
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(secret()).toBe(before);
   nowMs += 65 * 86_400_000;
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(secret()).not.toBe(before);
   expect(kube.all("StatefulSet")).toHaveLength(3);
 });
@@ -308,10 +308,10 @@ test("requeues soon when a voter briefly misses heartbeats, because no watch rep
   await ready();
   const late = { voters: 3, needed: 2, alive: 2 };
   agents.members.set("shop-0", buildSampleMemberStatus("shop-0", { role: "primary", term: 1, quorum: late }));
-  expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 2_000 });
+  expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 2_000 });
   expect(condition("FaultTolerant")?.reason).toBe("NoSpareVoter");
   serve("shop-0");
-  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(dependencies, KEY)).toBeUndefined();
   expect(condition("FaultTolerant")?.status).toBe("True");
 });
 
@@ -324,7 +324,7 @@ test("reports a static option as pending, and sends a dynamic option to the agen
     ...cluster()!,
     spec: { config: { innodb_page_cleaners: 4, max_connections: 77 } },
   } as MySQLCluster);
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(condition("ConfigApplied")).toMatchObject({ status: "False", reason: "RestartPending" });
   expect(condition("ConfigApplied")?.message).toContain("innodb_page_cleaners");
   expect(condition("Ready")?.status).toBe("True");
@@ -340,7 +340,7 @@ test.each([
   "deletion with volumes: $volumes waits for the pods, then removes the slices and the finalizer",
   async ({ volumes, left }) => {
     kube.put(buildSampleCluster({ deletion: { volumes } }));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     runPods();
     for (const name of ["shop-primary", "shop-replicas"]) {
       kube.put({
@@ -353,13 +353,13 @@ test.each([
     const deletionTimestamp = new Date(nowMs).toISOString();
     kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
 
-    expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+    expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(cluster()?.status?.phase).toBe("Deleting");
     expect(kube.all("StatefulSet")).toEqual([]);
     expect(kube.all("EndpointSlice")).toHaveLength(2); // A primary publishes once more as it shuts down.
 
     for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
-    expect(await reconcileCluster(ports, KEY)).toBeUndefined();
+    expect(await reconcileCluster(dependencies, KEY)).toBeUndefined();
     expect(cluster()).toBeUndefined();
     expect(kube.all("EndpointSlice")).toEqual([]);
     expect(kube.all("PersistentVolumeClaim").map(({ metadata }) => metadata.name)).toEqual(left);
@@ -370,14 +370,14 @@ test("completes a deletion despite a pod on a lost node", async () => {
   await ready();
   const stored = cluster()!;
   kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()).toBeDefined();
   nowMs += 181_000;
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()).toBeUndefined();
 });
 
 test("does nothing for a cluster that no longer exists", async () => {
-  expect(await reconcileCluster(ports, KEY)).toBeUndefined();
+  expect(await reconcileCluster(dependencies, KEY)).toBeUndefined();
   expect(kube.objects.size).toBe(0);
 });

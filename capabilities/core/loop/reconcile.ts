@@ -74,115 +74,128 @@ export async function reconcileCluster(
     withSharedStatefulSetList(common),
     cluster.spec.inheritedMetadata,
   );
-  const ports = await withPinnedMysqlImage(general, cluster).catch((error: unknown) =>
+  const dependencies = await withPinnedMysqlImage(general, cluster).catch((error: unknown) =>
     failUnobservedCluster(general, cluster, [error]),
   );
-  if (isReadyForTeardown(cluster)) return handleDeletedCluster(ports, cluster);
-  if (await unprotectInTerminatingNamespace(ports.kube, cluster, ports.now()))
+  if (isReadyForTeardown(cluster)) return handleDeletedCluster(dependencies, cluster);
+  if (await unprotectInTerminatingNamespace(dependencies.kube, cluster, dependencies.now()))
     return { requeueAfterMs: REQUEUE_SOON_MS };
-  if (await forgetFinalArchive(ports.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
-  if (isDeletionDeferred(cluster) && (await cancelForegroundDeletion(ports.kube, cluster)))
+  if (await forgetFinalArchive(dependencies.kube, cluster)) return { requeueAfterMs: REQUEUE_SOON_MS };
+  if (isDeletionDeferred(cluster) && (await cancelForegroundDeletion(dependencies.kube, cluster)))
     return { requeueAfterMs: REQUEUE_SOON_MS };
-  if (cluster.spec.paused) return handlePausedCluster(ports, cluster);
+  if (cluster.spec.paused) return handlePausedCluster(dependencies, cluster);
   const refused =
-    (isSpecAccepted(stored) ? undefined : await revalidateSpec(ports, stored)) ??
-    (await findRetainedVolumeConflict(ports.kube, stored));
-  if (refused !== undefined) return handleRejectedSpec(ports, cluster, refused);
-  const files = await readOptionFiles(ports, cluster).catch((error: unknown) =>
-    failUnobservedCluster(ports, cluster, [error]),
+    (isSpecAccepted(stored) ? undefined : await revalidateSpec(dependencies, stored)) ??
+    (await findRetainedVolumeConflict(dependencies.kube, stored));
+  if (refused !== undefined) return handleRejectedSpec(dependencies, cluster, refused);
+  const files = await readOptionFiles(dependencies, cluster).catch((error: unknown) =>
+    failUnobservedCluster(dependencies, cluster, [error]),
   );
-  if ("error" in files) return handleRejectedSpec(ports, cluster, files.error);
-  return reconcileAcceptedCluster(ports, await pinMysqlImageRepository(ports, cluster), files);
+  if ("error" in files) return handleRejectedSpec(dependencies, cluster, files.error);
+  return reconcileAcceptedCluster(dependencies, await pinMysqlImageRepository(dependencies, cluster), files);
 }
 
 /** Returns the denial that the webhook would have given, if any. */
 const revalidateSpec = async (
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   stored: MySQLCluster,
 ): Promise<string | undefined> =>
-  formatAdmissionDenial(ports.rules(stored, await readPreviousCluster(ports, stored)));
+  formatAdmissionDenial(dependencies.validate(stored, await readPreviousCluster(dependencies, stored)));
 
 async function reconcileAcceptedCluster(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   stored: DefaultedCluster,
   files: LoadedFileOptions,
 ): Promise<ReconcileResult | undefined> {
-  const { kube, now, reconcilers } = ports;
+  const { kube, now, reconcilers } = dependencies;
   const byName = await readClusterSecrets(kube, stored).catch((error: unknown) =>
-    failUnobservedCluster(ports, stored, [error]),
+    failUnobservedCluster(dependencies, stored, [error]),
   );
   const identity = await ensureClusterIdentity(kube, stored, byName);
   const requested = withFileOptions(toDefaultedCluster(identity.cluster), files);
-  const { cluster, settings } = holdUncheckedUpgrade(requested, ports.settings);
-  await recordKubeEvents(ports, cluster, buildIdentityEvents(cluster, identity), now());
+  const { cluster, settings } = holdUncheckedUpgrade(requested, dependencies.settings);
+  await recordKubeEvents(dependencies, cluster, buildIdentityEvents(cluster, identity), now());
   const { initialised, clusterId, formerClusterIds } = identity;
   const ids = { clusterId, formerClusterIds };
-  const ran = await runGuardedReconcilers({ ...ports, settings }, cluster, {
+  const ran = await runGuardedReconcilers({ ...dependencies, settings }, cluster, {
     ...ids,
     isNew: isNewCluster(identity),
     initialised,
     secrets: byName,
   });
-  const { observed, failed } = ran;
+  const { observed, errors } = ran;
   // Without the instances' state, the rest of the status would be misleading.
-  if (!observed.instances) return failUnobservedCluster(ports, cluster, failed);
+  if (!observed.instances) return failUnobservedCluster(dependencies, cluster, errors);
   const members = observed.instances.flatMap(({ member }) => (member ? [member] : []));
   const recovered = findRecoveredIdentity(identity, members);
   if (recovered)
-    return adoptRecoveredIdentity(ports, cluster, { identity, recovered, restore: observed.exchange?.name });
+    return adoptRecoveredIdentity(dependencies, cluster, {
+      identity,
+      recovered,
+      restore: observed.inPlaceRestore?.name,
+    });
   const known = { ...ids, initialised: initialised || hasPrimary(observed, ids) };
   await persistIdentity(kube, cluster, known);
   // During an in-place restore, one member already has the next cluster ID.
-  const message = observed.exchange?.closed
+  const message = observed.inPlaceRestore?.isSwapping
     ? undefined
     : describeForeignVolumes(cluster.metadata.name, ids, members);
   const blocker = message === undefined ? {} : { blocker: { reason: "ForeignVolumes", message } as const };
   const before =
-    identity.origin === "kept" ? { ...cluster, status: { phase: "Creating" as const } } : cluster;
+    identity.origin === "retained" ? { ...cluster, status: { phase: "Creating" as const } } : cluster;
   const facts = {
     ...known,
     observed,
     ...blocker,
-    refusal: findPersistentApiRejection(failed),
-    apiErrors: describeRetriedApiErrors(failed),
+    apiRejection: findPersistentApiRejection(errors),
+    apiErrors: describeRetriedApiErrors(errors),
   };
   const status = buildClusterStatus(reconcilers, before, { ...facts, settings, now: now() });
-  await writeClusterStatus(ports, cluster, { status, observed });
-  await observed.operation?.end?.();
-  if (failed.length > 0) throw new AggregateError(failed, joinErrorMessages(failed));
-  return buildRequeueResult(computeRequeueDelayMs(reconcilers, status, observed), ran.isHandingOver);
+  await writeClusterStatus(dependencies, cluster, { status, observed });
+  await observed.operation?.finishOperation?.();
+  if (errors.length > 0) throw new AggregateError(errors, joinErrorMessages(errors));
+  return buildRequeueResult(computeRequeueDelayMs(reconcilers, status, observed), ran.isSwitchingOver);
 }
 
 function buildRequeueResult(
   requeueAfterMs: number | undefined,
   isHandingOver: boolean,
 ): ReconcileResult | undefined {
-  if (isHandingOver) return { requeueAfterMs: SWITCHOVER_PAUSE_MS, isPause: true };
+  if (isHandingOver) return { requeueAfterMs: SWITCHOVER_PAUSE_MS, isStrictDelay: true };
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
 
 /** Runs every reconciler with clients that allow at most one disruption. */
 async function runGuardedReconcilers(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   known: ClusterIdentity & Pick<ReconcileContext, "secrets" | "isNew">,
-): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isHandingOver: boolean }> {
+): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isSwitchingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
   let instances: readonly string[] | undefined;
   // Until the instances have been observed, every name is treated as an instance's.
   const disruption = new DisruptionGuard((one) => instances?.includes(one) ?? true);
-  const applier = known.isNew ? expectAbsentObjects(ports.applier) : ports.applier;
-  const own = { ...ports, ...withDisruptionGuard(ports, disruption), applier, disruption, now: ports.now() };
+  const applier = known.isNew ? expectAbsentObjects(dependencies.applier) : dependencies.applier;
+  const own = {
+    ...dependencies,
+    ...withDisruptionGuard(dependencies, disruption),
+    applier,
+    disruption,
+    now: dependencies.now(),
+  };
   const result = await runReconcilers(
-    ports.reconcilers,
+    dependencies.reconcilers,
     { ...own, ...known, cluster, name, namespace },
     {
-      ...(ports.meter && { meter: ports.meter }),
-      found: (observed) => void (instances = observed.instances?.map((one) => one.name)),
+      ...(dependencies.metricsRecorder && { metricsRecorder: dependencies.metricsRecorder }),
+      onObserved: (observed) => void (instances = observed.instances?.map((one) => one.name)),
     },
   );
-  ports.meter?.agents(`${namespace}/${name}`, countUnresponsiveAgents(result.observed));
-  return { ...result, isHandingOver: disruption.isHandingOver };
+  dependencies.metricsRecorder?.recordUnreachableAgents(
+    `${namespace}/${name}`,
+    countUnresponsiveAgents(result.observed),
+  );
+  return { ...result, isSwitchingOver: disruption.isSwitchingOver };
 }
 
 /** Ignores members whose volumes belong to another cluster. */
@@ -236,8 +249,8 @@ async function persistIdentity(
 
 type EnsuredIdentity = Awaited<ReturnType<typeof ensureClusterIdentity>>;
 
-const isNewCluster = ({ origin, found }: EnsuredIdentity): boolean =>
-  origin === "new" && found.volumes?.length === 0;
+const isNewCluster = ({ origin, sources }: EnsuredIdentity): boolean =>
+  origin === "new" && sources.instancesWithVolumes?.length === 0;
 
 function buildIdentityEvents(cluster: DefaultedCluster, identity: EnsuredIdentity): ClusterEvent[] {
   const { folder, isNewCopy } = identity.backups;
@@ -249,20 +262,20 @@ function buildIdentityEvents(cluster: DefaultedCluster, identity: EnsuredIdentit
 
 function buildCreatedEvent(
   cluster: DefaultedCluster,
-  { origin, found, clusterId }: EnsuredIdentity,
+  { origin, sources, clusterId }: EnsuredIdentity,
 ): ClusterEvent {
   const { metadata, spec } = cluster;
   const size = formatCount(spec.instances, "instance");
   const summary = `${metadata.name}: MySQL ${spec.version}, ${size}, topology ${spec.topology}.`;
-  const volumes = found.volumes ?? [];
-  if (origin === "kept") {
+  const volumes = sources.instancesWithVolumes ?? [];
+  if (origin === "retained") {
     const empty = listInstanceNames(cluster).filter((instance) => !volumes.includes(instance));
     const emptyNote =
       empty.length > 0 ? ` No volume was found for ${empty.join(", ")}, which will start empty.` : "";
     const reuseNote = `Reusing cluster ID ${clusterId} and the retained volumes of ${volumes.join(", ")}.`;
     return { reason: "Created", message: `Creating cluster ${summary} ${reuseNote}${emptyNote}` };
   }
-  const former = found.systemSecret?.metadata.annotations?.[ANNOTATION.clusterId];
+  const former = sources.systemSecret?.metadata.annotations?.[ANNOTATION.clusterId];
   const passwordNote =
     former === undefined
       ? ""

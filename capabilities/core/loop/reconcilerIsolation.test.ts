@@ -14,15 +14,15 @@ import type { Reconciler } from "../reconciler/reconciler";
 import { appendNameConflicts } from "../reconciler/observed";
 import { DisruptionGuard, withDisruptionGuard } from "../reconciler/disruption";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 /** The reconciler runs first, where it could block the MySQL pods. */
 function prependReconciler(overrides: Partial<Reconciler>): void {
   const one: Reconciler = { name: "proxy", reconcile: () => Promise.resolve({}), ...overrides };
-  w.ports = { ...w.ports, reconcilers: [one, ...createTestReconcilers()] };
+  harness.dependencies = { ...harness.dependencies, reconcilers: [one, ...createTestReconcilers()] };
 }
 
 const foreignDeployment = {
@@ -41,16 +41,16 @@ describe("a failing reconciler", () => {
 
   test("fails the reconcile without blocking the pods", async () => {
     prependReconciler({ reconcile: missingKind });
-    w.kube.put(buildSampleCluster());
-    await expect(w.run()).rejects.toThrow("no such kind");
-    expect(w.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+    harness.kube.put(buildSampleCluster());
+    await expect(harness.reconcile()).rejects.toThrow("no such kind");
+    expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
   test("blocks all pods if it declares that they depend on it", async () => {
     prependReconciler({ reconcile: missingKind, podsDependOnIt: true });
-    w.kube.put(buildSampleCluster());
-    await expect(w.run()).rejects.toThrow("no such kind");
-    expect(w.listStatefulSetNames()).toEqual([]);
+    harness.kube.put(buildSampleCluster());
+    await expect(harness.reconcile()).rejects.toThrow("no such kind");
+    expect(harness.listStatefulSetNames()).toEqual([]);
   });
 });
 
@@ -60,9 +60,9 @@ describe("a name conflict in an additional reconciler", () => {
 
   test("is reported without blocking the pods", async () => {
     prependReconciler({ reconcile: apply });
-    w.kube.put(foreignDeployment);
-    await w.createReadyCluster();
-    const { status, reason, message } = w.condition("Stalled");
+    harness.kube.put(foreignDeployment);
+    await harness.createReadyCluster();
+    const { status, reason, message } = harness.condition("Stalled");
     expect({ status, reason }).toEqual({ status: "True", reason: "NameTaken" });
     expect(message).toMatch(/^Deployment retail\/shop-proxy is not managed by Porpoise/);
     expect(message).not.toContain("No pods are created");
@@ -81,9 +81,9 @@ describe("a deletion by an additional reconciler", () => {
     const guard = new DisruptionGuard((name) => ["shop-0", "shop-1"].includes(name));
     const { kube } = withDisruptionGuard({ kube: new FakeKube(), agents: new FakeAgents() }, guard);
     for (const ref of scratch) await kube.delete(ref);
-    expect(guard.taken).toBeUndefined();
+    expect(guard.inProgress).toBeUndefined();
     await kube.delete({ apiVersion: "v1", kind: "Pod", name: "shop-1-0", ...at });
-    expect(guard.taken).toBe("the removal of shop-1");
+    expect(guard.inProgress).toBe("the removal of shop-1");
     await expect(kube.delete({ apiVersion: "v1", kind: "Pod", name: "shop-0-0", ...at })).rejects.toThrow(
       "is deferred to the next reconcile",
     );
@@ -97,14 +97,17 @@ describe("a deletion by an additional reconciler", () => {
       reconcile: ({ kube }) => kube.delete(removed).then(() => ({})),
     };
     const all = createTestReconcilers();
-    w.ports = { ...w.ports, reconcilers: [...all.slice(0, -2), last, ...all.slice(-2)] };
-    await w.createReadyCluster();
-    w.applySpec({ pod: { annotations: { a: "b" } } });
-    await w.run();
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    await w.run();
-    expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+    harness.dependencies = {
+      ...harness.dependencies,
+      reconcilers: [...all.slice(0, -2), last, ...all.slice(-2)],
+    };
+    await harness.createReadyCluster();
+    harness.applySpec({ pod: { annotations: { a: "b" } } });
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    await harness.reconcile();
+    expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
   });
 });
 
@@ -125,19 +128,19 @@ test.each([
 });
 
 test("passes a new client method through every wrapper", async () => {
-  class Later extends FakeKube {
+  class KubeWithNewMethod extends FakeKube {
     evict = (pod: string) => Promise.resolve(`evicted ${pod}`);
   }
   const around = limitKubeToNamespaces(
     withKubeSecretRedaction(
-      withKubeRequestMetrics(new Later(), () => undefined),
+      withKubeRequestMetrics(new KubeWithNewMethod(), () => undefined),
       new SecretRedactor(),
     ),
     ["retail"],
-    { refused: () => undefined, granted: () => undefined },
+    { onDenied: () => undefined, onGranted: () => undefined },
   );
   const { kube } = withDisruptionGuard({ kube: around, agents: new FakeAgents() }, new DisruptionGuard());
-  expect(await (kube as KubeClient & Later).evict("shop-0-0")).toBe("evicted shop-0-0");
+  expect(await (kube as KubeClient & KubeWithNewMethod).evict("shop-0-0")).toBe("evicted shop-0-0");
 });
 
 test("keeps the reconciler names that metrics and logs use", () => {

@@ -25,7 +25,7 @@ export class ReconcilerError extends Error {
  */
 export class PartialReconcileError extends Error {
   constructor(
-    readonly found: Partial<ObservedClusterState>,
+    readonly observed: Partial<ObservedClusterState>,
     cause: unknown,
   ) {
     super(getErrorMessage(cause), { cause });
@@ -38,38 +38,41 @@ export async function runReconcilers(
   reconcilers: readonly Reconciler[],
   base: Omit<ReconcileContext, "observed" | "members">,
   {
-    meter,
-    found,
+    metricsRecorder,
+    onObserved,
   }: {
-    readonly meter?: ReconcileMetricsRecorder;
-    readonly found?: (observed: Partial<ObservedClusterState>) => void;
+    readonly metricsRecorder?: ReconcileMetricsRecorder;
+    readonly onObserved?: (observed: Partial<ObservedClusterState>) => void;
   },
-): Promise<{ readonly observed: Partial<ObservedClusterState>; readonly failed: readonly unknown[] }> {
+): Promise<{ readonly observed: Partial<ObservedClusterState>; readonly errors: readonly unknown[] }> {
   const other = isStopRequested(base.cluster) ? "running" : "stopped";
   let observed: Partial<ObservedClusterState> = {};
   let members = buildClusterMembers(base.cluster, []);
-  const failed: unknown[] = [];
-  for (const reconciler of reconcilers.filter(({ only }) => only !== other)) {
+  const errors: unknown[] = [];
+  for (const reconciler of reconcilers.filter(({ runsOnlyWhen }) => runsOnlyWhen !== other)) {
     const { instances } = observed;
     try {
-      observed = { ...observed, ...(await runReconciler(reconciler, { ...base, observed, members }, meter)) };
+      observed = {
+        ...observed,
+        ...(await runReconciler(reconciler, { ...base, observed, members }, metricsRecorder)),
+      };
     } catch (error) {
-      failed.push(error);
+      errors.push(error);
       observed = { ...observed, ...extractPartialObservations(error, observed) };
       if (reconciler.podsDependOnIt) observed = { ...observed, prerequisitesUnknown: true };
     }
     if (observed.instances && observed.instances !== instances)
       members = buildClusterMembers(base.cluster, observed.instances);
-    found?.(observed);
+    onObserved?.(observed);
   }
-  return { observed, failed };
+  return { observed, errors };
 }
 
 /** Wraps any error in a ReconcilerError. */
 export async function runReconciler(
   { name, reconcile }: Reconciler,
   context: ReconcileContext,
-  meter: ReconcileMetricsRecorder | undefined,
+  metricsRecorder: ReconcileMetricsRecorder | undefined,
 ): Promise<Partial<ObservedClusterState>> {
   const startMs = performance.now();
   let failed = true;
@@ -80,7 +83,7 @@ export async function runReconciler(
   } catch (error) {
     throw new ReconcilerError(name, error);
   } finally {
-    meter?.reconciler(name, (performance.now() - startMs) / 1_000, failed);
+    metricsRecorder?.recordReconciler(name, (performance.now() - startMs) / 1_000, failed);
   }
 }
 
@@ -90,8 +93,8 @@ function extractPartialObservations(
   observed: Partial<ObservedClusterState>,
 ): Partial<ObservedClusterState> {
   const cause = error instanceof ReconcilerError ? error.cause : error;
-  if (cause instanceof PartialReconcileError) return cause.found;
-  return cause instanceof ObjectApplyError ? appendNameConflicts({ observed }, cause.foreign) : {};
+  if (cause instanceof PartialReconcileError) return cause.observed;
+  return cause instanceof ObjectApplyError ? appendNameConflicts({ observed }, cause.foreignObjects) : {};
 }
 
 export function listFailedReconcilers(error: unknown): string[] {

@@ -10,8 +10,8 @@ import type { ReconcileDependencies } from "./dependencies";
 const isStatefulSet = ({ kind }: { readonly kind: string }): boolean => kind === "StatefulSet";
 
 /** Returns the dependencies for a single reconcile. */
-export function withSharedStatefulSetList(ports: ReconcileDependencies): ReconcileDependencies {
-  const { kube, applier } = ports;
+export function withSharedStatefulSetList(dependencies: ReconcileDependencies): ReconcileDependencies {
+  const { kube, applier } = dependencies;
   const responses = new Map<string, readonly KubeObject[]>();
   let hasWritten = false;
   const noteWrite = <T extends { readonly kind: string }>(target: T): T => {
@@ -19,7 +19,7 @@ export function withSharedStatefulSetList(ports: ReconcileDependencies): Reconci
     return target;
   };
   return {
-    ...ports,
+    ...dependencies,
     kube: overrideKubeMethods(kube, {
       list: async <T extends KubeObject>(query: KubeListQuery) => {
         if (hasWritten || !isStatefulSet(query) || query.trim) return kube.list<T>(query);
@@ -32,7 +32,7 @@ export function withSharedStatefulSetList(ports: ReconcileDependencies): Reconci
       create: (object) => kube.create(noteWrite(object)),
       patch: (ref, change) => kube.patch(noteWrite(ref), change),
       delete: (ref, uid, options) => kube.delete(noteWrite(ref), uid, options),
-      release: (ref, uid) => kube.release(noteWrite(ref), uid),
+      deleteAndOrphan: (ref, uid) => kube.deleteAndOrphan(noteWrite(ref), uid),
     }),
     applier: overrideMethods(applier, {
       applyAll: (objects, options) => applier.applyAll(objects.map(noteWrite), options),

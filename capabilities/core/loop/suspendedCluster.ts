@@ -26,25 +26,25 @@ import { buildClusterStatus } from "../status/status";
 import { writeClusterStatus } from "./writeStatus";
 
 export async function handleMissingCluster(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   key: string,
 ): Promise<ReconcileResult | undefined> {
-  ports.meter?.agents(key, undefined);
+  dependencies.metricsRecorder?.recordUnreachableAgents(key, undefined);
   const name = key.split("/")[1] ?? "";
-  return notifyPendingRequests(ports, { key, waitsFor: `cluster ${name}, which does not exist` });
+  return notifyPendingRequests(dependencies, { key, waitsFor: `cluster ${name}, which does not exist` });
 }
 
 /** Archives the last commits, and then tears down the objects that the garbage collector does not delete. */
 export async function handleDeletedCluster(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<ReconcileResult | undefined> {
-  const { kube, now } = ports;
-  await notifyPendingRequests(ports, { key: getQueueKey(cluster), cluster });
+  const { kube, now } = dependencies;
+  await notifyPendingRequests(dependencies, { key: getQueueKey(cluster), cluster });
   const stored = isAwaitingFinalArchive(cluster) && (await kube.get<MySQLCluster>(toObjectRef(cluster)));
   if (stored && isAwaitingFinalArchive(toDefaultedCluster(stored)))
-    return reconcileFinalArchive(ports, stored);
-  const conditions = refreshConditions(ports, cluster, ["Stalled"]);
+    return reconcileFinalArchive(dependencies, stored);
+  const conditions = refreshConditions(dependencies, cluster, ["Stalled"]);
   await kube.patchStatus(toObjectRef(cluster), { phase: "Deleting", conditions });
   const fresh = (await kube.get<MySQLCluster>(toObjectRef(cluster))) ?? cluster;
   const isDone = await tearDownCluster(kube, toDefaultedCluster(fresh), now());
@@ -52,17 +52,17 @@ export async function handleDeletedCluster(
 }
 
 export async function handlePausedCluster(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<ReconcileResult | undefined> {
   const status: ClusterStatus = {
     ...cluster.status,
     phase: "Paused",
-    ...(isDeletionDeferred(cluster) && { conditions: refreshConditions(ports, cluster, ["Stalled"]) }),
+    ...(isDeletionDeferred(cluster) && { conditions: refreshConditions(dependencies, cluster, ["Stalled"]) }),
     observedGeneration: cluster.metadata.generation,
   };
-  await writeClusterStatus(ports, cluster, { status, observed: {} });
-  return leaveRunning(ports, cluster, `cluster ${cluster.metadata.name} to be unpaused`);
+  await writeClusterStatus(dependencies, cluster, { status, observed: {} });
+  return leaveRunning(dependencies, cluster, `cluster ${cluster.metadata.name} to be unpaused`);
 }
 
 /**
@@ -70,7 +70,7 @@ export async function handlePausedCluster(
  * added in a new release does not take a cluster down months later.
  */
 export async function handleRejectedSpec(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   refused: string,
 ): Promise<ReconcileResult | undefined> {
@@ -78,23 +78,27 @@ export async function handleRejectedSpec(
   const status: ClusterStatus = {
     ...cluster.status,
     phase: term >= 1 ? cluster.status?.phase : "Failed",
-    conditions: refreshConditions(ports, cluster, ["Ready", "Stalled"], {
+    conditions: refreshConditions(dependencies, cluster, ["Ready", "Stalled"], {
       reason: "Refused",
       message: refused,
     }),
     observedGeneration: cluster.metadata.generation,
   };
-  await writeClusterStatus(ports, cluster, { status, observed: {} });
-  return leaveRunning(ports, cluster, `the invalid spec of cluster ${cluster.metadata.name} to be corrected`);
+  await writeClusterStatus(dependencies, cluster, { status, observed: {} });
+  return leaveRunning(
+    dependencies,
+    cluster,
+    `the invalid spec of cluster ${cluster.metadata.name} to be corrected`,
+  );
 }
 
 async function leaveRunning(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   waitsFor: string,
 ): Promise<ReconcileResult | undefined> {
-  const result = await notifyPendingRequests(ports, { key: getQueueKey(cluster), cluster, waitsFor });
-  const again = [result?.requeueAfterMs, await runEssentialReconcilers(ports, cluster)].filter(
+  const result = await notifyPendingRequests(dependencies, { key: getQueueKey(cluster), cluster, waitsFor });
+  const again = [result?.requeueAfterMs, await runEssentialReconcilers(dependencies, cluster)].filter(
     (ms) => ms !== undefined,
   );
   return again.length === 0 ? undefined : { requeueAfterMs: Math.min(...again) };
@@ -102,14 +106,14 @@ async function leaveRunning(
 
 /** Reports a rejection by the API server in Stalled, keeps the rest of the status, and throws the errors. */
 export async function failUnobservedCluster(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
   failed: readonly unknown[],
 ): Promise<never> {
   const refusal = findPersistentApiRejection(failed);
-  const conditions = refusal && refreshConditions(ports, cluster, ["Stalled"], refusal);
+  const conditions = refusal && refreshConditions(dependencies, cluster, ["Stalled"], refusal);
   const status: ClusterStatus = { ...cluster.status, ...(conditions && { conditions }) };
-  if (conditions) await writeClusterStatus(ports, cluster, { status, observed: {} });
+  if (conditions) await writeClusterStatus(dependencies, cluster, { status, observed: {} });
   throw new AggregateError(failed, failed.map(getErrorMessage).join("; "));
 }
 
@@ -118,12 +122,12 @@ export async function failUnobservedCluster(
  * or time out.
  */
 async function notifyPendingRequests(
-  ports: ReconcileDependencies,
-  held: Omit<SuspendedCluster, "now">,
+  dependencies: ReconcileDependencies,
+  suspended: Omit<SuspendedCluster, "now">,
 ): Promise<ReconcileResult | undefined> {
   const waits: number[] = [];
-  for (const reconciler of ports.reconcilers) {
-    const ms = await reconciler.hold?.({ ...held, now: ports.now() }, ports);
+  for (const reconciler of dependencies.reconcilers) {
+    const ms = await reconciler.onSuspended?.({ ...suspended, now: dependencies.now() }, dependencies);
     if (ms !== undefined) waits.push(ms);
   }
   return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
@@ -133,13 +137,13 @@ async function notifyPendingRequests(
 function refreshConditions(
   { settings, now, reconcilers }: ReconcileDependencies,
   cluster: DefaultedCluster,
-  about: readonly ConditionType[],
+  conditionTypes: readonly ConditionType[],
   blocker?: ReconcileBlocker,
 ): ClusterCondition[] {
   const { clusterId = "", formerClusterIds = [], term = 0, conditions = [] } = cluster.status ?? {};
   const known = { clusterId, formerClusterIds, initialised: term >= 1, ...(blocker && { blocker }) };
   const status = buildClusterStatus(reconcilers, cluster, { ...known, observed: {}, settings, now: now() });
-  const isAbout = ({ type }: ClusterCondition): boolean => about.some((one) => one === type);
+  const isAbout = ({ type }: ClusterCondition): boolean => conditionTypes.some((one) => one === type);
   return [...(status.conditions ?? []).filter(isAbout), ...conditions.filter((one) => !isAbout(one))];
 }
 
@@ -148,17 +152,22 @@ function refreshConditions(
  * expansion. All of them run before any error is thrown. Returns the shortest requeue delay in ms.
  */
 async function runEssentialReconcilers(
-  ports: ReconcileDependencies,
+  dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
 ): Promise<number | undefined> {
   const { namespace, name } = cluster.metadata;
   const { clusterId = "", formerClusterIds = [], term = 0 } = cluster.status ?? {};
   if (term === 0) return undefined;
-  const secrets = await readClusterSecrets(ports.kube, cluster);
+  const secrets = await readClusterSecrets(dependencies.kube, cluster);
   const disruption = new DisruptionGuard();
-  const own = { ...withDisruptionGuard(ports, disruption), disruption, secrets, now: ports.now() };
+  const own = {
+    ...withDisruptionGuard(dependencies, disruption),
+    disruption,
+    secrets,
+    now: dependencies.now(),
+  };
   const context = {
-    ...ports,
+    ...dependencies,
     ...own,
     clusterId,
     formerClusterIds,
@@ -170,14 +179,14 @@ async function runEssentialReconcilers(
   };
   let observed: Partial<ObservedClusterState> = {};
   const failed: unknown[] = [];
-  const running = ports.reconcilers.filter(({ alsoWhileHeld }) => alsoWhileHeld);
+  const running = dependencies.reconcilers.filter(({ runsWhileSuspended }) => runsWhileSuspended);
   for (const reconciler of running) {
-    const found = runReconciler(reconciler, { ...context, observed }, ports.meter);
+    const found = runReconciler(reconciler, { ...context, observed }, dependencies.metricsRecorder);
     observed = { ...observed, ...(await found.catch((error: unknown) => void failed.push(error))) };
   }
   if (failed.length > 0) throw new AggregateError(failed, failed.map(getErrorMessage).join("; "));
   const waits = running.flatMap(
-    (reconciler) => reconciler.comeAgainMs?.(cluster.status ?? {}, observed) ?? [],
+    (reconciler) => reconciler.requeueAfterMs?.(cluster.status ?? {}, observed) ?? [],
   );
   return waits.length === 0 ? undefined : Math.min(...waits);
 }

@@ -10,7 +10,7 @@ import { findClusterCondition } from "../reconciler/statusFacts";
 
 export interface ClusterMetricSources {
   /** The cached clusters. */
-  readonly known?: () => readonly MySQLCluster[];
+  readonly cachedClusters?: () => readonly MySQLCluster[];
   /** Returns undefined until the backups have been loaded. */
   readonly backupHistory?: (cluster: MySQLCluster) => BackupHistorySummary | undefined;
   readonly schedules?: () => readonly MySQLBackupSchedule[];
@@ -44,9 +44,9 @@ function getSiteDelaySeconds({ spec }: MySQLCluster): number | undefined {
 
 export function registerClusterMetrics(
   registers: Registry[],
-  { known = () => [], backupHistory, schedules = () => [], failedAccounts }: ClusterMetricSources,
+  { cachedClusters = () => [], backupHistory, schedules = () => [], failedAccounts }: ClusterMetricSources,
 ): void {
-  registerRestoreTestMetrics(registers, known, schedules);
+  registerRestoreTestMetrics(registers, cachedClusters, schedules);
   const gauge = (
     name: string,
     help: string,
@@ -59,7 +59,7 @@ export function registerClusterMetrics(
       registers,
       collect() {
         this.reset();
-        for (const cluster of known()) {
+        for (const cluster of cachedClusters()) {
           const value = read(cluster);
           if (value !== undefined)
             this.set(
@@ -93,25 +93,25 @@ export function registerClusterMetrics(
   );
   gauge("porpoise_backup_failed", "1 if the most recent backup to one of the stores failed", (cluster) => {
     const history = backupHistory?.(cluster);
-    return history && history.failed !== undefined;
+    return history && history.lastFailed !== undefined;
   });
   gauge(
     "porpoise_last_full_backup_timestamp_seconds",
     "Unix time at which the last successful backup that is not differential finished",
     (cluster) => {
-      const full = backupHistory?.(cluster)?.full;
+      const full = backupHistory?.(cluster)?.lastFull;
       return full && Math.floor(full.endedMs / 1_000);
     },
   );
   gauge(
     "porpoise_last_full_backup_size_bytes",
     "Stored size of the last successful backup that is not differential",
-    (cluster) => backupHistory?.(cluster)?.full?.sizeBytes,
+    (cluster) => backupHistory?.(cluster)?.lastFull?.sizeBytes,
   );
   gauge(
     "porpoise_last_good_backup_size_bytes",
     "Stored size of the last successful backup, without its base",
-    (cluster) => backupHistory?.(cluster)?.good?.sizeBytes,
+    (cluster) => backupHistory?.(cluster)?.lastSuccessful?.sizeBytes,
   );
   gauge(
     "porpoise_backups_missing_base",
@@ -136,7 +136,7 @@ export function registerClusterMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { metadata, status } of known())
+      for (const { metadata, status } of cachedClusters())
         for (const { name, lastEnd } of status?.members ?? [])
           this.set(
             { namespace: metadata.namespace, cluster: metadata.name, instance: name },
@@ -151,7 +151,7 @@ export function registerClusterMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { namespace, name } of known().map(({ metadata }) => metadata))
+      for (const { namespace, name } of cachedClusters().map(({ metadata }) => metadata))
         for (const { kind } of failedAccounts?.(`${namespace}/${name}`) ?? [])
           this.inc({ namespace, cluster: name, kind });
     },

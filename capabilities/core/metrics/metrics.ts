@@ -8,8 +8,8 @@ import { registerClusterMetrics, type ClusterMetricSources } from "./clusterMetr
 
 /** These functions are called on each scrape. */
 export interface ControllerMetricSources extends ClusterMetricSources {
-  readonly depth: () => number;
-  readonly oldestMs: () => number;
+  readonly queueDepth: () => number;
+  readonly longestWaitMs: () => number;
   readonly watches: () => readonly WatchHealthStatus[];
   /** The watched namespaces. Empty if all namespaces are watched. */
   readonly namespaces: () => readonly NamespaceAccessState[];
@@ -19,8 +19,8 @@ export interface ControllerMetricSources extends ClusterMetricSources {
     readonly cluster: string;
     readonly lagSeconds?: number;
     readonly lagLimitSeconds?: number;
-    readonly fromSeconds?: number;
-    readonly toSeconds?: number;
+    readonly windowStartSeconds?: number;
+    readonly windowEndSeconds?: number;
   }[];
 }
 
@@ -33,10 +33,10 @@ export interface ControllerMetrics extends ReconcileMetricsRecorder {
    * The time of the last successful resync. An old value indicates a controller that is running but not
    * working.
    */
-  readonly lastSweep: TimestampGauge;
+  readonly lastResync: TimestampGauge;
   readonly clusters: Gauge<"phase">;
-  readonly api: (call: KubeRequestSample) => void;
-  readonly certificateEnd: TimestampGauge;
+  readonly recordApiRequest: (call: KubeRequestSample) => void;
+  readonly certificateExpiry: TimestampGauge;
   readonly certificateRenewals: Counter;
 }
 
@@ -60,10 +60,10 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
     registry,
     ...createReconcileMetrics(registers),
     ...createPerReconcilerMetrics(registers),
-    api: createApiMetrics(registers),
-    lastSweep: createTimestampGauge(registers, {
+    recordApiRequest: createApiMetrics(registers),
+    lastResync: createTimestampGauge(registers, {
       name: "porpoise_last_sweep_timestamp_seconds",
-      former: "porpoise_last_sweep_seconds",
+      formerName: "porpoise_last_sweep_seconds",
       help: "Unix time of the last successful resync of all clusters",
     }),
     clusters: new Gauge({
@@ -72,9 +72,9 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
       labelNames: ["phase"],
       registers,
     }),
-    certificateEnd: createTimestampGauge(registers, {
+    certificateExpiry: createTimestampGauge(registers, {
       name: "porpoise_webhook_certificate_expiration_timestamp_seconds",
-      former: "porpoise_webhook_certificate_end_seconds",
+      formerName: "porpoise_webhook_certificate_end_seconds",
       help: "Unix time at which the stored webhook certificate expires",
     }),
     certificateRenewals: new Counter({
@@ -88,15 +88,18 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
 interface RenamedMetric {
   readonly name: string;
   /** The previous name, which dashboards and alerts may still use. */
-  readonly former: string;
+  readonly formerName: string;
   readonly help: string;
 }
 
 /** Exports the value under both names. */
-function createTimestampGauge(registers: Registry[], { name, former, help }: RenamedMetric): TimestampGauge {
+function createTimestampGauge(
+  registers: Registry[],
+  { name, formerName, help }: RenamedMetric,
+): TimestampGauge {
   const gauges = [
     new Gauge({ name, help, registers }),
-    new Gauge({ name: former, help: `Former name of ${name}`, registers }),
+    new Gauge({ name: formerName, help: `Former name of ${name}`, registers }),
   ];
   // Without this, the gauges would report 1970 until they are first set.
   for (const gauge of gauges) gauge.remove();
@@ -106,7 +109,7 @@ function createTimestampGauge(registers: Registry[], { name, former, help }: Ren
 /** Backups and cached progress outlive their cluster, but its series must not. */
 function omitDeletedClusters<T extends { readonly cluster: string }>(
   entries: readonly T[],
-  known: ControllerMetricSources["known"],
+  known: ControllerMetricSources["cachedClusters"],
 ): readonly T[] {
   if (!known) return entries;
   const keys = new Set(known().map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
@@ -115,7 +118,7 @@ function omitDeletedClusters<T extends { readonly cluster: string }>(
 
 function registerBackupMetrics(
   registers: Registry[],
-  { backups = () => [], known, backupHistory }: ControllerMetricSources,
+  { backups = () => [], cachedClusters, backupHistory }: ControllerMetricSources,
 ): void {
   new Gauge({
     name: "porpoise_last_good_backup_timestamp_seconds",
@@ -124,14 +127,14 @@ function registerBackupMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { cluster: key, endedSeconds } of omitDeletedClusters(backups(), known)) {
+      for (const { cluster: key, endedSeconds } of omitDeletedClusters(backups(), cachedClusters)) {
         const [namespace = "", cluster = ""] = key.split("/");
         this.set({ namespace, cluster }, endedSeconds);
       }
       // The cluster's own history also counts backups from the other namespaces that it allows.
-      for (const cluster of known?.() ?? []) {
+      for (const cluster of cachedClusters?.() ?? []) {
         const { namespace, name } = cluster.metadata;
-        const good = backupHistory?.(cluster)?.good;
+        const good = backupHistory?.(cluster)?.lastSuccessful;
         if (good) this.set({ namespace, cluster: name }, Math.floor(good.endedMs / 1_000));
       }
     },
@@ -140,7 +143,7 @@ function registerBackupMetrics(
 
 function registerArchiveMetrics(
   registers: Registry[],
-  { archives = () => [], known }: ControllerMetricSources,
+  { archives = () => [], cachedClusters }: ControllerMetricSources,
 ): void {
   const gauge = (
     name: string,
@@ -154,7 +157,7 @@ function registerArchiveMetrics(
       labelNames: ["namespace", "cluster"],
       collect() {
         this.reset();
-        for (const one of omitDeletedClusters(archives(), known)) {
+        for (const one of omitDeletedClusters(archives(), cachedClusters)) {
           const [namespace = "", cluster = ""] = one.cluster.split("/");
           const value = valueOf(one);
           if (value !== undefined) this.set({ namespace, cluster }, value);
@@ -170,19 +173,19 @@ function registerArchiveMetrics(
   gauge(
     "porpoise_restorable_from_timestamp_seconds",
     "Unix time of the start of the point-in-time recovery window",
-    (one) => one.fromSeconds,
+    (one) => one.windowStartSeconds,
   );
   gauge(
     "porpoise_restorable_to_timestamp_seconds",
     "Unix time of the end of the point-in-time recovery window",
-    (one) => one.toSeconds,
+    (one) => one.windowEndSeconds,
   );
 }
 
 /** Exports only unhealthy conditions, for alerting. */
 function registerConditionMetrics(
   registers: Registry[],
-  { known = () => [] }: ControllerMetricSources,
+  { cachedClusters = () => [] }: ControllerMetricSources,
 ): void {
   new Gauge({
     name: "porpoise_cluster_trouble",
@@ -191,7 +194,7 @@ function registerConditionMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { metadata, status } of known())
+      for (const { metadata, status } of cachedClusters())
         for (const one of (status?.conditions ?? []) as readonly StatusCondition[])
           if (isConditionAbnormal(one) && one.status !== "Unknown")
             this.set(
@@ -209,7 +212,7 @@ function registerConditionMetrics(
 
 function registerQueueAndWatchMetrics(
   registers: Registry[],
-  { depth, oldestMs, watches, namespaces }: ControllerMetricSources,
+  { queueDepth, longestWaitMs, watches, namespaces }: ControllerMetricSources,
 ): void {
   new Gauge({
     name: "porpoise_namespace_refused",
@@ -218,7 +221,7 @@ function registerQueueAndWatchMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { namespace, refused } of namespaces()) this.set({ namespace }, refused ? 1 : 0);
+      for (const { namespace, isDenied } of namespaces()) this.set({ namespace }, isDenied ? 1 : 0);
     },
   });
   new Gauge({
@@ -226,7 +229,7 @@ function registerQueueAndWatchMetrics(
     help: "Number of clusters waiting to be reconciled",
     registers,
     collect() {
-      this.set(depth());
+      this.set(queueDepth());
     },
   });
   new Gauge({
@@ -234,7 +237,7 @@ function registerQueueAndWatchMetrics(
     help: "Longest time that a queued cluster has been waiting to be reconciled",
     registers,
     collect() {
-      this.set(oldestMs() / 1_000);
+      this.set(longestWaitMs() / 1_000);
     },
   });
   new Gauge({
@@ -254,7 +257,7 @@ function registerQueueAndWatchMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { watch, missed } of watches()) this.inc({ watch }, missed);
+      for (const { watch, missedChanges } of watches()) this.inc({ watch }, missedChanges);
     },
   });
   new Gauge({
@@ -264,7 +267,7 @@ function registerQueueAndWatchMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { watch, missed } of watches()) this.set({ watch }, missed);
+      for (const { watch, missedChanges } of watches()) this.set({ watch }, missedChanges);
     },
   });
 }
@@ -315,11 +318,11 @@ function createPerReconcilerMetrics(registers: Registry[]): ReconcileMetricsReco
     },
   });
   return {
-    reconciler: (name, duration, failed) => {
+    recordReconciler: (name, duration, failed) => {
       seconds.observe({ concern: name }, duration);
       if (failed) errors.inc({ concern: name });
     },
-    agents: (cluster, count) => {
+    recordUnreachableAgents: (cluster, count) => {
       if (count === undefined || count === 0) unreachable.delete(cluster);
       else unreachable.set(cluster, count);
     },
@@ -347,9 +350,9 @@ function createApiMetrics(registers: Registry[]): (call: KubeRequestSample) => v
 }
 
 export interface ReconcileMetricsRecorder {
-  reconciler(name: string, seconds: number, failed: boolean): void;
+  recordReconciler(name: string, seconds: number, failed: boolean): void;
   /**
    * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
    */
-  agents(cluster: string, unreachable: number | undefined): void;
+  recordUnreachableAgents(cluster: string, unreachable: number | undefined): void;
 }

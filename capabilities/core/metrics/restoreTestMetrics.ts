@@ -45,7 +45,7 @@ function computeExpectedSinceSeconds(
   if (!times || activeSince === undefined || validateCronSchedule(times)) return undefined;
   const clock = parseCronSchedule(times);
   const now = new Date();
-  const sinceMs = (clock.next(now) && clock.last(2, now)[1]?.getTime()) ?? 0;
+  const sinceMs = (clock.nextRun(now) && clock.lastRuns(2, now)[1]?.getTime()) ?? 0;
   return sinceMs < Date.parse(activeSince) ? undefined : sinceMs / 1_000;
 }
 

@@ -5,7 +5,7 @@ import { WorkQueue } from "./queue";
 
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-function queue(parallel: number, ofNamespace?: number) {
+function queue(maxConcurrent: number, maxPerNamespace?: number) {
   const ran: string[] = [];
   const ends: (() => void)[] = [];
   const run = (key: string) =>
@@ -14,12 +14,12 @@ function queue(parallel: number, ofNamespace?: number) {
       ends.push(() => end(undefined));
     });
   const options = {
-    parallel,
-    baseMs: 1_000,
-    maxMs: 5_000,
-    ...(ofNamespace !== undefined && { ofNamespace }),
+    maxConcurrent,
+    baseBackoffMs: 1_000,
+    maxBackoffMs: 5_000,
+    ...(maxPerNamespace !== undefined && { maxPerNamespace }),
   };
-  const subject = new WorkQueue({ run, failed: () => undefined }, options);
+  const subject = new WorkQueue({ run, onFailure: () => undefined }, options);
   const next = async () => {
     ends.shift()?.();
     await settle();
@@ -38,7 +38,7 @@ test("alternates between namespaces, however many keys one of them has", async (
 
 test("keeps a worker free for other namespaces", async () => {
   const { subject, ran, next } = queue(4, 3);
-  for (let i = 0; i < 10; i++) subject.add(`sales/c${i}`, i % 2 === 0 ? "news" : "routine");
+  for (let i = 0; i < 10; i++) subject.add(`sales/c${i}`, i % 2 === 0 ? "change" : "routine");
   await settle();
   expect(ran).toHaveLength(3);
   subject.add("retail/shop", "routine");
@@ -50,11 +50,11 @@ test("keeps a worker free for other namespaces", async () => {
 
 test("finds the oldest key across namespaces", () => {
   const lane = new FairQueueLane();
-  expect(lane.oldestMs).toBeUndefined();
+  expect(lane.oldestAddedAtMs).toBeUndefined();
   lane.add("a/1", 7);
   lane.add("b/1", 5);
   lane.add("a/2", 9);
-  expect([lane.size, lane.oldestMs, lane.since("a/2")]).toEqual([3, 5, 9]);
+  expect([lane.size, lane.oldestAddedAtMs, lane.addedAtMs("a/2")]).toEqual([3, 5, 9]);
   lane.delete("b/1");
-  expect([lane.size, lane.oldestMs, lane.since("b/1")]).toEqual([2, 7, undefined]);
+  expect([lane.size, lane.oldestAddedAtMs, lane.addedAtMs("b/1")]).toEqual([2, 7, undefined]);
 });

@@ -11,13 +11,13 @@ export class FairQueueLane {
   }
 
   /** The time at which the oldest key was added, if there is one. */
-  get oldestMs(): number | undefined {
+  get oldestAddedAtMs(): number | undefined {
     const first = [...this.waiting.values()].flatMap((keys) => [...keys.values()]);
     return first.length === 0 ? undefined : first.reduce((a, b) => Math.min(a, b));
   }
 
   /** Returns when the key was added, or undefined if it is not waiting. */
-  since(key: string): number | undefined {
+  addedAtMs(key: string): number | undefined {
     return this.waiting.get(getNamespaceFromKey(key))?.get(key);
   }
 

@@ -32,7 +32,7 @@ interface Run {
   fail(error: unknown): void;
 }
 
-function queue(parallel: number, timers = fakeTimers()) {
+function queue(maxConcurrent: number, timers = fakeTimers()) {
   const runs: Run[] = [];
   const failures: [string, number][] = [];
   const subject = new WorkQueue(
@@ -41,9 +41,9 @@ function queue(parallel: number, timers = fakeTimers()) {
         new Promise<ReconcileResult | undefined>((resolve, reject) => {
           runs.push({ key, end: resolve, fail: reject });
         }),
-      failed: (key, count) => failures.push([key, count]),
+      onFailure: (key, count) => failures.push([key, count]),
     },
-    { parallel, baseMs: 1_000, maxMs: 5_000 },
+    { maxConcurrent, baseBackoffMs: 1_000, maxBackoffMs: 5_000 },
     timers,
   );
   return { subject, runs, failures, timers };
@@ -121,7 +121,7 @@ test("ignores adds of a paused key, frees its worker, and runs it once after the
   const { subject, runs, timers } = queue(1);
   subject.add("a");
   subject.add("a");
-  runs[0]?.end({ requeueAfterMs: 2_000, isPause: true });
+  runs[0]?.end({ requeueAfterMs: 2_000, isStrictDelay: true });
   await settle();
   subject.add("a");
   subject.add("b");
@@ -167,7 +167,7 @@ test("reports the longest wait, including that of a promoted key", () => {
   time.ms = 600;
   subject.add("c");
   subject.add("b");
-  expect([subject.depth, subject.oldestMs]).toEqual([2, 500]);
+  expect([subject.depth, subject.longestWaitMs]).toEqual([2, 500]);
 });
 
 test("resolves stop() when the last run has finished", async () => {
@@ -187,13 +187,13 @@ test("counts a key that is added while running as waiting since the first add", 
   const time = { ms: 100 };
   const { subject, runs } = queue(1, fakeTimers(0, time));
   subject.add("a");
-  expect(subject.oldestMs).toBe(0);
+  expect(subject.longestWaitMs).toBe(0);
   subject.add("a", "routine");
   time.ms = 600;
   subject.add("a");
   time.ms = 700;
-  expect([subject.depth, subject.oldestMs]).toEqual([0, 600]);
+  expect([subject.depth, subject.longestWaitMs]).toEqual([0, 600]);
   runs[0]?.end();
   await settle();
-  expect([runs.length, subject.oldestMs]).toEqual([2, 0]);
+  expect([runs.length, subject.longestWaitMs]).toEqual([2, 0]);
 });

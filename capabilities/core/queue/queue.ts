@@ -5,7 +5,7 @@
  * a limit. A failed run is retried after a backoff with jitter, and a run can request a requeue. A key that
  * is added while it is running runs again afterwards, so no change is missed.
  *
- * Changes (the "news" lane) take priority over resyncs ("routine") by three to one, so that a change does not
+ * Changes (the "change" lane) take priority over resyncs ("routine") by three to one, so that a change does not
  * wait behind a thousand resyncs. Within a lane, namespaces are served round-robin, and none can occupy all
  * workers (lane.ts).
  *
@@ -19,17 +19,17 @@ import { computeBackoffMs } from "../../../utils/backoff";
 export interface ReconcileResult {
   readonly requeueAfterMs?: number;
   /** The key does not run before `requeueAfterMs`, even if it is added. */
-  readonly isPause?: true;
+  readonly isStrictDelay?: true;
 }
 
 export interface WorkQueueOptions {
   /** The maximum number of concurrent runs. */
-  readonly parallel: number;
+  readonly maxConcurrent: number;
   /** The maximum number of concurrent runs per namespace. Defaults to `parallel`. */
-  readonly ofNamespace?: number;
+  readonly maxPerNamespace?: number;
   /** The delay after the first failure. It doubles with each further failure. */
-  readonly baseMs: number;
-  readonly maxMs: number;
+  readonly baseBackoffMs: number;
+  readonly maxBackoffMs: number;
 }
 
 export interface WorkQueueTimers {
@@ -51,27 +51,27 @@ export const realTimers: WorkQueueTimers = {
 export interface WorkQueueHooks {
   run(key: string): Promise<ReconcileResult | undefined>;
   /** Called after a failed run, with the number of consecutive failures and the delay before the retry. */
-  failed(key: string, failures: number, error: unknown, retryMs: number): void;
+  onFailure(key: string, failures: number, error: unknown, retryMs: number): void;
 }
 
-export type QueueLaneName = "news" | "routine";
+export type QueueLaneName = "change" | "routine";
 
 /** One resync runs after this many changes, so that resyncs do not starve. */
 const MAX_CONSECUTIVE_CHANGES = 3;
 
-interface Entry {
+interface WorkQueueEntry {
   running: boolean;
   /** Set if the key was added while running, with the time of the first such add. */
-  again?: { readonly lane: QueueLaneName; readonly sinceMs: number };
+  rerun?: { readonly lane: QueueLaneName; readonly sinceMs: number };
   failures: number;
   timer?: unknown;
   isPaused?: boolean;
 }
 
 export class WorkQueue {
-  private readonly entries = new Map<string, Entry>();
+  private readonly entries = new Map<string, WorkQueueEntry>();
   /** The waiting keys. */
-  private readonly lanes = { news: new FairQueueLane(), routine: new FairQueueLane() } as const;
+  private readonly lanes = { change: new FairQueueLane(), routine: new FairQueueLane() } as const;
   private readonly runningByNamespace = new Map<string, number>();
   private consecutiveChanges = 0;
   private running = 0;
@@ -85,32 +85,32 @@ export class WorkQueue {
 
   /** The number of keys that are waiting for a worker. */
   get depth(): number {
-    return this.lanes.news.size + this.lanes.routine.size;
+    return this.lanes.change.size + this.lanes.routine.size;
   }
 
   /**
    * The longest current wait, or 0. It includes keys that were added while running, so that a single hung run
    * is noticed.
    */
-  get oldestMs(): number {
+  get longestWaitMs(): number {
     const since = [
-      ...Object.values(this.lanes).flatMap((lane) => lane.oldestMs ?? []),
-      ...[...this.entries.values()].flatMap(({ again }) => again?.sinceMs ?? []),
+      ...Object.values(this.lanes).flatMap((lane) => lane.oldestAddedAtMs ?? []),
+      ...[...this.entries.values()].flatMap(({ rerun }) => rerun?.sinceMs ?? []),
     ];
     return since.length === 0 ? 0 : this.timers.nowMs() - since.reduce((a, b) => Math.min(a, b));
   }
 
   /** Runs the key as soon as a worker is free, cancelling any retry delay. */
-  add(key: string, lane: QueueLaneName = "news"): void {
+  add(key: string, lane: QueueLaneName = "change"): void {
     if (this.stopped) return;
     const entry = this.entries.get(key) ?? { running: false, failures: 0 };
     if (entry.isPaused === true) return;
     this.entries.set(key, entry);
     this.cancelTimer(entry);
     if (entry.running) {
-      const { again } = entry;
-      const sinceMs = again?.sinceMs ?? this.timers.nowMs();
-      entry.again = { lane: again?.lane === "news" ? "news" : lane, sinceMs };
+      const { rerun } = entry;
+      const sinceMs = rerun?.sinceMs ?? this.timers.nowMs();
+      entry.rerun = { lane: rerun?.lane === "change" ? "change" : lane, sinceMs };
       return;
     }
     this.enqueue(key, lane);
@@ -128,16 +128,16 @@ export class WorkQueue {
   private onRunFinished: () => void = () => undefined;
 
   private enqueue(key: string, lane: QueueLaneName, sinceMs = this.timers.nowMs()): void {
-    const { news, routine } = this.lanes;
-    const waits = routine.since(key);
-    if (news.since(key) !== undefined || (lane === "routine" && waits !== undefined)) return;
-    // A key that is promoted to the "news" lane keeps its waiting time.
+    const { change, routine } = this.lanes;
+    const waits = routine.addedAtMs(key);
+    if (change.addedAtMs(key) !== undefined || (lane === "routine" && waits !== undefined)) return;
+    // A key that is promoted to the "change" lane keeps its waiting time.
     routine.delete(key);
     this.lanes[lane].add(key, waits ?? sinceMs);
   }
 
   private startWaitingKeys(): void {
-    while (this.running < this.options.parallel) {
+    while (this.running < this.options.maxConcurrent) {
       const key = this.next();
       if (key === undefined) return;
       void this.start(key);
@@ -145,12 +145,12 @@ export class WorkQueue {
   }
 
   private next(): string | undefined {
-    const { parallel, ofNamespace = parallel } = this.options;
-    const mayRun = (namespace: string) => (this.runningByNamespace.get(namespace) ?? 0) < ofNamespace;
-    const { news, routine } = this.lanes;
+    const { maxConcurrent, maxPerNamespace = maxConcurrent } = this.options;
+    const mayRun = (namespace: string) => (this.runningByNamespace.get(namespace) ?? 0) < maxPerNamespace;
+    const { change, routine } = this.lanes;
     const isRoutinesTurn = this.consecutiveChanges >= MAX_CONSECUTIVE_CHANGES;
     const first = isRoutinesTurn ? routine.take(mayRun) : undefined;
-    const changed = first ?? news.take(mayRun);
+    const changed = first ?? change.take(mayRun);
     this.consecutiveChanges = first === undefined && changed !== undefined ? this.consecutiveChanges + 1 : 0;
     return changed ?? routine.take(mayRun);
   }
@@ -173,11 +173,11 @@ export class WorkQueue {
       const result = await this.hooks.run(key);
       entry.failures = 0;
       waitMs = result?.requeueAfterMs;
-      entry.isPaused = waitMs !== undefined && result?.isPause === true;
+      entry.isPaused = waitMs !== undefined && result?.isStrictDelay === true;
     } catch (error) {
       entry.failures += 1;
       waitMs = this.backoffMs(entry.failures);
-      this.hooks.failed(key, entry.failures, error, waitMs);
+      this.hooks.onFailure(key, entry.failures, error, waitMs);
     }
     entry.running = false;
     this.adjustRunningCount(key, -1);
@@ -186,12 +186,12 @@ export class WorkQueue {
     this.onRunFinished();
   }
 
-  private scheduleNextRun(key: string, entry: Entry, waitMs: number | undefined): void {
+  private scheduleNextRun(key: string, entry: WorkQueueEntry, waitMs: number | undefined): void {
     if (this.stopped) return;
-    const { again } = entry;
-    entry.again = undefined;
-    if (again !== undefined && entry.isPaused !== true) {
-      this.enqueue(key, again.lane, again.sinceMs);
+    const { rerun } = entry;
+    entry.rerun = undefined;
+    if (rerun !== undefined && entry.isPaused !== true) {
+      this.enqueue(key, rerun.lane, rerun.sinceMs);
     } else if (waitMs !== undefined) {
       entry.timer = this.timers.set(() => {
         entry.isPaused = false;
@@ -206,12 +206,12 @@ export class WorkQueue {
    * Returns between half and all of the backoff, so that clusters that failed together do not retry together.
    */
   private backoffMs(failures: number): number {
-    const { baseMs: initialMs, maxMs } = this.options;
-    const full = computeBackoffMs({ initialMs, maxMs }, failures - 1);
+    const { baseBackoffMs: initialMs, maxBackoffMs } = this.options;
+    const full = computeBackoffMs({ initialMs, maxMs: maxBackoffMs }, failures - 1);
     return full / 2 + (full / 2) * this.timers.random();
   }
 
-  private cancelTimer(entry: Entry): void {
+  private cancelTimer(entry: WorkQueueEntry): void {
     if (entry.timer !== undefined) this.timers.clear(entry.timer);
     entry.timer = undefined;
   }

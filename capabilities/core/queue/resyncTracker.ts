@@ -2,50 +2,50 @@
 import { isApiServerUnavailable, isForbiddenError } from "../../../lib/kube/errors";
 
 /** "away" means that the API server was unavailable, "refused" is a 403, and "failed" is any other error. */
-export type ResyncOutcome = "done" | "away" | "refused" | "failed";
+export type ResyncOutcome = "done" | "unavailable" | "refused" | "failed";
 
 export interface ResyncHealth {
   /** The time since the last successful resync. Each age initially counts from startup. */
-  readonly doneAgeMs: number;
+  readonly sinceSuccessMs: number;
   /** The time since the last resync finished, with any outcome. */
-  readonly endedAgeMs: number;
+  readonly sinceFinishMs: number;
   /** The time since the last resync with an outcome other than "failed". */
-  readonly blamelessAgeMs: number;
+  readonly sinceNonFailureMs: number;
   /** Absent until the first resync has finished. */
-  readonly last?: ResyncOutcome;
+  readonly lastOutcome?: ResyncOutcome;
 }
 
 export function classifyResyncOutcome(error?: unknown): ResyncOutcome {
   if (error === undefined) return "done";
-  if (isApiServerUnavailable(error)) return "away";
+  if (isApiServerUnavailable(error)) return "unavailable";
   return isForbiddenError(error) ? "refused" : "failed";
 }
 
 export class ResyncTracker {
-  private doneMs: number;
-  private endedMs: number;
-  private blamelessMs: number;
-  private last?: ResyncOutcome;
+  private lastSuccessMs: number;
+  private lastFinishMs: number;
+  private lastNonFailureMs: number;
+  private lastOutcome?: ResyncOutcome;
 
   constructor(private readonly nowMs: () => number) {
-    this.doneMs = this.endedMs = this.blamelessMs = nowMs();
+    this.lastSuccessMs = this.lastFinishMs = this.lastNonFailureMs = nowMs();
   }
 
   recordOutcome(outcome: ResyncOutcome): void {
     const nowMs = this.nowMs();
-    this.last = outcome;
-    this.endedMs = nowMs;
-    if (outcome !== "failed") this.blamelessMs = nowMs;
-    if (outcome === "done") this.doneMs = nowMs;
+    this.lastOutcome = outcome;
+    this.lastFinishMs = nowMs;
+    if (outcome !== "failed") this.lastNonFailureMs = nowMs;
+    if (outcome === "done") this.lastSuccessMs = nowMs;
   }
 
-  get facts(): ResyncHealth {
+  get health(): ResyncHealth {
     const nowMs = this.nowMs();
     return {
-      doneAgeMs: nowMs - this.doneMs,
-      endedAgeMs: nowMs - this.endedMs,
-      blamelessAgeMs: nowMs - this.blamelessMs,
-      ...(this.last && { last: this.last }),
+      sinceSuccessMs: nowMs - this.lastSuccessMs,
+      sinceFinishMs: nowMs - this.lastFinishMs,
+      sinceNonFailureMs: nowMs - this.lastNonFailureMs,
+      ...(this.lastOutcome && { lastOutcome: this.lastOutcome }),
     };
   }
 }

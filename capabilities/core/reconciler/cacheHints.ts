@@ -16,7 +16,7 @@ export function mayOwnAny(
   { apiVersion, kind, labels }: Pick<KubeListQuery, "apiVersion" | "kind" | "labels">,
   matches: (object: KubeObject) => boolean = () => true,
 ): boolean {
-  if (!cache?.syncedIn(namespace)) return true;
+  if (!cache?.isNamespaceSynced(namespace)) return true;
   const query = { apiVersion, kind, namespace, labels: { ...labels, [LABEL.cluster]: name } };
   return cache.list(query)?.some(matches) ?? true;
 }

@@ -7,7 +7,7 @@ import { isForbiddenError } from "../../../lib/kube/errors";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 
-export type CacheReader = Pick<KubeObjectCache, "get" | "list" | "syncedIn">;
+export type CacheReader = Pick<KubeObjectCache, "get" | "list" | "isNamespaceSynced">;
 
 const CLUSTER_TYPE = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND } as const;
 
@@ -37,7 +37,9 @@ export class ClusterLookup {
    * Porpoise does not manage.
    */
   readonly read = async (namespace: string, name: string): Promise<MySQLCluster | undefined> => {
-    const cached = this.cache.syncedIn(namespace) ? this.getCached(`${namespace}/${name}`) : undefined;
+    const cached = this.cache.isNamespaceSynced(namespace)
+      ? this.getCached(`${namespace}/${name}`)
+      : undefined;
     if (cached !== undefined) return cached ?? undefined;
     return this.kube
       .get<MySQLCluster & KubeObject>({ ...CLUSTER_TYPE, namespace, name })

@@ -35,7 +35,7 @@ export interface ReconcileContext {
   /**
    * After a disruption the observations are stale, and further disruptions must wait for the next reconcile.
    */
-  readonly disruption: Pick<DisruptionGuard, "taken">;
+  readonly disruption: Pick<DisruptionGuard, "inProgress">;
   /**
    * The intent last sent to each agent. The generation is not enough, because `initialised` can change within
    * one.

@@ -17,9 +17,9 @@ const address = (name: string) => ({ ip: "10.0.0.1", host: `${name}-0.shop-insta
 const credentials = { certificate: "c", key: "k", authority: "a" };
 const bundle = { code: Buffer.from("agent"), sha256: "new" };
 
-type Ports = ReturnType<typeof withDisruptionGuard>;
+type GuardedClients = ReturnType<typeof withDisruptionGuard>;
 
-const DISRUPTIONS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> = {
+const DISRUPTIONS: Readonly<Record<string, (clients: GuardedClients) => Promise<unknown>>> = {
   "the removal of shop-1": ({ kube }) => kube.delete(pod("shop-1")),
   "the removal of shop-2": ({ kube }) => kube.delete(claim("shop-2")),
   "the removal of shop-3": ({ kube }) => kube.delete(set("shop-3")),
@@ -30,72 +30,72 @@ const DISRUPTIONS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> 
   "the agent update on shop-2": ({ agents }) => agents.upgradeAgent(address("shop-2"), credentials, bundle),
 };
 
-interface World {
-  readonly turn: DisruptionGuard;
-  readonly ports: Ports;
+interface DisruptionFixture {
+  readonly guard: DisruptionGuard;
+  readonly clients: GuardedClients;
   readonly kube: FakeKube;
-  readonly done: () => readonly string[];
+  readonly listCalls: () => readonly string[];
 }
 
-function world(): World {
-  const [kube, agents, turn] = [new FakeKube(), new FakeAgents(), new DisruptionGuard()];
+function createFixture(): DisruptionFixture {
+  const [kube, agents, guard] = [new FakeKube(), new FakeAgents(), new DisruptionGuard()];
   for (const ref of [pod("shop-1"), claim("shop-2"), set("shop-1"), set("shop-3"), cluster])
     kube.put({ apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: ref.name, ...at } });
   return {
-    turn,
+    guard,
     kube,
-    ports: withDisruptionGuard({ kube, agents }, turn),
-    done: () => [...kube.calls, ...agents.asked],
+    clients: withDisruptionGuard({ kube, agents }, guard),
+    listCalls: () => [...kube.calls, ...agents.requests],
   };
 }
 
 test.each(Object.keys(DISRUPTIONS))("rejects every other disruption after %s", async (act) => {
-  const { turn, ports, done } = world();
-  await DISRUPTIONS[act](ports);
-  expect(turn.taken).toBe(act);
-  const before = done();
+  const { guard, clients, listCalls } = createFixture();
+  await DISRUPTIONS[act](clients);
+  expect(guard.inProgress).toBe(act);
+  const before = listCalls();
   for (const other of Object.keys(DISRUPTIONS).filter((one) => one !== act))
-    await expect(DISRUPTIONS[other](ports), other).rejects.toThrow(SecondDisruptionError);
-  expect(done()).toEqual(before);
+    await expect(DISRUPTIONS[other](clients), other).rejects.toThrow(SecondDisruptionError);
+  expect(listCalls()).toEqual(before);
 });
 
 test("counts a failed request as a disruption, because it may have taken effect", async () => {
-  const { turn, ports } = world();
+  const { guard, clients } = createFixture();
   const gone = { spec: { replicas: 0 } };
-  await expect(ports.kube.patch(set("shop-9"), gone)).rejects.toThrow("not found");
-  expect(turn.taken).toBe("the shutdown of pods");
+  await expect(clients.kube.patch(set("shop-9"), gone)).rejects.toThrow("not found");
+  expect(guard.inProgress).toBe("the shutdown of pods");
 });
 
 test("allows another disruption after the API server has rejected the first", async () => {
-  const { turn, ports, kube } = world();
+  const { guard, clients, kube } = createFixture();
   kube.delete = () => Promise.reject(new KubeError(403, "delete pod", "a policy forbids it"));
-  await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
-  expect(turn.taken).toBeUndefined();
-  await ports.agents.transfer(address("shop-0"), credentials, { reason: "test" });
-  await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow(SecondDisruptionError);
+  await expect(clients.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
+  expect(guard.inProgress).toBeUndefined();
+  await clients.agents.transfer(address("shop-0"), credentials, { reason: "test" });
+  await expect(clients.kube.delete(pod("shop-1"))).rejects.toThrow(SecondDisruptionError);
 });
 
 test("still counts a volume deletion when the pod's deletion is rejected", async () => {
-  const { turn, ports, kube } = world();
-  await ports.kube.delete(claim("shop-1"));
+  const { guard, clients, kube } = createFixture();
+  await clients.kube.delete(claim("shop-1"));
   kube.delete = () => Promise.reject(new KubeError(403, "delete pod", "a policy forbids it"));
-  await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
-  expect(turn.taken).toBe("the removal of shop-1");
+  await expect(clients.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
+  expect(guard.inProgress).toBe("the removal of shop-1");
 });
 
 test("counts removing one instance's objects, or stopping all pods, as one disruption", async () => {
-  const one = world();
-  await one.ports.kube.delete(claim("shop-1"));
-  await one.ports.kube.delete(pod("shop-1"));
-  await one.ports.kube.delete(set("shop-1"));
-  const all = world();
-  await all.ports.kube.patch(set("shop-1"), { spec: { replicas: 0 } });
-  await all.ports.kube.patch(set("shop-3"), { spec: { replicas: 0 } });
+  const one = createFixture();
+  await one.clients.kube.delete(claim("shop-1"));
+  await one.clients.kube.delete(pod("shop-1"));
+  await one.clients.kube.delete(set("shop-1"));
+  const all = createFixture();
+  await all.clients.kube.patch(set("shop-1"), { spec: { replicas: 0 } });
+  await all.clients.kube.patch(set("shop-3"), { spec: { replicas: 0 } });
 });
 
 test("does not count scaling up or deleting a Service as a disruption", async () => {
-  const { turn, ports } = world();
-  await ports.kube.patch(set("shop-1"), { spec: { replicas: 1 } });
-  await ports.kube.delete({ apiVersion: "v1", kind: "Service", name: "shop-old", ...at });
-  expect(turn.taken).toBeUndefined();
+  const { guard, clients } = createFixture();
+  await clients.kube.patch(set("shop-1"), { spec: { replicas: 1 } });
+  await clients.kube.delete({ apiVersion: "v1", kind: "Service", name: "shop-old", ...at });
+  expect(guard.inProgress).toBeUndefined();
 });

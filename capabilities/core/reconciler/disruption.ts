@@ -16,26 +16,28 @@ import type { KubeClient } from "../../../lib/kube/port";
 /** The rejected disruption was not performed. */
 export class SecondDisruptionError extends Error {
   constructor(
-    readonly what: string,
-    readonly taken: string,
+    readonly attempted: string,
+    readonly inProgress: string,
   ) {
-    super(`${what} is deferred to the next reconcile, because this one has already started ${taken}`);
+    super(
+      `${attempted} is deferred to the next reconcile, because this one has already started ${inProgress}`,
+    );
     this.name = "SecondDisruptionError";
   }
 }
 
 /** Each reconcile has its own guard. */
 export class DisruptionGuard {
-  private first: string | undefined;
+  private firstDisruption: string | undefined;
   /** The primary has accepted a switchover request. */
-  isHandingOver = false;
+  isSwitchingOver = false;
 
   /** `isInstance` identifies the cluster's members. Deleting other pods and volumes is not a disruption. */
   constructor(readonly isInstance: (name: string) => boolean = () => true) {}
 
   /** The disruption that this reconcile has started, if any, as a noun phrase. */
-  get taken(): string | undefined {
-    return this.first;
+  get inProgress(): string | undefined {
+    return this.firstDisruption;
   }
 
   /**
@@ -43,22 +45,25 @@ export class DisruptionGuard {
    * effect. A definite rejection by the API server clears it, so that a permanently forbidden deletion does
    * not block all other work. Throws a SecondDisruptionError if another disruption has started.
    */
-  async runDisruption<T>(what: string, call: () => Promise<T>): Promise<T> {
-    if (this.first !== undefined && this.first !== what) throw new SecondDisruptionError(what, this.first);
-    const isFirst = this.first === undefined;
-    this.first = what;
+  async runDisruption<T>(disruption: string, call: () => Promise<T>): Promise<T> {
+    if (this.firstDisruption !== undefined && this.firstDisruption !== disruption)
+      throw new SecondDisruptionError(disruption, this.firstDisruption);
+    const isFirst = this.firstDisruption === undefined;
+    this.firstDisruption = disruption;
     try {
       return await call();
     } catch (error) {
-      if (isFirst && isDefinitiveApiRejection(error)) this.first = undefined;
+      if (isFirst && isDefinitiveApiRejection(error)) this.firstDisruption = undefined;
       throw error;
     }
   }
 }
 
 /** Returns a `waitsFor` phrase if this reconcile has already started a disruption. */
-export function describeDisruptionWait({ taken }: Pick<DisruptionGuard, "taken">): string | undefined {
-  return taken && `${taken} to complete`;
+export function describeDisruptionWait({
+  inProgress,
+}: Pick<DisruptionGuard, "inProgress">): string | undefined {
+  return inProgress && `${inProgress} to complete`;
 }
 
 /** Derives the instance name from an object's name. */
@@ -79,12 +84,12 @@ export function withDisruptionGuard(
 function guardedKube(kube: KubeClient, guard: DisruptionGuard): KubeClient {
   return overrideKubeMethods(kube, {
     patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) => {
-      const what = classifyPatch(ref, change);
+      const disruption = classifyPatch(ref, change);
       const call = () => kube.patch<T>(ref, change);
-      return what === undefined ? call() : guard.runDisruption(what, call);
+      return disruption === undefined ? call() : guard.runDisruption(disruption, call);
     },
-    release: (ref, uid) =>
-      guard.runDisruption(`the recreation of ${ref.kind} ${ref.name}`, () => kube.release(ref, uid)),
+    deleteAndOrphan: (ref, uid) =>
+      guard.runDisruption(`the recreation of ${ref.kind} ${ref.name}`, () => kube.deleteAndOrphan(ref, uid)),
     delete: async (ref, uid, options) => {
       const instance = INSTANCE_NAME_BY_KIND[ref.kind]?.(ref.name);
       const call = () => kube.delete(ref, uid, options);
@@ -131,9 +136,9 @@ function guardedAgents(agents: AgentClient, guard: DisruptionGuard): AgentClient
   return overrideMethods(agents, {
     transfer: (address, credentials, wanted) =>
       guard.runDisruption(`the switchover from ${parseInstanceName(address.host)}`, async () => {
-        const answer = await agents.transfer(address, credentials, wanted);
-        guard.isHandingOver ||= answer.accepted;
-        return answer;
+        const response = await agents.transfer(address, credentials, wanted);
+        guard.isSwitchingOver ||= response.accepted;
+        return response;
       }),
     restore: (address, credentials, wanted) =>
       wanted.step === "discard"

@@ -23,13 +23,13 @@ export interface ObservedClusterState {
   /** The controller's client credentials for the agents. */
   readonly credentials: AgentTlsCredentials;
   /** Problems in the account Secrets that the user must correct, each as a sentence. */
-  readonly secrets: {
+  readonly secretProblems: {
     /** Missing keys, without which no pod starts. */
-    readonly lacking?: string;
+    readonly missingKeys?: string;
     /** Malformed names, which cannot be used to log in. */
-    readonly frayed?: string;
+    readonly malformedNames?: string;
     /** Credentials of a replica cluster that differ from its source's. */
-    readonly differs?: string;
+    readonly sourceMismatch?: string;
   };
   /** The host in the Secrets of the cluster's applications. */
   readonly applicationHost: string;
@@ -40,42 +40,42 @@ export interface ObservedClusterState {
   /**
    * The name conflicts found so far: objects that have one of the cluster's names but do not belong to it.
    */
-  readonly foreign: readonly ForeignObject[];
+  readonly foreignObjects: readonly ForeignObject[];
   /** A reconciler that the pods depend on has failed, so no pod may be created. */
   readonly prerequisitesUnknown: boolean;
   /** Set while a new cluster's bootstrap data is being prepared. No instance is created until then. */
-  readonly restoring: {
+  readonly bootstrapProgress: {
     /** The progress, as a sentence. */
     readonly message: string;
     /** The error that needs manual intervention. */
     readonly failure?: string;
     /** The data is created from SQL scripts instead of being restored. */
-    readonly isCreation?: boolean;
+    readonly isFromScripts?: boolean;
   };
   /** The cluster that this one replicates from, or is about to. */
-  readonly site: ObservedSourceCluster;
+  readonly sourceCluster: ObservedSourceCluster;
   /** A write that the source of a migration has committed since the cutover. */
   readonly sourceWrite: SourceWrite;
-  readonly retirement: ScaleInProgress;
+  readonly scaleIn: ScaleInProgress;
   readonly rollout: RolloutProgress;
   /** The state of the existing volume claims. */
   readonly volumes: readonly VolumeState[];
   /** The instances whose volumes are being replaced in order to change the StorageClass. */
-  readonly exchanged: readonly string[];
+  readonly replacedVolumes: readonly string[];
   /** The field, cause and remedy if a claim that a pod needs cannot be provisioned. */
   readonly claimProblem: string;
   /** Why StatefulSets keep their previous pod template, by instance name in restart order. */
   readonly templateHolds: ReadonlyMap<string, PreflightHold>;
   /** An in-place restore that has not been concluded. */
-  readonly exchange: {
+  readonly inPlaceRestore: {
     /** The name of the MySQLRestore. */
     readonly name: string;
     /** The data is being swapped. Until that finishes, there may be no primary and no pod restarts. */
-    readonly closed: boolean;
+    readonly isSwapping: boolean;
     /** The instance whose volume holds, or will hold, the pre-restore data. */
-    readonly keptOn?: string;
+    readonly preRestoreDataOn?: string;
     /** The restored data comes from this cluster's replication source. */
-    readonly follows?: true;
+    readonly isFromSource?: true;
     /** The cluster ID that the latest swap assigns. */
     readonly clusterId?: string;
   };
@@ -85,16 +85,16 @@ export interface ObservedClusterState {
   readonly operation: {
     readonly name: string;
     /** A switchover was just requested, and no new primary has been observed yet. */
-    readonly handsOver?: boolean;
+    readonly isSwitchingOver?: boolean;
     /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */
     readonly awaitsRollout?: boolean;
     /** A `waitsFor` phrase for an action whose effect is not visible yet. */
-    readonly settling?: string;
+    readonly pendingDisruption?: string;
     /**
      * Marks the operation as finished. It is called after the cluster's status is written, or a client that
      * waits for a stop operation could still see `Updating` afterwards.
      */
-    readonly end?: () => Promise<void>;
+    readonly finishOperation?: () => Promise<void>;
   };
   /** The unresponsive or corrupt members that `failover.replaceAfter` applies to. */
   readonly replacements: NonNullable<NonNullable<MySQLCluster["status"]>["replacements"]>;
@@ -103,7 +103,7 @@ export interface ObservedClusterState {
   /** Absent if binary logs are not archived. */
   readonly archive: ObservedArchiver & {
     /** The retention of binary logs that have not been archived yet. */
-    readonly logs: ObservedBinlogRetention;
+    readonly logRetention: ObservedBinlogRetention;
   };
   /** Set by `Reconciler.beforeTeardown`. */
   readonly finalArchive: FinalArchiveProgress;
@@ -113,28 +113,32 @@ export interface ObservedClusterState {
     /** Absent until a newly started controller has listed the backups. */
     readonly summary?: BackupHistorySummary;
     /** The name of the running backup. */
-    readonly active?: string;
+    readonly runningBackup?: string;
     /** Set while a deleted cluster is waiting for its final backup. */
-    readonly final?: FinalBackupWait;
+    readonly finalBackupWait?: FinalBackupWait;
     /** The storage cannot snapshot a volume that is in use. */
     readonly noSnapshots?: UnsupportedSnapshotStorage;
   };
   /** A bootstrap blocker that needs manual intervention, as a sentence. */
-  readonly firstDataWait: string;
+  readonly bootstrapBlocker: string;
   /** The result of the Job that populates the first volume. `error` is absent on success. */
   readonly bootstrapResult: { readonly error?: string };
   /** Set if the cluster's image comes from a catalog or from the Porpoise release. */
   readonly catalog: {
     /** The pending image update. */
-    readonly next?: { readonly image: string; readonly waitsFor: string; readonly isWindow?: true };
+    readonly pendingUpdate?: {
+      readonly image: string;
+      readonly waitsFor: string;
+      readonly awaitsWindow?: true;
+    };
     /** A problem that the user must correct, as a sentence. */
     readonly fault?: string;
   };
-  readonly hours: {
+  readonly scheduledStop: {
     /** What the scheduled stop is waiting for. */
     readonly waitsFor?: string;
     /** Why the scheduled stop was skipped. */
-    readonly givenUp?: string;
+    readonly skipReason?: string;
   };
   readonly monitoring: {
     /** What the monitoring pod is waiting for, if anything. */
@@ -143,28 +147,28 @@ export interface ObservedClusterState {
     readonly isStuck?: true;
   };
   /** The progress of each volume that is being populated from a backup, by instance. */
-  readonly filling: Readonly<Record<string, string>>;
+  readonly volumePopulation: Readonly<Record<string, string>>;
   /** Present while an edit of spec.version is held back. */
   readonly upgradeCheck: UpgradeCheckState;
-  readonly preference: {
+  readonly preferredPrimary: {
     /** The preferred primary. */
-    readonly to: string;
+    readonly target: string;
     /** Absent if this reconcile requested the switchover. */
     readonly waitsFor?: string;
     /** The requeue delay. */
-    readonly againMs?: number;
+    readonly requeueAfterMs?: number;
   };
   /** Present while the primary's disk is slow. */
   readonly slowDisk: {
     /** The target of the switchover. */
-    readonly to?: string;
+    readonly target?: string;
     /** The attempt that must be stored first. Without it, this reconcile has requested the switchover. */
     readonly record?: NonNullable<NonNullable<MySQLCluster["status"]>["slowDisks"]>[number];
     /** A clause that says why there is no switchover. */
-    readonly staysBecause?: string;
+    readonly noSwitchoverReason?: string;
   };
   readonly proxies: {
-    readonly wanted: number;
+    readonly desired: number;
     /** The number of proxies of the requested placement that accept connections. */
     readonly ready: number;
     /** A proxy accepts connections, perhaps one of the previous placement. */
@@ -172,57 +176,57 @@ export interface ObservedClusterState {
     /** How Service `<c>-proxy` chooses among per-node proxies. */
     readonly routing?: "PreferSameNode" | "Local" | "Cluster";
     /** Service `<c>` routes to the proxies. */
-    readonly areUsed: boolean;
+    readonly isRoutedToProxies: boolean;
     /** Why the proxy rejects its current configuration. */
-    readonly refused?: string;
+    readonly configError?: string;
     /** Why a proxy pod is not running. */
-    readonly trouble?: { readonly reason: string; readonly message: string };
+    readonly podProblem?: { readonly reason: string; readonly message: string };
   };
   readonly binlogService: { readonly instances: number; readonly ready: number; readonly message?: string };
   /** The pending in-place resizes of CPU and memory. */
   readonly resizes: readonly { readonly name: string; readonly waitsFor: string }[];
   /** The API server's error, if the primary could not be published in its Service. */
-  readonly unpublished: string;
+  readonly publishError: string;
   /** The latest result of connecting to the current primary through its Service. */
   readonly primaryProbe:
     | { readonly isReachable: true; readonly loginError?: string }
     | { readonly isReachable: false; readonly error: string };
   /** Why a switchover between clusters is not proceeding although both specs request it, as a sentence. */
-  readonly siteChange: string;
+  readonly siteSwitchoverWait: string;
   /** Why this cluster cannot replicate from the other until a user intervenes, with the remedy. */
-  readonly siteFault: string;
+  readonly siteProblem: string;
   /** Automatic volume expansion continues although reconciliation is suspended. */
-  readonly growsWhileHeld: boolean;
+  readonly growsWhileSuspended: boolean;
   /** The rotation state of the cluster's CA and certificates. */
-  readonly rotation: {
+  readonly certificateRotation: {
     /** False if the user supplied `<c>-ca`. */
-    readonly isOurs: boolean;
+    readonly isManagedCa: boolean;
     /** When the signing CA and its oldest certificate were issued, in Unix ms. */
-    readonly made: Readonly<Record<"ca" | "certificates", number>>;
+    readonly issuedAtMs: Readonly<Record<"ca" | "certificates", number>>;
     /** When a rotation was last requested, in Unix ms. */
-    readonly asked: Readonly<Record<"ca" | "certificates", number>>;
+    readonly requestedAtMs: Readonly<Record<"ca" | "certificates", number>>;
     /** Absent once all members have loaded the current certificates. */
     readonly waitsFor?: string;
   };
   /** The state of an externally issued certificate: why it is not served, or which host it does not cover. */
-  readonly certified:
-    | { readonly problem: string; readonly isOfIssuer?: true }
+  readonly externalCertificate:
+    | { readonly problem: string; readonly isIssuerProblem?: true }
     | {
         readonly waitsFor?: string;
         /**
          * The host in the application's Secret, if it is not covered. Clients that verify the host name will
          * fail.
          */
-        readonly lacks?: string;
+        readonly uncoveredHost?: string;
       };
   readonly tls: {
     /** The earliest expiry among the certificates. */
     readonly notAfter: Date;
-    readonly renewed: readonly string[];
+    readonly renewalMessages: readonly string[];
     /** Why the CA cannot issue certificates, with the remedy. */
     readonly authorityProblem?: string;
     /** mysqld's certificate, for `status.tls`. Absent if it cannot be parsed. */
-    readonly shown?: { readonly issuer: string; readonly notAfter: string };
+    readonly serverCertificate?: { readonly issuer: string; readonly notAfter: string };
   };
 }
 
@@ -233,11 +237,11 @@ export type UpgradeCheckState =
 
 export interface ObservedSourceCluster {
   /** The source as it is sent to the agents. */
-  readonly followed: SourceClusterIntent;
+  readonly intent: SourceClusterIntent;
   /** The value of `status.replicaOf.source`. */
   readonly name: string;
   /** The GTID set that the source's primary last reported. */
-  readonly executed?: string;
+  readonly executedGtids?: string;
   /** A `waitsFor` phrase, set while the replication link does not exist yet. */
   readonly waitsFor?: string;
   /** The link was created a short time ago, so the primary cannot be expected to have connected to it. */
@@ -250,9 +254,9 @@ export interface VolumeState {
   readonly name: string;
   readonly instance: string;
   /** The name in `spec.storage.extra`. Absent for a data volume. */
-  readonly extra?: string;
-  readonly wantedBytes: number;
-  readonly hasBytes: number;
+  readonly extraVolumeName?: string;
+  readonly desiredBytes: number;
+  readonly capacityBytes: number;
   /** A `waitsFor` phrase. Absent if the volume is in the desired state. */
   readonly waitsFor?: string;
   /** The wait needs manual intervention. */
@@ -260,16 +264,16 @@ export interface VolumeState {
   /** The field, cause and remedy if the volume is kept because its replacement would fail. */
   readonly problem?: string;
   /** The replacement is waiting for a maintenance window. */
-  readonly isWindow?: true;
+  readonly awaitsWindow?: true;
   /** Automatic expansion has reached its maximum size. */
   readonly isAtMax?: true;
   /** The current StorageClass, and the one that the volume is moving to. */
   readonly storageClass?: string;
-  readonly movesTo?: string;
+  readonly targetStorageClass?: string;
   /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
   /** The volume is a directory on the node's disk, so a larger claim adds no space. */
-  readonly isFolder?: true;
+  readonly isNodeDirectory?: true;
 }
 
 export interface ScaleInProgress {
@@ -280,19 +284,19 @@ export interface ScaleInProgress {
 
 /** The pending restarts and agent updates, and the step that this reconcile performed. */
 export interface RolloutProgress {
-  readonly outdated: readonly { readonly name: string; readonly why: string }[];
+  readonly outdated: readonly { readonly name: string; readonly reason: string }[];
   /** Absent if a step was performed or none is due. */
   readonly waitsFor?: string;
   /** Why the replacement of the next pod would not start. */
   readonly preflightProblem?: string;
   /** The pod that was restarted. */
-  readonly restarted?: { readonly name: string; readonly why: string };
+  readonly restarted?: { readonly name: string; readonly reason: string };
   /** The user restarts the pods (`update.strategy: onDelete`). */
-  readonly byHand: boolean;
+  readonly isOnDelete: boolean;
   /** The next step needs the user's approval (`update.canary`, `update.primary`). */
-  readonly byPerson?: true;
+  readonly needsApproval?: true;
   /** The next step is waiting for a maintenance window. */
-  readonly isWindow?: true;
+  readonly awaitsWindow?: true;
   /** When the change that needs these restarts was first seen (RFC 3339). */
   readonly since?: string;
 }
@@ -301,7 +305,7 @@ export interface RolloutProgress {
 export function appendNameConflicts(
   { observed }: { readonly observed: Partial<ObservedClusterState> },
   found: readonly ForeignObject[],
-): Pick<Partial<ObservedClusterState>, "foreign"> {
-  const foreign = [...(observed.foreign ?? []), ...found];
-  return foreign.length === 0 ? {} : { foreign };
+): Pick<Partial<ObservedClusterState>, "foreignObjects"> {
+  const foreignObjects = [...(observed.foreignObjects ?? []), ...found];
+  return foreignObjects.length === 0 ? {} : { foreignObjects };
 }

@@ -9,22 +9,22 @@ export interface ObservedArchiver {
   /** The state that the archiver's pod reports. Absent until a pod has reported. */
   readonly state?: ArchiveState;
   /** A sentence that explains why the archiver is not running. Absent while it runs. */
-  readonly trouble?: string;
+  readonly problem?: string;
   /** Why the archiver keeps its previous pod template. */
   readonly preflightProblem?: string;
   /** The workload for which the archiver is paused, such as "Job x". It resumes automatically. */
-  readonly asideFor?: string;
+  readonly pausedFor?: string;
   /** Kubernetes has not created the pod yet and reports no reason. */
   readonly isWithoutPod?: true;
   /** The archiver is stopped because the cluster is stopped. */
-  readonly rests?: true;
+  readonly isStopped?: true;
 }
 
 export interface ObservedBinlogRetention {
   /** Whether binary logs would be purged before they are archived. */
   readonly isNeeded: boolean;
   /** The members that have suspended purging. */
-  readonly by: readonly string[];
+  readonly retainingMembers: readonly string[];
 }
 
 export interface FinishedBackup {
@@ -45,17 +45,17 @@ export interface FinishedBackup {
 }
 
 export interface BackupHistorySummary {
-  readonly good?: FinishedBackup;
+  readonly lastSuccessful?: FinishedBackup;
   /** The last successful backup that is not differential. */
-  readonly full?: FinishedBackup;
+  readonly lastFull?: FinishedBackup;
   /** The number of backups that failed with the reason BaseMissing. */
   readonly missingBaseCount?: number;
   /** The newest failure that no good backup to the same store has followed. */
-  readonly failed?: FinishedBackup;
+  readonly lastFailed?: FinishedBackup;
   /** The last successful backup of a former history, if the current data has none. */
-  readonly former?: FinishedBackup;
+  readonly lastOfFormerHistory?: FinishedBackup;
   /** The last backup of a newer series than the primary's. */
-  readonly tooNew?: FinishedBackup;
+  readonly lastOfNewerSeries?: FinishedBackup;
   /** A successful backup is expected after this time (epoch ms). Absent until a schedule has had two runs. */
   readonly expectedSinceMs?: number;
 }

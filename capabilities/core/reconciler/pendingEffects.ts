@@ -15,7 +15,7 @@ export interface AgentUpdateAttempts {
   /** The hex digest of the controller's agent bundle, if it has one. */
   readonly sha256?: string;
   /** When the bundle was last sent to each pod UID, in Unix ms. */
-  readonly sent: ReadonlyMap<string, number>;
+  readonly sentAtByPod: ReadonlyMap<string, number>;
   /** Unix ms. */
   readonly now: number;
 }
@@ -33,11 +33,12 @@ export function describePendingDisruption({
   const earlier = describeDisruptionWait(disruption);
   if (earlier !== undefined) return earlier;
   const { operation, instances = [] } = observed;
-  if (operation?.handsOver === true) return `MySQLOperation ${operation.name} to complete its switchover`;
-  if (operation?.settling !== undefined) return operation.settling;
+  if (operation?.isSwitchingOver === true)
+    return `MySQLOperation ${operation.name} to complete its switchover`;
+  if (operation?.pendingDisruption !== undefined) return operation.pendingDisruption;
   return describePendingAgentUpdate(instances, {
     sha256: bundle?.sha256,
-    sent: bundleSentAtByPod,
+    sentAtByPod: bundleSentAtByPod,
     now: now.getTime(),
   });
 }
@@ -48,10 +49,10 @@ export function describePendingDisruption({
  */
 export function describePendingAgentUpdate(
   instances: readonly ObservedInstance[],
-  { sha256, sent, now }: AgentUpdateAttempts,
+  { sha256, sentAtByPod, now }: AgentUpdateAttempts,
 ): string | undefined {
   const tried = instances.find(({ pod, member }) => {
-    const at = sent.get(pod?.uid ?? "");
+    const at = sentAtByPod.get(pod?.uid ?? "");
     if (at === undefined || now - at >= AGENT_UPDATE_TIMEOUT_MS || pod?.terminating !== false) return false;
     if (member?.bundle?.refused !== undefined) return false; // The previous agent keeps running.
     return member?.ready !== true || member.bundle?.sha256 !== sha256;

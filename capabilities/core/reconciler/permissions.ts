@@ -9,13 +9,15 @@ export const MYSQLCLUSTER_PERMISSIONS: readonly RbacPermission[] = [
   {
     ...CLUSTERS,
     verbs: ["get", "list", "watch", "patch"],
-    why: "reconciles clusters, and patches the finalizer, the cluster ID, the initialised annotation, and `spec.stopped` for stop and start operations",
+    reason:
+      "reconciles clusters, and patches the finalizer, the cluster ID, the initialised annotation, and `spec.stopped` for stop and start operations",
   },
-  { ...CLUSTERS, part: "status", verbs: ["patch"], why: "reports the status of clusters" },
+  { ...CLUSTERS, subresource: "status", verbs: ["patch"], reason: "reports the status of clusters" },
   {
     ...CLUSTERS,
-    part: "finalizers",
+    subresource: "finalizers",
     verbs: ["update"],
-    why: "sets owner references on the objects that it creates. Required only with OwnerReferencesPermissionEnforcement, as on OpenShift",
+    reason:
+      "sets owner references on the objects that it creates. Required only with OwnerReferencesPermissionEnforcement, as on OpenShift",
   },
 ];

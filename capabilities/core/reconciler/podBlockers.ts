@@ -2,7 +2,7 @@
  * A pod is neither created nor restarted while it would depend on an object that Porpoise is not known to own
  * (foreign.ts). Running pods are left alone, and a blocked pool does not hold up other members.
  */
-import type { MemberGroupName } from "../../../api/kinds/members";
+import type { PodTemplateGroup } from "../../../api/kinds/members";
 import type { ObservedInstance } from "../cluster/instance";
 import type { ObjectApplyFailure } from "../../../lib/kube/apply";
 import { isGroupAmongDependents, type ForeignObject } from "../../../lib/kube/foreign";
@@ -10,7 +10,7 @@ import { describeObjectRef, type KubeObjectRef } from "../../../lib/kube/objects
 import type { ObservedClusterState } from "./observed";
 
 export interface ApplyProblems {
-  readonly foreign: readonly Pick<ForeignObject, "ref" | "dependents">[];
+  readonly foreignObjects: readonly Pick<ForeignObject, "ref" | "dependents">[];
   /** The objects that could not be applied. */
   readonly failed?: readonly Pick<ObjectApplyFailure, "ref" | "dependents">[];
 }
@@ -18,11 +18,11 @@ export interface ApplyProblems {
 /** Returns a `waitsFor` phrase, or undefined if the pod is not blocked. */
 export function findPodPrerequisiteBlocker(
   { observed }: { readonly observed: Partial<ObservedClusterState> },
-  { foreign, failed = [] }: ApplyProblems,
-  { name, group }: { readonly name: string; readonly group: MemberGroupName },
+  { foreignObjects, failed = [] }: ApplyProblems,
+  { name, group }: { readonly name: string; readonly group: PodTemplateGroup },
 ): string | undefined {
-  if (observed.restoring) return "the backup to be restored";
-  const conflict = foreign.find(({ dependents }) => isGroupAmongDependents(dependents, group));
+  if (observed.bootstrapProgress) return "the backup to be restored";
+  const conflict = foreignObjects.find(({ dependents }) => isGroupAmongDependents(dependents, group));
   if (conflict)
     return `the name conflict with ${describeObjectRef(conflict.ref)} to be resolved, because it blocks ${name}`;
   const isOwn = (ref: KubeObjectRef): boolean => ref.kind === "StatefulSet" && ref.name === name;

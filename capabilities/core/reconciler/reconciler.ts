@@ -18,9 +18,9 @@ export interface Reconciler {
   /** The label in metrics and logs. */
   readonly name: ReconcilerName;
   /** The required permissions, from which the controller's RBAC rules are generated. */
-  readonly rights?: readonly RbacPermission[];
+  readonly permissions?: readonly RbacPermission[];
   /** The Services that the reconciler creates, as rows of the table that certificates and admission use. */
-  readonly serves?: readonly ServiceDefinition[];
+  readonly services?: readonly ServiceDefinition[];
   /**
    * The MySQL pods depend on this reconciler's objects, so none is created or restarted while it fails.
    * Failures of other reconcilers do not block the pods.
@@ -30,9 +30,9 @@ export interface Reconciler {
    * The reconciler also runs while the cluster is paused or its spec is rejected, because the cluster would
    * eventually stop working without it.
    */
-  readonly alsoWhileHeld?: true;
+  readonly runsWhileSuspended?: true;
   /** Restricts the reconciler to running or stopped clusters. By default it runs for both. */
-  readonly only?: "running" | "stopped";
+  readonly runsOnlyWhen?: "running" | "stopped";
   /** Applies the reconciler's objects and returns its observations. Must be idempotent. */
   reconcile(context: ReconcileContext): Promise<Partial<ObservedClusterState>>;
   /**
@@ -47,12 +47,15 @@ export interface Reconciler {
   /** Returns the events for a status change. */
   events?(change: ClusterStatusChange): readonly ClusterEvent[];
   /** Returns the delay before the next reconcile, or undefined if the watches are sufficient. */
-  comeAgainMs?(after: ClusterStatus, observed: Partial<ObservedClusterState>): number | undefined;
+  requeueAfterMs?(after: ClusterStatus, observed: Partial<ObservedClusterState>): number | undefined;
   /**
    * Called when the cluster is not being reconciled, so that pending requests can report why. Returns the
    * delay in ms before the next call, or undefined if no request is waiting.
    */
-  hold?(held: SuspendedCluster, ports: SuspendedClusterDependencies): Promise<number | undefined>;
+  onSuspended?(
+    suspended: SuspendedCluster,
+    dependencies: SuspendedClusterDependencies,
+  ): Promise<number | undefined>;
 }
 
 export interface ClusterStatusChange {

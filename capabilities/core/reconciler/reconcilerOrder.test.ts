@@ -34,7 +34,7 @@ test("rejects a missing or duplicate reconciler", () => {
 });
 
 test.each<[string, Reconciler["reconcile"]]>([
-  ["reads", async ({ observed }) => ({ unpublished: observed.applicationHost })],
+  ["reads", async ({ observed }) => ({ publishError: observed.applicationHost })],
   ["writes", async () => ({ applicationHost: "shop" })],
 ])("the test kit fails a reconciler that %s an undeclared field", async (access, reconcile) => {
   const reconciler = enforceDeclaredDataFlow({ name: "endpoints", reconcile });

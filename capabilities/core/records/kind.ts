@@ -17,11 +17,11 @@ export type ClusterRecordResource = PorpoiseResource<
 export interface RecordKindDefinition<R extends ClusterRecordResource> {
   readonly kind: string;
   /** The record has reached a terminal phase. */
-  isEnded(record: R): boolean;
+  isFinished(record: R): boolean;
   /** Expired records are deleted. By default, records never expire. */
   isExpired?(record: R, now: Date): boolean;
   /** A deleted record that still needs cleanup is treated as open. By default, none does. */
-  isHeld?(record: R): boolean;
+  needsCleanup?(record: R): boolean;
   /** The record changes its cluster, so running it by mistake can cause an outage or lose data. */
   readonly isDisruptive?: true;
   /** Returns what a finished record's annotation holds in addition to its phase and message. */

@@ -21,7 +21,7 @@ export function listDisallowedRecords<R extends ClusterRecordResource>(
 ): R[] {
   return records.filter(
     (one) =>
-      !open.kind.isEnded(one) &&
+      !open.kind.isFinished(one) &&
       one.metadata.deletionTimestamp === undefined &&
       !open.isKnownToBeAllowed(one),
   );
@@ -39,7 +39,7 @@ export async function confirmNamespaceDenial<R extends ClusterRecordResource & K
 > {
   const { kube, open } = store;
   const record = await kube.get<R>(toObjectRef(seen));
-  if (!record || open.kind.isEnded(record)) return undefined;
+  if (!record || open.kind.isFinished(record)) return undefined;
   const namespace = getClusterNamespace(record);
   const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name: record.spec.cluster };
   const cluster = await kube.get<MySQLCluster>(ref).catch((error: unknown) => {
@@ -51,7 +51,7 @@ export async function confirmNamespaceDenial<R extends ClusterRecordResource & K
   const key = getRecordClusterKey(record);
   return (
     problem && {
-      store: { ...store, cluster: key, isAdmitted: createAllowedNamespaceCheck(key, cluster) },
+      store: { ...store, cluster: key, allowsNamespace: createAllowedNamespaceCheck(key, cluster) },
       record,
       problem,
     }

@@ -11,7 +11,7 @@ import { WorkQueue, type ReconcileResult } from "../queue/queue";
 import { getErrorMessage } from "../../../utils/errorMessage";
 
 /** Failures are retried with a backoff from 5 s to 10 min. */
-const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 5_000, maxMs: 600_000 } as const;
+const QUEUE = { maxConcurrent: 4, maxPerNamespace: 2, baseBackoffMs: 5_000, maxBackoffMs: 600_000 } as const;
 
 export interface ObjectControllerDefinition<O extends KubeObject> {
   readonly kind: string;
@@ -34,19 +34,19 @@ export class PerObjectController<O extends KubeObject> {
 
   constructor(
     readonly kind: ObjectControllerDefinition<O>,
-    private readonly ports: ObjectControllerDependencies,
+    private readonly dependencies: ObjectControllerDependencies,
   ) {
-    const failed = (object: string, _failures: number, error: unknown, retryMs: number): void =>
-      ports.log?.warn(
+    const onFailure = (object: string, _failures: number, error: unknown, retryMs: number): void =>
+      dependencies.log?.warn(
         { object: `${kind.kind} ${object}`, retryMs, error: getErrorMessage(error) },
         "failed to reconcile the object; retrying",
       );
-    this.queue = new WorkQueue({ run: (key) => this.reconcileKey(key), failed }, QUEUE);
+    this.queue = new WorkQueue({ run: (key) => this.reconcileKey(key), onFailure }, QUEUE);
   }
 
   /** Called for each object from a watch or a list. */
   enqueueIfDue(object: KubeObject): void {
-    if (this.kind.isDue(object as O, this.ports.now())) this.add(object);
+    if (this.kind.isDue(object as O, this.dependencies.now())) this.add(object);
   }
 
   /** Enqueues the object even if it is not due. */
@@ -59,18 +59,20 @@ export class PerObjectController<O extends KubeObject> {
     const { kind, trim } = this.kind;
     const all =
       listed ??
-      (await this.ports.kube.list<O>({ apiVersion: API_VERSION, kind, trim }).catch((error: unknown) => {
-        // The CRD or its permissions may be missing in an installation from an earlier release.
-        if (isUnknownKindError(error) || isForbiddenError(error)) return [];
-        throw error;
-      }));
+      (await this.dependencies.kube
+        .list<O>({ apiVersion: API_VERSION, kind, trim })
+        .catch((error: unknown) => {
+          // The CRD or its permissions may be missing in an installation from an earlier release.
+          if (isUnknownKindError(error) || isForbiddenError(error)) return [];
+          throw error;
+        }));
     all.forEach((object) => this.enqueueIfDue(object));
     return all;
   }
 
   /** Reads the object from the API server and reconciles it once. */
   async reconcileKey(key: string): Promise<ReconcileResult | undefined> {
-    const { kube, now } = this.ports;
+    const { kube, now } = this.dependencies;
     const [namespace = "", name = ""] = key.split("/");
     const object = await kube.get<O>({ apiVersion: API_VERSION, kind: this.kind.kind, namespace, name });
     return object && this.kind.run(object, now());

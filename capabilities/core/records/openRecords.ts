@@ -28,12 +28,12 @@ const MAX_RECORDS_PER_RECONCILE = 50;
 
 export class OpenRecordIndex<R extends ClusterRecordResource> {
   /** Keyed by the cluster's "namespace/name", then by the record's namespace and name. */
-  private readonly open = new Map<string, Map<string, Map<string, IndexEntry>>>();
+  private readonly byCluster = new Map<string, Map<string, Map<string, IndexEntry>>>();
 
   /** `isAdmitted` checks whether a cluster is known to allow another namespace. */
   constructor(
     readonly kind: RecordKindDefinition<R>,
-    private readonly isAdmitted: (cluster: string, namespace: string) => boolean = () => false,
+    private readonly allowsNamespace: (cluster: string, namespace: string) => boolean = () => false,
   ) {}
 
   /** Returns the key of the cluster to reconcile, if any. */
@@ -45,10 +45,10 @@ export class OpenRecordIndex<R extends ClusterRecordResource> {
       return undefined;
     }
     const running = record.status?.phase === "Running";
-    const noted = { namespace, name, running, createdMs: Date.parse(creationTimestamp ?? "") || 0 };
-    const all = this.open.get(cluster) ?? new Map<string, Map<string, IndexEntry>>();
+    const entry = { namespace, name, running, createdMs: Date.parse(creationTimestamp ?? "") || 0 };
+    const all = this.byCluster.get(cluster) ?? new Map<string, Map<string, IndexEntry>>();
     const own = all.get(namespace) ?? new Map<string, IndexEntry>();
-    this.open.set(cluster, all.set(namespace, own.set(name, noted)));
+    this.byCluster.set(cluster, all.set(namespace, own.set(name, entry)));
     return this.isKnownToBeAllowed(record) ? cluster : undefined;
   }
 
@@ -56,28 +56,29 @@ export class OpenRecordIndex<R extends ClusterRecordResource> {
   isKnownToBeAllowed(record: R): boolean {
     const { namespace } = record.metadata;
     return (
-      getClusterNamespace(record) === namespace || this.isAdmitted(getRecordClusterKey(record), namespace)
+      getClusterNamespace(record) === namespace ||
+      this.allowsNamespace(getRecordClusterKey(record), namespace)
     );
   }
 
   /** Removes a finished or deleted record. */
   forget(cluster: string, { namespace, name }: NamespacedRecordName): void {
-    const all = this.open.get(cluster);
+    const all = this.byCluster.get(cluster);
     const own = all?.get(namespace);
     own?.delete(name);
     if (own?.size === 0) all?.delete(namespace);
-    if (all?.size === 0) this.open.delete(cluster);
+    if (all?.size === 0) this.byCluster.delete(cluster);
   }
 
   /** Rebuilds the index from a complete list. Returns the keys of the clusters to reconcile. */
   replace(records: readonly R[]): readonly string[] {
-    this.open.clear();
+    this.byCluster.clear();
     return [...new Set(records.flatMap((record) => this.update(record) ?? []))];
   }
 
   /** Returns a limited number of records from allowed namespaces: running ones first, and then the oldest. */
   listForCluster(cluster: string, isAdmitted: NamespacePredicate): readonly NamespacedRecordName[] {
-    const all = [...(this.open.get(cluster) ?? [])].filter(([namespace]) => isAdmitted(namespace));
+    const all = [...(this.byCluster.get(cluster) ?? [])].filter(([namespace]) => isAdmitted(namespace));
     return all
       .flatMap(([, own]) => [...own.values()])
       .sort((a, b) => Number(b.running) - Number(a.running) || a.createdMs - b.createdMs)
@@ -91,8 +92,8 @@ export function isRecordOpen<R extends ClusterRecordResource>(
   kind: RecordKindDefinition<R>,
   record: R,
 ): boolean {
-  if (record.metadata.deletionTimestamp !== undefined) return kind.isHeld?.(record) === true;
-  return !kind.isEnded(record);
+  if (record.metadata.deletionTimestamp !== undefined) return kind.needsCleanup?.(record) === true;
+  return !kind.isFinished(record);
 }
 
 /** Returns the cluster's "namespace/name", which is its key in the work queue. */

@@ -14,30 +14,30 @@ function recreate<T extends KubeObject>(exported: T, change: Partial<KubeObject[
 
 describe("a stop operation", () => {
   async function createStop() {
-    const w = new OperationTestHarness();
-    await w.createReadyCluster();
-    w.createOperation("stop", { type: "stop" });
-    return w;
+    const harness = new OperationTestHarness();
+    await harness.createReadyCluster();
+    harness.createOperation("stop", { type: "stop" });
+    return harness;
   }
 
   async function applyToRunningCluster(operation: KubeObject) {
-    const w = new OperationTestHarness();
-    await w.createReadyCluster();
-    w.kube.put(operation);
-    await w.sweep();
-    await w.run();
-    return { isStopped: w.cluster().spec.stopped === true, ...w.status(operation.metadata.name) };
+    const harness = new OperationTestHarness();
+    await harness.createReadyCluster();
+    harness.kube.put(operation);
+    await harness.sweep();
+    await harness.reconcile();
+    return { isStopped: harness.cluster().spec.stopped === true, ...harness.status(operation.metadata.name) };
   }
 
   async function exportFinishedStop() {
-    const w = await createStop();
-    await w.run();
-    await w.run();
-    for (const name of w.agents.members.keys()) w.kube.objects.delete(`Pod retail/${name}-0`);
-    w.agents.members.clear();
-    await w.run();
-    expect(w.status("stop").phase).toBe("Succeeded");
-    return w.getOperation("stop")!;
+    const harness = await createStop();
+    await harness.reconcile();
+    await harness.reconcile();
+    for (const name of harness.agents.members.keys()) harness.kube.objects.delete(`Pod retail/${name}-0`);
+    harness.agents.members.clear();
+    await harness.reconcile();
+    expect(harness.status("stop").phase).toBe("Succeeded");
+    return harness.getOperation("stop")!;
   }
 
   test.each([
@@ -52,19 +52,19 @@ describe("a stop operation", () => {
   });
 
   test("that was exported while running fails instead of starting again", async () => {
-    const w = await createStop();
-    await w.run();
-    const found = await applyToRunningCluster(recreate(w.getOperation("stop")!));
+    const harness = await createStop();
+    await harness.reconcile();
+    const found = await applyToRunningCluster(recreate(harness.getOperation("stop")!));
     expect(found).toMatchObject({ isStopped: false, phase: "Failed" });
   });
 
   test("that finished under an earlier release is protected after one resync", async () => {
-    const w = await createStop();
-    w.forgeStatus("stop", { phase: "Succeeded" });
-    await w.sweep();
-    const exported = w.getOperation("stop")!;
-    await w.sweep();
-    expect(w.getOperation("stop")).toEqual(exported);
+    const harness = await createStop();
+    harness.forgeStatus("stop", { phase: "Succeeded" });
+    await harness.sweep();
+    const exported = harness.getOperation("stop")!;
+    await harness.sweep();
+    expect(harness.getOperation("stop")).toEqual(exported);
     const found = await applyToRunningCluster(recreate(exported));
     expect(found).toMatchObject({ isStopped: false, phase: "Succeeded" });
   });
@@ -89,44 +89,47 @@ describe("a re-created backup", () => {
   const path = "5e0c/base/20261121T110000Z-00000001";
 
   async function recreateBackup() {
-    const w = new BackupTestHarness();
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    w.createBackup("nightly", { deletionPolicy: "delete" });
+    const harness = new BackupTestHarness();
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    harness.createBackup("nightly", { deletionPolicy: "delete" });
     const store = SAMPLE_BACKUP_STORES.stores?.[0];
     const status = { phase: "Succeeded", path, store, endTime: "2026-11-21T11:00:00Z" };
-    w.kube.put({ ...w.backup("nightly")!, status } as KubeObject);
-    await w.sweep();
-    w.kube.put(recreate(w.backup("nightly")!));
-    await w.sweep();
-    await w.run();
-    expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
-    return w;
+    harness.kube.put({ ...harness.backup("nightly")!, status } as KubeObject);
+    await harness.sweep();
+    harness.kube.put(recreate(harness.backup("nightly")!));
+    await harness.sweep();
+    await harness.reconcile();
+    expect(harness.backup("nightly")?.status?.phase).toBe("Succeeded");
+    return harness;
   }
 
   test("is not taken again, and a restore by name reads the original data", async () => {
     const source = await recreateBackup();
     expect(source.jobs()).toEqual([]);
-    const w = new RestoreTestHarness();
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    w.kube.put(source.backup("nightly")!);
-    w.createRestore("undo", { backup: "nightly" });
-    await w.run();
-    await w.run();
-    expect(w.getJobConfig(w.jobs()[0])).toMatchObject({ path, store: { bucket: "shop-mysql" } });
+    const harness = new RestoreTestHarness();
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    harness.kube.put(source.backup("nightly")!);
+    harness.createRestore("undo", { backup: "nightly" });
+    await harness.reconcile();
+    await harness.reconcile();
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ path, store: { bucket: "shop-mysql" } });
   });
 
   test("never deletes the data, which the original object may still own", async () => {
-    const w = await recreateBackup();
-    const backup = w.backup("nightly")!;
-    w.kube.put({ ...backup, metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-    await w.sweep();
-    expect([w.backup("nightly"), w.jobs()]).toEqual([undefined, []]);
+    const harness = await recreateBackup();
+    const backup = harness.backup("nightly")!;
+    harness.kube.put({
+      ...backup,
+      metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
+    });
+    await harness.sweep();
+    expect([harness.backup("nightly"), harness.jobs()]).toEqual([undefined, []]);
   });
 
   test("neither displaces another backup in retention nor counts as a final backup", async () => {
-    const w = await recreateBackup();
-    const now = new Date(w.nowMs);
-    const recreated = w.backup("nightly")!;
+    const harness = await recreateBackup();
+    const now = new Date(harness.nowMs);
+    const recreated = harness.backup("nightly")!;
     const older = {
       ...recreated,
       metadata: { name: "older", namespace: "retail" },
@@ -139,11 +142,11 @@ describe("a re-created backup", () => {
 });
 
 test("a re-created restore does not replace the data again", async () => {
-  const w = new RestoreTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  w.createRestore("undo", { backup: "missing" });
-  await w.run();
-  w.kube.put(recreate(w.getRestore("undo")));
-  await w.run();
-  expect(w.describeRestore("undo")).toMatch(/^Failed.*not run again/);
+  const harness = new RestoreTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness.createRestore("undo", { backup: "missing" });
+  await harness.reconcile();
+  harness.kube.put(recreate(harness.getRestore("undo")));
+  await harness.reconcile();
+  expect(harness.describeRestore("undo")).toMatch(/^Failed.*not run again/);
 });

@@ -26,7 +26,7 @@ export function needsRecordAnnotation<R extends ClusterRecordResource>(
   if (phase === undefined || deletionTimestamp !== undefined) return false;
   const stored = readRecordAnnotation(record);
   if (stored?.uid !== uid) return !stored;
-  return stored.isHistoryPending === true || (kind.isEnded(record) && stored.outcome?.phase !== phase);
+  return stored.isHistoryPending === true || (kind.isFinished(record) && stored.outcome?.phase !== phase);
 }
 
 /** Returns the record with its stored metadata. Throws a KubeError with status 409 if it has changed. */
@@ -39,7 +39,7 @@ export async function ensureRecordAnnotation<R extends ClusterRecordResource>(
   const { name, uid = "", resourceVersion } = record.metadata;
   const { phase = "", conditions = [] } = record.status ?? {};
   const message = conditions.find(({ type }) => type === "Complete")?.message?.slice(0, MAX_MESSAGE_LENGTH);
-  const outcome = kind.isEnded(record) ? { phase, message, ...kind.getOutcomeDetails(record) } : undefined;
+  const outcome = kind.isFinished(record) ? { phase, message, ...kind.getOutcomeDetails(record) } : undefined;
   const isHistoryPending = await rememberRequest(kube, record, { name, uid, outcome }).then(
     () => undefined,
     () => true,
@@ -57,11 +57,12 @@ export async function ensureRecordAnnotation<R extends ClusterRecordResource>(
 export function decideReturnedRecordStatus<R extends ClusterRecordResource>(
   kind: RecordKindDefinition<R>,
   record: R,
-  { target, now }: { readonly target?: MySQLCluster; readonly now: Date },
+  { targetCluster, now }: { readonly targetCluster?: MySQLCluster; readonly now: Date },
 ): NonNullable<R["status"]> | undefined {
   if (hasReturnedWithoutStatus(record)) return buildRecreatedRecordStatus(kind, record, now);
-  if (!kind.isDisruptive || !target || !hasArrivedWithRestoredCluster(record, target)) return undefined;
-  const message = `This ${kind.kind} was not run, because it was applied together with the restored cluster ${target.metadata.name} and may have run on the original. To run it, re-create it with the annotation ${ANNOTATION.runOnce}: "false".`;
+  if (!kind.isDisruptive || !targetCluster || !hasArrivedWithRestoredCluster(record, targetCluster))
+    return undefined;
+  const message = `This ${kind.kind} was not run, because it was applied together with the restored cluster ${targetCluster.metadata.name} and may have run on the original. To run it, re-create it with the annotation ${ANNOTATION.runOnce}: "false".`;
   return kind.buildRecreatedStatus(record, { phase: "Failed", message }, now);
 }
 

@@ -18,22 +18,22 @@ const withMetadata = <T extends KubeObject>(object: T, metadata: object): T => (
 });
 
 describe("a finished stop operation", () => {
-  async function finishStop(metadata: object, w = new OperationTestHarness()) {
-    await w.createReadyCluster();
-    w.createOperation("stop", { type: "stop" });
-    const manifest = withMetadata(w.getOperation("stop")!, metadata);
-    w.kube.put(manifest);
-    w.forgeStatus("stop", { phase: "Succeeded" });
-    await w.sweep();
+  async function finishStop(metadata: object, harness = new OperationTestHarness()) {
+    await harness.createReadyCluster();
+    harness.createOperation("stop", { type: "stop" });
+    const manifest = withMetadata(harness.getOperation("stop")!, metadata);
+    harness.kube.put(manifest);
+    harness.forgeStatus("stop", { phase: "Succeeded" });
+    await harness.sweep();
     const reapply = async (spec: object = {}) => {
       const returned = { ...withMetadata(manifest, { uid: "another" }), spec: { ...manifest.spec, ...spec } };
-      w.kube.put(returned);
-      w.restartController();
-      await w.sweep();
-      await w.run();
-      return { isStopped: w.cluster().spec.stopped === true, ...w.status("stop") };
+      harness.kube.put(returned);
+      harness.restartController();
+      await harness.sweep();
+      await harness.reconcile();
+      return { isStopped: harness.cluster().spec.stopped === true, ...harness.status("stop") };
     };
-    return { w, manifest, reapply };
+    return { harness, manifest, reapply };
   }
 
   test.each([
@@ -61,16 +61,18 @@ describe("a finished stop operation", () => {
   });
 
   test("is annotated although the history cannot be written, and is remembered later", async () => {
-    const w = new OperationTestHarness();
-    const create = w.kube.create.bind(w.kube);
-    w.kube.create = (object) =>
+    const harness = new OperationTestHarness();
+    const create = harness.kube.create.bind(harness.kube);
+    harness.kube.create = (object) =>
       HISTORY.endsWith(object.metadata.name)
         ? Promise.reject(new KubeError(403, "create", "exceeded quota"))
         : create(object);
-    const { reapply } = await finishStop(FLUX, w);
-    expect(w.getOperation("stop")?.metadata.annotations?.["porpoise.dev/record"]).toContain("Succeeded");
-    w.kube.create = create;
-    await w.sweep();
+    const { reapply } = await finishStop(FLUX, harness);
+    expect(harness.getOperation("stop")?.metadata.annotations?.["porpoise.dev/record"]).toContain(
+      "Succeeded",
+    );
+    harness.kube.create = create;
+    await harness.sweep();
     expect(await reapply()).toMatchObject({ isStopped: false });
   });
 });
@@ -81,16 +83,19 @@ test.each([
 ])(
   "a stop that Git applies %i min after a restored cluster with no history is %s",
   async (minutes, phase) => {
-    const w = new OperationTestHarness();
-    await w.createReadyCluster();
-    const creationTimestamp = new Date(w.nowMs - minutes * 60_000).toISOString();
-    const cluster = withMetadata(w.cluster(), { creationTimestamp });
+    const harness = new OperationTestHarness();
+    await harness.createReadyCluster();
+    const creationTimestamp = new Date(harness.nowMs - minutes * 60_000).toISOString();
+    const cluster = withMetadata(harness.cluster(), { creationTimestamp });
     const restored = { ...cluster, spec: { ...cluster.spec, bootstrap: { restore: { backup: "nightly" } } } };
-    w.kube.put(restored);
-    w.createOperation("stop", { type: "stop" });
-    w.kube.put(withMetadata(w.getOperation("stop")!, FLUX));
-    await w.run();
-    expect([w.status("stop").phase, w.cluster().spec.stopped === true]).toEqual([phase, phase === "Running"]);
+    harness.kube.put(restored);
+    harness.createOperation("stop", { type: "stop" });
+    harness.kube.put(withMetadata(harness.getOperation("stop")!, FLUX));
+    await harness.reconcile();
+    expect([harness.status("stop").phase, harness.cluster().spec.stopped === true]).toEqual([
+      phase,
+      phase === "Running",
+    ]);
   },
 );
 
@@ -100,32 +105,32 @@ test.each([
 ] as const)(
   "a backup with deletionPolicy %s is not taken again after a prune",
   async (deletionPolicy, expected) => {
-    const w = new BackupTestHarness();
-    await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    w.createBackup("before", { deletionPolicy });
-    const manifest = withMetadata(w.backup("before")!, FLUX);
+    const harness = new BackupTestHarness();
+    await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    harness.createBackup("before", { deletionPolicy });
+    const manifest = withMetadata(harness.backup("before")!, FLUX);
     const status = { phase: "Succeeded", path: "5e0c/base/x", store: SAMPLE_BACKUP_STORES.stores?.[0] };
-    w.kube.put({ ...manifest, status } as MySQLBackup);
-    await w.sweep();
-    w.kube.put(withMetadata(w.backup("before")!, { deletionTimestamp: "2026-11-21T12:00:00Z" }));
-    await w.sweep();
-    w.kube.put(withMetadata(manifest, { uid: "another" }));
-    await w.sweep();
-    await w.run();
-    expect(w.describeBackup("before")).toMatch(expected);
+    harness.kube.put({ ...manifest, status } as MySQLBackup);
+    await harness.sweep();
+    harness.kube.put(withMetadata(harness.backup("before")!, { deletionTimestamp: "2026-11-21T12:00:00Z" }));
+    await harness.sweep();
+    harness.kube.put(withMetadata(manifest, { uid: "another" }));
+    await harness.sweep();
+    await harness.reconcile();
+    expect(harness.describeBackup("before")).toMatch(expected);
   },
 );
 
 test("a restore is not started again after a prune, even if Git has concluded it since", async () => {
-  const w = new RestoreTestHarness();
-  await w.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  w.createRestore("undo", { backup: "missing" });
-  w.kube.put(withMetadata(w.getRestore("undo"), FLUX));
-  await w.run();
-  w.createRestore("undo", { backup: "missing", conclude: "accept" });
-  w.kube.put(withMetadata(w.getRestore("undo"), { ...FLUX, uid: "another" }));
-  await w.run();
-  expect(w.describeRestore("undo")).toMatch(/^Failed.*not run again/);
+  const harness = new RestoreTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  harness.createRestore("undo", { backup: "missing" });
+  harness.kube.put(withMetadata(harness.getRestore("undo"), FLUX));
+  await harness.reconcile();
+  harness.createRestore("undo", { backup: "missing", conclude: "accept" });
+  harness.kube.put(withMetadata(harness.getRestore("undo"), { ...FLUX, uid: "another" }));
+  await harness.reconcile();
+  expect(harness.describeRestore("undo")).toMatch(/^Failed.*not run again/);
 });
 
 test("the history keeps the 200 most recently created requests", () => {

@@ -19,7 +19,7 @@ export const REQUEST_HISTORY_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["ConfigMap"],
   verbs: ["get", "create", "patch"],
-  why: "remembers which operations, backups and restores from Git have already run",
+  reason: "remembers which operations, backups and restores from Git have already run",
 };
 
 const getHistoryRef = ({ metadata: { namespace } }: ClusterRecordResource) => ({

@@ -21,13 +21,13 @@ export interface RecordResyncOptions<R extends ClusterRecordResource> {
   readonly log?: ControllerLogger;
   readonly open: OpenRecordIndex<R>;
   /** Receives all records before any is processed. */
-  listed?(all: readonly R[]): void;
+  onListed?(all: readonly R[]): void;
   /** Exempts an expired record, so that it does not use up the limit of each resync. */
-  isKept?(record: R): boolean;
+  isExemptFromExpiry?(record: R): boolean;
   /** Deletes an expired record. */
   expire(store: Pick<ClusterRecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
   /** Fails a record whose namespace its cluster does not allow. */
-  refuse(store: ClusterRecordStore<R>, record: R, problem: ValidationProblem): Promise<void>;
+  onNamespaceDenied(store: ClusterRecordStore<R>, record: R, problem: ValidationProblem): Promise<void>;
 }
 
 /** Handles expired and disallowed records. Returns the keys of the clusters to reconcile. */
@@ -42,10 +42,10 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
     kind,
     trim: trim as (object: KubeObject) => KubeObject,
   });
-  options.listed?.(all);
+  options.onListed?.(all);
   const store = { kube, now, ...(log && { log }) };
   const keys = open.replace(all);
-  const old = all.filter((record) => isExpired?.(record, now) && !options.isKept?.(record));
+  const old = all.filter((record) => isExpired?.(record, now) && !options.isExemptFromExpiry?.(record));
   await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>
     options.expire(store, record),
   );
@@ -54,12 +54,12 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
     takeRoundRobinByNamespace(listDisallowedRecords(open, all), MAX_REJECTED_PER_RESYNC),
     async (seen) => {
       const found = await confirmNamespaceDenial({ ...store, open }, seen);
-      if (found) await options.refuse(found.store, found.record, found.problem);
+      if (found) await options.onNamespaceDenied(found.store, found.record, found.problem);
     },
   );
   // These records finished under an earlier release, or their annotation could not be written.
   const outdated = all.filter(
-    (record) => open.kind.isEnded(record) && needsRecordAnnotation(open.kind, record),
+    (record) => open.kind.isFinished(record) && needsRecordAnnotation(open.kind, record),
   );
   await processIndependently(
     store,

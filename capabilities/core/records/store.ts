@@ -35,9 +35,9 @@ export interface ClusterRecordStore<R extends ClusterRecordResource> {
   /** The cluster's "namespace/name". */
   readonly cluster: string;
   /** Present only while the cluster is being reconciled, which is the only time that a record can start. */
-  readonly target?: MySQLCluster;
+  readonly targetCluster?: MySQLCluster;
   /** The namespaces that the cluster currently allows. Records from others are neither read nor counted. */
-  readonly isAdmitted: NamespacePredicate;
+  readonly allowsNamespace: NamespacePredicate;
 }
 
 /** A cluster that does not exist allows only its own namespace. */
@@ -59,9 +59,9 @@ export function getRecordStore<R extends ClusterRecordResource>(
     now,
   }: { readonly key: string; readonly cluster?: NamespaceRestrictedObject; readonly now: Date },
 ): ClusterRecordStore<R> | undefined {
-  const isAdmitted = createAllowedNamespaceCheck(key, cluster);
-  if (open.listForCluster(key, isAdmitted).length === 0) return undefined;
-  return { kube, open, now, cluster: key, isAdmitted, ...(log && { log }) };
+  const allowsNamespace = createAllowedNamespaceCheck(key, cluster);
+  if (open.listForCluster(key, allowsNamespace).length === 0) return undefined;
+  return { kube, open, now, cluster: key, allowsNamespace, ...(log && { log }) };
 }
 
 export function getRecordStoreFromContext<R extends ClusterRecordResource>(
@@ -70,7 +70,7 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
 ): ClusterRecordStore<R> | undefined {
   const { cluster, now, namespace, name } = context;
   const store = getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
-  return store && { ...store, target: cluster };
+  return store && { ...store, targetCluster: cluster };
 }
 
 /**
@@ -81,7 +81,7 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
 export async function readOpenRecords<R extends ClusterRecordResource>(
   store: ClusterRecordStore<R>,
 ): Promise<readonly R[]> {
-  const { kube, open, cluster, isAdmitted } = store;
+  const { kube, open, cluster, allowsNamespace } = store;
   const read = async (name: NamespacedRecordName): Promise<R[]> => {
     const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
     if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) {
@@ -94,7 +94,7 @@ export async function readOpenRecords<R extends ClusterRecordResource>(
     open.forget(cluster, name);
     return [];
   };
-  const all = await Promise.all(open.listForCluster(cluster, isAdmitted).map(read));
+  const all = await Promise.all(open.listForCluster(cluster, allowsNamespace).map(read));
   return all.flat().sort(compareByCreationTime);
 }
 

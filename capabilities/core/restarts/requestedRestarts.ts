@@ -7,7 +7,7 @@ import type { ClusterMembers } from "../cluster/members/members";
 
 type RequestedRestartStep =
   | { readonly do: "restart"; readonly instance: ObservedInstance }
-  | { readonly do: "handOver"; readonly instance: ObservedInstance };
+  | { readonly do: "switchover"; readonly instance: ObservedInstance };
 
 const isRestartRequested = ({ target }: ObservedInstance): boolean => target?.restart !== undefined;
 
@@ -37,6 +37,6 @@ export function findImmediateRestart(
   const isAnyPodDown = members.all.some(({ pod }) => !pod || pod.terminating);
   const next = steps.find(({ instance }) => forced.includes(instance));
   if (!next || isAnyPodDown) return undefined;
-  if (next.do === "switchover") return { do: "handOver", instance: next.instance };
+  if (next.do === "switchover") return { do: "switchover", instance: next.instance };
   return canRestart(next.instance) ? { do: "restart", instance: next.instance } : undefined;
 }

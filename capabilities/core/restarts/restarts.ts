@@ -14,9 +14,9 @@ export interface RollingRestartPlan {
 /** Returns the actual and desired state of the pods, as input for the plan. */
 export const buildPodPlanStates = (
   wanted: readonly ObservedInstance[],
-): Readonly<Record<"found" | "wanted", PlanClusterState>> => ({
-  found: { members: wanted.map(toActualState) },
-  wanted: { members: wanted.map(toDesiredState) },
+): Readonly<Record<"observed" | "desired", PlanClusterState>> => ({
+  observed: { members: wanted.map(toActualState) },
+  desired: { members: wanted.map(toDesiredState) },
 });
 
 export function planRollingRestart(
@@ -24,17 +24,17 @@ export function planRollingRestart(
   primary?: string,
 ): RollingRestartPlan {
   const step = findPlanStep(computeChangePlan({ ...buildPodPlanStates(wanted), primary }), "restart");
-  const { outdated = [], steps = [] } = step ?? {};
+  const { outdatedMembers = [], steps = [] } = step ?? {};
   return {
     outdated: new Map(
-      outdated.flatMap((one) =>
+      outdatedMembers.flatMap((one) =>
         selectInstancesByName([one.name], wanted).map((instance) => [
           instance,
           describeRestartReason(one, instance),
         ]),
       ),
     ),
-    steps: steps.flatMap(({ do: act, name }) =>
+    steps: steps.flatMap(({ action: act, name }) =>
       selectInstancesByName([name], wanted).map((instance) => ({ do: act, instance })),
     ),
   };
@@ -46,20 +46,20 @@ export function planRollingRestart(
 const UNCHANGED_TEMPLATE = "as it was made";
 
 function toActualState(instance: ObservedInstance): PlanMemberState {
-  const { pod, sizing } = instance;
-  const size = sizing && { resources: sizing.has, rest: UNCHANGED_TEMPLATE };
-  const made = pod && { template: pod.revision, options: pod.startedWith, size };
-  return { ...toPlanMember(instance), made };
+  const { pod, pendingResize } = instance;
+  const resizeInfo = pendingResize && { resources: pendingResize.actual, baseTemplate: UNCHANGED_TEMPLATE };
+  const podConfig = pod && { template: pod.revision, options: pod.startupOptions, resizeInfo };
+  return { ...toPlanMember(instance), podConfig };
 }
 
 function toDesiredState(instance: ObservedInstance): PlanMemberState {
-  const { target, sizing } = instance;
-  const size = sizing && { resources: sizing.to, rest: UNCHANGED_TEMPLATE };
-  const made = target && { template: target.revision, options: target.options, size };
+  const { target, pendingResize } = instance;
+  const resizeInfo = pendingResize && { resources: pendingResize.desired, baseTemplate: UNCHANGED_TEMPLATE };
+  const podConfig = target && { template: target.revision, options: target.options, resizeInfo };
   return {
     ...toPlanMember(instance),
-    made,
-    restart: target?.restart !== undefined || hasOutdatedReadOnlyMode(instance),
+    podConfig,
+    isRestartRequested: target?.restart !== undefined || hasOutdatedReadOnlyMode(instance),
   };
 }
 
@@ -73,11 +73,13 @@ export const hasOutdatedReadOnlyMode = ({ member, target }: ObservedInstance): b
   target !== undefined &&
   member.refusesWrites !== (target.refusesWrites === true);
 
-function describeRestartReason({ need }: OutdatedMember, instance: ObservedInstance): string {
+function describeRestartReason({ restartReason }: OutdatedMember, instance: ObservedInstance): string {
   const { pod, target } = instance;
-  const template = need.template ? [`pod template ${pod?.revision} -> ${target?.revision}`] : [];
-  const requested = target?.restart ? [target.restart.why] : [];
-  const inPlace = target?.resizeFailed === undefined ? [] : [target.resizeFailed];
+  const template = restartReason.hasTemplateChanged
+    ? [`pod template ${pod?.revision} -> ${target?.revision}`]
+    : [];
+  const requested = target?.restart ? [target.restart.reason] : [];
+  const inPlace = target?.resizeFailure === undefined ? [] : [target.resizeFailure];
   const readOnly = hasOutdatedReadOnlyMode(instance) ? ["readOnly"] : [];
-  return [...template, ...need.options, ...requested, ...inPlace, ...readOnly].join(", ");
+  return [...template, ...restartReason.changedOptions, ...requested, ...inPlace, ...readOnly].join(", ");
 }

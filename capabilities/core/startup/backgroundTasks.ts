@@ -34,12 +34,15 @@ export function createWebhookCertificateRenewal(
     start() {
       if (process.env["PORPOISE_WEBHOOK_CERTIFICATE"] === "external") return;
       certificates = new WebhookCertificateRenewer({
-        kube: withKubeRequestMetrics(HttpKubeClient.fromEnvironment(CERTIFICATE_FIELD_MANAGER), metrics.api),
+        kube: withKubeRequestMetrics(
+          HttpKubeClient.fromEnvironment(CERTIFICATE_FIELD_MANAGER),
+          metrics.recordApiRequest,
+        ),
         log,
         now: () => new Date(),
-        pause: (ms) => new Promise((resume) => setTimeout(resume, ms)),
-        onCertificate: ({ ends, renewed }) => {
-          if (ends) metrics.certificateEnd.set(ends.getTime() / 1_000);
+        sleep: (ms) => new Promise((resume) => setTimeout(resume, ms)),
+        onCertificate: ({ expiresAt, renewed }) => {
+          if (expiresAt) metrics.certificateExpiry.set(expiresAt.getTime() / 1_000);
           if (renewed) metrics.certificateRenewals.inc();
         },
       });

@@ -39,9 +39,9 @@ beforeAll(async () => {
   ]);
 });
 
-const facts = (pair: Pair | undefined, ...bundles: string[]): WebhookCertificateState => ({
+const facts = (pair: Pair | undefined, ...caBundles: string[]): WebhookCertificateState => ({
   ...(pair && { stored: { certificate: pair.leaf, authority: pair.authority } }),
-  bundles,
+  caBundles,
   hosts: [WEBHOOK_SERVICE_HOST],
   now: NOW,
 });
@@ -68,10 +68,10 @@ describe("the webhook certificate", () => {
       "the certificate's CA is unknown",
     ],
   ];
-  test.each(cases)("is renewed when %s", (_case, given, why) => {
+  test.each(cases)("is renewed when %s", (_case, given, reason) => {
     expect(decideWebhookCertificateStep(given())).toMatchObject({
-      what: "renew",
-      why: expect.stringContaining(why) as string,
+      action: "renew",
+      reason: expect.stringContaining(reason) as string,
     });
   });
 });
@@ -80,22 +80,22 @@ test("keeps every trusted CA that has not expired during a renewal", () => {
   const bundle = joinPemCertificates([ending.authority, older.authority, ended.authority]);
   const step = decideWebhookCertificateStep(facts(ending, ...both(bundle)));
   expect(step).toMatchObject({
-    what: "renew",
-    trusted: [ending.authority, older.authority].map((pem) => pem.trim()),
+    action: "renew",
+    trustedCas: [ending.authority, older.authority].map((pem) => pem.trim()),
   });
 });
 
 test("does nothing when the certificate is valid and only its CA is trusted", () => {
-  expect(decideWebhookCertificateStep(facts(inUse, ...both(inUse.authority)))).toEqual({ what: "nothing" });
+  expect(decideWebhookCertificateStep(facts(inUse, ...both(inUse.authority)))).toEqual({ action: "nothing" });
   // Webhooks that are not installed yet need nothing either.
-  expect(decideWebhookCertificateStep(facts(inUse))).toEqual({ what: "nothing" });
+  expect(decideWebhookCertificateStep(facts(inUse))).toEqual({ action: "nothing" });
 });
 
 describe("the webhooks' CA bundle", () => {
   const trusted = (pairs: readonly Pair[]) => pairs.map(({ authority }) => authority.trim()).join("\n");
   const bundleAfter = (given: WebhookCertificateState) => {
     const step = decideWebhookCertificateStep(given);
-    return step.what === "trust" ? step.bundle.trim() : step.what;
+    return step.action === "trust" ? step.caBundle.trim() : step.action;
   };
   test("is set on a webhook that has none", () => {
     expect(bundleAfter(facts(inUse, "", inUse.authority))).toBe(trusted([inUse]));

@@ -19,33 +19,33 @@ export interface WebhookCertificateState {
   /** The Secret's PEM values, if it exists. A Secret from `pepr build` has no `authority`. */
   readonly stored?: { readonly certificate: string; readonly authority?: string };
   /** Each webhook's caBundle as PEM, or "" if it has none. */
-  readonly bundles: readonly string[];
+  readonly caBundles: readonly string[];
   /** Names and addresses by which the API server calls the webhooks. */
   readonly hosts: readonly string[];
   readonly now: Date;
 }
 
 export type WebhookCertificateStep =
-  | { readonly what: "nothing" }
+  | { readonly action: "nothing" }
   /** `trusted` holds the PEM CAs to keep alongside the new one. */
-  | { readonly what: "renew"; readonly why: string; readonly trusted: readonly string[] }
+  | { readonly action: "renew"; readonly reason: string; readonly trustedCas: readonly string[] }
   /** Sets this PEM bundle as the caBundle of every webhook. */
-  | { readonly what: "trust"; readonly bundle: string };
+  | { readonly action: "trust"; readonly caBundle: string };
 
 /** The goal is a certificate that is far from expiry, and whose CA is the only trusted one. */
 export function decideWebhookCertificateStep({
   stored,
-  bundles,
+  caBundles,
   hosts,
   now,
 }: WebhookCertificateState): WebhookCertificateStep {
-  const known = parseAuthorities([...bundles, stored?.authority ?? ""]).filter(({ cert }) =>
+  const known = parseAuthorities([...caBundles, stored?.authority ?? ""]).filter(({ cert }) =>
     expiresAfter(cert, now, 0),
   );
-  const renew = (why: string): WebhookCertificateStep => ({
-    what: "renew",
-    why,
-    trusted: known.map(({ pem }) => pem),
+  const renew = (reason: string): WebhookCertificateStep => ({
+    action: "renew",
+    reason,
+    trustedCas: known.map(({ pem }) => pem),
   });
   if (!stored) return renew("no certificate exists");
   const leaf = tryParseCertificate(stored.certificate);
@@ -61,10 +61,10 @@ export function decideWebhookCertificateStep({
   if (!hasKeyIdentifiers(stored.certificate)) return renew("the certificate has no key identifiers");
   const others = known.filter((one) => one !== signer && (isNew(leaf, now) || isNew(one.cert, now)));
   const wanted = [signer, ...others];
-  const isAsWanted = (bundle: string) => haveSameCertificates(parseAuthorities([bundle]), wanted);
-  return bundles.every(isAsWanted)
-    ? { what: "nothing" }
-    : { what: "trust", bundle: joinPemCertificates(wanted.map(({ pem }) => pem)) };
+  const isUpToDate = (bundle: string) => haveSameCertificates(parseAuthorities([bundle]), wanted);
+  return caBundles.every(isUpToDate)
+    ? { action: "nothing" }
+    : { action: "trust", caBundle: joinPemCertificates(wanted.map(({ pem }) => pem)) };
 }
 
 export function joinPemCertificates(certificates: readonly string[]): string {

@@ -8,7 +8,7 @@ export type ProbeFailures = readonly string[];
 
 export interface ControllerHealthState {
   readonly watches: readonly WatchHealthStatus[];
-  readonly sweeps: ResyncHealth;
+  readonly resyncs: ResyncHealth;
 }
 
 /**
@@ -17,9 +17,9 @@ export interface ControllerHealthState {
  */
 export function checkControllerReadiness(
   hasResynced: boolean,
-  { last }: Pick<ResyncHealth, "last">,
+  { lastOutcome }: Pick<ResyncHealth, "lastOutcome">,
 ): ProbeFailures {
-  if (last === "refused")
+  if (lastOutcome === "refused")
     return ["the controller is not allowed to list MySQLClusters (403): check its RBAC permissions"];
   return hasResynced ? [] : ["no resync has succeeded yet"];
 }
@@ -28,12 +28,12 @@ export interface LivenessLimits {
   /**
    * An idle watch reconnects after 90 s (client.ts), so twice that time without activity indicates a fault.
    */
-  readonly watchMs: number;
+  readonly maxWatchIdleMs: number;
   /** Resyncs run every 30 s. The default allows ten to hang, or to fail without an external cause. */
-  readonly sweepMs: number;
+  readonly maxResyncAgeMs: number;
 }
 
-export const DEFAULT_LIVENESS_LIMITS: LivenessLimits = { watchMs: 180_000, sweepMs: 300_000 };
+export const DEFAULT_LIVENESS_LIMITS: LivenessLimits = { maxWatchIdleMs: 180_000, maxResyncAgeMs: 300_000 };
 /** A resync this recent shows that the API server is available, so an inactive watch must be broken. */
 const RECENT_RESYNC_MS = 90_000;
 
@@ -43,18 +43,19 @@ const RECENT_RESYNC_MS = 90_000;
  * during an outage.
  */
 export function checkControllerLiveness(
-  { watches, sweeps }: ControllerHealthState,
+  { watches, resyncs }: ControllerHealthState,
   limits: LivenessLimits = DEFAULT_LIVENESS_LIMITS,
 ): ProbeFailures {
-  const { doneAgeMs, endedAgeMs, blamelessAgeMs } = sweeps;
-  if (endedAgeMs > limits.sweepMs) return [`no resync has finished for ${formatSeconds(endedAgeMs)}`];
-  if (blamelessAgeMs > limits.sweepMs)
+  const { sinceSuccessMs, sinceFinishMs, sinceNonFailureMs } = resyncs;
+  if (sinceFinishMs > limits.maxResyncAgeMs)
+    return [`no resync has finished for ${formatSeconds(sinceFinishMs)}`];
+  if (sinceNonFailureMs > limits.maxResyncAgeMs)
     return [
-      `no resync has succeeded for ${formatSeconds(blamelessAgeMs)}, although the API server is available`,
+      `no resync has succeeded for ${formatSeconds(sinceNonFailureMs)}, although the API server is available`,
     ];
-  if (doneAgeMs > Math.min(RECENT_RESYNC_MS, limits.sweepMs)) return [];
+  if (sinceSuccessMs > Math.min(RECENT_RESYNC_MS, limits.maxResyncAgeMs)) return [];
   return watches
-    .filter(({ ageMs, refused }) => !refused && ageMs > limits.watchMs)
+    .filter(({ ageMs, isDenied }) => !isDenied && ageMs > limits.maxWatchIdleMs)
     .map(
       ({ watch, ageMs }) =>
         `watch ${watch} has been inactive for ${formatSeconds(ageMs)}, although the API server is available`,
@@ -79,14 +80,14 @@ const PEPR_STORE_TIMEOUT_MS = 60_000;
  */
 export function checkPeprStoreLoaded({
   status,
-  servedMs,
+  listeningForMs,
 }: {
   readonly status?: number;
   /** The time since the port was opened. */
-  readonly servedMs: number;
+  readonly listeningForMs: number;
 }): ProbeFailures {
-  if (status !== 404 || servedMs <= PEPR_STORE_TIMEOUT_MS) return [];
-  return [`Pepr has not read its store for ${formatSeconds(servedMs)}`];
+  if (status !== 404 || listeningForMs <= PEPR_STORE_TIMEOUT_MS) return [];
+  return [`Pepr has not read its store for ${formatSeconds(listeningForMs)}`];
 }
 
 export function listAdmissionProblems({

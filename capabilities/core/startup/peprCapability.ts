@@ -7,14 +7,18 @@ import type { CapabilityDefinition } from "../../capability";
 /** `pepr build` executes the module to collect its bindings. */
 export const isPeprBuild = (): boolean => process.env["PEPR_MODE"] === "build";
 
-export function createPeprCapability({ name, description, admits = {} }: CapabilityDefinition): Capability {
+export function createPeprCapability({
+  name,
+  description,
+  admissionHandlers = {},
+}: CapabilityDefinition): Capability {
   const capability = new Capability({ name, description });
-  for (const [kind, rules] of Object.entries(admits))
+  for (const [kind, rules] of Object.entries(admissionHandlers))
     bindAdmission(capability, kind as PorpoiseKindName, rules);
-  if (admits.MySQLCluster) bindClusterScaleAdmission(capability, isPeprBuild());
+  if (admissionHandlers.MySQLCluster) bindClusterScaleAdmission(capability, isPeprBuild());
   // Pepr generates the controller's Deployment only if the module has a watch binding. At run time the binding
   // must not exist, because Pepr's watches have no memory limit (ADR 0003).
-  if (isPeprBuild() && admits.MySQLCluster)
+  if (isPeprBuild() && admissionHandlers.MySQLCluster)
     capability
       .When(MySQLClusterKind)
       .IsCreatedOrUpdated()

@@ -25,13 +25,13 @@ interface Configuration extends KubeObject {
 /** Holds the API server's objects, and every leaf that a pod may still serve. */
 class FakeInstallation {
   readonly objects = new Map<string, KubeObject>();
-  readonly leaves = new Set<string>();
+  readonly leafCertificates = new Set<string>();
   readonly log: string[] = [];
-  refuse?: string;
+  rejectedObject?: string;
   /** The invariant applies only once the installation is complete. */
   isComplete = true;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  paused = 0;
+  sleepCount = 0;
 
   async get<T extends KubeObject>({ kind, name }: KubeObjectRef): Promise<T | undefined> {
     return this.objects.get(`${kind} ${name}`) as T | undefined;
@@ -39,9 +39,11 @@ class FakeInstallation {
 
   async apply<T extends KubeObject>(object: T): Promise<T> {
     const key = `${object.kind} ${object.metadata.name}`;
-    if (this.refuse === key) throw new KubeError(500, `apply ${key}`, "refused by the test");
+    if (this.rejectedObject === key) throw new KubeError(500, `apply ${key}`, "refused by the test");
     if (object.kind === "Secret")
-      this.leaves.add(decode((object as unknown as { data: Record<string, string> }).data["tls.crt"]));
+      this.leafCertificates.add(
+        decode((object as unknown as { data: Record<string, string> }).data["tls.crt"]),
+      );
     const merged = object.kind === "Secret" ? object : { ...this.objects.get(key), ...object };
     this.objects.set(key, merged);
     this.check();
@@ -61,7 +63,7 @@ class FakeInstallation {
       const trusted = (bundle.match(/-----BEGIN[\s\S]+?-----END CERTIFICATE-----/g) ?? []).map(
         (pem) => new X509Certificate(pem),
       );
-      for (const leaf of this.leaves) {
+      for (const leaf of this.leafCertificates) {
         const isTrusted = trusted.some((ca) => new X509Certificate(leaf).verify(ca.publicKey));
         if (!isTrusted) throw new Error("a pod serves a leaf that a webhook does not trust");
       }
@@ -93,25 +95,25 @@ class FakeInstallation {
       metadata,
       data,
     } as KubeObject);
-    this.leaves.add(certificate);
+    this.leafCertificates.add(certificate);
   }
 }
 
 let installed: FakeInstallation;
 let certificates: WebhookCertificateRenewer;
-const told: object[] = [];
+const certificateEvents: object[] = [];
 
 beforeEach(() => {
   installed = new FakeInstallation();
-  told.length = 0;
+  certificateEvents.length = 0;
   const line = (details: object, message: string) =>
     void installed.log.push(`${message} ${JSON.stringify(details)}`);
   certificates = new WebhookCertificateRenewer({
     kube: installed,
     log: { info: line, warn: line, error: line },
     now: () => new Date(installed.nowMs),
-    pause: async () => void (installed.paused += 1),
-    onCertificate: (event) => void told.push(event),
+    sleep: async () => void (installed.sleepCount += 1),
+    onCertificate: (event) => void certificateEvents.push(event),
   });
 });
 
@@ -120,9 +122,9 @@ test("renews by trusting both CAs, storing the leaf, and dropping the old CA a d
   installed.install(old.authority);
   installed.store(old.leaf.certificate); // `pepr build` stores no ca.crt.
   expect(await certificates.check()).toBe(false);
-  expect(installed.paused).toBe(1);
-  expect(installed.leaves.size).toBe(2);
-  expect(told.at(-1)).toMatchObject({
+  expect(installed.sleepCount).toBe(1);
+  expect(installed.leafCertificates.size).toBe(2);
+  expect(certificateEvents.at(-1)).toMatchObject({
     renewed: true,
     ends: new Date(Math.floor((installed.nowMs + 90 * DAY_MS) / 1_000) * 1_000),
   });
@@ -131,7 +133,7 @@ test("renews by trusting both CAs, storing the leaf, and dropping the old CA a d
     new Set([2]),
   );
   installed.nowMs += 1.1 * DAY_MS;
-  installed.leaves.delete(old.leaf.certificate); // The kubelet has updated every pod.
+  installed.leafCertificates.delete(old.leaf.certificate); // The kubelet has updated every pod.
   await certificates.check();
   expect(new Set(installed.bundles().map((bundle) => bundle.split("BEGIN").length - 1))).toEqual(
     new Set([1]),
@@ -144,13 +146,13 @@ test("keeps every leaf trusted when a renewal is interrupted, and completes it l
   const old = await createWebhookCertificate(new Date(installed.nowMs - 61 * DAY_MS));
   installed.install(old.authority);
   installed.store(old.leaf.certificate, old.authority);
-  installed.refuse = `Secret ${WEBHOOK_TLS_SECRET}`;
+  installed.rejectedObject = `Secret ${WEBHOOK_TLS_SECRET}`;
   await expect(certificates.check()).rejects.toThrow("refused by the test");
-  installed.refuse = `ValidatingWebhookConfiguration ${PEPR_MODULE_NAME}`;
+  installed.rejectedObject = `ValidatingWebhookConfiguration ${PEPR_MODULE_NAME}`;
   await expect(certificates.check()).rejects.toThrow("refused by the test");
-  installed.refuse = undefined;
+  installed.rejectedObject = undefined;
   await certificates.check();
-  expect(installed.leaves.size).toBe(2);
+  expect(installed.leafCertificates.size).toBe(2);
   await certificates.check();
   expect(await certificates.check()).toBe(true);
 });
@@ -158,8 +160,8 @@ test("keeps every leaf trusted when a renewal is interrupted, and completes it l
 test("creates the Secret first in a new installation, and sets the CA bundle once the webhooks exist", async () => {
   installed.isComplete = false;
   expect(await certificates.check()).toBe(false);
-  expect(installed.paused).toBe(0);
-  expect(installed.leaves.size).toBe(1);
+  expect(installed.sleepCount).toBe(0);
+  expect(installed.leafCertificates.size).toBe(1);
   installed.install("");
   expect(await certificates.check()).toBe(false);
   expect(installed.bundles().every((bundle) => bundle.includes("BEGIN CERTIFICATE"))).toBe(true);

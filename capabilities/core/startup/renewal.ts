@@ -43,14 +43,14 @@ export const WEBHOOK_RENEWAL_PERMISSIONS: readonly RbacPermission[] = [
     kinds: WEBHOOK_KINDS,
     names: [PEPR_MODULE_NAME],
     verbs: ["get", "patch"],
-    why: "updates the CA bundle when the webhook certificate is renewed",
+    reason: "updates the CA bundle when the webhook certificate is renewed",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
     names: [WEBHOOK_TLS_SECRET],
     verbs: ["get", "create", "patch"],
-    why: "renews the webhook certificate",
+    reason: "renews the webhook certificate",
   },
 ];
 
@@ -66,16 +66,16 @@ export interface WebhookRenewalDependencies {
   readonly kube: Pick<KubeClient, "get" | "apply">;
   readonly log: ControllerLogger;
   readonly now: () => Date;
-  readonly pause: (ms: number) => Promise<void>;
+  readonly sleep: (ms: number) => Promise<void>;
   /** Receives the stored certificate's expiry, and each renewal. */
-  readonly onCertificate: (event: { readonly ends?: Date; readonly renewed?: true }) => void;
+  readonly onCertificate: (event: { readonly expiresAt?: Date; readonly renewed?: true }) => void;
 }
 
 export class WebhookCertificateRenewer {
   private stopped = false;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly ports: WebhookRenewalDependencies) {}
+  constructor(private readonly dependencies: WebhookRenewalDependencies) {}
 
   /** Checks immediately, and then periodically. */
   start(): void {
@@ -89,7 +89,7 @@ export class WebhookCertificateRenewer {
 
   /** Performs the next step. Returns true if nothing was needed and both webhook configurations exist. */
   async check(): Promise<boolean> {
-    const { kube, now, log, onCertificate: told } = this.ports;
+    const { kube, now, log, onCertificate } = this.dependencies;
     const [secret, ...found] = await Promise.all([
       kube.get<Secret>({
         apiVersion: "v1",
@@ -109,17 +109,17 @@ export class WebhookCertificateRenewer {
     const hosts = listWebhookHosts(configurations);
     const step = decideWebhookCertificateStep({
       stored: readStoredCertificate(secret),
-      bundles: listCaBundles(configurations),
+      caBundles: listCaBundles(configurations),
       hosts,
       now: now(),
     });
-    told({ ends: parseCertificateExpiry(decodeSecretValue(secret, "tls.crt")) });
-    if (step.what === "renew") await this.renew(step, configurations, secret);
-    if (step.what === "trust") {
-      await this.applyCaBundle(configurations, step.bundle);
-      log.info({ certificates: countCertificates(step.bundle) }, "updated the webhook CA bundle");
+    onCertificate({ expiresAt: parseCertificateExpiry(decodeSecretValue(secret, "tls.crt")) });
+    if (step.action === "renew") await this.renew(step, configurations, secret);
+    if (step.action === "trust") {
+      await this.applyCaBundle(configurations, step.caBundle);
+      log.info({ certificates: countCertificates(step.caBundle) }, "updated the webhook CA bundle");
     }
-    return step.what === "nothing" && configurations.length === WEBHOOK_KINDS.length;
+    return step.action === "nothing" && configurations.length === WEBHOOK_KINDS.length;
   }
 
   private async checkAndReschedule(): Promise<void> {
@@ -127,7 +127,7 @@ export class WebhookCertificateRenewer {
     try {
       isUpToDate = await this.check();
     } catch (error) {
-      this.ports.log.warn(
+      this.dependencies.log.warn(
         { error: getErrorMessage(error) },
         "failed to check or renew the webhook certificate",
       );
@@ -140,19 +140,19 @@ export class WebhookCertificateRenewer {
   }
 
   private async renew(
-    { why, trusted }: Extract<WebhookCertificateStep, { what: "renew" }>,
+    { reason, trustedCas }: Extract<WebhookCertificateStep, { action: "renew" }>,
     configurations: readonly WebhookConfiguration[],
     secret: Secret | undefined,
   ): Promise<void> {
-    const { kube, log, now, pause, onCertificate: told } = this.ports;
+    const { kube, log, now, sleep, onCertificate } = this.dependencies;
     const { leaf, authority } = await createWebhookCertificate(now(), listWebhookHosts(configurations));
-    await this.applyCaBundle(configurations, joinPemCertificates([authority, ...trusted]));
+    await this.applyCaBundle(configurations, joinPemCertificates([authority, ...trustedCas]));
     // No wait is needed if no certificate is being served yet.
-    if (secret && configurations.length > 0) await pause(CA_PROPAGATION_MS);
+    if (secret && configurations.length > 0) await sleep(CA_PROPAGATION_MS);
     await kube.apply(buildTlsSecret(leaf, authority, secret?.type));
-    const ends = parseCertificateExpiry(leaf.certificate);
-    told({ ends, renewed: true });
-    log.info({ reason: why, until: ends?.toISOString() }, "issued a new webhook certificate");
+    const expiresAt = parseCertificateExpiry(leaf.certificate);
+    onCertificate({ expiresAt, renewed: true });
+    log.info({ reason, until: expiresAt?.toISOString() }, "issued a new webhook certificate");
   }
 
   private async applyCaBundle(
@@ -161,12 +161,12 @@ export class WebhookCertificateRenewer {
   ): Promise<void> {
     const clientConfig = { caBundle: Buffer.from(bundle).toString("base64") };
     for (const { apiVersion, kind, webhooks = [] } of configurations) {
-      const ours = webhooks.map(({ name }) => ({ name, clientConfig }));
-      await this.ports.kube.apply<KubeObject>({
+      const entries = webhooks.map(({ name }) => ({ name, clientConfig }));
+      await this.dependencies.kube.apply<KubeObject>({
         apiVersion,
         kind,
         metadata: { name: PEPR_MODULE_NAME },
-        webhooks: ours,
+        webhooks: entries,
       } as KubeObject);
     }
   }

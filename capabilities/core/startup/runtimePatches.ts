@@ -25,18 +25,18 @@ type CreateServer = (options: https.ServerOptions, listener?: unknown) => https.
 /** Undefined until Pepr has created its HTTPS server. */
 export let peprServer: WebhookServerHandle | undefined;
 /** Receives the result of each certificate reload. `startModule` installs a listener that logs it. */
-export const certificateReloadHooks: { serving: WebhookServerOptions["onReload"] } = {
-  serving: () => undefined,
+export const certificateReloadHooks: { onReload: WebhookServerOptions["onReload"] } = {
+  onReload: () => undefined,
 };
 /** Tracks the health of every watch in this process. */
 export const processWatchHealth = new WatchHealthTracker(() => Date.now());
 
 const createServer = https.createServer.bind(https) as CreateServer;
 (https as { createServer: CreateServer }).createServer = (options, listener) => {
-  const onReload: WebhookServerOptions["onReload"] = (event) => certificateReloadHooks.serving(event);
+  const onReload: WebhookServerOptions["onReload"] = (event) => certificateReloadHooks.onReload(event);
   const servingOptions = {
-    files: getWebhookTlsPaths(process.env),
-    lookMs: CERTIFICATE_POLL_MS,
+    tlsFiles: getWebhookTlsPaths(process.env),
+    pollIntervalMs: CERTIFICATE_POLL_MS,
     drainMs: WEBHOOK_DRAIN_MS,
     onReload,
   };

@@ -38,8 +38,8 @@ import type { HealthServer } from "./healthServer";
 
 interface ControllerOptions {
   readonly log: ControllerLogger;
-  readonly monitor: HealthServer;
-  readonly board: WatchHealthTracker;
+  readonly healthServer: HealthServer;
+  readonly watchHealth: WatchHealthTracker;
   readonly approvalKey: ReconcileDependencies["approvalKey"];
 }
 
@@ -47,11 +47,11 @@ export function startController(
   capabilities: readonly CapabilityDefinition[],
   options: ControllerOptions,
 ): void {
-  const { monitor, board, approvalKey } = options;
+  const { healthServer, watchHealth, approvalKey } = options;
   const secrecy = new SecretRedactor();
   const log = withLogRedaction(options.log, secrecy);
   const namespaces = parseWatchedNamespaces(process.env);
-  const refusals = new NamespaceAccessTracker(namespaces, log, () => Date.now());
+  const namespaceAccess = new NamespaceAccessTracker(namespaces, log, () => Date.now());
   const metrics = createControllerMetrics({
     backups: () => runtimes.flatMap(({ gauges }) => gauges?.backups?.() ?? []),
     archives: () => runtimes.flatMap(({ gauges }) => gauges?.archives?.() ?? []),
@@ -59,17 +59,17 @@ export function startController(
     backupHistory: (cluster) =>
       runtimes.flatMap(({ gauges }) => gauges?.backupHistory?.(cluster) ?? []).at(0),
     failedAccounts: (key) => runtimes.flatMap(({ gauges }) => gauges?.failedAccounts?.(key) ?? []),
-    known: () => dependencies.clusters.listCached(),
-    depth: () => controller.depth,
-    oldestMs: () => controller.oldestMs,
-    watches: () => board.ages(),
-    namespaces: () => refusals.states,
+    cachedClusters: () => dependencies.clusters.listCached(),
+    queueDepth: () => controller.queueDepth,
+    longestWaitMs: () => controller.longestWaitMs,
+    watches: () => watchHealth.statuses(),
+    namespaces: () => namespaceAccess.states,
   });
   const server = HttpKubeClient.fromEnvironment();
   const kube = limitKubeToNamespaces(
-    withKubeSecretRedaction(withKubeRequestMetrics(server, metrics.api), secrecy),
+    withKubeSecretRedaction(withKubeRequestMetrics(server, metrics.recordApiRequest), secrecy),
     namespaces,
-    refusals,
+    namespaceAccess,
   );
   const dependencies = createDependencies(
     { kube, log, metrics, enqueue: (key) => controller.enqueue(key) },
@@ -77,14 +77,14 @@ export function startController(
   );
 
   const runtimes = capabilities.map((capability) => capability.setUp(dependencies));
-  const background = runtimes.flatMap((runtime) => runtime.background ?? []);
+  const background = runtimes.flatMap((runtime) => runtime.backgroundReconcilers ?? []);
   const checkCluster = (key: string) => background.forEach((task) => task.checkCluster?.(key));
   const cache: KubeObjectCache = createWatchCache(server, {
     watches: runtimes.flatMap(({ watches }) => watches),
     namespaces,
-    refusals,
+    namespaceAccess,
     log,
-    board,
+    watchHealth,
     enqueue(key, urgency) {
       controller.enqueue(key, urgency);
       checkCluster(key);
@@ -94,16 +94,16 @@ export function startController(
     { ...createPorts(dependencies, runtimes), approvalKey },
     log,
     {
-      cachedRuns: new CachedReconcileRunner(cache, (ports, key) => {
+      cachedRuns: new CachedReconcileRunner(cache, (dependencies, key) => {
         checkCluster(key);
-        return reconcileCluster(ports, key);
+        return reconcileCluster(dependencies, key);
       }),
-      sweepRecords: () => resyncAll(background),
+      resyncRecords: () => resyncAll(background),
     },
   );
 
   controller.metrics = metrics;
-  monitor.addRegistry(metrics.registry);
+  healthServer.addRegistry(metrics.registry);
   registerProbes(controller, options);
   cache.start();
   controller.start();
@@ -128,7 +128,7 @@ function createDependencies(
   const cache: CacheReader = {
     get: (ref) => getCache().get(ref),
     list: (query) => getCache().list(query),
-    syncedIn: (namespace) => getCache().syncedIn(namespace),
+    isNamespaceSynced: (namespace) => getCache().isNamespaceSynced(namespace),
   };
   return {
     ...base,
@@ -156,16 +156,16 @@ function createPorts(
     applier: new KubeObjectApplier(
       kube,
       () => Date.now(),
-      (ref) => (cache.syncedIn(ref.namespace) ? (cache.get(ref) ?? undefined) : undefined),
+      (ref) => (cache.isNamespaceSynced(ref.namespace) ? (cache.get(ref) ?? undefined) : undefined),
     ),
     settings,
-    rules: (cluster, previous) => validateCluster(cluster, previous),
+    validate: (cluster, previous) => validateCluster(cluster, previous),
     reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
     lastIntentByPod: new Map<string, string>(),
     bundleSentAtByPod: new Map<string, number>(),
     bundle: readAgentBundle(process.env),
     log,
-    meter: metrics,
+    metricsRecorder: metrics,
     now,
   };
 }
@@ -176,12 +176,17 @@ async function resyncAll(background: readonly BackgroundReconciler[]): Promise<r
   return [...new Set(keys.flat())];
 }
 
-function registerProbes(controller: ClusterController, { monitor, board }: ControllerOptions): void {
+function registerProbes(
+  controller: ClusterController,
+  { healthServer, watchHealth }: ControllerOptions,
+): void {
   const limits = { ...DEFAULT_LIVENESS_LIMITS, ...readLivenessLimits(process.env) };
-  monitor.addLivenessCheck(() =>
-    checkControllerLiveness({ watches: board.ages(), sweeps: controller.resyncHealth }, limits),
+  healthServer.addLivenessCheck(() =>
+    checkControllerLiveness({ watches: watchHealth.statuses(), resyncs: controller.resyncHealth }, limits),
   );
-  monitor.addReadinessCheck(() => checkControllerReadiness(controller.hasSwept, controller.resyncHealth));
+  healthServer.addReadinessCheck(() =>
+    checkControllerReadiness(controller.hasResynced, controller.resyncHealth),
+  );
 }
 
 /** An interrupted reconcile would be repeated, but its partial result would be visible until then. */

@@ -47,30 +47,30 @@ export function startModule(
 ): void {
   if (isPeprBuild()) return void createModule();
   if (isController) checkNodeVersion();
-  certificateReloadHooks.serving = (event) => {
+  certificateReloadHooks.onReload = (event) => {
     if ("error" in event) log.error(event, "failed to load the webhook certificate");
     else log.info({ until: parseCertificateExpiry(event.certificate) }, "serving a renewed certificate");
   };
   admissionLookups.source = { ...createApiServerSource(() => HttpKubeClient.fromEnvironment()), approvalKey };
 
-  const monitor = new HealthServer();
+  const healthServer = new HealthServer();
   // In development mode, one process has both roles.
   if (isController || process.env["PEPR_MODE"] === "dev")
     startController(capabilities, {
       log: Log.child({ component: "controller" }),
-      monitor,
-      board: processWatchHealth,
+      healthServer,
+      watchHealth: processWatchHealth,
       approvalKey,
     });
-  monitor.listen(HEALTH_SERVER_PORT, (error) =>
+  healthServer.listen(HEALTH_SERVER_PORT, (error) =>
     log.error({ error: error.message }, "failed to serve probes and metrics"),
   );
   if (!isController) {
-    monitor.addReadinessCheck(checkAdmissionReadiness);
-    monitor.addLivenessCheck(checkAdmissionLiveness);
+    healthServer.addReadinessCheck(checkAdmissionReadiness);
+    healthServer.addLivenessCheck(checkAdmissionLiveness);
     startAdmissionCache();
   }
-  void startPeprServer(createModule, monitor);
+  void startPeprServer(createModule, healthServer);
 }
 
 /** The controller must stop before it writes an unusable Node.js image into the pod templates. */
@@ -89,7 +89,7 @@ function startAdmissionCache(): void {
   }));
   const lists = new WatchedListCache(HttpKubeClient.fromEnvironment(), queries, {
     namespaces: parseWatchedNamespaces(process.env),
-    failed: ({ kind }, error) =>
+    onError: ({ kind }, error) =>
       log.warn(
         { watch: kind, error: getErrorMessage(error) },
         "watch lost; querying the API server until it reconnects",
@@ -102,7 +102,7 @@ function startAdmissionCache(): void {
   );
 }
 
-async function startPeprServer(createModule: () => PeprModule, monitor: HealthServer): Promise<void> {
+async function startPeprServer(createModule: () => PeprModule, healthServer: HealthServer): Promise<void> {
   const { certificate, key } = getWebhookTlsPaths(process.env);
   while (![certificate, key].every(existsSync)) await sleep(CERTIFICATE_POLL_MS);
   await waitForApiServer(HttpKubeClient.fromEnvironment(), (error) =>
@@ -110,10 +110,10 @@ async function startPeprServer(createModule: () => PeprModule, monitor: HealthSe
   );
   createModule().start(getWebhookPort(process.env));
   const startedMs = performance.now();
-  monitor.addLivenessCheck(async () =>
+  healthServer.addLivenessCheck(async () =>
     checkPeprStoreLoaded({
       status: peprServer && (await probeWebhookPort(peprServer)),
-      servedMs: performance.now() - startedMs,
+      listeningForMs: performance.now() - startedMs,
     }),
   );
   if (!peprServer || isController) return;
@@ -122,7 +122,7 @@ async function startPeprServer(createModule: () => PeprModule, monitor: HealthSe
     () => (parseCertificateExpiry(getCertificate())?.getTime() ?? 0) / 1_000,
   );
   metrics.instrumentServer(peprServer.server);
-  monitor.addRegistry(metrics.registry);
+  healthServer.addRegistry(metrics.registry);
 }
 
 /** Passes on any HTTP response from the webhook port, and while the server is starting or draining. */

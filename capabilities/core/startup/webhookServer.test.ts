@@ -16,7 +16,7 @@ let directory: string;
 let generation = 0;
 let pairs: readonly [Pair, Pair];
 let serving: WebhookServerHandle;
-let told: string[] = [];
+let reloadEvents: string[] = [];
 let port: number;
 
 /** Imitates the kubelet: writes a new directory, and then swaps the symlink. */
@@ -36,20 +36,20 @@ function put(name: string, text: string): void {
 }
 
 beforeEach(async () => {
-  const heard: string[] = (told = []);
+  const received: string[] = (reloadEvents = []);
   directory = mkdtempSync(join(tmpdir(), "porpoise-serving-"));
   pairs = [await createWebhookCertificate(new Date()), await createWebhookCertificate(new Date())];
   mount(pairs[0]);
-  const files = { certificate: join(directory, "..data/tls.crt"), key: join(directory, "..data/tls.key") };
+  const tlsFiles = { certificate: join(directory, "..data/tls.crt"), key: join(directory, "..data/tls.key") };
   const made = { cert: pairs[0].leaf.certificate, key: pairs[0].leaf.key };
   const server = https.createServer(made, (_request, response) => {
     setTimeout(() => response.end("answer"), 20);
   });
   serving = extendWebhookServer(server, made, {
-    files,
-    lookMs: 20,
+    tlsFiles,
+    pollIntervalMs: 20,
     drainMs: 2_000,
-    onReload: (event) => void heard.push("error" in event ? event.error : "renewed"),
+    onReload: (event) => void received.push("error" in event ? event.error : "renewed"),
   });
   await new Promise<void>((up) => server.listen(0, "127.0.0.1", up));
   ({ port } = server.address() as AddressInfo);
@@ -61,13 +61,13 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-interface Answer {
+interface WebhookResponse {
   readonly certificate: string;
-  readonly kept: boolean;
+  readonly isKeptAlive: boolean;
 }
 
 /** Uses a new connection unless `agent` keeps one alive. */
-function sendRequest(agent?: https.Agent): Promise<Answer> {
+function sendRequest(agent?: https.Agent): Promise<WebhookResponse> {
   const ca = pairs.map(({ authority }) => authority);
   return new Promise((resolve, reject) => {
     const options = { host: "127.0.0.1", port, ca, servername: WEBHOOK_SERVICE_HOST, agent: agent ?? false };
@@ -75,7 +75,9 @@ function sendRequest(agent?: https.Agent): Promise<Answer> {
       const socket = response.socket as TLSSocket;
       const certificate = socket.getPeerX509Certificate()?.toString() ?? "";
       response.resume();
-      response.on("end", () => resolve({ certificate, kept: response.headers.connection !== "close" }));
+      response.on("end", () =>
+        resolve({ certificate, isKeptAlive: response.headers.connection !== "close" }),
+      );
     });
     request.on("error", reject);
   });
@@ -84,17 +86,17 @@ function sendRequest(agent?: https.Agent): Promise<Answer> {
 /** Sends requests until `end` returns true. */
 async function load(
   end: () => boolean,
-): Promise<{ readonly answers: Answer[]; readonly failures: string[] }> {
-  const [answers, failures]: [Answer[], string[]] = [[], []];
+): Promise<{ readonly responses: WebhookResponse[]; readonly failures: string[] }> {
+  const [responses, failures]: [WebhookResponse[], string[]] = [[], []];
   const client = async () => {
     while (!end())
       await sendRequest().then(
-        (one) => answers.push(one),
+        (one) => responses.push(one),
         (error: Error) => failures.push(error.message),
       );
   };
   await Promise.all([client(), client(), client()]);
-  return { answers, failures };
+  return { responses, failures };
 }
 
 const until = async (what: () => boolean) => {
@@ -112,37 +114,37 @@ test("serves a renewed certificate without failing any handshake", async () => {
     await new Promise((more) => setTimeout(more, 100));
   }
   over = true;
-  const { answers, failures } = await running;
+  const { responses, failures } = await running;
   expect(failures).toEqual([]);
-  const seen = new Set(answers.map(({ certificate }) => certificate.trim()));
+  const seen = new Set(responses.map(({ certificate }) => certificate.trim()));
   expect(seen).toEqual(new Set([before, after]));
   expect((await sendRequest()).certificate.trim()).toBe(after);
-  expect(told).toEqual(["renewed", "renewed", "renewed"]);
+  expect(reloadEvents).toEqual(["renewed", "renewed", "renewed"]);
 });
 
 test("keeps the old certificate and reports one error while the key does not match", async () => {
   put("tls.crt", pairs[1].leaf.certificate);
-  await until(() => told.length > 0);
+  await until(() => reloadEvents.length > 0);
   await new Promise((more) => setTimeout(more, 100));
-  expect(told).toHaveLength(1);
+  expect(reloadEvents).toHaveLength(1);
   expect((await sendRequest()).certificate.trim()).toBe(pairs[0].leaf.certificate.trim());
   put("tls.key", pairs[1].leaf.key);
-  await until(() => told.length > 1);
+  await until(() => reloadEvents.length > 1);
   expect((await sendRequest()).certificate.trim()).toBe(pairs[1].leaf.certificate.trim());
 });
 
 test("keeps responding without keep-alive while draining, and then closes", async () => {
   const agent = new https.Agent({ keepAlive: true });
-  expect(await sendRequest(agent)).toMatchObject({ kept: true });
+  expect(await sendRequest(agent)).toMatchObject({ isKeptAlive: true });
   let closed = false;
   const startMs = performance.now();
   serving.server.close(() => (closed = true));
   expect(serving.draining()).toBe(true);
-  expect(await sendRequest(agent)).toMatchObject({ kept: false });
+  expect(await sendRequest(agent)).toMatchObject({ isKeptAlive: false });
   // New connections arrive until the pod has left the Service.
-  const { answers, failures } = await load(() => performance.now() - startMs > 1_000);
+  const { responses, failures } = await load(() => performance.now() - startMs > 1_000);
   expect(failures).toEqual([]);
-  expect(answers.length).toBeGreaterThan(5);
+  expect(responses.length).toBeGreaterThan(5);
   expect(closed).toBe(false);
   await until(() => closed);
   await expect(sendRequest()).rejects.toThrow("ECONNREFUSED");

@@ -31,12 +31,12 @@ export const getWebhookPort = (environment: Readonly<Record<string, string | und
   Number(environment["PORPOISE_WEBHOOK_PORT"] ?? 3000);
 
 export interface WebhookServerOptions {
-  readonly files: TlsFilePaths;
+  readonly tlsFiles: TlsFilePaths;
   /**
    * The poll interval for the files. The kubelet swaps a symlink, which file watches miss on some file
    * systems.
    */
-  readonly lookMs: number;
+  readonly pollIntervalMs: number;
   /** The time from SIGTERM until new connections are refused. */
   readonly drainMs: number;
   /** Receives each newly loaded certificate, or the error that prevents loading it. */
@@ -72,26 +72,29 @@ export function extendWebhookServer(
 function reloadCertificateOnChange(
   server: Server,
   serverOptions: ServerOptions,
-  { files, lookMs, onReload: told }: WebhookServerOptions,
+  { tlsFiles, pollIntervalMs, onReload }: WebhookServerOptions,
 ) {
   let served = { cert: String(serverOptions.cert ?? ""), key: String(serverOptions.key ?? "") };
   let lastError = "";
   const timer = setInterval(() => {
     try {
-      const found = { cert: readFileSync(files.certificate, "utf8"), key: readFileSync(files.key, "utf8") };
+      const found = {
+        cert: readFileSync(tlsFiles.certificate, "utf8"),
+        key: readFileSync(tlsFiles.key, "utf8"),
+      };
       if (found.cert === served.cert && found.key === served.key) return;
       // This throws if the Secret changed between the two reads. The next poll then succeeds.
       createSecureContext(found);
       server.setSecureContext(found);
       served = found;
       lastError = "";
-      told({ certificate: served.cert });
+      onReload({ certificate: served.cert });
     } catch (error) {
       const text = getErrorMessage(error);
-      if (text !== lastError) told({ error: text });
+      if (text !== lastError) onReload({ error: text });
       lastError = text;
     }
-  }, lookMs);
+  }, pollIntervalMs);
   timer.unref();
   server.on("close", () => clearInterval(timer));
   return () => served.cert;

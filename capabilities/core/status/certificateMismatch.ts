@@ -6,12 +6,14 @@ import type { ObservedClusterState } from "../reconciler/observed";
 /** Describes the incomplete Secret that keeps the missing voters from starting, if there is no majority. */
 export const findSecretBlockingQuorum = (
   { leader, quorum }: ClusterMembers,
-  { secrets }: Partial<ObservedClusterState>,
-): string | undefined => (!leader && quorum.alive < quorum.needed ? secrets?.lacking : undefined);
+  { secretProblems }: Partial<ObservedClusterState>,
+): string | undefined => (!leader && quorum.alive < quorum.needed ? secretProblems?.missingKeys : undefined);
 
 /** True if the quorum only appears to be lost, because running voters cannot be authenticated. */
-export function isQuorumHiddenByCertificates({ all, quorum, missing }: ClusterMembers): boolean {
-  const hidden = all.filter(({ name, certificateMismatch }) => certificateMismatch && missing.includes(name));
+export function isQuorumHiddenByCertificates({ all, quorum, missingVoters }: ClusterMembers): boolean {
+  const hidden = all.filter(
+    ({ name, certificateMismatch }) => certificateMismatch && missingVoters.includes(name),
+  );
   return quorum.alive < quorum.needed && quorum.alive + hidden.length >= quorum.needed;
 }
 

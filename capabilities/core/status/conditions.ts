@@ -118,8 +118,12 @@ function buildReconcilingCondition(facts: ClusterStatusContext): ConditionFindin
   });
   const stops = buildStoppingCondition(facts);
   if (stops) return stops;
-  const { restoring } = observed;
-  if (restoring) return busy(restoring.isCreation === true ? "Creating" : "Restoring", restoring.message);
+  const { bootstrapProgress } = observed;
+  if (bootstrapProgress)
+    return busy(
+      bootstrapProgress.isFromScripts === true ? "Creating" : "Restoring",
+      bootstrapProgress.message,
+    );
   if (!initialised || isAwaitingInitialAccounts(cluster, members))
     return busy("Creating", describeInstanceStates(members.all));
   if (isClusterStarting(cluster, members)) return busy("Updating", describeClusterStart(members));

@@ -24,10 +24,13 @@ const BLOCKERS: readonly string[] = [
 
 /** Emits an event only when the reason or the message changes. */
 function buildRefusedEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
-  const [was, is] = [findClusterCondition(before, "Stalled"), findClusterCondition(after, "Stalled")];
-  if (!is || !BLOCKERS.includes(is.reason)) return [];
-  const isUnchanged = was?.reason === is.reason && was.message === is.message;
-  return isUnchanged ? [] : [{ reason: "Refused", message: is.message }];
+  const [previous, current] = [
+    findClusterCondition(before, "Stalled"),
+    findClusterCondition(after, "Stalled"),
+  ];
+  if (!current || !BLOCKERS.includes(current.reason)) return [];
+  const isUnchanged = previous?.reason === current.reason && previous.message === current.message;
+  return isUnchanged ? [] : [{ reason: "Refused", message: current.message }];
 }
 
 function buildStopStartEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {

@@ -6,15 +6,15 @@ import type { ObservedClusterState } from "../reconciler/observed";
 
 const members = buildClusterMembers(buildSampleCluster(), []);
 const outdated = [
-  { name: "shop-1", why: "innodb_page_cleaners" },
-  { name: "shop-0", why: "pod template a -> b" },
+  { name: "shop-1", reason: "innodb_page_cleaners" },
+  { name: "shop-0", reason: "pod template a -> b" },
 ];
 
 test.each<[string, Partial<ObservedClusterState>, string[] | undefined]>([
-  ["nothing is pending", { rollout: { outdated: [], byHand: false } }, undefined],
+  ["nothing is pending", { rollout: { outdated: [], isOnDelete: false } }, undefined],
   [
     "one wait blocks all restarts",
-    { rollout: { outdated, byHand: false, waitsFor: "shop-2 to become ready" } },
+    { rollout: { outdated, isOnDelete: false, waitsFor: "shop-2 to become ready" } },
     [
       "Restarting shop-1 (innodb_page_cleaners): waiting for shop-2 to become ready",
       "Restarting shop-0 (pod template a -> b): waiting for shop-2 to become ready",
@@ -22,24 +22,24 @@ test.each<[string, Partial<ObservedClusterState>, string[] | undefined]>([
   ],
   [
     "a restart has just started",
-    { rollout: { outdated: outdated.slice(0, 1), byHand: false } },
+    { rollout: { outdated: outdated.slice(0, 1), isOnDelete: false } },
     ["Restarting shop-1 (innodb_page_cleaners): waiting for its turn"],
   ],
   [
     "an instance is being removed",
-    { retirement: { waiting: [{ name: "shop-2", waitsFor: "a primary" }], removed: [] } },
+    { scaleIn: { waiting: [{ name: "shop-2", waitsFor: "a primary" }], removed: [] } },
     ["Removing shop-2: waiting for a primary"],
   ],
   [
     "one of two volumes is still expanding",
     {
       volumes: [
-        { name: "data-shop-0-0", instance: "shop-0", wantedBytes: 2 ** 31, hasBytes: 2 ** 31 },
+        { name: "data-shop-0-0", instance: "shop-0", desiredBytes: 2 ** 31, capacityBytes: 2 ** 31 },
         {
           name: "data-shop-1-0",
           instance: "shop-1",
-          wantedBytes: 2 ** 31,
-          hasBytes: 2 ** 30,
+          desiredBytes: 2 ** 31,
+          capacityBytes: 2 ** 30,
           waitsFor: "the storage driver",
         },
       ],
@@ -57,8 +57,8 @@ test.each<[string, Partial<ObservedClusterState>, string[] | undefined]>([
 );
 
 test("truncates status.pending to the schema's limits", () => {
-  const many = Array.from({ length: 70 }, (_, i) => ({ name: `shop-${i}`, why: "x".repeat(600) }));
+  const many = Array.from({ length: 70 }, (_, i) => ({ name: `shop-${i}`, reason: "x".repeat(600) }));
   const lines =
-    listPendingChanges({ observed: { rollout: { outdated: many, byHand: false } }, members }) ?? [];
+    listPendingChanges({ observed: { rollout: { outdated: many, isOnDelete: false } }, members }) ?? [];
   expect([lines.length, Math.max(...lines.map((line) => line.length))]).toEqual([64, 512]);
 });

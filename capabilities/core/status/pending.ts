@@ -8,12 +8,12 @@ const MAX_LINES = 64;
 const MAX_LINE_LENGTH = 512;
 
 const describeVolumeChanges = ({ volumes = [] }: Partial<ObservedClusterState>): string[] =>
-  volumes.flatMap(({ instance, wantedBytes, movesTo, waitsFor }) => {
+  volumes.flatMap(({ instance, desiredBytes, targetStorageClass, waitsFor }) => {
     if (waitsFor === undefined) return [];
     const change =
-      movesTo === undefined
-        ? `Expanding the volume of ${instance} to ${formatQuantity(wantedBytes)}`
-        : `Moving the volume of ${instance} to ${movesTo}`;
+      targetStorageClass === undefined
+        ? `Expanding the volume of ${instance} to ${formatQuantity(desiredBytes)}`
+        : `Moving the volume of ${instance} to ${targetStorageClass}`;
     return [`${change}: waiting for ${waitsFor}`];
   });
 
@@ -26,20 +26,23 @@ export function listPendingChanges({
   members,
 }: Parameters<typeof listMembershipChanges>[0]): string[] | undefined {
   const { outdated = [], waitsFor = "its turn" } = observed.rollout ?? {};
-  const { resizes = [], replacements = [], monitoring, preference } = observed;
+  const { resizes = [], replacements = [], monitoring, preferredPrimary } = observed;
   const lines = [
     ...describeWait("Stopping the cluster", observed.stop?.waitsFor),
-    ...describeWait("Stopping the cluster on schedule", observed.hours?.waitsFor),
+    ...describeWait("Stopping the cluster on schedule", observed.scheduledStop?.waitsFor),
     ...replacements.map(({ name, message }) => `Replacement of ${name}: ${message}`),
     ...listMembershipChanges({ observed, members }),
     ...describeVolumeChanges(observed),
     ...describeWait("Setting up monitoring", monitoring?.waitsFor),
-    ...(preference
-      ? describeWait(`Switching over to preferred primary ${preference.to}`, preference.waitsFor)
+    ...(preferredPrimary
+      ? describeWait(
+          `Switching over to preferred primary ${preferredPrimary.target}`,
+          preferredPrimary.waitsFor,
+        )
       : []),
     ...resizes.map(({ name, waitsFor }) => `Resizing ${name} in place: waiting for ${waitsFor}`),
     // Whatever blocks the next restart blocks all of them.
-    ...outdated.map(({ name, why }) => `Restarting ${name} (${why}): waiting for ${waitsFor}`),
+    ...outdated.map(({ name, reason }) => `Restarting ${name} (${reason}): waiting for ${waitsFor}`),
   ];
   return lines.length === 0
     ? undefined

@@ -31,14 +31,14 @@ export function getRestartingSince(
   return ready === true && isPodBeingReplaced(instance) ? formatRfc3339(now) : undefined;
 }
 
-const isExpectedBack = ({ wanted, pod }: ObservedInstance): boolean => wanted && !pod?.isStuckTerminating;
+const isExpectedBack = ({ isInSpec, pod }: ObservedInstance): boolean => isInSpec && !pod?.isStuckTerminating;
 
 const isRestartedNow = ({ name, member }: ObservedInstance, { rollout }: RestartFacts["observed"]): boolean =>
   rollout?.restarted?.name === name && member?.ready === true;
 
 /** A drain or a user may delete a pod too. That is a restart only if the data outlives the pod. */
-const isPodBeingReplaced = ({ pod, volumeDeleted, dataInPod }: ObservedInstance): boolean =>
-  pod?.terminating === true && !volumeDeleted && !dataInPod;
+const isPodBeingReplaced = ({ pod, volumeDeleted, usesEmptyDir }: ObservedInstance): boolean =>
+  pod?.terminating === true && !volumeDeleted && !usesEmptyDir;
 
 /** Lists the instances whose planned restart shows no sign of failure. */
 export function listRestartingInstances(facts: RestartFacts): readonly ObservedInstance[] {

@@ -19,20 +19,21 @@ export function describeScalingWait(state: MembershipState): string | undefined 
 /** Returns one line per member, with what it is waiting for. */
 export function listMembershipChanges({
   members,
-  observed: { retirement },
+  observed: { scaleIn },
 }: MembershipState): readonly string[] {
-  const { leader, change } = members;
+  const { leader, pendingChange } = members;
   const leaving =
-    retirement?.waiting.map(({ name, waitsFor }) => `Removing ${name}: waiting for ${waitsFor}`) ?? [];
-  const removed = retirement?.removed.map(({ name }) => `Removed ${name}`) ?? [];
-  const coming = members.all.filter((one) => isJoining(one, members)).map(describeJoin);
-  return [...leaving, ...removed, ...coming];
+    scaleIn?.waiting.map(({ name, waitsFor }) => `Removing ${name}: waiting for ${waitsFor}`) ?? [];
+  const removed = scaleIn?.removed.map(({ name }) => `Removed ${name}`) ?? [];
+  const joining = members.all.filter((one) => isJoining(one, members)).map(describeJoin);
+  return [...leaving, ...removed, ...joining];
 
-  function describeJoin({ name, member, leaving: isReplaced }: ObservedInstance): string {
+  function describeJoin({ name, member, isBeingRemoved: isReplaced }: ObservedInstance): string {
     if (isReplaced) return `Adding ${name}: waiting for its previous pod and volume to be replaced`;
-    if (change?.name === name) return `Adding ${name}: waiting for ${change.waitsFor}`;
+    if (pendingChange?.name === name) return `Adding ${name}: waiting for ${pendingChange.waitsFor}`;
     if (!member) return `Adding ${name}: waiting for its pod to start`;
-    if (change) return `Adding ${name}: waiting for the membership change of ${change.name} to complete`;
+    if (pendingChange)
+      return `Adding ${name}: waiting for the membership change of ${pendingChange.name} to complete`;
     return `Adding ${name}: ${describeMembershipWait(leader) ?? member.phase}`;
   }
 }
@@ -49,5 +50,5 @@ function isJoining({ name, kind, member }: ObservedInstance, members: ClusterMem
 /** False if the restarts are waiting for the user or for a maintenance window. */
 export function isRollingRestartActive({ rollout }: Partial<ObservedClusterState>): boolean {
   if (rollout === undefined || rollout.outdated.length === 0) return false;
-  return !rollout.byHand && rollout.byPerson !== true && rollout.isWindow !== true;
+  return !rollout.isOnDelete && rollout.needsApproval !== true && rollout.awaitsWindow !== true;
 }

@@ -11,21 +11,21 @@ import type { ClusterStatus } from "../reconciler/statusFacts";
 import { computeTestClusterEvents, computeTestClusterStatus } from "../../../test/kit/controller/status";
 
 const now = new Date("2026-11-21T12:00:00Z");
-const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewed: [] };
+const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewalMessages: [] };
 const running = { uid: "u", ip: "10.0.0.1", phase: "Running", terminating: false };
 
-type Sketch = Partial<MemberStatus> | "silent" | "no pod" | "pending" | { trouble: string };
+type InstanceFixture = Partial<MemberStatus> | "silent" | "no pod" | "pending" | { podProblem: string };
 
 /** Builds one instance per argument, in ordinal order. */
-function instances(...sketches: Sketch[]): ObservedInstance[] {
+function instances(...sketches: InstanceFixture[]): ObservedInstance[] {
   return sketches.map((sketch, ordinal) => {
-    const base = { name: `shop-${ordinal}`, wanted: true, kind: "voter" as const, group: "" };
+    const base = { name: `shop-${ordinal}`, isInSpec: true, kind: "voter" as const, group: "" };
     if (sketch === "no pod") return base;
     if (sketch === "pending") return { ...base, pod: { ...running, phase: "Pending" } };
     if (sketch === "silent") return { ...base, pod: running };
-    if ("trouble" in sketch) {
-      const trouble = { reason: sketch.trouble, message: "Kubernetes' own words" };
-      return { ...base, pod: { ...running, phase: "Pending", trouble } };
+    if ("podProblem" in sketch) {
+      const problem = { reason: sketch.podProblem, message: "Kubernetes' own words" };
+      return { ...base, pod: { ...running, phase: "Pending", problem } };
     }
     return { ...base, pod: running, member: buildSampleMemberStatus(base.name, sketch) };
   });
@@ -53,7 +53,7 @@ const rows: Row[] = [
   },
   {
     name: "a pod is unschedulable",
-    observed: instances({ trouble: "Unschedulable" }, "pending", "pending"),
+    observed: instances({ podProblem: "Unschedulable" }, "pending", "pending"),
     isNew: true,
     phase: "Creating",
     conditions: { Ready: "False/Unschedulable", Stalled: "True/Unschedulable" },
@@ -191,10 +191,12 @@ const available = (observed: ObservedInstance[], isNew = false): string | undefi
 
 test("reports a shared MySQL startup error once, with a remedy", () => {
   const lost = { ready: false, cause: "mysqld ended while starting: unknown variable 'x=1'" };
-  const says =
+  const expectedMessage =
     "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. If the error names a MySQL option, correct it in spec.config. Otherwise, run: kubectl logs shop-0-0.";
-  expect(available(instances(lost, lost))).toBe(`No primary is available yet (highest term: 1). ${says}`);
-  expect(available(instances(lost, lost), true)).toBe(`Creating the cluster. ${says}`);
+  expect(available(instances(lost, lost))).toBe(
+    `No primary is available yet (highest term: 1). ${expectedMessage}`,
+  );
+  expect(available(instances(lost, lost), true)).toBe(`Creating the cluster. ${expectedMessage}`);
 });
 
 test("reports connection exhaustion on the primary in the Available condition", () => {
@@ -224,7 +226,7 @@ test.each([
   { name: "expires soon", end: "2026-11-25T00:00:00Z", expected: "False/Expiring" },
   { name: "has expired", end: "2026-11-20T00:00:00Z", expected: "False/Expired" },
 ])("TLSValid is $expected for a certificate that $name", ({ end, expected }) => {
-  const observed = { instances: instances(primary), tls: { notAfter: new Date(end), renewed: [] } };
+  const observed = { instances: instances(primary), tls: { notAfter: new Date(end), renewalMessages: [] } };
   const { conditions } = computeTestClusterStatus(buildSampleCluster({ instances: 1 }), {
     clusterId: "c",
     formerClusterIds: [],

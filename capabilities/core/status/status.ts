@@ -28,7 +28,7 @@ import { findSecretBlockingQuorum, isQuorumHiddenByCertificates } from "./certif
 
 export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster" | "members"> {
   /** A request that the API server rejected in this reconcile. */
-  readonly refusal?: PersistentApiRejection;
+  readonly apiRejection?: PersistentApiRejection;
 }
 
 /**
@@ -37,17 +37,17 @@ export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster"
 export function buildClusterStatus(
   reconcilers: readonly Reconciler[],
   cluster: DefaultedCluster,
-  given: ClusterStatusInput,
+  original: ClusterStatusInput,
 ): ClusterStatus {
-  const { observed, clusterId, formerClusterIds, settings } = given;
-  const input = withBlocker(given, cluster.metadata.name);
+  const { observed, clusterId, formerClusterIds, settings } = original;
+  const input = withBlocker(original, cluster.metadata.name);
   const members = buildClusterMembers(cluster, observed.instances ?? []);
   const facts: ClusterStatusContext = { ...input, cluster, members };
   const hasStore = (cluster.spec.backup?.stores ?? []).length > 0;
   const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
   return {
     ...mergeStatusParts(parts),
-    phase: determineClusterPhase(cluster, members, areVotersBlocked(given) ? input : given),
+    phase: determineClusterPhase(cluster, members, areVotersBlocked(original) ? input : original),
     observedGeneration: cluster.metadata.generation,
     conditions: buildClusterConditions(reconcilers, facts),
     selector: `${LABEL.cluster}=${cluster.metadata.name},${LABEL.component}=instance,!${LABEL.pool}`,
@@ -69,25 +69,25 @@ function mergeStatusParts(parts: readonly (Partial<ClusterStatus> | undefined)[]
 }
 
 /** Reports name conflicts and API server rejections as the blocker, unless there already is one. */
-function withBlocker(given: ClusterStatusInput, clusterName: string): ClusterStatusInput {
-  const taken = describeForeignObjects(given.observed.foreign, clusterName);
+function withBlocker(original: ClusterStatusInput, clusterName: string): ClusterStatusInput {
+  const taken = describeForeignObjects(original.observed.foreignObjects, clusterName);
   const foreign: readonly ReconcileBlocker[] =
     taken === undefined ? [] : [{ reason: "NameTaken", message: taken }];
-  const all = [...foreign, ...(given.refusal ? [given.refusal] : [])];
+  const all = [...foreign, ...(original.apiRejection ? [original.apiRejection] : [])];
   const [first] = all;
-  if (!first) return given;
+  if (!first) return original;
   const message = all.map((one) => one.message).join(" ");
-  return { blocker: { reason: first.reason, message }, ...given };
+  return { blocker: { reason: first.reason, message }, ...original };
 }
 
 /**
  * Checks whether the blocker prevents the voters from being created, instead of affecting only other objects.
  */
-function areVotersBlocked({ observed, refusal }: ClusterStatusInput): boolean {
-  const voters = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "learner");
+function areVotersBlocked({ observed, apiRejection }: ClusterStatusInput): boolean {
+  const voters = (observed.instances ?? []).filter(({ isInSpec, kind }) => isInSpec && kind !== "learner");
   return (
-    arePodsBlockedByForeignObjects(observed.foreign, INSTANCES_GROUP) ||
-    (refusal !== undefined && voters.some(isMemberPodBlocked))
+    arePodsBlockedByForeignObjects(observed.foreignObjects, INSTANCES_GROUP) ||
+    (apiRejection !== undefined && voters.some(isMemberPodBlocked))
   );
 }
 
@@ -100,7 +100,7 @@ export function determineClusterPhase(
   if (isClusterBeingDeleted(cluster)) return "Deleting";
   if (spec.paused === true) return "Paused";
   if (isStopRequested(cluster)) return isDown(observed) ? "Stopped" : "Updating";
-  if (observed.restoring && !blocker) return getBootstrapPhase(observed.restoring);
+  if (observed.bootstrapProgress && !blocker) return getBootstrapPhase(observed.bootstrapProgress);
   if (!initialised) return blocker ? "Failed" : "Creating";
   if (isAwaitingInitialAccounts(cluster, members)) return "Creating";
   const isRestarting = members.leader ? isOnlyRestarting : isUnavailableForRestart;
@@ -121,9 +121,12 @@ function getPhaseWithPrimary(
   return refusesWrites === true || follows ? "ReadOnly" : "Ready";
 }
 
-function getBootstrapPhase({ failure, isCreation = false }: ObservedClusterState["restoring"]): ClusterPhase {
+function getBootstrapPhase({
+  failure,
+  isFromScripts = false,
+}: ObservedClusterState["bootstrapProgress"]): ClusterPhase {
   if (failure !== undefined) return "Failed";
-  return isCreation ? "Creating" : "Restoring";
+  return isFromScripts ? "Creating" : "Restoring";
 }
 
 const isDown = ({ stop }: Partial<ObservedClusterState>): boolean =>
@@ -145,7 +148,7 @@ export function computeRequeueDelayMs(
 ): number | undefined {
   const waits = [
     getPhaseRequeueMs(after, observed),
-    ...reconcilers.map((one) => one.comeAgainMs?.(after, observed)),
+    ...reconcilers.map((one) => one.requeueAfterMs?.(after, observed)),
   ];
   const known = waits.filter((ms) => ms !== undefined);
   return known.length === 0 ? undefined : Math.min(...known);
@@ -153,14 +156,14 @@ export function computeRequeueDelayMs(
 
 function getPhaseRequeueMs(
   { phase }: ClusterStatus,
-  { instances = [], restoring, rollout }: Partial<ObservedClusterState>,
+  { instances = [], bootstrapProgress, rollout }: Partial<ObservedClusterState>,
 ): number | undefined {
   // An administrator must act. If a pod is created anyway, the watch reports it.
-  if (phase === "Failed" || (phase === "Creating" && instances.some(({ refused }) => refused)))
+  if (phase === "Failed" || (phase === "Creating" && instances.some(({ podRejection }) => podRejection)))
     return REQUEUE_BLOCKED_MS;
   if (phase === "Deleting") return REQUEUE_BLOCKED_MS; // The cluster serves until its final backup completes.
   if (phase === "Updating" && rollout?.preflightProblem !== undefined) return REQUEUE_BLOCKED_MS;
-  if (restoring) return REQUEUE_BLOCKED_MS; // The watch reports when the restore pod finishes.
+  if (bootstrapProgress) return REQUEUE_BLOCKED_MS; // The watch reports when the restore pod finishes.
   if (phase === "Ready" || phase === "ReadOnly" || phase === "Stopped") return undefined;
   return phase === "Degraded" ? REQUEUE_DEGRADED_MS : REQUEUE_BUSY_MS;
 }

@@ -55,8 +55,8 @@ function describeLastingCondition(
  * Describes waits that leave every condition healthy: lag within the limit, and blocked writes on an
  * available primary.
  */
-function describeMemberWaits({ members: { answers, writers }, now }: ClusterStatusContext): string[] {
-  const late = answers.filter(({ lagMs = 0, lagsFor }) => lagMs >= LONG_WAIT_MS && lagsFor !== undefined);
+function describeMemberWaits({ members: { statuses, writers }, now }: ClusterStatusContext): string[] {
+  const late = statuses.filter(({ lagMs = 0, lagsFor }) => lagMs >= LONG_WAIT_MS && lagsFor !== undefined);
   return [
     ...late.map(({ name, lagsFor }) => `${name} ${lagsFor}.`),
     ...writers.flatMap((writer) => describeWriterWaits(writer, now)),

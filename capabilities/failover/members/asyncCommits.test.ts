@@ -19,12 +19,14 @@ test.each([
     await played.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
     const leader = played.agents.members.get("shop-0")!;
     played.agents.members.set("shop-0", { ...leader, lossy });
-    await played.run();
-    const said = played.condition("FaultTolerant");
-    expect(said.reason).toBe(reason);
-    expect(said.message).toMatch(message);
+    await played.reconcile();
+    const condition = played.condition("FaultTolerant");
+    expect(condition.reason).toBe(reason);
+    expect(condition.message).toMatch(message);
     expect(played.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
-    const told = played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.lossy;
-    expect(told).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
+    const intentLossy = played.agents.intents
+      .get(buildInstanceHostname("shop", "shop-0", "retail"))
+      ?.at(-1)?.lossy;
+    expect(intentLossy).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
   },
 );

@@ -9,7 +9,7 @@ export function describeMemberErrors(members: readonly MemberStatus[]): string |
     if (cause !== undefined) membersByCause.set(cause, [...(membersByCause.get(cause) ?? []), name]);
   const [[, [first = ""] = []] = []] = membersByCause;
   if (first === "") return undefined;
-  const each = [...membersByCause].map(([why, who]) => `${who.join(", ")}: ${why}`).join("; ");
+  const each = [...membersByCause].map(([reason, names]) => `${names.join(", ")}: ${reason}`).join("; ");
   if (members.every((member) => member.cause === undefined || includesRemedy(member))) return each;
   const log = `kubectl logs ${resourceNames.pod(first)}`;
   return `${each}. If the error names a MySQL option, correct it in spec.config. Otherwise, run: ${log}`;

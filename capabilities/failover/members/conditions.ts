@@ -58,12 +58,12 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
   const { members, cluster } = facts;
   const { writers } = members;
   if (isStopRequested(cluster)) return describeStoppedAvailability(writers);
-  const { exchange } = facts.observed;
-  if (exchange?.closed && writers.length === 0)
+  const { inPlaceRestore } = facts.observed;
+  if (inPlaceRestore?.isSwapping && writers.length === 0)
     return falseCondition(
       "Available",
       "NoPrimary",
-      `The cluster is unavailable while MySQLRestore ${exchange.name} swaps the data.`,
+      `The cluster is unavailable while MySQLRestore ${inPlaceRestore.name} swaps the data.`,
     );
   if (writers.length === 0) return explainMissingPrimary(facts);
   const waiting = buildZoneWaitCondition(facts);
@@ -83,14 +83,16 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
 }
 
 const describeStandbyPrimary = ({ cluster, observed }: ClusterStatusContext, leader: MemberStatus): string =>
-  `${leader.name} is the primary ${formatTermPhrase(leader)} and replicates from ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
+  `${leader.name} is the primary ${formatTermPhrase(leader)} and replicates from ${observed.sourceCluster?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
 
 function describeReadOnlyPrimary({ cluster, members: { writers } }: ClusterStatusContext): string {
-  const who = writers.map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`).join(", ");
+  const primaries = writers
+    .map((writer) => `${writer.name} is the primary ${formatTermPhrase(writer)}`)
+    .join(", ");
   const next = cluster.spec.readOnly
     ? "Set spec.readOnly: false to allow writes"
     : "Writes will be allowed after the upcoming switchover or restart";
-  return `${who}. It serves reads and rejects client writes. ${next}.`;
+  return `${primaries}. It serves reads and rejects client writes. ${next}.`;
 }
 
 const describeWritablePrimary = (writer: MemberStatus): string =>
@@ -103,8 +105,8 @@ function describeOtherWriters({ name, group }: MemberStatus): string {
 
 function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   const { members, initialised, cluster } = facts;
-  const { answers, all, quorum, missing } = members;
-  const cause = describeMemberErrors(answers);
+  const { statuses, all, quorum, missingVoters } = members;
+  const cause = describeMemberErrors(statuses);
   if (areAllVolumesEmpty(facts))
     return falseCondition(
       "Available",
@@ -128,21 +130,21 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
     );
   const mismatch = buildHiddenQuorumCondition(facts);
   if (mismatch) return mismatch;
-  if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
+  if (statuses.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
     return {
       ...falseCondition("Available", "NoPrimary", "No agent is responding to the controller."),
       status: "Unknown",
     };
   if (quorum.alive < quorum.needed) {
     const text = `No quorum: ${describeLiveVoters(quorum)}, but ${formatCount(quorum.needed, "is", "are")} required`;
-    const why = isLost ? " (data volume is empty)" : "";
+    const reason = isLost ? " (data volume is empty)" : "";
     return falseCondition(
       "Available",
       "NoQuorum",
-      `${text}. Missing: ${missing.join(", ")}${why}.${describeFencedMembers(members)}`,
+      `${text}. Missing: ${missingVoters.join(", ")}${reason}.${describeFencedMembers(members)}`,
     );
   }
-  const text = `No primary is available yet (highest term: ${getHighestTerm(answers)}). ${cause ?? describeInstanceStates(all)}.`;
+  const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}). ${cause ?? describeInstanceStates(all)}.`;
   return falseCondition("Available", "NoPrimary", text);
 }
 
@@ -276,7 +278,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
 /** True when every member is ready and within the lag limit. */
 function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFinding {
   const { members, cluster, initialised } = facts;
-  const diverged = members.answers.filter(({ errant }) => errant !== "");
+  const diverged = members.statuses.filter(({ errant }) => errant !== "");
   if (diverged.length > 0) {
     const details = diverged.map(({ name, errant }) => `${name} has ${errant}`).join("; ");
     return falseCondition("Replicating", "Diverged", `Found errant transactions: ${details}.`);
@@ -291,11 +293,11 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     return falseCondition("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
   }
   const maxLagMs = getMaxReplicaLagMs(cluster);
-  const late = members.answers.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);
+  const late = members.statuses.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);
   if (late.length > 0) {
-    const why = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
+    const reason = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
     const each = late.map(
-      (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
+      (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${reason(one)}`,
     );
     const details = each.join(", ");
     const isVoterLate = late.some(({ role }) => role === "replica");
@@ -328,7 +330,7 @@ function shouldAgentRespond(
 /** Reports Stalled when pods are running but none of their agents responds. */
 function buildUnreachableConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const { initialised, members } = facts;
-  if (!initialised || members.answers.length > 0 || isUnavailableForRestart(facts)) return [];
+  if (!initialised || members.statuses.length > 0 || isUnavailableForRestart(facts)) return [];
   if (!members.all.some((one) => shouldAgentRespond(one, facts))) return [];
   const wasFull = findClusterCondition(facts.cluster.status, "StorageHealthy")?.reason === "Full";
   const cause = wasFull ? " A data volume was full, which stops its agent: increase spec.storage.size." : "";

@@ -16,8 +16,8 @@ import {
 /** Every voter responds and none has ever voted, although the cluster had a primary. */
 export function areAllVolumesEmpty({ initialised, members, observed }: ClusterStatusContext): boolean {
   const voters = members.all.filter(({ kind }) => kind !== "learner");
-  const isSettled = observed.exchange === undefined && observed.restoring === undefined;
-  const isEmpty = members.answers.every(hasEmptyRaftState);
+  const isSettled = observed.inPlaceRestore === undefined && observed.bootstrapProgress === undefined;
+  const isEmpty = members.statuses.every(hasEmptyRaftState);
   // No members are observed while a cluster is paused.
   const isKnown = voters.length > 0 && voters.every(({ member }) => member !== undefined);
   return initialised && isSettled && isEmpty && isKnown;
@@ -27,9 +27,9 @@ export function areAllVolumesEmpty({ initialised, members, observed }: ClusterSt
  * Quorum is lost and every missing voter responds with an empty volume, so neither waiting nor restarting
  * helps.
  */
-export function isQuorumLostToEmptyVolumes({ quorum, missing, all }: ClusterMembers): boolean {
+export function isQuorumLostToEmptyVolumes({ quorum, missingVoters, all }: ClusterMembers): boolean {
   const isNew = (name: string): boolean => all.some((one) => one.name === name && one.member !== undefined);
-  return quorum.alive < quorum.needed && missing.length > 0 && missing.every(isNew);
+  return quorum.alive < quorum.needed && missingVoters.length > 0 && missingVoters.every(isNew);
 }
 
 export function buildDataLostConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {

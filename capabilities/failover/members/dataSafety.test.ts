@@ -7,7 +7,7 @@ async function reporting(name: string, change: Partial<MemberStatus>): Promise<C
   const played = new ClusterTestHarness();
   await played.createReadyCluster();
   played.agents.members.set(name, { ...played.agents.members.get(name)!, ...change });
-  await played.run();
+  await played.reconcile();
   return played;
 }
 

@@ -3,34 +3,34 @@ import { buildInstanceHostname } from "../../../api/kinds/names";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 test.each([
-  { group: {}, writers: ["shop-0"], said: /term \d+\.$/, many: "" },
+  { group: {}, writers: ["shop-0"], expectedMessage: /term \d+\.$/, expectedSuffix: "" },
   {
     group: { multiPrimary: true },
     writers: ["shop-0", "shop-2"],
-    told: "one",
-    said: /Other writers: shop-2\.$/,
-    many: ", 2 writers",
+    expectedWriters: "one",
+    expectedMessage: /Other writers: shop-2\.$/,
+    expectedSuffix: ", 2 writers",
   },
   {
     group: { multiPrimary: true, writers: "all" },
     writers: ["shop-0", "shop-1", "shop-2"],
-    told: "all",
-    said: /: shop-1, shop-2\.$/,
-    many: ", 3 writers",
+    expectedWriters: "all",
+    expectedMessage: /: shop-1, shop-2\.$/,
+    expectedSuffix: ", 3 writers",
   },
 ])(
   "sends the writer mode and reports the writers for spec.group $group",
-  async ({ group, writers, told, said, many }) => {
+  async ({ group, writers, expectedWriters, expectedMessage, expectedSuffix }) => {
     const played = new ClusterTestHarness();
     await played.createReadyCluster({ topology: "group", group });
     const leader = played.agents.members.get("shop-0")!;
     played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
-    await played.run();
-    expect(played.condition("Available").message).toMatch(said);
-    expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
+    await played.reconcile();
+    expect(played.condition("Available").message).toMatch(expectedMessage);
+    expect(played.cluster().status?.commits).toBe(`certified by the group${expectedSuffix}`);
     expect(
       played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.writers,
-    ).toBe(told);
+    ).toBe(expectedWriters);
   },
 );
 
@@ -45,13 +45,13 @@ test("Replicating names the tables that the group cannot write, and the cluster 
     linkedToCascade: { count: 1, examples: ["app.parent"] },
   };
   harness.agents.members.set("shop-0", { ...leader, unwritableTables });
-  await harness.run();
+  await harness.reconcile();
   const { status, message } = harness.condition("Replicating");
   expect(message).toContain("primary key: app.a, app.b and 19998 more. Add a primary key");
   expect(message).toMatch(/foreign keys: app\.child\. .*: app\.parent\. .*spec\.group\.multiPrimary\.$/);
   expect([status, harness.condition("Ready").status]).toEqual(["True", "True"]);
 
   harness.agents.members.set("shop-0", { ...leader, unwritableTables: {} });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.condition("Replicating").message).toBe(healthyMessage);
 });

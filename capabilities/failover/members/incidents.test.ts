@@ -5,52 +5,52 @@ import { KubeError } from "../../../lib/kube/port";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
 
-let w: OperationTestHarness;
+let harness: OperationTestHarness;
 beforeEach(() => {
-  w = new OperationTestHarness();
+  harness = new OperationTestHarness();
 });
 
-const time = (offsetMs = 0): string => new Date(w.nowMs + offsetMs).toISOString();
-const status = () => w.cluster().status ?? {};
-const reasons = (...types: string[]) => types.map((type) => w.condition(type).reason);
-const createSingleInstance = () => w.createReadyCluster({ instances: 1 }, ["shop-0"]);
+const time = (offsetMs = 0): string => new Date(harness.nowMs + offsetMs).toISOString();
+const status = () => harness.cluster().status ?? {};
+const reasons = (...types: string[]) => types.map((type) => harness.condition(type).reason);
+const createSingleInstance = () => harness.createReadyCluster({ instances: 1 }, ["shop-0"]);
 
 function report(name: string, change: Partial<MemberStatus>): void {
-  w.agents.members.set(name, { ...w.agents.members.get(name)!, ...change });
+  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
 }
 
 function setPodStatus(name: string, change: object): void {
-  const pod = w.kube.find(`Pod retail/${name}-0`) as unknown as { status: object };
-  w.kube.put({ ...pod, status: { ...pod.status, ...change } } as never);
+  const pod = harness.kube.find(`Pod retail/${name}-0`) as unknown as { status: object };
+  harness.kube.put({ ...pod, status: { ...pod.status, ...change } } as never);
 }
 
 /** Counts occurrences, because Kubernetes stores identical events as one object. */
 const countEvents = (wanted: string): number =>
-  (w.kube.all("Event") as unknown as { reason: string; count: number }[])
+  (harness.kube.all("Event") as unknown as { reason: string; count: number }[])
     .filter(({ reason }) => reason === wanted)
     .reduce((sum, { count }) => sum + count, 0);
 
 async function beginRestart(name: string): Promise<void> {
-  w.createOperation("act", { type: "restart", restart: { instances: [name] } });
-  await w.run();
-  w.agents.members.delete(name);
+  harness.createOperation("act", { type: "restart", restart: { instances: [name] } });
+  await harness.reconcile();
+  harness.agents.members.delete(name);
   if (name !== "shop-0") report("shop-0", { quorum: { voters: 3, needed: 2, alive: 2 } });
-  await w.run();
+  await harness.reconcile();
 }
 
 async function elect(voters: readonly string[], record: Partial<FailoverRecord>): Promise<void> {
   const phasesMs = { candidate: 100, opening: 200, total: 300 };
   const lastFailover = { at: time(), term: 2, to: voters[0], reason: "restart", phasesMs, ...record };
-  w.simulateHealthyMembers(voters, { term: 2, lastFailover });
+  harness.simulateHealthyMembers(voters, { term: 2, lastFailover });
   if (record.reason === "transfer") report("shop-0", { lastWritable: { term: 1, at: time(-2_500) } });
-  await w.run();
+  await harness.reconcile();
 }
 
 test("instances that are added while no member responds do not count as voters", async () => {
   await createSingleInstance();
-  w.agents.members.delete("shop-0");
-  w.applySpec({ instances: 3 });
-  await w.run();
+  harness.agents.members.delete("shop-0");
+  harness.applySpec({ instances: 3 });
+  await harness.reconcile();
   expect(status().quorum).toEqual({ voters: 1, needed: 1, alive: 0 });
 });
 
@@ -58,12 +58,12 @@ describe("a planned restart", () => {
   test("of the only instance is progress until it serves again, even across a controller restart", async () => {
     await createSingleInstance();
     await beginRestart("shop-0");
-    w.restartController();
-    for (const step of [() => undefined, () => w.syncStatefulSets()]) {
+    harness.restartController();
+    for (const step of [() => undefined, () => harness.syncStatefulSets()]) {
       step();
-      await w.run();
+      await harness.reconcile();
       expect(status().phase).toBe("Updating");
-      expect(w.condition("Available")).toMatchObject({ status: "False", reason: "Restarting" });
+      expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "Restarting" });
       expect(reasons("Ready", "Replicating")).toEqual(["Restarting", "Restarting"]);
       expect(reasons("Reconciling", "Stalled")).toEqual(["Updating", "AsExpected"]);
     }
@@ -73,43 +73,43 @@ describe("a planned restart", () => {
   });
 
   test("of one of three instances is progress, and a later failure of that instance is not", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await beginRestart("shop-2");
     expect(status().phase).toBe("Updating");
     expect(new Set(reasons("Ready", "Replicating", "FaultTolerant"))).toEqual(new Set(["Restarting"]));
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    w.agents.members.delete("shop-2");
-    await w.run();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    harness.agents.members.delete("shop-2");
+    await harness.reconcile();
     expect([status().phase, ...reasons("Ready")]).toEqual(["Degraded", "Broken"]);
   });
 
   test("is still progress while the agent responds and mysqld is starting", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await beginRestart("shop-2");
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
     report("shop-2", { ready: false, mysqld: "starting" });
-    await w.run();
+    await harness.reconcile();
     expect(reasons("FaultTolerant")).toEqual(["Restarting"]);
   });
 
   test("does not hide the failure of another instance", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await beginRestart("shop-2");
-    w.agents.members.delete("shop-0");
-    await w.run();
+    harness.agents.members.delete("shop-0");
+    await harness.reconcile();
     expect(reasons("Available", "Replicating")).toEqual(["NoQuorum", "Broken"]);
     expect(countEvents("QuorumLost")).toBe(1);
   });
 
   test.each([
-    ["takes more than ten minutes", () => void (w.nowMs += 600_000)],
+    ["takes more than ten minutes", () => void (harness.nowMs += 600_000)],
     [
       "cannot be scheduled",
       () => {
-        w.syncStatefulSets();
+        harness.syncStatefulSets();
         setPodStatus("shop-0", { phase: "Pending", conditions: [{ type: "PodScheduled", status: "False" }] });
       },
     ],
@@ -117,7 +117,7 @@ describe("a planned restart", () => {
     await createSingleInstance();
     await beginRestart("shop-0");
     fail();
-    await w.run();
+    await harness.reconcile();
     expect([status().phase, ...reasons("Replicating")]).toEqual(["NoQuorum", "Broken"]);
   });
 
@@ -126,18 +126,18 @@ describe("a planned restart", () => {
     ["is on a node that has stopped reporting", "Broken", 60_000, "True"],
     ["outlives its grace period", "Broken", -60_000, "False"],
   ])("whose old pod %s is reported as %s", async (...[, reason, graceLeftMs, containersReady]) => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     const pod = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-2-0" };
-    await w.kube.patch(pod, { metadata: { deletionTimestamp: time(graceLeftMs) } });
-    w.agents.members.delete("shop-2");
-    await w.run();
+    await harness.kube.patch(pod, { metadata: { deletionTimestamp: time(graceLeftMs) } });
+    harness.agents.members.delete("shop-2");
+    await harness.reconcile();
     setPodStatus("shop-2", {
       conditions: [
         { type: "Ready", status: "False" },
         { type: "ContainersReady", status: containersReady },
       ],
     });
-    await w.run();
+    await harness.reconcile();
     expect(reasons("Ready")).toEqual([reason]);
   });
 
@@ -146,24 +146,24 @@ describe("a planned restart", () => {
     const disk = { freeBytes: 1e9, totalBytes: 1e10 };
     report("shop-0", { disk });
     await beginRestart("shop-0");
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(["shop-0"], { disk });
-    await w.run();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(["shop-0"], { disk });
+    await harness.reconcile();
     expect(countEvents("DiskFilling")).toBe(1);
   });
 
   test("announces new options only when the instance is back", async () => {
     await createSingleInstance();
-    w.applySpec({ instances: 1, config: { innodb_ft_min_token_size: 2 } });
-    for (let run = 0; run < 5 && w.listDeleteCalls("Pod").length === 0; run += 1) {
-      w.syncStatefulSets();
-      w.simulateHealthyMembers(["shop-0"]);
-      await w.run();
+    harness.applySpec({ instances: 1, config: { innodb_ft_min_token_size: 2 } });
+    for (let run = 0; run < 5 && harness.listDeleteCalls("Pod").length === 0; run += 1) {
+      harness.syncStatefulSets();
+      harness.simulateHealthyMembers(["shop-0"]);
+      await harness.reconcile();
     }
-    w.agents.members.clear();
-    await w.run();
+    harness.agents.members.clear();
+    await harness.reconcile();
     expect(countEvents("ConfigApplied")).toBe(0);
-    w.syncStatefulSets();
+    harness.syncStatefulSets();
     await elect(["shop-0"], {});
     expect(countEvents("ConfigApplied")).toBe(1);
   });
@@ -173,11 +173,11 @@ describe("the reported write outage", () => {
   test("covers the whole restart of the only instance, and does not change afterwards", async () => {
     await createSingleInstance();
     await beginRestart("shop-0");
-    w.syncStatefulSets();
-    await w.run();
-    w.nowMs += 23_000;
+    harness.syncStatefulSets();
+    await harness.reconcile();
+    harness.nowMs += 23_000;
     await elect(["shop-0"], {});
-    await w.run();
+    await harness.reconcile();
     expect(status().lastFailover).toMatchObject({ outage: "24000ms", outageIsMinimum: true });
     expect(status().unavailableSince).toBeUndefined();
   });
@@ -188,7 +188,7 @@ describe("the reported write outage", () => {
     ["is a minimum if mysqld hung", { reason: "stalled", outageMs: 400 }, "400ms", true],
     ["is a minimum if the agent timed only the election", { reason: "leader-silent" }, "300ms", true],
   ])("%s", async (_, record, outage, isMinimum) => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await elect(["shop-1", "shop-0", "shop-2"], { from: "shop-0", ...record });
     expect([status().lastFailover?.outage, status().lastFailover?.outageIsMinimum]).toEqual([
       outage,
@@ -205,50 +205,50 @@ describe("the reported write outage", () => {
     ["sent heartbeats without a lease", "leader-silent", 5_300, ["leader-silent", "5300ms", true]],
     ["was cut off", "leader-silent", 2_500, ["leader-silent", "3000ms", undefined]],
   ])("takes into account a late report that the old primary %s", async (...[, cause, agoMs, expected]) => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     const lastWritable = { term: 1, at: time(-agoMs), cause };
     await elect(SUCCESSORS, silence);
     for (const change of [{ lastWritable }, { lastWritable: undefined }]) {
       report("shop-0", change);
-      await w.run();
+      await harness.reconcile();
       const { reason, outage, outageIsMinimum } = status().lastFailover ?? {};
       expect([reason, outage, outageIsMinimum]).toEqual(expected);
     }
   });
 
   test("is a minimum if the new primary says so", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await elect(SUCCESSORS, { ...silence, outageIsMinimum: true });
     expect(status().lastFailover).toMatchObject({ outage: "3000ms", outageIsMinimum: true });
   });
 
   test("is a minimum if an older agent needed several elections", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     const lastFailover = { ...silence, fromTerm: undefined, at: time(), to: "shop-1", phasesMs: {} };
-    w.simulateHealthyMembers(SUCCESSORS, { term: 4, lastFailover });
+    harness.simulateHealthyMembers(SUCCESSORS, { term: 4, lastFailover });
     report("shop-0", { lastWritable: { term: 1, at: time(-3_000) } });
-    await w.run();
+    await harness.reconcile();
     expect(status().lastFailover?.outageIsMinimum).toBe(true);
   });
 
   test("of a switchover covers all its elections, and is remembered after a later failover", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await elect(SUCCESSORS, { ...silence, reason: "transfer" });
     await elect(["shop-2", "shop-0", "shop-1"], { from: "shop-1", reason: "mysqld-died", outageMs: 400 });
     expect([status().lastFailover?.outage, status().lastSwitchover?.outage]).toEqual(["400ms", "2500ms"]);
   });
 
   test("of a switchover is no estimate for plans if it is only a minimum", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     await elect(SUCCESSORS, { from: "shop-2", reason: "transfer" });
     expect([status().lastFailover?.outageIsMinimum, status().lastSwitchover]).toEqual([true, undefined]);
   });
 
   test("excludes the time in which only the controller was cut off", async () => {
-    await w.createReadyCluster();
-    w.agents.members.clear();
-    await w.run();
-    w.nowMs += 60_000;
+    await harness.createReadyCluster();
+    harness.agents.members.clear();
+    await harness.reconcile();
+    harness.nowMs += 60_000;
     await elect(["shop-1", "shop-0", "shop-2"], { reason: "mysqld-died", outageMs: 400 });
     expect(status().lastFailover?.outage).toBe("400ms");
   });
@@ -260,27 +260,27 @@ describe("a mysqld crash", () => {
     const lastEnd = { at: time(), how: "exited unexpectedly: SIGSEGV", errors: [] };
     report("shop-0", { lastEnd });
     await beginRestart("shop-0");
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(["shop-0"], { lastEnd });
-    await w.run();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(["shop-0"], { lastEnd });
+    await harness.reconcile();
     expect(countEvents("MysqldEnded")).toBe(1);
   });
 
   test("at every start is reported as Stalled, with MySQL's error", async () => {
-    await w.createReadyCluster();
+    await harness.createReadyCluster();
     report("shop-2", { ready: false, mysqld: "starting", cause: "unknown variable 'x=1'" });
-    await w.run();
+    await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["StartupFailed"]);
-    expect(w.condition("Stalled").message).toContain("shop-2: unknown variable");
+    expect(harness.condition("Stalled").message).toContain("shop-2: unknown variable");
   });
 
   test("for lack of memory at startup names the limit, and does not blame an option", async () => {
     await createSingleInstance();
     report("shop-0", { role: "replica", ready: false, cause: "killed", causeReason: "OutOfMemory" });
-    await w.run();
+    await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["OutOfMemory"]);
-    expect(w.condition("Stalled").message).toContain("spec.resources.limits.memory");
-    expect(w.condition("Available").message).not.toContain("names a MySQL option");
+    expect(harness.condition("Stalled").message).toContain("spec.resources.limits.memory");
+    expect(harness.condition("Available").message).not.toContain("names a MySQL option");
   });
 
   test.each([
@@ -292,30 +292,30 @@ describe("a mysqld crash", () => {
     const setState = (state: object) =>
       setPodStatus("shop-0", { containerStatuses: [{ name: "mysql", lastState, state }] });
     setState({ waiting: { reason: "CrashLoopBackOff" } });
-    w.agents.members.clear();
-    await w.run();
+    harness.agents.members.clear();
+    await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["OutOfMemory"]);
     setState({ running: { startedAt: time() } });
     const lastEnd = { at: time(300), how: "was terminated together with its container", errors: [] };
-    w.simulateHealthyMembers(["shop-0"], records ? { lastEnd } : {});
-    await w.run();
+    harness.simulateHealthyMembers(["shop-0"], records ? { lastEnd } : {});
+    await harness.reconcile();
     setPodStatus("shop-0", { containerStatuses: [] });
-    await w.run();
+    await harness.reconcile();
     expect(status().members?.[0]?.lastEnd?.reason).toBe("OutOfMemory");
-    expect(w.events("MysqldEnded")[0]).toContain("out of memory");
+    expect(harness.events("MysqldEnded")[0]).toContain("out of memory");
     expect(countEvents("MysqldEnded")).toBe(1);
   });
 });
 
 test("an API error that is being retried appears in the status until it clears", async () => {
-  await w.createReadyCluster();
-  const { ports } = w;
+  await harness.createReadyCluster();
+  const { dependencies } = harness;
   const error = new KubeError(500, "apply Service shop", "etcdserver: mvcc: database space exceeded");
-  const failing = { ...ports.reconcilers[0], reconcile: () => Promise.reject(error) };
-  w.ports = { ...ports, reconcilers: [...ports.reconcilers, failing] };
-  await expect(w.run()).rejects.toThrow("space exceeded");
-  expect(w.condition("Stalled").message).toContain("apply Service shop: etcdserver");
-  w.ports = ports;
-  await w.run();
-  expect(w.condition("Stalled").message).toBe("Nothing is blocking progress.");
+  const failing = { ...dependencies.reconcilers[0], reconcile: () => Promise.reject(error) };
+  harness.dependencies = { ...dependencies, reconcilers: [...dependencies.reconcilers, failing] };
+  await expect(harness.reconcile()).rejects.toThrow("space exceeded");
+  expect(harness.condition("Stalled").message).toContain("apply Service shop: etcdserver");
+  harness.dependencies = dependencies;
+  await harness.reconcile();
+  expect(harness.condition("Stalled").message).toBe("Nothing is blocking progress.");
 });

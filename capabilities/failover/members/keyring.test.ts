@@ -9,10 +9,12 @@ import { buildKeyringConditions } from "./keyring";
 const ENCRYPTED: MySQLClusterSpec = { encryption: { keyring: { secretName: "vault" } } };
 
 function formatConditions(spec: MySQLClusterSpec, ...keyrings: readonly KeyringStatus[]): string[] {
-  const answers = keyrings.map((keyring, at) => ({ name: `shop-${at}`, keyring }) as unknown as MemberStatus);
+  const statuses = keyrings.map(
+    (keyring, at) => ({ name: `shop-${at}`, keyring }) as unknown as MemberStatus,
+  );
   const facts = {
     cluster: buildSampleCluster(spec),
-    members: { answers },
+    members: { statuses },
   } as unknown as ClusterStatusContext;
   return buildKeyringConditions(facts).map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
 }

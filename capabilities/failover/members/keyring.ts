@@ -13,8 +13,8 @@ export function buildKeyringConditions({
   const { encryption } = cluster.spec;
   if (encryption === undefined) return [];
   const { file, key = "key" } = encryption.keyring;
-  const formerPlace = file === undefined ? `the Secret as ${key}.former` : `${file}.former`;
-  return [...reportUnusableKey(members.answers), ...reportKeyRotation(members.answers, formerPlace)];
+  const formerKeyLocation = file === undefined ? `the Secret as ${key}.former` : `${file}.former`;
+  return [...reportUnusableKey(members.statuses), ...reportKeyRotation(members.statuses, formerKeyLocation)];
 }
 
 /**
@@ -23,19 +23,19 @@ export function buildKeyringConditions({
 function reportUnusableKey(members: readonly MemberStatus[]): ConditionFinding[] {
   const [first, ...others] = members.filter(({ keyring }) => keyring?.problem !== undefined);
   if (first === undefined) return [];
-  const who = [first, ...others].map(({ name }) => name).join(", ");
+  const names = [first, ...others].map(({ name }) => name).join(", ");
   return [
     stalledCondition(
       "SecretIncomplete",
-      `${first.keyring?.problem}. Restore the key, or ${who} will be unable to restart.`,
+      `${first.keyring?.problem}. Restore the key, or ${names} will be unable to restart.`,
     ),
   ];
 }
 
 /** Pods can see a changed key minutes apart. */
-function reportKeyRotation(members: readonly MemberStatus[], formerPlace: string): ConditionFinding[] {
+function reportKeyRotation(members: readonly MemberStatus[], formerKeyLocation: string): ConditionFinding[] {
   const keys = new Set(members.flatMap(({ keyring }) => keyring?.closedBy ?? []));
   if (keys.size < 2) return [];
-  const message = `The encryption key is being rotated. Keep the previous key in ${formerPlace} until the rotation completes.`;
+  const message = `The encryption key is being rotated. Keep the previous key in ${formerKeyLocation} until the rotation completes.`;
   return [{ type: "Reconciling", status: "True", reason: "Updating", message }];
 }

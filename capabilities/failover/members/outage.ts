@@ -21,14 +21,14 @@ export function getUnavailableSince(facts: ClusterStatusContext): string | undef
 }
 
 /** An instance that the controller cannot reach may still be serving clients. */
-const mayHaveUnseenPrimary = ({ all, answers }: ClusterMembers): boolean =>
+const mayHaveUnseenPrimary = ({ all, statuses }: ClusterMembers): boolean =>
   all.some(
     ({ name, kind, pod, member }) =>
       kind === "voter" &&
       member === undefined &&
       pod?.readySince !== undefined &&
       !pod.terminating &&
-      (answers.length === 0 || answers.some(({ leader }) => leader?.startsWith(`${name}.`))),
+      (statuses.length === 0 || statuses.some(({ leader }) => leader?.startsWith(`${name}.`))),
   );
 
 export function measureWriteOutage(record: FailoverRecord, facts: ClusterStatusContext): WriteOutage {
@@ -57,17 +57,19 @@ function measureNewOutage(record: FailoverRecord, { cluster, members }: ClusterS
  * The old primary knows best when writes stopped. An agent that reports no `fromTerm` also counts the
  * heartbeats that it received after that.
  */
-function measureSwitchoverMs(record: FailoverRecord, { answers }: ClusterMembers): number | undefined {
-  const closed = findPreviousPrimaryClosing(record, answers);
+function measureSwitchoverMs(record: FailoverRecord, { statuses }: ClusterMembers): number | undefined {
+  const closed = findPreviousPrimaryClosing(record, statuses);
   if (closed) return Date.parse(record.at) - Date.parse(closed.at);
   return record.fromTerm === undefined ? undefined : record.outageMs;
 }
 
 /** A primary whose mysqld or disk hangs keeps sending heartbeats for some time after its last commit. */
-function mayHaveBegunEarlier(record: FailoverRecord, { answers }: ClusterMembers): boolean {
+function mayHaveBegunEarlier(record: FailoverRecord, { statuses }: ClusterMembers): boolean {
   if (record.reason === "transfer") return false;
   return (
-    record.reason === "stalled" || record.outageIsMinimum === true || mayOmitEarlierElections(record, answers)
+    record.reason === "stalled" ||
+    record.outageIsMinimum === true ||
+    mayOmitEarlierElections(record, statuses)
   );
 }
 
@@ -78,9 +80,9 @@ function mayHaveBegunEarlier(record: FailoverRecord, { answers }: ClusterMembers
 function applyPreviousPrimaryReport(
   outage: WriteOutage,
   record: FailoverRecord,
-  { answers }: ClusterMembers,
+  { statuses }: ClusterMembers,
 ): WriteOutage {
-  const closed = findPreviousPrimaryClosing(record, answers);
+  const closed = findPreviousPrimaryClosing(record, statuses);
   if (closed?.cause === undefined) return outage;
   if (closed.cause === "mysqld-died") return { ...outage, reason: closed.cause };
   const knownMs = Number.parseFloat(outage.outage ?? "0");

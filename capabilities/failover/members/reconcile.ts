@@ -19,13 +19,16 @@ const MAX_CACHED_INTENTS = 10_000;
 
 /** An unresponsive agent is an observation, not an error. */
 export async function reconcileMembers(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
-  const { credentials, instances, exchange } = context.observed;
+  const { credentials, instances, inPlaceRestore } = context.observed;
   // If the instances could not be observed, they must stay unknown instead of becoming an empty list.
   if (!instances) return {};
   if (!credentials) return { instances: instances.map(markCertificateMismatch) };
-  const isHeld = findStopBlocker(instances) !== undefined;
+  const isStopBlocked = findStopBlocker(instances) !== undefined;
   const common = {
-    ...buildAgentIntent({ ...context, closed: exchange?.closed === true, isHeld }, instances),
+    ...buildAgentIntent(
+      { ...context, isClosedToWrites: inPlaceRestore?.isSwapping === true, isStopBlocked },
+      instances,
+    ),
     ...buildSiteIntent(context),
   };
   const observe = async (instance: ObservedInstance): Promise<ObservedInstance> => {
@@ -44,11 +47,12 @@ const markCertificateMismatch = (instance: ObservedInstance): ObservedInstance =
 function buildSiteIntent({ cluster, observed, initialised }: ReconcileContext): Pick<ClusterIntent, "site"> {
   const { epoch = 0, writer } = readForcedDemotion(cluster) ?? {};
   // Data copied from the source may have no row that names this cluster.
-  const copied = observed.exchange?.follows && { begins: true };
-  if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
+  const copied = observed.inPlaceRestore?.isFromSource && { begins: true };
+  if (writer !== undefined)
+    return { site: { ...observed.sourceCluster?.intent, deposed: { epoch, writer } } };
   const delayMs = getReplicaClusterDelayMs(cluster.spec);
   const delay = delayMs > 0 ? { delayMs } : {};
-  if (observed.site) return { site: { ...observed.site.followed, ...delay, ...copied } };
+  if (observed.sourceCluster) return { site: { ...observed.sourceCluster.intent, ...delay, ...copied } };
   if (copied ?? (cluster.spec.replicaOf && !initialised)) return { site: { begins: true, ...delay } };
   // A reconcile that has not found the link must not remove the delay either.
   return delayMs > 0 ? { site: delay } : {};

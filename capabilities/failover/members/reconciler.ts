@@ -22,7 +22,7 @@ export const membersReconciler: Reconciler = {
   status: buildMembersStatus,
   events: (change) => [...buildQuorumEvents(change), ...buildMysqldExitEvents(change)],
   // No watch reports the recovery of a voter that briefly missed heartbeats.
-  comeAgainMs: (after) =>
+  requeueAfterMs: (after) =>
     after.phase === "Ready" && findClusterCondition(after, "FaultTolerant")?.reason === "NoSpareVoter"
       ? REQUEUE_DEGRADED_MS
       : undefined,

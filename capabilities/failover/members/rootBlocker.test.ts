@@ -7,7 +7,7 @@ test("LocksGranted gives the command while a session blocks others, and the clus
   await harness.createReadyCluster();
   const report = async (rootBlocker: RootBlocker | undefined) => {
     harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, rootBlocker });
-    await harness.run();
+    await harness.reconcile();
     return harness.condition("LocksGranted");
   };
   expect(await report({ waiting: 8, description: "a row lock", killableId: 41 })).toMatchObject({

@@ -27,10 +27,10 @@ export function describeSlowFailover(
 
 /** Lists the voting replicas that could take over from the primary. */
 function listSuccessors(facts: ClusterStatusContext): readonly MemberStatus[] {
-  const { leader, answers } = facts.members;
+  const { leader, statuses } = facts.members;
   if (leader === undefined) return [];
   const impaired = assessVoterCapacity(facts).impaired.map(({ name }) => name);
-  return answers.filter(
+  return statuses.filter(
     ({ name, role, lagMs, fenced }) =>
       role === "replica" && lagMs !== undefined && fenced === undefined && !impaired.includes(name),
   );

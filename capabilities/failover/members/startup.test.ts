@@ -13,7 +13,7 @@ function findings(statuses, spec = ENCRYPTED, conditions = []) {
     return { name, kind: "voter", member: status && { name, ...status } };
   });
   const answers = all.flatMap(({ member }) => member ?? []);
-  const members = { all: [...all, { name: "shop-witness", kind: "witness" }], answers };
+  const members = { all: [...all, { name: "shop-witness", kind: "witness" }], statuses: answers };
   return buildStartupConditions({
     cluster: { ...buildSampleCluster(spec), status: { conditions } },
     members,

@@ -14,11 +14,11 @@ import {
 import { describeMemberErrors } from "./cause";
 
 export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
-  const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
+  const failures = facts.members.statuses.flatMap(({ name, startupFailure }) =>
     startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
   );
   const cause = describeMemberErrors(
-    facts.members.answers.filter(({ ready, mysqld }) => !ready && mysqld !== "running"),
+    facts.members.statuses.filter(({ ready, mysqld }) => !ready && mysqld !== "running"),
   );
   if (failures.length === 0 && cause !== undefined) failures.push(`mysqld cannot start on ${cause}`);
   return [
@@ -30,7 +30,7 @@ export function buildStartupConditions(facts: ClusterStatusContext): readonly Co
 }
 
 function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
-  const findings = members.answers.flatMap(describePlainTablespaces);
+  const findings = members.statuses.flatMap(describePlainTablespaces);
   if (findings.length > 0) {
     const remedy = "Run ALTER TABLE or ALTER TABLESPACE with ENCRYPTION='Y' on the primary.";
     return falseCondition("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);

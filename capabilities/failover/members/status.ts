@@ -51,11 +51,11 @@ function describeCommitMode({ lossy, group }: MemberStatus): string | undefined 
 
 /** Ignores the terms on another cluster's volumes, which would make this cluster appear initialised. */
 function getClusterTerm({ members, ...ids }: ClusterStatusContext): number {
-  return getHighestTerm(members.answers.filter((member) => !belongsToAnotherCluster(member, ids)));
+  return getHighestTerm(members.statuses.filter((member) => !belongsToAnotherCluster(member, ids)));
 }
 
 function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContext): Member {
-  const { name, pod, member, wanted } = instance;
+  const { name, pod, member, isInSpec } = instance;
   const since = getUnresponsiveSince(instance, facts);
   const restartingSince = getRestartingSince(instance, facts);
   const lastEnd = getLastMysqldExit(instance, facts);
@@ -65,7 +65,7 @@ function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContex
     ...getPlacement(instance, facts),
     phase,
     ...(pod?.revision !== undefined && { revision: pod.revision }),
-    ...(wanted && since !== undefined && { silentSince: since }),
+    ...(isInSpec && since !== undefined && { silentSince: since }),
     ...(restartingSince !== undefined && { restartingSince }),
     ...(lastEnd && { lastEnd }),
   };
@@ -84,7 +84,7 @@ function buildMemberEntry(instance: ObservedInstance, facts: ClusterStatusContex
 }
 
 function describeMemberPhase(instance: ObservedInstance, facts: ClusterStatusContext): string {
-  const leaves = facts.observed.retirement?.waiting.find(({ name }) => name === instance.name);
+  const leaves = facts.observed.scaleIn?.waiting.find(({ name }) => name === instance.name);
   const isRestarting = listRestartingInstances(facts).some(({ name }) => name === instance.name);
   const state = isRestarting ? describeRestartStage(instance) : describeInstanceState(instance);
   return (
@@ -123,18 +123,18 @@ function formatMebibytes(bytes: number): string {
   return `${Math.floor(bytes / 1024 ** 2)}Mi`;
 }
 
-function formatHighestLag({ answers }: ClusterMembers): string | undefined {
-  const lags = answers.flatMap(({ lagMs }) => (lagMs === undefined ? [] : [Math.round(lagMs)]));
+function formatHighestLag({ statuses }: ClusterMembers): string | undefined {
+  const lags = statuses.flatMap(({ lagMs }) => (lagMs === undefined ? [] : [Math.round(lagMs)]));
   return lags.length === 0 ? undefined : `${Math.max(...lags)}ms`;
 }
 
 /** Uses the primary's record. A bootstrap does not count as a failover. */
 function buildLastFailover(facts: ClusterStatusContext): ClusterStatus["lastFailover"] {
-  const { leader, answers } = facts.members;
+  const { leader, statuses } = facts.members;
   const record = leader?.lastFailover;
   if (!record || record.reason === "bootstrap") return undefined;
   const { at, from, to } = record;
-  const discarded = answers.flatMap((member) => discardedSince(member, record)).join(",");
+  const discarded = statuses.flatMap((member) => discardedSince(member, record)).join(",");
   return {
     at,
     ...(from !== undefined && { from }),

@@ -15,7 +15,7 @@ interface Row {
   readonly name: string;
   readonly spec: MySQLClusterSpec;
   /** The unresponsive members. */
-  readonly silent?: readonly string[];
+  readonly unresponsive?: readonly string[];
   /** The members' nodes, in spec order. Unknown by default. */
   readonly nodes?: readonly string[];
   readonly zones?: readonly string[];
@@ -39,7 +39,7 @@ const rows: Row[] = [
   {
     name: "two instances and an unavailable witness",
     spec: duo,
-    silent: ["shop-witness"],
+    unresponsive: ["shop-witness"],
     tolerant: "False/NoSpareVoter",
     phase: "Degraded",
     quorum: "2/3",
@@ -47,7 +47,7 @@ const rows: Row[] = [
   {
     name: "a witness and a failed instance that was voted out",
     spec: duo,
-    silent: ["shop-1"],
+    unresponsive: ["shop-1"],
     voters: ["shop-0", "shop-witness"],
     tolerant: "False/NoSpareVoter",
     phase: "Degraded",
@@ -121,7 +121,7 @@ const rows: Row[] = [
   {
     name: "an unavailable read replica",
     spec: { readReplicas: [{ name: "reports" }] },
-    silent: ["shop-reports-0"],
+    unresponsive: ["shop-reports-0"],
     tolerant: "True/AsExpected",
     phase: "Degraded",
     quorum: "3/3",
@@ -141,7 +141,7 @@ test("reports quorum loss when two of three volumes are emptied, although their 
   const instances = ["shop-0", "shop-1", "shop-2"].map((name, i): ObservedInstance => {
     const fresh = { memberId: `${name}.2`, ready: false };
     const own = i === 0 ? { configuration, ready: false } : fresh;
-    return { name, kind: "voter", group: "", wanted: true, member: buildSampleMemberStatus(name, own) };
+    return { name, kind: "voter", group: "", isInSpec: true, member: buildSampleMemberStatus(name, own) };
   });
   const input = {
     clusterId: "c",
@@ -167,7 +167,7 @@ test("reports DataLost and advises restoring a backup when all volumes are empti
     name,
     kind: "voter",
     group: "",
-    wanted: true,
+    isInSpec: true,
     member: buildSampleMemberStatus(name, fresh),
   }));
   const stopped = { type: "Available", status: "False", reason: "Stopped", message: "" } as const;
@@ -198,7 +198,7 @@ test("reports a primary with blocked writes as available, and names the blocker"
     by: "the commit of connection 42 (app from 10.0.0.7)",
   };
   const primary = buildSampleMemberStatus("shop-0", { role: "primary", writesBlocked });
-  const instances = [{ name: "shop-0", kind: "voter", group: "", wanted: true, member: primary } as const];
+  const instances = [{ name: "shop-0", kind: "voter", group: "", isInSpec: true, member: primary } as const];
   const input = {
     clusterId: "c",
     formerClusterIds: [],
@@ -218,23 +218,23 @@ test("reports a primary with blocked writes as available, and names the blocker"
 
 test.each(rows)(
   "FaultTolerant is $tolerant with $name",
-  ({ spec, silent = [], nodes = [], zones = [], voters, tolerant, phase, quorum }) => {
+  ({ spec, unresponsive = [], nodes = [], zones = [], voters, tolerant, phase, quorum }) => {
     const cluster = buildSampleCluster(spec);
     const members = listDeclaredMembers(cluster);
     const voting = voters ?? members.filter(({ kind }) => kind !== "learner").map((one) => one.name);
-    const alive = voting.filter((name) => !silent.includes(name)).length;
-    const leads: Partial<MemberStatus> = {
+    const alive = voting.filter((name) => !unresponsive.includes(name)).length;
+    const primaryStatus: Partial<MemberStatus> = {
       role: "primary",
       quorum: { voters: voting.length, needed: Math.floor(voting.length / 2) + 1, alive },
       configuration: { term: 1, version: 1, voters: voting.map((name) => `${name}.1`), witnesses: [], k: 1 },
     };
     const instances = members.map(({ name, kind, group }, i): ObservedInstance => {
-      const base = { name, kind, group, wanted: true };
+      const base = { name, kind, group, isInSpec: true };
       const [node, zone] = [nodes[i], zones[i]];
-      const place = { ...(node && { node }), ...(zone && { zone }) };
-      const pod = { ...place, uid: name, ip: "10.0.0.1", phase: "Running", terminating: false };
-      if (silent.includes(name)) return { ...base, pod };
-      return { ...base, pod, member: buildSampleMemberStatus(name, name === "shop-0" ? leads : {}) };
+      const placement = { ...(node && { node }), ...(zone && { zone }) };
+      const pod = { ...placement, uid: name, ip: "10.0.0.1", phase: "Running", terminating: false };
+      if (unresponsive.includes(name)) return { ...base, pod };
+      return { ...base, pod, member: buildSampleMemberStatus(name, name === "shop-0" ? primaryStatus : {}) };
     });
     const status = computeTestClusterStatus(cluster, {
       clusterId: "c",

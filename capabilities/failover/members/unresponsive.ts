@@ -34,7 +34,7 @@ export function describeLostMember(
   facts: ClusterStatusContext,
 ): string | undefined {
   const since = getUnresponsiveSince(instance, facts);
-  if (since === undefined || !instance.wanted) return undefined;
+  if (since === undefined || !instance.isInSpec) return undefined;
   const silentMs = facts.now.getTime() - Date.parse(since);
   if (silentMs < PRESUMED_LOST_AFTER_MS) return undefined;
   // Rounded to whole minutes, so that the status does not change every second.

@@ -44,7 +44,7 @@ function evaluate(type: string, { spec = {}, reports = {}, peers: views = {} }: 
         ? { role: "primary", quorum, peers }
         : { role: kind === "voter" ? "replica" : kind, lagMs: 0 };
     const member = buildSampleMemberStatus(name, { configuration, ...own, ...reports[name] });
-    return { name, kind, group, wanted: true, member };
+    return { name, kind, group, isInSpec: true, member };
   });
   const { conditions } = computeTestClusterStatus(cluster, {
     clusterId: "c",

@@ -39,15 +39,15 @@ export function assessVoterCapacity(facts: CapacityFacts): VoterCapacity {
   return { available: Math.max(0, Math.min(alive, voters - silent.length - impaired.length)), impaired };
 }
 
-const listVoterIds = ({ leader, answers }: ClusterMembers): readonly string[] =>
+const listVoterIds = ({ leader, statuses }: ClusterMembers): readonly string[] =>
   leader?.configuration?.voters ??
-  answers.flatMap(({ memberId, configuration }) =>
+  statuses.flatMap(({ memberId, configuration }) =>
     configuration?.voters.includes(memberId) ? [memberId] : [],
   );
 
 /** The leader's count of live voters consists of itself and the peers that responded most recently. */
-function listSilentVoters({ leader, missing, quorum }: ClusterMembers): readonly string[] {
-  if (leader === undefined) return missing;
+function listSilentVoters({ leader, missingVoters, quorum }: ClusterMembers): readonly string[] {
+  if (leader === undefined) return missingVoters;
   const getAgeMs = ({ answeredMsAgo }: PeerStatus): number => answeredMsAgo ?? Number.MAX_SAFE_INTEGER;
   return (leader.peers ?? [])
     .filter(({ role }) => role !== "learner")
@@ -59,9 +59,9 @@ function listSilentVoters({ leader, missing, quorum }: ClusterMembers): readonly
 /** A voter that is not ready may still count, such as a former primary that is rejecting late writers. */
 function findVoterProblem(
   id: string,
-  { members: { answers, leader }, now }: CapacityFacts,
+  { members: { statuses, leader }, now }: CapacityFacts,
 ): string | undefined {
-  const member = answers.find(({ memberId }) => memberId === id);
+  const member = statuses.find(({ memberId }) => memberId === id);
   const own = member && findDataProblem(member);
   if (own !== undefined) return own;
   const peer = leader?.peers?.find(({ memberId }) => memberId === id);

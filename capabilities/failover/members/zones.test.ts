@@ -16,7 +16,7 @@ async function inZones(): Promise<ClusterTestHarness> {
     const labels = { ...pod.metadata.labels, [ZONE]: zone };
     played.kube.put({ ...pod, metadata: { ...pod.metadata, labels } });
   }
-  await played.run();
+  await played.reconcile();
   return played;
 }
 
@@ -29,7 +29,7 @@ test("keeps the last known zone of an instance without a pod", async () => {
   expect(getSentZones(played)).toEqual(zones);
   played.kube.objects.delete("Pod retail/shop-2-0");
   played.agents.members.delete("shop-2");
-  for (let i = 0; i < 3; i += 1) await played.run();
+  for (let i = 0; i < 3; i += 1) await played.reconcile();
   expect(getSentZones(played)).toEqual(zones);
 });
 
@@ -58,7 +58,7 @@ test.each<[ZoneDurabilityStatus["is"], string[], available: string, message: Reg
   const played = await inZones();
   const leader = played.agents.members.get("shop-0")!;
   played.agents.members.set("shop-0", { ...leader, secondZone: { is, members } });
-  await played.run();
+  await played.reconcile();
   expect(played.condition("Available").status).toBe(available);
   const { reason, message: said } = played.condition("FaultTolerant");
   expect(reason).toBe(message ? "OneZone" : "AsExpected");

@@ -7,17 +7,17 @@ import {
 } from "../../core/reconciler/statusFacts";
 
 const MESSAGE_BY_STATE: Readonly<
-  Record<ZoneDurabilityStatus["is"], (members: string, own: string) => string>
+  Record<ZoneDurabilityStatus["is"], (members: string, primaryZone: string) => string>
 > = {
   kept: () => "",
   begins: (members) =>
     members === ""
       ? "Commits will be replicated to a second zone shortly."
       : `Commits may be stored in only one zone until replication is reconfigured on ${members}. Agents from older releases do not support spec.failover.zones: set spec.update.agent: now to update them.`,
-  waits: (members, own) =>
-    `Writes are blocked until replication resumes on ${members}, because spec.failover.zones is required and no other instance is outside ${own}. Set it to preferred to allow writes.`,
-  suspended: (members, own) =>
-    `Replication to ${members} is interrupted, so new commits are stored only in ${own} and would be lost with it.`,
+  waits: (members, primaryZone) =>
+    `Writes are blocked until replication resumes on ${members}, because spec.failover.zones is required and no other instance is outside ${primaryZone}. Set it to preferred to allow writes.`,
+  suspended: (members, primaryZone) =>
+    `Replication to ${members} is interrupted, so new commits are stored only in ${primaryZone} and would be lost with it.`,
   impossible: () =>
     "spec.failover.zones requests commits in two zones, but no voting instance is known to be outside the primary's zone. Schedule one in another zone. Pods have zone labels from Kubernetes 1.35.",
 };
@@ -33,10 +33,13 @@ function describeZoneProblem({
 }: ClusterStatusContext): string | undefined {
   const { leader } = members;
   if (cluster.spec.failover.zones === undefined || !leader) return undefined;
-  const { is, members: who } = leader.secondZone ?? { is: "begins", members: [leader.name] };
+  const { is, members: memberNames } = leader.secondZone ?? { is: "begins", members: [leader.name] };
   if (is === "kept" || !isKnown(is)) return undefined;
   const zone = instances.find(({ name }) => name === leader.name)?.pod?.zone;
-  return MESSAGE_BY_STATE[is](who.join(", "), zone === undefined ? "the primary's zone" : `zone ${zone}`);
+  return MESSAGE_BY_STATE[is](
+    memberNames.join(", "),
+    zone === undefined ? "the primary's zone" : `zone ${zone}`,
+  );
 }
 
 /** Returns a finding if writes are blocked until another zone is available. */

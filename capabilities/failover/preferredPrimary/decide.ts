@@ -15,7 +15,7 @@ export interface WeightedVoter {
   readonly name: string;
   readonly weight: number;
   /** The instance's health problem, if any. */
-  readonly lacks: string | undefined;
+  readonly healthProblem: string | undefined;
   /** When the pod last became Ready, in Unix ms. Undefined if it is not Ready. */
   readonly readySinceMs: number | undefined;
 }
@@ -26,16 +26,21 @@ export interface PreferredPrimaryInput {
   /** The writable primary. */
   readonly leader: string | undefined;
   /** The failover or switchover that elected the primary. */
-  readonly last: Pick<FailoverRecord, "at" | "from" | "reason"> | undefined;
+  readonly lastFailover: Pick<FailoverRecord, "at" | "from" | "reason"> | undefined;
   /** A `waitsFor` phrase for other work on the cluster. */
-  readonly busy: string | undefined;
+  readonly blockingActivity: string | undefined;
   readonly nowMs: number;
 }
 
 export type PreferredPrimaryStep =
-  | { readonly do: "nothing" }
-  | { readonly do: "wait"; readonly to: string; readonly waitsFor: string; readonly againMs?: number }
-  | { readonly do: "handOver"; readonly to: string };
+  | { readonly action: "nothing" }
+  | {
+      readonly action: "wait";
+      readonly target: string;
+      readonly waitsFor: string;
+      readonly requeueAfterMs?: number;
+    }
+  | { readonly action: "switchover"; readonly target: string };
 
 /** Returns undefined if the current primary has the highest weight, so that a tie causes no switchover. */
 export function findPreferredPrimary(
@@ -48,32 +53,33 @@ export function findPreferredPrimary(
 }
 
 export function decidePreferredPrimaryStep(input: PreferredPrimaryInput): PreferredPrimaryStep {
-  const { voters, leader, last, busy, nowMs } = input;
-  const leading = voters.find(({ name }) => name === leader);
-  const preferred = leading && findPreferredPrimary(voters, leading.name);
-  if (!leading || !preferred) return { do: "nothing" };
-  const to = preferred.name;
-  if (busy !== undefined) return { do: "wait", to, waitsFor: busy };
+  const { voters, leader, lastFailover, blockingActivity, nowMs } = input;
+  const currentPrimary = voters.find(({ name }) => name === leader);
+  const preferred = currentPrimary && findPreferredPrimary(voters, currentPrimary.name);
+  if (!currentPrimary || !preferred) return { action: "nothing" };
+  const target = preferred.name;
+  if (blockingActivity !== undefined) return { action: "wait", target, waitsFor: blockingActivity };
   const unhealthy = voters.find(
-    ({ lacks, readySinceMs }) => lacks !== undefined || readySinceMs === undefined,
+    ({ healthProblem, readySinceMs }) => healthProblem !== undefined || readySinceMs === undefined,
   );
   if (unhealthy)
     return {
-      do: "wait",
-      to,
-      waitsFor: `${unhealthy.name} to become healthy (${unhealthy.lacks ?? "pod is not ready"})`,
+      action: "wait",
+      target,
+      waitsFor: `${unhealthy.name} to become healthy (${unhealthy.healthProblem ?? "pod is not ready"})`,
     };
-  const isLost = last?.from === to && last.reason !== "transfer" && last.reason !== "restart";
+  const isLost =
+    lastFailover?.from === target && lastFailover.reason !== "transfer" && lastFailover.reason !== "restart";
   const delayMs = isLost
     ? FAILBACK_COOLDOWN_MS
-    : leading.weight === 0
+    : currentPrimary.weight === 0
       ? ZERO_WEIGHT_DELAY_MS
       : STABILITY_PERIOD_MS;
   const readyMs = voters.map(
     ({ readySinceMs = nowMs }) => readySinceMs + Math.min(delayMs, STABILITY_PERIOD_MS),
   );
-  const dueMs = Math.max(...readyMs, last === undefined ? 0 : Date.parse(last.at) + delayMs);
-  if (nowMs >= dueMs) return { do: "handOver", to };
+  const dueMs = Math.max(...readyMs, lastFailover === undefined ? 0 : Date.parse(lastFailover.at) + delayMs);
+  if (nowMs >= dueMs) return { action: "switchover", target };
   const waitsFor = `all instances to stay healthy until ${new Date(dueMs).toISOString().slice(0, 19)}Z`;
-  return { do: "wait", to, waitsFor, againMs: dueMs - nowMs };
+  return { action: "wait", target, waitsFor, requeueAfterMs: dueMs - nowMs };
 }

@@ -20,13 +20,15 @@ export function buildDiskResponsiveConditions({
   const { name, diskProbe, writeProbe } = members.leader;
   if (diskProbe?.slowForMs !== undefined) {
     const problem = `The disk of the primary ${name} is slow: a flushed write has been taking ${SLOW_FSYNC_MS} ms or more.`;
-    const { to, staysBecause } = observed.slowDisk ?? {};
-    const obstacle =
-      staysBecause === undefined ? "" : ` Porpoise is not switching over, because ${staysBecause}.`;
+    const { target, noSwitchoverReason } = observed.slowDisk ?? {};
+    const blockerNote =
+      noSwitchoverReason === undefined
+        ? ""
+        : ` Porpoise is not switching over, because ${noSwitchoverReason}.`;
     const action =
-      to === undefined
-        ? `${obstacle} Check the volume and its node, reduce the load, or use faster storage.`
-        : ` Switching over to ${to}, whose disk is clearly faster.`;
+      target === undefined
+        ? `${blockerNote} Check the volume and its node, reduce the load, or use faster storage.`
+        : ` Switching over to ${target}, whose disk is clearly faster.`;
     return [falseCondition("DiskResponsive", "SlowDisk", problem + action)];
   }
   if (writeProbe?.error !== undefined) {

@@ -14,13 +14,13 @@ const minutesAgo = (minutes: number): number => NOON - minutes * 60_000;
 const voter = (name: string, weight: number, more: Partial<WeightedVoter> = {}): WeightedVoter => ({
   name,
   weight,
-  lacks: undefined,
+  healthProblem: undefined,
   readySinceMs: minutesAgo(90),
   ...more,
 });
 const buildFailover = (
   minutes: number,
-  reason: NonNullable<PreferredPrimaryInput["last"]>["reason"],
+  reason: NonNullable<PreferredPrimaryInput["lastFailover"]>["reason"],
   from = "a",
 ) => ({
   at: new Date(minutesAgo(minutes)).toISOString(),
@@ -30,29 +30,29 @@ const buildFailover = (
 const A = voter("a", 90);
 const B = voter("b", 50);
 const C = voter("c", 50);
-const handOver: PreferredPrimaryStep = { do: "handOver", to: "a" };
-const until = (time: string, againMs: number): PreferredPrimaryStep => ({
-  do: "wait",
-  to: "a",
-  againMs,
+const handOver: PreferredPrimaryStep = { action: "switchover", target: "a" };
+const until = (time: string, requeueAfterMs: number): PreferredPrimaryStep => ({
+  action: "wait",
+  target: "a",
+  requeueAfterMs,
   waitsFor: `all instances to stay healthy until 2026-11-23T${time}:00Z`,
 });
 
 test.each<[what: string, input: Partial<PreferredPrimaryInput>, step: PreferredPrimaryStep]>([
   ["switches over when all instances have long been healthy", {}, handOver],
-  ["does nothing if it is already the primary", { leader: "a" }, { do: "nothing" }],
-  ["does nothing without a primary", { leader: undefined }, { do: "nothing" }],
-  ["does nothing with equal weights", { voters: [B, C], leader: "c" }, { do: "nothing" }],
-  ["waits after a rolling restart", { last: buildFailover(4, "transfer") }, until("12:06", 360_000)],
+  ["does nothing if it is already the primary", { leader: "a" }, { action: "nothing" }],
+  ["does nothing without a primary", { leader: undefined }, { action: "nothing" }],
+  ["does nothing with equal weights", { voters: [B, C], leader: "c" }, { action: "nothing" }],
+  ["waits after a rolling restart", { lastFailover: buildFailover(4, "transfer") }, until("12:06", 360_000)],
   [
     "waits an hour after it failed as the primary",
-    { last: buildFailover(20, "mysqld-died") },
+    { lastFailover: buildFailover(20, "mysqld-died") },
     until("12:40", 2_400_000),
   ],
-  ["switches over an hour after its failure", { last: buildFailover(61, "leader-silent") }, handOver],
+  ["switches over an hour after its failure", { lastFailover: buildFailover(61, "leader-silent") }, handOver],
   [
     "does not extend the wait for another instance's failure",
-    { last: buildFailover(20, "mysqld-died", "c") },
+    { lastFailover: buildFailover(20, "mysqld-died", "c") },
     handOver,
   ],
   [
@@ -62,33 +62,37 @@ test.each<[what: string, input: Partial<PreferredPrimaryInput>, step: PreferredP
   ],
   [
     "waits while it lags",
-    { voters: [voter("a", 90, { lacks: "lags by 20 s" }), B] },
-    { do: "wait", to: "a", waitsFor: "a to become healthy (lags by 20 s)" },
+    { voters: [voter("a", 90, { healthProblem: "lags by 20 s" }), B] },
+    { action: "wait", target: "a", waitsFor: "a to become healthy (lags by 20 s)" },
   ],
-  ["waits for a backup", { busy: "MySQLBackup x" }, { do: "wait", to: "a", waitsFor: "MySQLBackup x" }],
+  [
+    "waits for a backup",
+    { blockingActivity: "MySQLBackup x" },
+    { action: "wait", target: "a", waitsFor: "MySQLBackup x" },
+  ],
   [
     "switches away from a primary with weight 0 sooner",
-    { voters: [voter("a", 50), voter("b", 0)], last: buildFailover(2, "stalled", "c") },
+    { voters: [voter("a", 50), voter("b", 0)], lastFailover: buildFailover(2, "stalled", "c") },
     handOver,
   ],
 ])("preferred primary: %s", (_, input, step) => {
   const usual = {
     voters: [A, B, C],
     leader: "b",
-    last: buildFailover(80, "transfer"),
-    busy: undefined,
+    lastFailover: buildFailover(80, "transfer"),
+    blockingActivity: undefined,
     nowMs: NOON,
   };
   expect(decidePreferredPrimaryStep({ ...usual, ...input })).toEqual(step);
 });
 
 const transfers = ({ agents }: ClusterTestHarness): string[] =>
-  agents.asked.filter((one) => one.startsWith("transfer "));
+  agents.requests.filter((one) => one.startsWith("transfer "));
 
-async function ledByAnother(): Promise<ClusterTestHarness> {
+async function createWithOtherPrimary(): Promise<ClusterTestHarness> {
   const played = new ClusterTestHarness();
   await played.createReadyCluster({ overrides: [{ ordinals: [1], weight: 90 }] });
-  await played.run();
+  await played.reconcile();
   expect(transfers(played)).toEqual([]);
   expect(played.cluster().status?.pending?.[0]).toMatch(
     /^Switching over to preferred primary shop-1: waiting for all instances to stay healthy/,
@@ -98,14 +102,14 @@ async function ledByAnother(): Promise<ClusterTestHarness> {
 }
 
 test("switches over to the instance with the highest weight after the stability period", async () => {
-  const played = await ledByAnother();
-  await played.run();
+  const played = await createWithOtherPrimary();
+  await played.reconcile();
   expect(transfers(played)).toEqual(["transfer shop-0"]);
   expect(played.events("SwitchedOver")).toEqual(["Switching over to shop-1, which has the highest weight."]);
 });
 
 test("does not reverse a switchover that a user requested", async () => {
-  const played = await ledByAnother();
+  const played = await createWithOtherPrimary();
   const { term = 0 } = played.agents.members.get("shop-0") ?? {};
   played.kube.put({
     apiVersion: API_VERSION,
@@ -114,6 +118,6 @@ test("does not reverse a switchover that a user requested", async () => {
     spec: { cluster: "shop", type: "switchover" },
     status: { phase: "Succeeded", before: { term: String(term - 1) } },
   } as KubeObject);
-  await played.run();
+  await played.reconcile();
   expect(transfers(played)).toEqual([]);
 });

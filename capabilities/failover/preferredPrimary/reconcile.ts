@@ -32,24 +32,24 @@ export async function reconcilePreferredPrimary(
   const step = decidePreferredPrimaryStep({
     voters: listWeightedVoters(context),
     leader: leader.name,
-    last: leader.lastFailover,
-    busy: findConflictingWork(context),
+    lastFailover: leader.lastFailover,
+    blockingActivity: findConflictingWork(context),
     nowMs: now.getTime(),
   });
-  if (step.do === "nothing") return {};
-  const { to } = step;
-  if (step.do === "wait") return { preference: toObservation(step) };
+  if (step.action === "nothing") return {};
+  const { target: to } = step;
+  if (step.action === "wait") return { preferredPrimary: toObservation(step) };
   // A user's switchover holds until the next failover. This check needs an API request, so it comes last.
   const manualSwitchover = await findManualSwitchover(context, leader);
   if (manualSwitchover !== undefined) return {};
-  const target = members.answers.find(({ name }) => name === to) ?? { name: to };
+  const target = members.statuses.find(({ name }) => name === to) ?? { name: to };
   const wait = findSlowDiskFailbackWait(target, context.cluster.status?.slowDisks ?? [], now.getTime());
   if (wait) {
-    await requestDiskTest(context, wait.testDiskOf);
-    return { preference: { to, waitsFor: wait.waitsFor } };
+    await requestDiskTest(context, wait.diskTestInstance);
+    return { preferredPrimary: { target: to, waitsFor: wait.waitsFor } };
   }
   const refusal = await requestSwitchover(context, to, `${to} is preferred`);
-  return { preference: { to, ...(refusal !== undefined && { waitsFor: refusal }) } };
+  return { preferredPrimary: { target: to, ...(refusal !== undefined && { waitsFor: refusal }) } };
 }
 
 /** Returns undefined if the primary's disk is not slow. */
@@ -64,23 +64,25 @@ async function leaveSlowDisk(
     blocker: findSlowDiskBlocker(context),
     nowMs: context.now.getTime(),
   });
-  if (step.do === "nothing") return undefined;
-  if (step.do === "record") return { to: step.to, record: step.record };
-  if (step.do === "stay") {
-    await requestDiskTest(context, step.testDiskOf);
-    return { staysBecause: step.because };
+  if (step.action === "nothing") return undefined;
+  if (step.action === "record") return { target: step.to, record: step.record };
+  if (step.action === "stay") {
+    await requestDiskTest(context, step.diskTestInstance);
+    return { noSwitchoverReason: step.reason };
   }
   const refusal = await requestSwitchover(context, step.to, `the disk of ${primary.name} is slow`);
-  return refusal === undefined ? { to: step.to } : { staysBecause: `it is waiting for ${refusal}` };
+  return refusal === undefined ? { target: step.to } : { noSwitchoverReason: `it is waiting for ${refusal}` };
 }
 
 /** A corrupt or fenced replica is not ready, and so has a health problem. */
 function listSwitchoverCandidates(context: ReconcileContext): readonly MemberStatus[] {
-  const { answers, leader } = context.members;
+  const { statuses, leader } = context.members;
   return listWeightedVoters(context)
-    .filter(({ name, weight, lacks }) => name !== leader?.name && weight > 0 && lacks === undefined)
+    .filter(
+      ({ name, weight, healthProblem }) => name !== leader?.name && weight > 0 && healthProblem === undefined,
+    )
     .sort((a, b) => b.weight - a.weight)
-    .flatMap(({ name }) => answers.find((member) => member.name === name) ?? [])
+    .flatMap(({ name }) => statuses.find((member) => member.name === name) ?? [])
     .filter(({ lagMs = Infinity }) => lagMs <= MAX_TARGET_LAG_MS);
 }
 
@@ -103,9 +105,9 @@ async function requestDiskTest(context: ReconcileContext, name: string | undefin
 }
 
 const toObservation = ({
-  do: _,
+  action: _,
   ...rest
-}: { readonly do: "wait" } & NonNullable<ObservedClusterState["preference"]>) => rest;
+}: { readonly action: "wait" } & NonNullable<ObservedClusterState["preferredPrimary"]>) => rest;
 
 const listWeightedVoters = ({ cluster, members }: ReconcileContext): readonly WeightedVoter[] =>
   listDeclaredMembers(cluster).flatMap(({ group, name, ordinal }) => {
@@ -117,7 +119,7 @@ const listWeightedVoters = ({ cluster, members }: ReconcileContext): readonly We
       {
         name,
         weight: getInstanceWeight(cluster.spec, ordinal),
-        lacks: members.findHealthProblem(one),
+        healthProblem: members.findHealthProblem(one),
         readySinceMs,
       },
     ];
@@ -130,7 +132,7 @@ function findConflictingWork(context: ReconcileContext): string | undefined {
   const { backups, rollout } = observed;
   const change = findConflictingChange(context);
   if (change !== undefined) return change;
-  if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to complete`;
+  if (backups?.runningBackup !== undefined) return `MySQLBackup ${backups.runningBackup} to complete`;
   if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
   const isClosed = maintenance?.restarts === "window" && !isAnyWindowOpen(maintenance.windows, now);
   return isClosed ? "a maintenance window" : undefined;
@@ -138,9 +140,9 @@ function findConflictingWork(context: ReconcileContext): string | undefined {
 
 /** Returns a `waitsFor` phrase for a change that may itself restart members or move the primary. */
 function findConflictingChange(context: ReconcileContext): string | undefined {
-  const { operation, exchange } = context.observed;
+  const { operation, inPlaceRestore } = context.observed;
   if (operation) return `MySQLOperation ${operation.name} to complete`;
-  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
+  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
   if (isRollingRestartActive(context.observed)) return "the rolling restart to complete";
   return describeScalingWait(context) ?? describePendingDisruption(context);
 }
@@ -155,8 +157,10 @@ async function findManualSwitchover(
     kind: MYSQLOPERATION_KIND,
     namespace,
   });
-  const mine = all.filter(({ spec }) => spec.cluster === name && /^(switchover|failover)$/.test(spec.type));
-  return mine.find(
+  const switchovers = all.filter(
+    ({ spec }) => spec.cluster === name && /^(switchover|failover)$/.test(spec.type),
+  );
+  return switchovers.find(
     ({ status }) => status?.phase === "Succeeded" && wasElectedInNextTerm(leader, status.before?.["term"]),
   )?.metadata.name;
 }
@@ -171,8 +175,8 @@ async function requestSwitchover(
   const from = instances.find(({ name }) => name === context.members.leader?.name);
   const address = from && getAgentAddress(context, from);
   if (!credentials || !address) return "the primary to become reachable";
-  const wanted = { to, reason, spare: true };
-  const answer = await context.agents.transfer(address, credentials, wanted).catch(getErrorMessage);
+  const request = { to, reason, spare: true };
+  const answer = await context.agents.transfer(address, credentials, request).catch(getErrorMessage);
   if (typeof answer === "string") return `the primary to respond (${answer})`;
   return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;
 }

@@ -9,27 +9,30 @@ const SLOW_DISK_POLL_MS = 5_000;
 
 export const preferredPrimaryReconciler: Reconciler = {
   name: "preference",
-  rights: [
+  permissions: [
     {
       apiVersion: API_VERSION,
       kinds: [MYSQLOPERATION_KIND],
       verbs: ["list"],
-      why: "avoids reversing a switchover that a user requested",
+      reason: "avoids reversing a switchover that a user requested",
     },
   ],
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcilePreferredPrimary,
   conditions: buildDiskResponsiveConditions,
   status: buildSlowDiskStatus,
   events({ observed, after }) {
     const { slowDisk } = observed;
-    if (slowDisk?.to !== undefined && !slowDisk.record) {
-      const message = `Switching over to ${slowDisk.to}, because the disk of ${after.primary ?? "the primary"} is slow. Check that volume and its node.`;
+    if (slowDisk?.target !== undefined && !slowDisk.record) {
+      const message = `Switching over to ${slowDisk.target}, because the disk of ${after.primary ?? "the primary"} is slow. Check that volume and its node.`;
       return [{ reason: "SwitchedOver", message }];
     }
-    const { to, waitsFor } = observed.preference ?? {};
-    if (to === undefined || waitsFor !== undefined) return [];
-    return [{ reason: "SwitchedOver", message: `Switching over to ${to}, which has the highest weight.` }];
+    const { target, waitsFor } = observed.preferredPrimary ?? {};
+    if (target === undefined || waitsFor !== undefined) return [];
+    return [
+      { reason: "SwitchedOver", message: `Switching over to ${target}, which has the highest weight.` },
+    ];
   },
-  comeAgainMs: (_, { preference, slowDisk }) => (slowDisk ? SLOW_DISK_POLL_MS : preference?.againMs),
+  requeueAfterMs: (_, { preferredPrimary, slowDisk }) =>
+    slowDisk ? SLOW_DISK_POLL_MS : preferredPrimary?.requeueAfterMs,
 };

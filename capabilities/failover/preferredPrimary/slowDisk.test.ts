@@ -22,7 +22,7 @@ const primary = (change: Partial<DiskProbeStatus>) => ({
 const candidates = (...probes: (DiskProbeStatus | undefined)[]) => ({
   candidates: probes.map((diskProbe, index) => ({ name: "bc"[index] ?? "", diskProbe })),
 });
-const stay = (text: string, more = {}) => ({ do: "stay", because: expect.stringContaining(text), ...more });
+const stay = (text: string, more = {}) => ({ do: "stay", reason: expect.stringContaining(text), ...more });
 const record = (to: string) => ({
   do: "record",
   to,
@@ -31,14 +31,14 @@ const record = (to: string) => ({
 
 test.each<[what: string, input: Partial<SlowDiskInput>, step: object]>([
   ["records the attempt before it switches over", {}, record("b")],
-  ["switches over once the attempt is recorded", attempt("a", 4, 1), { do: "handOver", to: "b" }],
+  ["switches over once the attempt is recorded", attempt("a", 4, 1), { do: "switchover", to: "b" }],
   ["does nothing while the disk is not slow", primary({ slowForMs: undefined }), { do: "nothing" }],
   ["does nothing with an old agent", { primary: { name: "a", term: 4 } }, { do: "nothing" }],
   ["rides out a short episode", primary({ slowForMs: 10_000 }), stay("less than 30 s")],
   ["stays if the load cannot be measured", primary({ load: undefined }), stay("not on a block device")],
   ["stays if all disks are slow", candidates(SLOW, { ...FAST, fsyncMs: 90 }), stay("clearly faster")],
   ["stays if the other agents are old", candidates(undefined), stay("clearly faster")],
-  ["tests a disk that looks faster", candidates(SLOW, IDLE), stay("only move", { testDiskOf: "c" })],
+  ["tests a disk that looks faster", candidates(SLOW, IDLE), stay("only move", { diskTestInstance: "c" })],
   [
     "passes over a disk that fails the test",
     candidates({ ...IDLE, tested: throughput(40, 1) }, FAST),
@@ -68,7 +68,7 @@ function report({ agents }: ClusterTestHarness, name: string, change: Partial<Me
 }
 
 const listRequests = ({ agents }: ClusterTestHarness): string[] => [
-  ...new Set(agents.asked.splice(0).filter((one) => /^(transfer|test the disk)/.test(one))),
+  ...new Set(agents.requests.splice(0).filter((one) => /^(transfer|test the disk)/.test(one))),
 ];
 
 async function createSlowCluster(spec: object = {}, replica: Partial<MemberStatus> = {}) {
@@ -76,7 +76,7 @@ async function createSlowCluster(spec: object = {}, replica: Partial<MemberStatu
   await harness.createReadyCluster(spec);
   report(harness, "shop-0", { diskProbe: SLOW });
   report(harness, "shop-1", { diskProbe: FAST, lagMs: 0, ...replica });
-  await harness.run();
+  await harness.reconcile();
   return harness;
 }
 
@@ -86,12 +86,12 @@ test("stores the attempt, reports the slow disk and then requests a switchover",
   expect(harness.condition("DiskResponsive")).toMatchObject({ status: "False", reason: "SlowDisk" });
   expect(harness.condition("Ready")?.status).toBe("True");
   report(harness, "shop-1", { diskProbe: FAST });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.cluster().status?.slowDisks).toMatchObject([
     { instance: "shop-0", operationsPerSecond: 30 },
   ]);
   expect(listRequests(harness)).toEqual([]);
-  await harness.run();
+  await harness.reconcile();
   expect(listRequests(harness)).toEqual(["transfer shop-0"]);
   expect(harness.events("SwitchedOver").join()).toContain("to shop-1, because the disk of shop-0 is slow");
 });
@@ -103,7 +103,7 @@ test.each<[what: string, spec: object, replica: Partial<MemberStatus>, because: 
   ["the fast replica has weight 0", { overrides: [{ ordinals: [1], weight: 0 }] }, {}, "no other voter"],
 ])("only reports a slow disk if %s", async (_, spec, replica, because) => {
   const harness = await createSlowCluster(spec, replica);
-  await harness.run();
+  await harness.reconcile();
   expect(listRequests(harness)).toEqual([]);
   expect(harness.condition("DiskResponsive")?.message).toContain(because);
 });
@@ -118,7 +118,7 @@ test("returns to a preferred primary whose disk was slow only after it has passe
   const runWith = async (diskProbe: DiskProbeStatus, afterMinutes = 0) => {
     harness.nowMs += afterMinutes * 60_000;
     report(harness, "shop-1", { diskProbe });
-    await harness.run();
+    await harness.reconcile();
     return listRequests(harness);
   };
   expect(await runWith(FAST, 15)).toEqual([]);
@@ -134,7 +134,7 @@ test("reports a failing write probe with MySQL's error, and no condition for an 
   await harness.createReadyCluster();
   expect(harness.condition("DiskResponsive")?.status).toBeUndefined();
   report(harness, "shop-0", { diskProbe: IDLE, writeProbe: { error: "The table 'nudge' is full" } });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.condition("DiskResponsive")).toMatchObject({
     reason: "WriteProbeFailed",
     message: expect.stringContaining("The table 'nudge' is full"),

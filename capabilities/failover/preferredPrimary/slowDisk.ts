@@ -31,16 +31,16 @@ export interface SlowDiskInput {
 }
 
 export type SlowDiskStep =
-  | { readonly do: "nothing" }
-  | { readonly do: "stay"; readonly because: string; readonly testDiskOf?: string }
+  | { readonly action: "nothing" }
+  | { readonly action: "stay"; readonly reason: string; readonly diskTestInstance?: string }
   /** The attempt is stored before it starts, so that a restart of the controller cannot lift the rate limit. */
-  | { readonly do: "record"; readonly to: string; readonly record: SlowDiskRecord }
-  | { readonly do: "handOver"; readonly to: string };
+  | { readonly action: "record"; readonly to: string; readonly record: SlowDiskRecord }
+  | { readonly action: "switchover"; readonly to: string };
 
 export function decideSlowDiskStep(input: SlowDiskInput): SlowDiskStep {
   const { primary, candidates, records, blocker, nowMs } = input;
-  const stay = (because: string): SlowDiskStep => ({ do: "stay", because });
-  if (primary.diskProbe?.slowForMs === undefined) return { do: "nothing" };
+  const stay = (reason: string): SlowDiskStep => ({ action: "stay", reason });
+  if (primary.diskProbe?.slowForMs === undefined) return { action: "nothing" };
   const { fsyncMs, slowForMs, load } = primary.diskProbe;
   if (blocker !== undefined) return stay(blocker);
   const isAttempting = isAttemptInProgress(input);
@@ -58,13 +58,13 @@ export function decideSlowDiskStep(input: SlowDiskInput): SlowDiskStep {
   const to = responsive.find(({ diskProbe }) => hasCapacityFor(load, diskProbe))?.name;
   if (to === undefined)
     return {
-      do: "stay",
-      because: `no other voter's disk has shown ${CLEARLY_FASTER} times the throughput of this one, so the load would only move`,
-      testDiskOf: responsive.find(({ diskProbe }) => needsTest(diskProbe))?.name,
+      action: "stay",
+      reason: `no other voter's disk has shown ${CLEARLY_FASTER} times the throughput of this one, so the load would only move`,
+      diskTestInstance: responsive.find(({ diskProbe }) => needsTest(diskProbe))?.name,
     };
-  if (isAttempting) return { do: "handOver", to };
+  if (isAttempting) return { action: "switchover", to };
   const at = formatTime(nowMs);
-  return { do: "record", to, record: { ...getTenure(primary), at, ...load } };
+  return { action: "record", to, record: { ...getTenure(primary), at, ...load } };
 }
 
 const isAttemptInProgress = ({ primary, records: [last], nowMs }: SlowDiskInput): boolean =>
@@ -78,7 +78,7 @@ export function findSlowDiskFailbackWait(
   { name, diskProbe }: Pick<MemberStatus, "name" | "diskProbe">,
   records: readonly SlowDiskRecord[],
   nowMs: number,
-): { readonly waitsFor: string; readonly testDiskOf?: string } | undefined {
+): { readonly waitsFor: string; readonly diskTestInstance?: string } | undefined {
   const waitsFor = `the disk of ${name} to be fast again`;
   if (diskProbe?.slowForMs !== undefined) return { waitsFor };
   const record = records.find(({ instance }) => instance === name);
@@ -86,7 +86,7 @@ export function findSlowDiskFailbackWait(
   const cooldownEnd = findCooldownEnd(records, nowMs);
   if (cooldownEnd !== undefined) return { waitsFor: `${waitsFor}, which is next tested at ${cooldownEnd}` };
   if (hasCapacityFor(record, diskProbe)) return undefined;
-  return { waitsFor, testDiskOf: needsTest(diskProbe) ? name : undefined };
+  return { waitsFor, diskTestInstance: needsTest(diskProbe) ? name : undefined };
 }
 
 /** Equal disks cannot pass: whichever limit the slow disk has reached binds the tested one too. */

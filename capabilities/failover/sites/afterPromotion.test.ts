@@ -11,22 +11,22 @@ import {
 
 const UNCONNECTED = { phase: "follows", epoch: 1, writer: EAST_CLUSTER_ID, problem: "Can't connect" };
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 async function runAs(site: SiteReplicationStatus) {
-  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
-  await w.run();
-  return w.cluster().status?.replicaOf;
+  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  await harness.reconcile();
+  return harness.cluster().status?.replicaOf;
 }
 
 function reportLink(ageSeconds: number, availableSeconds?: number): void {
-  const ago = (seconds: number) => new Date(w.nowMs - 1_000 * seconds).toISOString();
-  const link = w.kube.find<KubeObject>("Deployment retail/shop-link")!;
+  const ago = (seconds: number) => new Date(harness.nowMs - 1_000 * seconds).toISOString();
+  const link = harness.kube.find<KubeObject>("Deployment retail/shop-link")!;
   const conditions =
     availableSeconds === undefined
       ? []
       : [{ type: "Available", status: "True", lastTransitionTime: ago(availableSeconds) }];
-  w.kube.put({
+  harness.kube.put({
     ...link,
     metadata: { ...link.metadata, creationTimestamp: ago(ageSeconds) },
     status: { conditions },
@@ -34,11 +34,11 @@ function reportLink(ageSeconds: number, availableSeconds?: number): void {
 }
 
 beforeEach(async () => {
-  w = new ClusterTestHarness();
-  await w.createReadyCluster({ trustedNamespaces: ["east"] });
-  addRemoteCluster(w);
-  w.applySpec({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
-  await w.run();
+  harness = new ClusterTestHarness();
+  await harness.createReadyCluster({ trustedNamespaces: ["east"] });
+  addRemoteCluster(harness);
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  await harness.reconcile();
 });
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
       state,
       message: expect.stringContaining("Can't connect"),
     });
-    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason });
+    expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason });
   },
 );
 
@@ -64,7 +64,7 @@ test("a starting link does not hide a transaction that cannot be applied", async
 });
 
 test("a cluster that was promoted by force does not wait for its deleted source", async () => {
-  await w.kube.delete(buildRemoteClusterRef("east"));
+  await harness.kube.delete(buildRemoteClusterRef("east"));
   await runAs(UNCONNECTED);
   const status = await runAs({ phase: "writes", epoch: 2, taken: { epoch: 2, former: EAST_CLUSTER_ID } });
   expect(status).toMatchObject({

@@ -6,35 +6,38 @@ import {
 } from "../../../api/wire/site";
 
 export interface SiteRoleFacts {
-  readonly own: SiteReplicationStatus;
-  readonly ownIds: readonly string[];
+  readonly localStatus: SiteReplicationStatus;
+  readonly localIds: readonly string[];
   readonly minimumWriterEpoch: number;
   readonly hasReplicaOf: boolean;
   /** What the other cluster's data say; undefined if they could not be read. */
-  readonly peer: SiteReplicationStatus | undefined;
+  readonly peerStatus: SiteReplicationStatus | undefined;
   readonly peerId: string | undefined;
 }
 
 export type SiteRoleDecision =
-  | { readonly is: "deposed"; readonly by: DemotionNotice }
+  | { readonly kind: "deposed"; readonly notice: DemotionNotice }
   /** `outdated`: the other cluster does not replicate from these data. `unknown`: it could not be asked. */
-  | { readonly is: "writer" | "outdated" | "unknown" };
+  | { readonly kind: "writer" | "outdated" | "unknown" };
 
 export function decideSiteRole({
-  own,
-  ownIds,
+  localStatus,
+  localIds,
   minimumWriterEpoch,
   hasReplicaOf,
-  peer,
+  peerStatus,
   peerId,
 }: SiteRoleFacts): SiteRoleDecision {
-  const by = peer && detectForcedDemotion(peer, { ids: ownIds, epoch: own.epoch });
-  if (by) return { is: "deposed", by };
+  const notice =
+    peerStatus && detectForcedDemotion(peerStatus, { clusterIds: localIds, epoch: localStatus.epoch });
+  if (notice) return { kind: "deposed", notice };
   // The pod's my.cnf lags behind the annotation, or the user has declared this cluster the writer.
-  if (own.epoch >= minimumWriterEpoch || !hasReplicaOf) return { is: "writer" };
-  if (!peer) return { is: "unknown" };
-  const isNamedByPeer = peer.epoch <= own.epoch && ownIds.includes(peer.writer ?? "");
+  if (localStatus.epoch >= minimumWriterEpoch || !hasReplicaOf) return { kind: "writer" };
+  if (!peerStatus) return { kind: "unknown" };
+  const isNamedByPeer = peerStatus.epoch <= localStatus.epoch && localIds.includes(peerStatus.writer ?? "");
   const hasDeposedPeer =
-    own.taken !== undefined && own.taken.former === peerId && peer.epoch < own.taken.epoch;
-  return { is: isNamedByPeer || hasDeposedPeer ? "writer" : "outdated" };
+    localStatus.taken !== undefined &&
+    localStatus.taken.former === peerId &&
+    peerStatus.epoch < localStatus.taken.epoch;
+  return { kind: isNamedByPeer || hasDeposedPeer ? "writer" : "outdated" };
 }

@@ -47,5 +47,5 @@ export async function checkSiteDivergence(
   if (site.problem !== undefined || site.archive || (site.silentMs ?? 0) > MAX_SOURCE_SILENCE_MS) return {};
   const source = await findPeerSiteLeader(context, name);
   const divergence = source && (await findSiteDivergence(executed, source).catch(() => undefined));
-  return divergence === undefined ? {} : { siteFault: `The clusters have diverged: ${divergence}.` };
+  return divergence === undefined ? {} : { siteProblem: `The clusters have diverged: ${divergence}.` };
 }

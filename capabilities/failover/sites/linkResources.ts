@@ -92,15 +92,15 @@ export function buildReplicationLinkSource(
   store: ResolvedBackupStore | undefined,
 ): ReplicationLinkSource {
   const name = resourceNames.link(cluster.metadata.name);
-  const { primary: source, clusterId, agents } = site;
+  const { primary: source, clusterId, agentUsernames } = site;
   // A remote source is known only by its ID. Following one of its copies instead could replicate a drill.
   const folder = site.cluster ? getBackupFolder(site.cluster, clusterId) : clusterId;
   const key = locateBackupEncryptionKey(cluster);
   return {
     config: {
       ...(source && { live: { source, account: SOURCE_CREDENTIALS_PATH, tls: SOURCE_CREDENTIALS_PATH } }),
-      ...(store && { archive: { store: buildStoreConfig(store.place), clusterId: folder, ...key } }),
-      agents,
+      ...(store && { archive: { store: buildStoreConfig(store.location), clusterId: folder, ...key } }),
+      agents: agentUsernames,
     },
     volumes: [
       ...(source ? [mountReadOnly(buildSecretVolume("other", name), SOURCE_CREDENTIALS_PATH)] : []),
@@ -122,7 +122,7 @@ export function buildReplicationLinkDeployment(
 ): TypedKubeObject<V1Deployment> {
   const { name: clusterName, namespace } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
-  const { store = { place: {} } } = source;
+  const { store = { location: {} } } = source;
   const config = { ...source.config, ...LISTENER_CONFIG };
   const { tolerations = [] } = cluster.spec.pod;
   // Only the source's archive is encrypted.
@@ -150,11 +150,11 @@ export function buildReplicationLinkDeployment(
           config,
           store,
         }),
-        recipe: {
+        definition: {
           cluster,
           options: addKeyProvider({ tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] }, provider),
-          account: {
-            serviceAccountName: store.place.serviceAccountName ?? provider?.serviceAccountName,
+          serviceAccount: {
+            serviceAccountName: store.location.serviceAccountName ?? provider?.serviceAccountName,
             // A key provider logs in with the token.
             automountServiceAccountToken: provider !== undefined,
           },
@@ -162,11 +162,11 @@ export function buildReplicationLinkDeployment(
           graceSeconds: GRACE_SECONDS,
           container: {
             name: "link",
-            runsOn: "porpoise",
-            program: {
+            imageComponent: "porpoise",
+            invocation: {
               bundle: "backup.js",
               nodeOptions: ["--max-semi-space-size=1"],
-              words: ["link", `${PATHS.config}/config.json`],
+              args: ["link", `${PATHS.config}/config.json`],
               files: ["node", "backup.js"],
             },
             env: [],

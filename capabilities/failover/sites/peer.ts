@@ -15,14 +15,14 @@ export async function findPeerSiteLeader(
   context: ReconcileContext,
   ownName: string,
 ): Promise<SitePrimaryClient | undefined> {
-  const { name, followed } = context.observed.site ?? {};
+  const { name, intent } = context.observed.sourceCluster ?? {};
   // reconcileReplicationLink reports the ID only of a source that has consented.
-  if (followed?.clusterId === undefined) return undefined;
-  const place = parseNamespacedClusterName(name);
-  if (place) {
-    const peer = await context.kube.get<MySQLCluster>(buildClusterRef(place));
-    return createPeerPrimaryClient(context, place, peer?.status?.primary);
+  if (intent?.clusterId === undefined) return undefined;
+  const peerRef = parseNamespacedClusterName(name);
+  if (peerRef) {
+    const peer = await context.kube.get<MySQLCluster>(buildClusterRef(peerRef));
+    return createPeerPrimaryClient(context, peerRef, peer?.status?.primary);
   }
-  const own = followed.isFar === true ? createOwnPrimaryClient(context, ownName) : undefined;
-  return own && createRemotePrimaryClient(own);
+  const localPrimary = intent.isFar === true ? createOwnPrimaryClient(context, ownName) : undefined;
+  return localPrimary && createRemotePrimaryClient(localPrimary);
 }

@@ -47,34 +47,37 @@ export async function reconcileReplicationLink(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
   const { cluster, initialised } = context;
-  const place = readLocalPeerCluster(cluster);
-  if (!place && cluster.spec.replicaOf === undefined) return reconcileWithoutReplicaOf(context);
-  const name = formatSourceName(context, place);
+  const peerRef = readLocalPeerCluster(cluster);
+  if (!peerRef && cluster.spec.replicaOf === undefined) return reconcileWithoutReplicaOf(context);
+  const name = formatSourceName(context, peerRef);
   // An initialised cluster does not bootstrap from the source. It starts replicating after a switchover.
   const begins = cluster.spec.replicaOf !== undefined && !initialised ? { begins: true } : {};
   if (isStopRequested(cluster)) {
     await deleteOwnedObject(context, buildLinkRefs(context.name).deployment);
-    return { site: { name, followed: begins } };
+    return { sourceCluster: { name, intent: begins } };
   }
   const found =
-    replicatesFromExternalServer(cluster.spec) && !place
+    replicatesFromExternalServer(cluster.spec) && !peerRef
       ? await buildExternalLinkSource(context)
-      : await resolveClusterSource(context, place);
+      : await resolveClusterSource(context, peerRef);
   if ("waitsFor" in found) {
-    const site = { name, followed: begins, waitsFor: found.waitsFor };
-    if (found.isRefused !== true) return { site };
+    const sourceCluster = { name, intent: begins, waitsFor: found.waitsFor };
+    if (found.isRefused !== true) return { sourceCluster };
     await removeLink(context);
-    return { site, siteFault: `Replication from ${name} is stopped. Waiting for ${found.waitsFor}.` };
+    return {
+      sourceCluster,
+      siteProblem: `Replication from ${name} is stopped. Waiting for ${found.waitsFor}.`,
+    };
   }
   const foreign = await applyLinkObjects(context, found);
-  const followed = { ...begins, ...found.followed, ...(await readLinkAddress(context)) };
-  const { executed } = found;
+  const intent = { ...begins, ...found.intent, ...(await readLinkAddress(context)) };
+  const { executedGtids } = found;
   return {
-    site: {
+    sourceCluster: {
       name,
-      followed,
+      intent,
       isLinkStarting: await isLinkStarting(context),
-      ...(executed !== undefined && { executed }),
+      ...(executedGtids !== undefined && { executedGtids }),
     },
     ...appendNameConflicts(context, foreign),
   };
@@ -102,9 +105,9 @@ async function isLinkStarting(context: ReconcileContext): Promise<boolean> {
 
 function formatSourceName(
   { cluster: { spec } }: ReconcileContext,
-  place: NamespacedClusterName | undefined,
+  peerRef: NamespacedClusterName | undefined,
 ): string {
-  if (place) return `${place.namespace}/${place.name}`;
+  if (peerRef) return `${peerRef.namespace}/${peerRef.name}`;
   return replicatesFromRemoteCluster(spec)
     ? formatRemoteSourceName(spec)
     : formatExternalSourceName(spec.replicaOf);
@@ -120,10 +123,10 @@ async function reconcileWithoutReplicaOf(context: ReconcileContext): Promise<Par
   // The Deployment is deleted last, so without it there is nothing to clean up.
   if (!(await readOwnedObject(context, refs.deployment))) return {};
   const { source: name = "" } = context.cluster.status?.replicaOf ?? {};
-  const far = parseRemoteSourceName(name);
-  if (far) {
-    const followed = { clusterId: far.clusterId, isFar: far.isReached, hasArchive: true };
-    return { site: { name, followed: { ...followed, ...(await readLinkAddress(context)) } } };
+  const remote = parseRemoteSourceName(name);
+  if (remote) {
+    const followed = { clusterId: remote.clusterId, isFar: remote.hasAddress, hasArchive: true };
+    return { sourceCluster: { name, intent: { ...followed, ...(await readLinkAddress(context)) } } };
   }
   await removeLink(context);
   return {};
@@ -136,9 +139,9 @@ async function removeLink(context: ReconcileContext): Promise<void> {
 
 interface ResolvedSource {
   readonly source: ReplicationLinkSource;
-  readonly followed: SourceClusterIntent;
+  readonly intent: SourceClusterIntent;
   readonly secrets?: Secret[];
-  readonly executed?: string;
+  readonly executedGtids?: string;
 }
 
 /** `isRefused`: the source must not be replicated, so a link that already runs has to stop. */
@@ -153,7 +156,7 @@ async function applyLinkObjects(context: ReconcileContext, { source, secrets = [
   ]);
   const { store } = source;
   const owner =
-    store?.home === undefined
+    store?.secretsNamespace === undefined
       ? undefined
       : await readOwnedObject<KubeObject>(context, buildLinkRefs(name).deployment);
   if (store && owner)
@@ -164,10 +167,10 @@ async function applyLinkObjects(context: ReconcileContext, { source, secrets = [
 /** `place` is undefined for a source in another Kubernetes cluster. */
 async function resolveClusterSource(
   context: ReconcileContext,
-  place: NamespacedClusterName | undefined,
+  peerRef: NamespacedClusterName | undefined,
 ): Promise<SourceLookup> {
   const { cluster, kube, namespace } = context;
-  const site = await (place ? findLocalSourceCluster(context, place) : findRemoteSourceCluster(context));
+  const site = await (peerRef ? findLocalSourceCluster(context, peerRef) : findRemoteSourceCluster(context));
   if ("waitsFor" in site) return { waitsFor: site.waitsFor, isRefused: site.denial !== undefined };
   const incompatibility = site.cluster && findReplicationSourceBlocker(site.cluster);
   if (incompatibility !== undefined) return { waitsFor: incompatibility, isRefused: true };
@@ -177,7 +180,7 @@ async function resolveClusterSource(
   if (store && "waitsFor" in store) return store;
   return {
     source: buildReplicationLinkSource(cluster, site, store),
-    followed: buildFollowedSite(site, store !== undefined),
+    intent: buildFollowedSite(site, store !== undefined),
     secrets: site.primary ? [buildSourceCredentialsSecret(context, site)] : [],
     ...getSourceGtids(site),
   };
@@ -200,7 +203,7 @@ async function buildExternalLinkSource(context: ReconcileContext): Promise<Sourc
     ? source
     : {
         source,
-        followed: {
+        intent: {
           clusterId: EXTERNAL_SERVER_ID,
           ...(databases && { databases }),
           ...(excludedTables && { excludedTables }),
@@ -219,8 +222,10 @@ async function readLinkAddress(
   return host === "" ? {} : { host, port: LINK_PORT };
 }
 
-function getSourceGtids({ cluster }: ResolvedSourceCluster): Pick<ObservedClusterState["site"], "executed"> {
+function getSourceGtids({
+  cluster,
+}: ResolvedSourceCluster): Pick<ObservedClusterState["sourceCluster"], "executedGtids"> {
   const { members = [], primary } = cluster?.status ?? {};
-  const { executed } = members.find(({ name }) => name === primary) ?? {};
-  return executed === undefined ? {} : { executed };
+  const { executed: executedGtids } = members.find(({ name }) => name === primary) ?? {};
+  return executedGtids === undefined ? {} : { executedGtids };
 }

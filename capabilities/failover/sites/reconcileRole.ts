@@ -29,7 +29,7 @@ export async function reconcileSiteRole(context: ReconcileContext): Promise<Part
   if (leader.site) await recordSiteRole(context, leader.site);
   if (readForcedDemotion(cluster)) return rejoinDeposedCluster(context);
   if (leader.site?.phase === "unconfirmed") return establishSiteRole(context, leader.name, leader.site);
-  return observed.site?.followed.isFar === true
+  return observed.sourceCluster?.intent.isFar === true
     ? reconcileRemoteSite(context)
     : reconcileLocalSite(context, leader);
 }
@@ -39,11 +39,11 @@ async function reconcileLocalSite(
   leader: MemberStatus,
 ): Promise<Partial<ObservedClusterState>> {
   const { cluster, initialised, observed } = context;
-  const place = cluster.spec.replicaOf && readLocalPeerCluster(cluster);
-  const { clusterId } = observed.site?.followed ?? {};
-  if (!place || clusterId === undefined || !initialised) return {};
+  const peerRef = cluster.spec.replicaOf && readLocalPeerCluster(cluster);
+  const { clusterId } = observed.sourceCluster?.intent ?? {};
+  if (!peerRef || clusterId === undefined || !initialised) return {};
   return isWriter(leader)
-    ? attemptSwitchover(context, leader, { ...place, clusterId })
+    ? attemptSwitchover(context, leader, { ...peerRef, clusterId })
     : checkSiteDivergence(context, leader);
 }
 
@@ -52,36 +52,40 @@ const isWriter = ({ site }: MemberStatus): boolean => site === undefined || site
 async function attemptSwitchover(
   context: ReconcileContext,
   leader: MemberStatus,
-  { clusterId, ...place }: NamespacedClusterName & { readonly clusterId: string },
+  { clusterId, ...peerRef }: NamespacedClusterName & { readonly clusterId: string },
 ): Promise<Partial<ObservedClusterState>> {
-  const { name, namespace } = place;
-  const other = await context.kube.get<MySQLCluster>(buildClusterRef(place));
+  const { name, namespace } = peerRef;
+  const other = await context.kube.get<MySQLCluster>(buildClusterRef(peerRef));
   if (!other)
-    return { siteChange: `Cannot switch over to cluster ${namespace}/${name} because it does not exist.` };
+    return {
+      siteSwitchoverWait: `Cannot switch over to cluster ${namespace}/${name} because it does not exist.`,
+    };
   const denial = findSwitchoverDenial(context.cluster, other);
-  if (denial) return { siteChange: `The switchover is waiting for ${denial.waitsFor}.` };
+  if (denial) return { siteSwitchoverWait: `The switchover is waiting for ${denial.waitsFor}.` };
   const { state = "Writing" } = other.status?.replicaOf ?? {};
   if (state === "Writing" && (await deposeWriterIfReplaced(context, leader))) return {};
-  const blocker = findSwitchoverBlocker(context, place, other);
-  if (blocker !== undefined) return { siteChange: blocker };
+  const blocker = findSwitchoverBlocker(context, peerRef, other);
+  if (blocker !== undefined) return { siteSwitchoverWait: blocker };
   const targetName = `${namespace}/${name}`;
-  const own = createOwnPrimaryClient(context, leader.name);
-  const to = await createPeerPrimaryClient(context, place, other.status?.primary);
-  if (!own || !to)
-    return { siteChange: `The switchover to ${targetName} is waiting for both clusters to have a primary.` };
-  const outcome = await switchOverSites(own, { leader: to, clusterId });
-  const siteChange = describeIncompleteSiteSwitchover(outcome, targetName);
-  return siteChange === undefined ? {} : { siteChange };
+  const localPrimary = createOwnPrimaryClient(context, leader.name);
+  const to = await createPeerPrimaryClient(context, peerRef, other.status?.primary);
+  if (!localPrimary || !to)
+    return {
+      siteSwitchoverWait: `The switchover to ${targetName} is waiting for both clusters to have a primary.`,
+    };
+  const outcome = await switchOverSites(localPrimary, { leader: to, clusterId });
+  const siteSwitchoverWait = describeIncompleteSiteSwitchover(outcome, targetName);
+  return siteSwitchoverWait === undefined ? {} : { siteSwitchoverWait };
 }
 
 /** Returns a status message, or undefined if both specs request the switchover. */
 function findSwitchoverBlocker(
   { name: clusterName, namespace }: ReconcileContext,
-  place: NamespacedClusterName,
+  peerRef: NamespacedClusterName,
   other: MySQLCluster,
 ): string | undefined {
-  const targetName = `${place.namespace}/${place.name}`;
-  const { cluster: followed, namespace: followedNamespace = place.namespace } = other.spec.replicaOf ?? {};
+  const targetName = `${peerRef.namespace}/${peerRef.name}`;
+  const { cluster: followed, namespace: followedNamespace = peerRef.namespace } = other.spec.replicaOf ?? {};
   if (followed === clusterName && followedNamespace === namespace)
     return `${targetName} is still configured as a replica of this cluster. To switch over to it, remove its spec.replicaOf.`;
   return other.status?.replicaOf?.source === `${namespace}/${clusterName}`

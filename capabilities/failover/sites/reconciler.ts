@@ -17,21 +17,22 @@ import { buildReplicaClusterConditions, buildReplicaClusterStatus } from "./stat
 /** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */
 export const replicationLinkReconciler: Reconciler = {
   name: "link",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "runs the replication link of each replica cluster, and deletes it when the cluster is stopped or is no longer a replica",
+      reason:
+        "runs the replication link of each replica cluster, and deletes it when the cluster is stopped or is no longer a replica",
     },
     {
       apiVersion: "batch/v1",
       kinds: ["Job"],
       verbs: ["create", "delete"],
-      why: "watches the source of a migration for writes after the cutover, until the cluster is stopped",
+      reason: "watches the source of a migration for writes after the cutover, until the cluster is stopped",
     },
   ],
-  serves: [SERVICE_DEFINITIONS.link],
+  services: [SERVICE_DEFINITIONS.link],
   reconcile: async (context) => ({
     ...(await reconcileReplicationLink(context)),
     ...(await observeSourceWatch(context)),
@@ -43,20 +44,20 @@ export const replicationLinkReconciler: Reconciler = {
 /** Runs after the members reconciler. */
 export const replicaClusterReconciler: Reconciler = {
   name: "sites",
-  rights: [
+  permissions: [
     {
       apiVersion: API_VERSION,
       kinds: [MYSQLRESTORE_KIND],
       verbs: ["get", "create"],
-      why: "creates a restore when a former writer can rejoin only by cloning the promoted cluster",
+      reason: "creates a restore when a former writer can rejoin only by cloning the promoted cluster",
     },
   ],
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcileSiteRole,
   conditions: buildReplicaClusterConditions,
   status: buildReplicaClusterStatus,
   // No watch event signals replication progress or a new primary in the other cluster, so the controller
   // polls.
-  comeAgainMs: ({ replicaOf }) =>
+  requeueAfterMs: ({ replicaOf }) =>
     replicaOf === undefined || replicaOf.state === "Following" ? undefined : REQUEUE_DEGRADED_MS,
 };

@@ -22,7 +22,7 @@ export async function rejoinDeposedCluster(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
   const { cluster, members, kube, observed } = context;
-  const { epoch = 0, by = "" } = readForcedDemotion(cluster) ?? {};
+  const { epoch = 0, writerName = "" } = readForcedDemotion(cluster) ?? {};
   const { leader } = members;
   if (!leader) return {};
   if ((leader.site?.taken?.epoch ?? -1) >= epoch) {
@@ -30,42 +30,43 @@ export async function rejoinDeposedCluster(
     return {};
   }
   // The ID is unknown if the other cluster does not exist or does not trust this one.
-  if (leader.site?.phase !== "returns" || observed.site?.followed.clusterId === undefined) return {};
-  const siteChange = await attemptRejoin(context, createOwnPrimaryClient(context, leader.name), {
-    by,
+  if (leader.site?.phase !== "returns" || observed.sourceCluster?.intent.clusterId === undefined) return {};
+  const siteSwitchoverWait = await attemptRejoin(context, createOwnPrimaryClient(context, leader.name), {
+    writerName,
     epoch,
   });
-  return siteChange === undefined ? {} : { siteChange };
+  return siteSwitchoverWait === undefined ? {} : { siteSwitchoverWait };
 }
 
 /** Returns a status message if the rejoin is not complete. */
 async function attemptRejoin(
   context: ReconcileContext,
-  own: SitePrimaryClient | undefined,
-  { by, epoch }: { readonly by: string; readonly epoch: number },
+  localPrimary: SitePrimaryClient | undefined,
+  { writerName, epoch }: { readonly writerName: string; readonly epoch: number },
 ): Promise<string | undefined> {
-  const writer = own && (await findWriterSite(context, own, by));
-  if (!own || !writer) return `Waiting for ${by} to have a primary.`;
+  const writer = localPrimary && (await findWriterSite(context, localPrimary, writerName));
+  if (!localPrimary || !writer) return `Waiting for ${writerName} to have a primary.`;
   try {
     const ids = [context.clusterId, ...context.formerClusterIds];
-    const { waitsFor, needsCopy } = await advanceSiteRejoin({ leader: own, ids, epoch }, writer);
-    if (needsCopy) return await cloneFromWriter(context, epoch);
-    return waitsFor && `Rejoining as a replica of ${by}. Waiting for ${waitsFor}.`;
+    const { waitsFor, needsClone } = await advanceSiteRejoin({ leader: localPrimary, ids, epoch }, writer);
+    if (needsClone) return await cloneFromWriter(context, epoch);
+    return waitsFor && `Rejoining as a replica of ${writerName}. Waiting for ${waitsFor}.`;
   } catch (error) {
-    return `Cannot rejoin as a replica of ${by} yet: ${getErrorMessage(error)}.`;
+    return `Cannot rejoin as a replica of ${writerName} yet: ${getErrorMessage(error)}.`;
   }
 }
 
 async function findWriterSite(
   context: ReconcileContext,
-  own: SitePrimaryClient,
+  localPrimary: SitePrimaryClient,
   by: string,
 ): Promise<WriterSite | undefined> {
-  const place = parseNamespacedClusterName(by);
-  if (!place) return { leader: createRemotePrimaryClient(own), absent: [], notesItself: true };
-  const { status } = (await context.kube.get<MySQLCluster>(buildClusterRef(place))) ?? {};
-  const leader = await createPeerPrimaryClient(context, place, status?.primary);
-  return leader && { leader, absent: listUnreadyInstances(status) };
+  const writerRef = parseNamespacedClusterName(by);
+  if (!writerRef)
+    return { leader: createRemotePrimaryClient(localPrimary), unreadyMembers: [], marksGtidsItself: true };
+  const { status } = (await context.kube.get<MySQLCluster>(buildClusterRef(writerRef))) ?? {};
+  const leader = await createPeerPrimaryClient(context, writerRef, status?.primary);
+  return leader && { leader, unreadyMembers: listUnreadyInstances(status) };
 }
 
 /** Uses an in-place restore, which keeps the previous data until the user concludes it. */

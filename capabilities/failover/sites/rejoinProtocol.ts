@@ -19,16 +19,16 @@ export interface RejoiningSite {
 export interface WriterSite {
   readonly leader: SitePrimaryClient;
   /** The members that are not ready. */
-  readonly absent: readonly string[];
+  readonly unreadyMembers: readonly string[];
   /** The writer is in another Kubernetes cluster, whose own controller marks the discarded transactions. */
-  readonly notesItself?: true;
+  readonly marksGtidsItself?: true;
 }
 
 export interface SiteRejoinProgress {
   /** What the writer still has to do, if anything. */
   readonly waitsFor?: string | undefined;
   /** The deposed cluster's extra transactions cannot be rolled back, so it has to clone the writer. */
-  readonly needsCopy?: true;
+  readonly needsClone?: true;
 }
 
 export async function advanceSiteRejoin(
@@ -48,12 +48,17 @@ export async function advanceSiteRejoin(
       waitsFor:
         "the promoted cluster to accept writes. If it never will, force the promotion of this cluster",
     };
-  const { toNote = [], needsCopy } = await returning.leader.order({ do: "return", gtids, purged, base });
-  if (needsCopy === true) return { needsCopy };
-  if (!writer.notesItself) return { waitsFor: await markDiscardedGtidsExecuted(toNote, writer) };
-  const why =
+  const { toNote = [], needsCopy: needsClone } = await returning.leader.order({
+    do: "return",
+    gtids,
+    purged,
+    base,
+  });
+  if (needsClone === true) return { needsClone };
+  if (!writer.marksGtidsItself) return { waitsFor: await markDiscardedGtidsExecuted(toNote, writer) };
+  const reason =
     "the promoted cluster to mark the discarded transactions as executed (its spec.replicaOf must refer to this cluster)";
-  return containsGtidSet(parseGtidSet(gtids), parseGtidSet(toNote.join(","))) ? {} : { waitsFor: why };
+  return containsGtidSet(parseGtidSet(gtids), parseGtidSet(toNote.join(","))) ? {} : { waitsFor: reason };
 }
 
 /** Witnesses and learners are excluded, because they can never have been the primary. */
@@ -68,8 +73,8 @@ export async function markDiscardedGtidsExecuted(
   writer: WriterSite,
 ): Promise<string | undefined> {
   // A former primary of the writer may have the real transaction at the end of its log, and would keep it.
-  if (toNote.length > 0 && writer.absent.length > 0)
-    return `${writer.absent.join(", ")} in the promoted cluster to become ready or be removed`;
+  if (toNote.length > 0 && writer.unreadyMembers.length > 0)
+    return `${writer.unreadyMembers.join(", ")} in the promoted cluster to become ready or be removed`;
   for (const set of toNote) {
     const { missing } = await writer.leader.order({ do: "note", gtids: set, forMs: MARK_GTIDS_TIMEOUT_MS });
     if (missing > 0)

@@ -21,57 +21,63 @@ import { switchOverSites, describeIncompleteSiteSwitchover } from "./siteSwitcho
 /** Runs after the members reconciler. */
 export async function reconcileRemoteSite(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { leader } = context.members;
-  const own = leader && createOwnPrimaryClient(context, leader.name);
-  if (!own || !leader.site) return {};
-  const siteChange = await advanceRoleChange(context, own, leader.site).catch(
+  const localPrimary = leader && createOwnPrimaryClient(context, leader.name);
+  if (!localPrimary || !leader.site) return {};
+  const siteSwitchoverWait = await advanceRoleChange(context, localPrimary, leader.site).catch(
     (error: unknown) => `${getErrorMessage(error)}.`,
   );
-  return siteChange === undefined ? {} : { siteChange };
+  return siteSwitchoverWait === undefined ? {} : { siteSwitchoverWait };
 }
 
 /** Returns a sentence that explains why the role change is blocked, if it is. */
 async function advanceRoleChange(
   context: ReconcileContext,
-  own: SitePrimaryClient,
+  localPrimary: SitePrimaryClient,
   site: SiteReplicationStatus,
 ): Promise<string | undefined> {
   const { cluster, kube, observed } = context;
-  const { name: by = "" } = observed.site ?? {};
+  const { name: writerName = "" } = observed.sourceCluster ?? {};
   const { phase, epoch, writer = "", far } = site;
   if (phase === "follows" && cluster.spec.replicaOf === undefined)
-    await own.order({ do: "want", forMs: PROMOTION_REQUEST_TTL_MS });
+    await localPrimary.order({ do: "want", forMs: PROMOTION_REQUEST_TTL_MS });
   if (phase === "returns") {
     // The leader has discovered that this cluster was deposed. Any later leader must know that before it
     // opens.
-    const annotations = { [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, by }) };
+    const annotations = { [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, writerName }) };
     await kube.patch(buildClusterRef(context), { metadata: { annotations } });
   }
-  return phase === "writes" && cluster.spec.replicaOf ? reconcileAsWriter(context, own, far) : undefined;
+  return phase === "writes" && cluster.spec.replicaOf
+    ? reconcileAsWriter(context, localPrimary, far)
+    : undefined;
 }
 
 async function reconcileAsWriter(
   context: ReconcileContext,
-  own: SitePrimaryClient,
+  localPrimary: SitePrimaryClient,
   far: SiteReplicationStatus["far"],
 ): Promise<string | undefined> {
-  const { name: by = "", followed } = context.observed.site ?? {};
-  if (far?.phase === "returns") return assistRejoin(context, own);
+  const { name: by = "", intent } = context.observed.sourceCluster ?? {};
+  if (far?.phase === "returns") return assistRejoin(context, localPrimary);
   if (far?.asks !== true) return undefined;
   const to = {
-    leader: createRemotePrimaryClient(own, { whileAsking: true }),
-    clusterId: followed?.clusterId ?? "",
+    leader: createRemotePrimaryClient(localPrimary, { whileAsking: true }),
+    clusterId: intent?.clusterId ?? "",
   };
-  return describeIncompleteSiteSwitchover(await switchOverSites(own, to), by);
+  return describeIncompleteSiteSwitchover(await switchOverSites(localPrimary, to), by);
 }
 
 async function assistRejoin(
   { cluster, observed }: ReconcileContext,
-  own: SitePrimaryClient,
+  localPrimary: SitePrimaryClient,
 ): Promise<string | undefined> {
-  const { toNote = [] } = await createRemotePrimaryClient(own).order({ do: "await", gtids: "", forMs: 0 });
-  const waitsFor = await markDiscardedGtidsExecuted(toNote, {
-    leader: own,
-    absent: listUnreadyInstances(cluster.status),
+  const { toNote = [] } = await createRemotePrimaryClient(localPrimary).order({
+    do: "await",
+    gtids: "",
+    forMs: 0,
   });
-  return waitsFor && `${observed.site?.name} is rejoining as a replica. Waiting for ${waitsFor}.`;
+  const waitsFor = await markDiscardedGtidsExecuted(toNote, {
+    leader: localPrimary,
+    unreadyMembers: listUnreadyInstances(cluster.status),
+  });
+  return waitsFor && `${observed.sourceCluster?.name} is rejoining as a replica. Waiting for ${waitsFor}.`;
 }

@@ -24,12 +24,14 @@ const FOLLOWS: SiteReplicationStatus = {
   isCurrent: true,
 };
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 let id: string;
 
 const myCnf = (): string =>
-  w.kube.find<KubeObject & { data: Record<string, string> }>("ConfigMap retail/shop-config")!.data["my.cnf"];
-const replicaStatus = () => w.cluster().status?.replicaOf;
+  harness.kube.find<KubeObject & { data: Record<string, string> }>("ConfigMap retail/shop-config")!.data[
+    "my.cnf"
+  ];
+const replicaStatus = () => harness.cluster().status?.replicaOf;
 const promoted = (): SiteReplicationStatus => ({
   phase: "writes",
   epoch: 1,
@@ -38,7 +40,7 @@ const promoted = (): SiteReplicationStatus => ({
 });
 
 function eastReports(status: SiteReplicationStatus): void {
-  w.agents.onSite = () => ({
+  harness.agents.onSiteCommand = () => ({
     status,
     gtids: `${EAST_CLUSTER_ID}:1-7`,
     missing: 0,
@@ -47,23 +49,23 @@ function eastReports(status: SiteReplicationStatus): void {
 }
 
 async function runAs(site: SiteReplicationStatus, executed = `${EAST_CLUSTER_ID}:1-7`): Promise<void> {
-  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site, executed });
-  await w.run();
-  await w.run();
+  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site, executed });
+  await harness.reconcile();
+  await harness.reconcile();
 }
 
 /** The volumes and Secrets remain; the object has neither annotations nor a status. */
 async function recreate(spec: MySQLClusterSpec): Promise<void> {
-  w.kube.put(buildSampleCluster(spec));
-  await w.run();
-  expect(w.cluster().status?.clusterId).toBe(id);
+  harness.kube.put(buildSampleCluster(spec));
+  await harness.reconcile();
+  expect(harness.cluster().status?.clusterId).toBe(id);
 }
 
 beforeEach(async () => {
-  w = new ClusterTestHarness();
-  await w.createReadyCluster(ALONE);
-  id = w.cluster().status?.clusterId ?? "";
-  addRemoteCluster(w);
+  harness = new ClusterTestHarness();
+  await harness.createReadyCluster(ALONE);
+  id = harness.cluster().status?.clusterId ?? "";
+  addRemoteCluster(harness);
 });
 
 describe("a cluster that is re-created on its volumes with replicaOf", () => {
@@ -73,28 +75,32 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
   test("stays read-only while the other site is unreachable, until replicaOf is removed", async () => {
     expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
     await runAs(UNCONFIRMED);
-    expect(w.agents.asked).not.toContain("reopen shop-0");
+    expect(harness.agents.requests).not.toContain("reopen shop-0");
     expect(replicaStatus()).toMatchObject({
       state: "Waiting",
       message: expect.stringContaining("remove spec.replicaOf"),
     });
-    expect(w.condition("Available")).toMatchObject({ status: "False", reason: "ReadOnly" });
-    w.applySpec(ALONE);
-    await w.run();
-    expect(w.agents.asked).toContain("reopen shop-0");
+    expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "ReadOnly" });
+    harness.applySpec(ALONE);
+    await harness.reconcile();
+    expect(harness.agents.requests).toContain("reopen shop-0");
   });
 
   test("is deposed if the other site's data record a forced promotion", async () => {
     eastReports(promoted());
     await runAs(UNCONFIRMED);
-    expect(readForcedDemotion(w.cluster())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID, by: "east/shop" });
-    expect(w.agents.asked).not.toContain("reopen shop-0");
+    expect(readForcedDemotion(harness.cluster())).toEqual({
+      epoch: 1,
+      writer: EAST_CLUSTER_ID,
+      writerName: "east/shop",
+    });
+    expect(harness.agents.requests).not.toContain("reopen shop-0");
   });
 
   test("opens if the other site still replicates from it", async () => {
     eastReports({ phase: "follows", epoch: 0, writer: id });
     await runAs(UNCONFIRMED);
-    expect(w.agents.asked).toContain("reopen shop-0");
+    expect(harness.agents.requests).toContain("reopen shop-0");
     await runAs({ phase: "writes", epoch: 0 });
     expect(parseWriterEpochLine(myCnf())).toBe(0);
   });
@@ -102,7 +108,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
   test("asks for a new copy if its volumes predate a planned switchover", async () => {
     eastReports({ phase: "writes", epoch: 1, writer: EAST_CLUSTER_ID });
     await runAs(UNCONFIRMED);
-    expect(w.agents.asked).not.toContain("reopen shop-0");
+    expect(harness.agents.requests).not.toContain("reopen shop-0");
     expect(replicaStatus()).toMatchObject({
       state: "Stalled",
       message: expect.stringContaining("followed: true"),
@@ -114,7 +120,7 @@ test.each([
   ["deposes a cluster re-created from its old manifest", ALONE, { epoch: 1, writer: EAST_CLUSTER_ID }],
   ["is ignored without the re-created cluster's consent", { allowedNamespaces: ["east"] }, undefined],
 ])("the record of a forced promotion %s", async (_, spec, expected) => {
-  await w.kube.patch(buildRemoteClusterRef("east"), {
+  await harness.kube.patch(buildRemoteClusterRef("east"), {
     metadata: { annotations: { [ANNOTATION.tookOver]: `${id} 1` } },
   });
   await recreate(spec);
@@ -122,7 +128,7 @@ test.each([
 });
 
 test("deposes a writer that is already open beside the promoted site", async () => {
-  w.applySpec(REPLICA);
+  harness.applySpec(REPLICA);
   eastReports(promoted());
   await runAs({ phase: "writes", epoch: 0 });
   expect(parseDemotionLine(myCnf())).toEqual({ epoch: 1, writer: EAST_CLUSTER_ID });
@@ -134,35 +140,35 @@ test("a writer with a site in another Kubernetes cluster needs confirmation only
     endpoints: [{ host: "db.east.example" }],
     secretName: "east",
   };
-  w.applySpec({ replicaOf });
-  await w.run();
+  harness.applySpec({ replicaOf });
+  await harness.reconcile();
   expect(parseWriterEpochLine(myCnf())).toBe(0);
-  w.applySpec({ replicaOf, stopped: true });
-  await w.run();
-  w.applySpec({ replicaOf });
-  await w.run();
+  harness.applySpec({ replicaOf, stopped: true });
+  await harness.reconcile();
+  harness.applySpec({ replicaOf });
+  await harness.reconcile();
   expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
 });
 
 test("a writer does not switch over to a cluster that it has not consented to", async () => {
-  await w.kube.patchStatus(buildRemoteClusterRef("east"), {
+  await harness.kube.patchStatus(buildRemoteClusterRef("east"), {
     replicaOf: { state: "Waiting", source: "retail/shop" },
   });
   eastReports({ phase: "follows", epoch: 0, writer: id });
-  w.applySpec({ replicaOf: REPLICA.replicaOf });
+  harness.applySpec({ replicaOf: REPLICA.replicaOf });
   await runAs({ phase: "writes", epoch: 0 });
-  expect(w.agents.asked).not.toContain("close shop-0");
+  expect(harness.agents.requests).not.toContain("close shop-0");
   expect(replicaStatus()?.message).toContain("retail/shop to allow namespace east");
-  w.applySpec(REPLICA);
-  await w.run();
-  expect(w.agents.asked).toContain("give shop-0");
+  harness.applySpec(REPLICA);
+  await harness.reconcile();
+  expect(harness.agents.requests).toContain("give shop-0");
 });
 
 describe("a running replica cluster", () => {
-  const link = () => ["Deployment", "Secret"].filter((kind) => w.kube.find(`${kind} retail/shop-link`));
+  const link = () => ["Deployment", "Secret"].filter((kind) => harness.kube.find(`${kind} retail/shop-link`));
 
   beforeEach(async () => {
-    w.applySpec(REPLICA);
+    harness.applySpec(REPLICA);
     eastReports({ phase: "writes", epoch: 2, writer: EAST_CLUSTER_ID });
     await runAs(FOLLOWS, `${EAST_CLUSTER_ID}:1-7,${id}:1-3`);
     expect(replicaStatus()?.state).toBe("Following");
@@ -171,26 +177,26 @@ describe("a running replica cluster", () => {
   test("records its epoch outside its volumes without replacing a pod, and never lowers it", async () => {
     await runAs({ ...FOLLOWS, epoch: 0 });
     expect(parseWriterEpochLine(myCnf())).toBe(3);
-    expect(w.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
   });
 
   test.each([
     ["withdraws its consent", { trustedNamespaces: [] }],
     ["changes to async", { topology: "async" }],
   ])("has no link while its source %s", async (_, spec) => {
-    await w.kube.patch(buildRemoteClusterRef("east"), { spec });
-    await w.run();
+    await harness.kube.patch(buildRemoteClusterRef("east"), { spec });
+    await harness.reconcile();
     expect(link()).toEqual([]);
     expect(replicaStatus()?.state).toBe("Stalled");
-    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
-    addRemoteCluster(w);
-    await w.run();
+    expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+    addRemoteCluster(harness);
+    await harness.reconcile();
     expect(link()).toEqual(["Deployment", "Secret"]);
   });
 
   test("does not report Following when its source is deleted", async () => {
-    await w.kube.delete(buildRemoteClusterRef("east"));
-    await w.run();
+    await harness.kube.delete(buildRemoteClusterRef("east"));
+    await harness.reconcile();
     expect(replicaStatus()?.state).toBe("Waiting");
   });
 
@@ -200,7 +206,7 @@ describe("a running replica cluster", () => {
       state: "Stalled",
       message: expect.stringContaining(`${EAST_CLUSTER_ID}:8-9`),
     });
-    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+    expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
   });
 });
 

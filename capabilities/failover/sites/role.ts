@@ -33,37 +33,40 @@ export async function recordSiteRole(
 export async function establishSiteRole(
   context: ReconcileContext,
   leader: string,
-  own: SiteReplicationStatus,
+  localStatus: SiteReplicationStatus,
 ): Promise<Partial<ObservedClusterState>> {
   const { cluster, observed } = context;
-  const { name = "the other cluster", followed } = observed.site ?? {};
+  const { name = "the other cluster", intent } = observed.sourceCluster ?? {};
   const role = decideSiteRole({
-    own,
-    ownIds: listOwnIds(context),
+    localStatus,
+    localIds: listOwnIds(context),
     minimumWriterEpoch: readMinimumWriterEpoch(cluster),
     hasReplicaOf: cluster.spec.replicaOf !== undefined,
-    peer: await readPeer(context, leader),
-    peerId: followed?.clusterId,
+    peerStatus: await readPeer(context, leader),
+    peerId: intent?.clusterId,
   });
-  switch (role.is) {
+  switch (role.kind) {
     case "deposed":
-      await depose(context, role.by);
-      return { siteChange: `${name} was promoted by force. This cluster is becoming its replica.` };
+      await depose(context, role.notice);
+      return { siteSwitchoverWait: `${name} was promoted by force. This cluster is becoming its replica.` };
     case "outdated":
       return {
-        siteFault: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Replace them with a MySQLRestore that has followed: true.`,
+        siteProblem: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Replace them with a MySQLRestore that has followed: true.`,
       };
     case "unknown":
       return {
-        siteChange: `This cluster is read-only until the primary of ${name} confirms which site is the writer. If you are sure that no other site accepts writes, remove spec.replicaOf. To discard the data here instead, delete this cluster and its volumes and create it again.`,
+        siteSwitchoverWait: `This cluster is read-only until the primary of ${name} confirms which site is the writer. If you are sure that no other site accepts writes, remove spec.replicaOf. To discard the data here instead, delete this cluster and its volumes and create it again.`,
       };
     case "writer":
       try {
-        await createOwnPrimaryClient(context, leader)?.order({ do: "reopen", confirmedEpoch: own.epoch });
-        return { siteChange: "This cluster is confirmed as the writer and is opening." };
+        await createOwnPrimaryClient(context, leader)?.order({
+          do: "reopen",
+          confirmedEpoch: localStatus.epoch,
+        });
+        return { siteSwitchoverWait: "This cluster is confirmed as the writer and is opening." };
       } catch (error) {
         return {
-          siteChange: `This cluster is the writer but could not be opened yet: ${getErrorMessage(error)}.`,
+          siteSwitchoverWait: `This cluster is the writer but could not be opened yet: ${getErrorMessage(error)}.`,
         };
       }
   }
@@ -76,7 +79,8 @@ export async function deposeWriterIfReplaced(
 ): Promise<boolean> {
   if (!site) return false;
   const peer = await readPeer(context, name);
-  const deposition = peer && detectForcedDemotion(peer, { ids: listOwnIds(context), epoch: site.epoch });
+  const deposition =
+    peer && detectForcedDemotion(peer, { clusterIds: listOwnIds(context), epoch: site.epoch });
   if (deposition) await depose(context, deposition);
   return deposition !== undefined;
 }
@@ -99,7 +103,7 @@ const depose = (context: ReconcileContext, deposed: DemotionNotice): Promise<voi
   annotate(
     context,
     ANNOTATION.deposed,
-    formatForcedDemotion({ ...deposed, by: context.observed.site?.name ?? "" }),
+    formatForcedDemotion({ ...deposed, writerName: context.observed.sourceCluster?.name ?? "" }),
   );
 
 async function annotate(context: ReconcileContext, key: string, value: string | null): Promise<void> {

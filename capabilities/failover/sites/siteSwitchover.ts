@@ -10,13 +10,13 @@ import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findSiteDivergence } from "./divergence";
 
 export type SiteSwitchoverResult =
-  | { readonly is: "done" }
+  | { readonly kind: "done" }
   /** The target lags too much, so writes were not paused. `nearer` means that it is catching up. */
-  | { readonly is: "behind"; readonly missing: number; readonly nearer: boolean }
+  | { readonly kind: "behind"; readonly missingTransactions: number; readonly isCatchingUp: boolean }
   /** The switchover was aborted, and the old writer accepts writes. `reason` is a complete clause. */
-  | { readonly is: "putBack"; readonly reason: string }
+  | { readonly kind: "aborted"; readonly reason: string }
   /** The target may have been named as the writer, and opens as soon as it has replicated that change. */
-  | { readonly is: "named"; readonly reason: string };
+  | { readonly kind: "unconfirmed"; readonly reason: string };
 
 /** The old writer reopens after this long if the switchover does not complete. */
 const MAX_WRITE_PAUSE_MS = 10_000;
@@ -40,7 +40,7 @@ export async function switchOverSites(
     const behind = await checkTargetLag(from, to);
     if (behind !== undefined) return behind;
   } catch (error) {
-    return { is: "putBack", reason: getErrorMessage(error) };
+    return { kind: "aborted", reason: getErrorMessage(error) };
   }
   let targetOnlyGtids: string;
   try {
@@ -53,7 +53,7 @@ export async function switchOverSites(
       );
   } catch (error) {
     await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
-    return { is: "putBack", reason: getErrorMessage(error) };
+    return { kind: "aborted", reason: getErrorMessage(error) };
   }
   return appointWriter(from, { leader: to, clusterId }, targetOnlyGtids);
 }
@@ -67,10 +67,10 @@ async function appointWriter(
     const { gtids } = await from.order({ do: "give", to: clusterId, own: targetOnlyGtids });
     const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
     return status.phase === "writes"
-      ? { is: "done" }
-      : { is: "named", reason: "the target has not opened for writes yet" };
+      ? { kind: "done" }
+      : { kind: "unconfirmed", reason: "the target has not opened for writes yet" };
   } catch (error) {
-    return { is: "named", reason: getErrorMessage(error) };
+    return { kind: "unconfirmed", reason: getErrorMessage(error) };
   }
 }
 
@@ -102,7 +102,7 @@ async function checkTargetLag(
     missingCounts.push(missing);
   }
   const [first = 0, last = 0] = [missingCounts[0], missingCounts.at(-1)];
-  return { is: "behind", missing: last, nearer: last < first };
+  return { kind: "behind", missingTransactions: last, isCatchingUp: last < first };
 }
 
 /**
@@ -127,14 +127,14 @@ export function describeIncompleteSiteSwitchover(
   outcome: SiteSwitchoverResult,
   target: string,
 ): string | undefined {
-  if (outcome.is === "done") return undefined;
-  if (outcome.is === "named")
+  if (outcome.kind === "done") return undefined;
+  if (outcome.kind === "unconfirmed")
     return `${target} may already be the writer, but the switchover is not confirmed: ${outcome.reason}.`;
-  if (outcome.is === "putBack") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
-  const { missing, nearer } = outcome;
+  if (outcome.kind === "aborted") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
+  const { missingTransactions, isCatchingUp } = outcome;
   const condition = `The switchover starts when it can catch up within ${MAX_SITE_SWITCHOVER_LAG_MS / 1_000} s.`;
-  const trend = nearer
+  const trend = isCatchingUp
     ? "The lag is decreasing."
     : "The lag is not decreasing, so reduce the write load temporarily.";
-  return `${target} is ${formatCount(missing, "transaction")} behind. ${condition} ${trend}`;
+  return `${target} is ${formatCount(missingTransactions, "transaction")} behind. ${condition} ${trend}`;
 }

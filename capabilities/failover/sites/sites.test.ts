@@ -33,7 +33,7 @@ describe("a switchover between sites", () => {
   });
 
   test("checks that the target has caught up before and after pausing writes", async () => {
-    expect(await run()).toEqual({ is: "done" });
+    expect(await run()).toEqual({ kind: "done" });
     expect(requests).toEqual([
       "from await",
       "to await",
@@ -47,29 +47,29 @@ describe("a switchover between sites", () => {
 
   test("does not pause writes while the target lags", async () => {
     missing = [9, 8, 7];
-    expect(await run()).toEqual({ is: "behind", missing: 7, nearer: true });
+    expect(await run()).toEqual({ kind: "behind", missingTransactions: 7, isCatchingUp: true });
     missing = [7, 8, 9];
-    expect(await run()).toEqual({ is: "behind", missing: 9, nearer: false });
+    expect(await run()).toEqual({ kind: "behind", missingTransactions: 9, isCatchingUp: false });
     expect(requests).not.toContain("from close");
   });
 
   test("succeeds when the target catches up during the checks", async () => {
     missing = [900, 40];
-    expect(await run()).toEqual({ is: "done" });
+    expect(await run()).toEqual({ kind: "done" });
   });
 
   test("asks the writer to reopen when closing it fails", async () => {
     failingRequest = "close";
-    expect(await run()).toEqual({ is: "putBack", reason: "it does not answer" });
+    expect(await run()).toEqual({ kind: "aborted", reason: "it does not answer" });
     expect(requests.at(-1)).toBe("from reopen");
   });
 
   test("does not reopen the old writer once the target may have been appointed", async () => {
     failingRequest = "give";
-    expect(await run()).toEqual({ is: "named", reason: "it does not answer" });
+    expect(await run()).toEqual({ kind: "unconfirmed", reason: "it does not answer" });
     expect(requests).not.toContain("from reopen");
     [failingRequest, opens, requests.length] = [undefined, false, 0];
-    expect(await run()).toEqual({ is: "named", reason: "the target has not opened for writes yet" });
+    expect(await run()).toEqual({ kind: "unconfirmed", reason: "the target has not opened for writes yet" });
   });
 });
 
@@ -82,7 +82,7 @@ describe("rejoining a deposed site", () => {
 
   async function run(
     status: SiteReplicationStatus,
-    { toNote = [UNDONE, ALL], absent = [] as string[], missing = 0 } = {},
+    { toNote = [UNDONE, ALL], unreadyMembers = [] as string[], missing = 0 } = {},
   ) {
     const requests: string[] = [];
     const leader: SitePrimaryClient = {
@@ -91,13 +91,16 @@ describe("rejoining a deposed site", () => {
         return { status, gtids: "", missing: request.do === "note" ? missing : 0, toNote };
       },
     };
-    const { waitsFor } = await advanceSiteRejoin({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
-    return { asked: requests, waitsFor };
+    const { waitsFor } = await advanceSiteRejoin(
+      { leader, ids: ["a2", "a"], epoch: 2 },
+      { leader, unreadyMembers },
+    );
+    return { requests, waitsFor };
   }
 
   test("marks the discarded transactions as executed before the transactions that rolled them back", async () => {
-    expect(await run(TAKEN)).toEqual({ asked: ["await", "return", UNDONE, ALL], waitsFor: undefined });
-    expect(await run(TAKEN, { missing: 7 })).toMatchObject({ asked: ["await", "return", UNDONE] });
+    expect(await run(TAKEN)).toEqual({ requests: ["await", "return", UNDONE, ALL], waitsFor: undefined });
+    expect(await run(TAKEN, { missing: 7 })).toMatchObject({ requests: ["await", "return", UNDONE] });
   });
 
   test.each<[string, SiteReplicationStatus]>([
@@ -106,12 +109,12 @@ describe("rejoining a deposed site", () => {
     ["took over in a different epoch", { ...TAKEN, taken: { epoch: 1, former: "a" } }],
     ["took over from a different cluster", { ...TAKEN, taken: { epoch: 2, former: "c" } }],
   ])("discards nothing if the other site %s", async (_, status) => {
-    expect((await run(status)).asked).toEqual(["await"]);
+    expect((await run(status)).requests).toEqual(["await"]);
   });
 
   test("marks no GTIDs while a member that may have the real transaction is unavailable", async () => {
-    expect(await run(TAKEN, { absent: ["shop-2"] })).toEqual({
-      asked: ["await", "return"],
+    expect(await run(TAKEN, { unreadyMembers: ["shop-2"] })).toEqual({
+      requests: ["await", "return"],
       waitsFor: "shop-2 in the promoted cluster to become ready or be removed",
     });
   });

@@ -16,8 +16,8 @@ export function readLocalPeerCluster({
   spec,
   status,
 }: DefaultedCluster): NamespacedClusterName | undefined {
-  const { by } = readForcedDemotion({ metadata }) ?? {};
-  if (by !== undefined) return parseNamespacedClusterName(by);
+  const { writerName } = readForcedDemotion({ metadata }) ?? {};
+  if (writerName !== undefined) return parseNamespacedClusterName(writerName);
   if (replicatesFromExternalServer(spec) || replicatesFromRemoteCluster(spec)) return undefined;
   return (
     resolveClusterReference({ metadata }, spec.replicaOf) ??

@@ -24,12 +24,12 @@ type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 /** Omits `replicaOf` if the cluster is not a replica and is not configured to become one. */
 export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<ClusterStatus> {
   const { cluster, members } = facts;
-  const own = members.leader?.site;
-  const follows = own === undefined ? mayStillBeReplica(facts) : own.phase !== "writes";
+  const localStatus = members.leader?.site;
+  const follows = localStatus === undefined ? mayStillBeReplica(facts) : localStatus.phase !== "writes";
   if (cluster.spec.replicaOf === undefined && !follows && !readForcedDemotion(cluster)) return {};
   const missing = countMissingTransactions(facts);
   const source = getSourceName(facts);
-  const { differs } = facts.observed.secrets ?? {};
+  const { sourceMismatch } = facts.observed.secretProblems ?? {};
   const message = hasJustTakenOver(facts)
     ? "This cluster was promoted by force and accepts writes."
     : buildMessage(facts, missing);
@@ -37,9 +37,9 @@ export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<
     replicaOf: {
       state: determineState(facts, missing),
       ...(source !== undefined && { source }),
-      ...reportLag(own),
+      ...reportLag(localStatus),
       ...reportDiscardedTransactions(facts),
-      ...(differs !== undefined && { secrets: differs }),
+      ...(sourceMismatch !== undefined && { secrets: sourceMismatch }),
       ...(message !== undefined && { message: message.slice(0, 1_000) }),
     },
   };
@@ -51,13 +51,14 @@ export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<
  * would accept writes.
  */
 const mayStillBeReplica = ({ cluster, members, observed }: ClusterStatusContext): boolean =>
-  cluster.status?.replicaOf !== undefined && (members.leader === undefined || observed.site !== undefined);
+  cluster.status?.replicaOf !== undefined &&
+  (members.leader === undefined || observed.sourceCluster !== undefined);
 
 const getSourceName = ({ cluster, observed }: ClusterStatusContext): string | undefined =>
-  observed.site?.name ?? cluster.status?.replicaOf?.source;
+  observed.sourceCluster?.name ?? cluster.status?.replicaOf?.source;
 
-const reportLag = (own: SiteReplicationStatus | undefined): Pick<ReplicaOfStatus, "lag"> =>
-  own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
+const reportLag = (localStatus: SiteReplicationStatus | undefined): Pick<ReplicaOfStatus, "lag"> =>
+  localStatus?.lagMs === undefined ? {} : { lag: `${localStatus.lagMs}ms` };
 
 /**
  * Keeps the last value while there is no primary to report it, and while the data from before a clone is
@@ -71,26 +72,28 @@ function reportDiscardedTransactions({
   const { givenUp: before } = cluster.status?.replicaOf ?? {};
   const { phase, problem, givenUp: reported } = leader?.site ?? {};
   const duringClone = phase === "returns" && problem !== undefined ? problem : before;
-  const givenUp = observed.exchange?.follows ? duringClone : leader ? reported : before;
+  const givenUp = observed.inPlaceRestore?.isFromSource ? duringClone : leader ? reported : before;
   return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
 }
 
 function determineState(facts: ClusterStatusContext, missing: number): ReplicaOfStatus["state"] {
   const { members, observed } = facts;
-  const own = members.leader?.site;
-  if (own === undefined) return "Waiting";
-  if (observed.siteFault !== undefined && own.phase !== "writes") return "Stalled";
-  if (own.phase === "unconfirmed") return "Waiting";
-  if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
-  if (own.phase === "writes") return "Writing";
-  if (own.phase !== "follows") return "HandingOver";
-  return describeLinkStart(facts) === undefined ? determineReplicaState(facts, own, missing) : "Waiting";
+  const localStatus = members.leader?.site;
+  if (localStatus === undefined) return "Waiting";
+  if (observed.siteProblem !== undefined && localStatus.phase !== "writes") return "Stalled";
+  if (localStatus.phase === "unconfirmed") return "Waiting";
+  if (localStatus.phase === "returns") return localStatus.problem === undefined ? "Returning" : "Stalled";
+  if (localStatus.phase === "writes") return "Writing";
+  if (localStatus.phase !== "follows") return "HandingOver";
+  return describeLinkStart(facts) === undefined
+    ? determineReplicaState(facts, localStatus, missing)
+    : "Waiting";
 }
 
 /** A switchover can finish before the former writer's link has started, so connection errors are expected. */
 function describeLinkStart({ members, observed }: ClusterStatusContext): string | undefined {
   const { phase, problem, hasApplierError } = members.leader?.site ?? {};
-  if (observed.site?.isLinkStarting !== true || phase !== "follows") return undefined;
+  if (observed.sourceCluster?.isLinkStarting !== true || phase !== "follows") return undefined;
   return problem === undefined || hasApplierError === true
     ? undefined
     : `Waiting for the replication link to start. Last attempt: ${problem}.`;
@@ -105,23 +108,31 @@ function hasJustTakenOver({ cluster, members }: ClusterStatusContext): boolean {
 
 function determineReplicaState(
   { cluster, observed }: ClusterStatusContext,
-  own: SiteReplicationStatus,
+  localStatus: SiteReplicationStatus,
   missing: number,
 ): ReplicaOfStatus["state"] {
   // The cluster is about to become the writer. No watch event signals that, and this state is polled.
   if (cluster.spec.replicaOf === undefined) return "Waiting";
-  if (observed.site?.waitsFor !== undefined && own.problem === undefined) return "Waiting";
-  if (own.isCurrent === true && missing === 0) return "Following";
-  return own.problem === undefined ? "CatchingUp" : "Stalled";
+  if (observed.sourceCluster?.waitsFor !== undefined && localStatus.problem === undefined) return "Waiting";
+  if (localStatus.isCurrent === true && missing === 0) return "Following";
+  return localStatus.problem === undefined ? "CatchingUp" : "Stalled";
 }
 
 /** Compares this cluster with the GTID set that the source last reported. */
-function countMissingTransactions({ cluster, members, observed: { site } }: ClusterStatusContext): number {
-  const { executed, site: own } = members.leader ?? {};
-  if (own?.archive) return 0;
-  if (site?.executed === undefined || executed === undefined || getReplicaClusterDelayMs(cluster.spec) > 0)
+function countMissingTransactions({
+  cluster,
+  members,
+  observed: { sourceCluster },
+}: ClusterStatusContext): number {
+  const { executed, site: localStatus } = members.leader ?? {};
+  if (localStatus?.archive) return 0;
+  if (
+    sourceCluster?.executedGtids === undefined ||
+    executed === undefined ||
+    getReplicaClusterDelayMs(cluster.spec) > 0
+  )
     return 0;
-  return countGtids(subtractGtidSet(parseGtidSet(site.executed), parseGtidSet(executed)));
+  return countGtids(subtractGtidSet(parseGtidSet(sourceCluster.executedGtids), parseGtidSet(executed)));
 }
 
 function buildMessage(facts: ClusterStatusContext, missing: number): string | undefined {
@@ -138,13 +149,14 @@ function buildMessage(facts: ClusterStatusContext, missing: number): string | un
 }
 
 function describeBlocker({
-  site,
-  restoring,
-  siteFault,
-  siteChange,
+  sourceCluster,
+  bootstrapProgress,
+  siteProblem,
+  siteSwitchoverWait,
 }: ClusterStatusContext["observed"]): string | undefined {
-  if (site?.waitsFor !== undefined) return `Waiting for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
-  return restoring?.message ?? siteFault ?? siteChange;
+  if (sourceCluster?.waitsFor !== undefined)
+    return `Waiting for ${sourceCluster.waitsFor}. ${siteSwitchoverWait ?? ""}`.trim();
+  return bootstrapProgress?.message ?? siteProblem ?? siteSwitchoverWait;
 }
 
 function describeWriter(facts: ClusterStatusContext): string | undefined {
@@ -178,18 +190,18 @@ function describeReplica(facts: ClusterStatusContext, missing: number): string |
 const ARCHIVE_LAG_TOLERANCE_MS = 300_000;
 
 export function buildReplicaClusterConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
-  const own = facts.members.leader?.site;
-  const { siteFault } = facts.observed;
-  if (siteFault !== undefined && own && own.phase !== "writes")
-    return [falseCondition("Replicating", "Broken", siteFault)];
-  if (own?.phase !== "follows" && own?.phase !== "returns") return [];
+  const localStatus = facts.members.leader?.site;
+  const { siteProblem } = facts.observed;
+  if (siteProblem !== undefined && localStatus && localStatus.phase !== "writes")
+    return [falseCondition("Replicating", "Broken", siteProblem)];
+  if (localStatus?.phase !== "follows" && localStatus?.phase !== "returns") return [];
   const source = getSourceName(facts) ?? "the other cluster";
-  if (own.problem !== undefined) return reportProblem(facts, own, source);
-  const { lagMs = 0 } = own;
+  if (localStatus.problem !== undefined) return reportProblem(facts, localStatus, source);
+  const { lagMs = 0 } = localStatus;
   return lagMs >
     getMaxReplicaLagMs(facts.cluster) +
       getReplicaClusterDelayMs(facts.cluster.spec) +
-      (own.archive ? ARCHIVE_LAG_TOLERANCE_MS : 0)
+      (localStatus.archive ? ARCHIVE_LAG_TOLERANCE_MS : 0)
     ? [
         falseCondition(
           "Replicating",
@@ -202,14 +214,14 @@ export function buildReplicaClusterConditions(facts: ClusterStatusContext): read
 
 function reportProblem(
   facts: ClusterStatusContext,
-  own: SiteReplicationStatus,
+  localStatus: SiteReplicationStatus,
   source: string,
 ): readonly ConditionFinding[] {
   const linkStart = describeLinkStart(facts);
   if (linkStart !== undefined) return [falseCondition("Replicating", "Restarting", linkStart)];
   return [
-    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
-    ...reportApplierError(own, source),
+    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${localStatus.problem}.`),
+    ...reportApplierError(localStatus, source),
   ];
 }
 

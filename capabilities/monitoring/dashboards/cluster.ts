@@ -1,7 +1,7 @@
 /** The dashboard for one cluster's availability, data safety and capacity. */
 import type { DashboardDefinition } from "./panel";
 
-const of = 'namespace="$namespace",cluster="$cluster"';
+const labelMatchers = 'namespace="$namespace",cluster="$cluster"';
 export const CLUSTER_DASHBOARD_VARIABLES: DashboardDefinition["variables"] = [
   { name: "namespace", query: "label_values(porpoise_agent_up, namespace)" },
   { name: "cluster", query: 'label_values(porpoise_agent_up{namespace="$namespace"}, cluster)' },
@@ -11,35 +11,35 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-cluster",
   title: "Porpoise: Cluster",
   variables: CLUSTER_DASHBOARD_VARIABLES,
-  of,
+  labelMatchers,
   rows: [
     {
       title: "Availability",
       panels: [
         {
           title: "Primary",
-          kind: "figure",
-          isNamed: true,
+          kind: "stat",
+          showsSeriesName: true,
           queries: { "{{instance}}": `porpoise_primary{$of} == 1` },
         },
         {
           title: "Election term",
-          about: "Increases with each election.",
-          kind: "figure",
+          description: "Increases with each election.",
+          kind: "stat",
           unit: "none",
           queries: { term: `max(porpoise_term{$of})` },
         },
         {
           title: "Last outage",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
-          about:
+          description:
             "Duration of the last failover, from the last contact with the previous primary until the new primary accepted writes.",
           queries: { "to {{instance}}": `porpoise_last_outage_seconds{$of} and porpoise_primary{$of} == 1` },
         },
         {
           title: "Reachable voters",
-          kind: "figure",
+          kind: "stat",
           unit: "none",
           queries: {
             reachable: `max(porpoise_voters_alive{$of})`,
@@ -48,13 +48,13 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Write availability (30d)",
-          kind: "figure",
+          kind: "stat",
           unit: "percentunit",
           queries: { availability: `porpoise:writable:ratio_30d{$of}` },
         },
         {
           title: "MySQL uptime",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { "{{instance}}": `mysql_global_status_uptime{$of}` },
         },
@@ -65,18 +65,18 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Role",
-          about: "1 while the member accepts writes.",
-          kind: "lines",
+          description: "1 while the member accepts writes.",
+          kind: "timeseries",
           queries: { "{{instance}}": `max by (instance) (porpoise_primary{$of})` },
         },
         {
           title: "Commits awaiting acknowledgement",
-          kind: "lines",
+          kind: "timeseries",
           queries: { "{{instance}}": `max by (instance) (porpoise_commits_waiting{$of})` },
         },
         {
           title: "Commit latency added by replication",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: {
             "{{instance}}": `rate(porpoise_acknowledgement_wait_seconds_total{$of}[5m]) / (rate(porpoise_acknowledgement_waits_total{$of}[5m]) > 0)`,
@@ -84,19 +84,19 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Replication lag",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: { "{{instance}}": `max by (instance) (porpoise_replication_lag_seconds{$of})` },
         },
         {
           title: "Write downtime per hour",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: { outage: `sum(increase(porpoise_outage_seconds_total{$of}[1h]))` },
         },
         {
           title: "Elections won per hour",
-          kind: "lines",
+          kind: "timeseries",
           queries: { "{{instance}}": `increase(porpoise_elections_total{$of,result="won"}[1h])` },
         },
       ],
@@ -106,20 +106,20 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Writable members",
-          kind: "lines",
+          kind: "timeseries",
           unit: "none",
           queries: { writers: `max(porpoise_writers{$of})` },
         },
         {
           title: "Data loss risk",
-          about: "1 while a failover may lose the most recent commits.",
-          kind: "lines",
+          description: "1 while a failover may lose the most recent commits.",
+          kind: "timeseries",
           queries: { "at risk": `max(porpoise_lossy{$of})` },
         },
         {
           title: "Group Replication certification",
-          about: "Always 0 with other topologies.",
-          kind: "lines",
+          description: "Always 0 with other topologies.",
+          kind: "timeseries",
           queries: {
             // A primary without Group Replication certifies nothing.
             waiting: `max(porpoise_commits_certifying{$of}) or 0 * max(porpoise_writers{$of})`,
@@ -133,25 +133,25 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Earliest restorable point",
-          kind: "figure",
+          kind: "stat",
           unit: "dateTimeFromNow",
           queries: { from: `porpoise_restorable_from_timestamp_seconds{$of} * 1000` },
         },
         {
           title: "Latest restorable point",
-          kind: "figure",
+          kind: "stat",
           unit: "dateTimeFromNow",
           queries: { to: `porpoise_restorable_to_timestamp_seconds{$of} * 1000` },
         },
         {
           title: "Last backup age",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { age: `time() - porpoise_last_good_backup_timestamp_seconds{$of}` },
         },
         {
           title: "Binary log archive lag",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { lag: `porpoise_archive_lag_seconds{$of}` },
         },
@@ -162,22 +162,22 @@ export const CLUSTER_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Free space",
-          kind: "lines",
+          kind: "timeseries",
           unit: "bytes",
           queries: { "{{instance}}": `max by (instance) (porpoise_volume_free_bytes{$of})` },
         },
         {
           title: "Predicted free space in 24 hours",
-          kind: "lines",
+          kind: "timeseries",
           unit: "bytes",
-          about: "Based on the last six hours. Increase spec.storage.size before this reaches 0.",
+          description: "Based on the last six hours. Increase spec.storage.size before this reaches 0.",
           queries: {
             "{{instance}}": `clamp_min(max by (instance) (predict_linear(porpoise_volume_free_bytes{$of}[6h], 86400)), 0)`,
           },
         },
         {
           title: "Binary log size",
-          kind: "lines",
+          kind: "timeseries",
           unit: "bytes",
           queries: { "{{instance}}": `max by (instance) (mysql_binlog_size_bytes{$of})` },
         },

@@ -5,31 +5,31 @@ export const CONTROLLER_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-controller",
   title: "Porpoise: Controller",
   variables: [],
-  of: "",
+  labelMatchers: "",
   rows: [
     {
       title: "Overview",
       panels: [
         {
           title: "Time since last resync",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { elapsed: `time() - max(porpoise_last_sweep_timestamp_seconds)` },
         },
         {
           title: "Oldest queued change",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { longest: `max(porpoise_queue_oldest_seconds)` },
         },
         {
           title: "Unreachable agents",
-          kind: "figure",
+          kind: "stat",
           queries: { agents: `max(porpoise_agents_unreachable)` },
         },
         {
           title: "Webhook cert expires in",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: {
             remaining: `min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time()`,
@@ -37,7 +37,7 @@ export const CONTROLLER_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Clusters by phase",
-          kind: "figure",
+          kind: "stat",
           queries: { "{{phase}}": `sum by (phase) (porpoise_clusters)` },
         },
       ],
@@ -47,13 +47,13 @@ export const CONTROLLER_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Reconciles",
-          kind: "lines",
+          kind: "timeseries",
           unit: "ops",
           queries: { "{{result}}": `sum by (result) (rate(porpoise_reconciles_total[5m]))` },
         },
         {
           title: "Reconcile duration (p95)",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: {
             seconds: `histogram_quantile(0.95, sum by (le) (rate(porpoise_reconcile_seconds_bucket[5m])))`,
@@ -61,25 +61,25 @@ export const CONTROLLER_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Slowest reconcilers",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: { "{{concern}}": `topk(5, sum by (concern) (rate(porpoise_concern_seconds_sum[5m])))` },
         },
         {
           title: "API server requests",
-          kind: "lines",
+          kind: "timeseries",
           unit: "ops",
           queries: { "{{verb}} {{code}}": `sum by (verb, code) (rate(porpoise_api_requests_total[5m]))` },
         },
         {
           title: "Admission requests",
-          kind: "lines",
+          kind: "timeseries",
           unit: "ops",
           queries: { "{{result}}": `sum by (result) (rate(porpoise_admission_requests_total[5m]))` },
         },
         {
           title: "Memory",
-          kind: "lines",
+          kind: "timeseries",
           unit: "bytes",
           queries: { "{{pod}}": `process_resident_memory_bytes and on (instance, job) porpoise_queue_depth` },
         },

@@ -6,33 +6,33 @@ const by = "by (namespace, cluster)";
 export const FLEET_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-fleet",
   title: "Porpoise: All clusters",
-  variables: [{ name: "namespace", query: "label_values(porpoise_agent_up, namespace)", isMany: true }],
-  of: 'namespace=~"$namespace"',
+  variables: [{ name: "namespace", query: "label_values(porpoise_agent_up, namespace)", isMultiValue: true }],
+  labelMatchers: 'namespace=~"$namespace"',
   rows: [
     {
       title: "Overview",
       panels: [
         {
           title: "Clusters",
-          kind: "figure",
+          kind: "stat",
           queries: { clusters: `count(count ${by} (porpoise_agent_up{$of}))` },
         },
         {
           title: "Writable clusters",
-          kind: "figure",
+          kind: "stat",
           queries: { clusters: `count(sum ${by} (porpoise_primary{$of}) > 0)` },
         },
         {
           title: "Not fault tolerant",
-          about: "Clusters that would stop accepting writes if they lost one more voting member.",
-          kind: "figure",
+          description: "Clusters that would stop accepting writes if they lost one more voting member.",
+          kind: "stat",
           queries: {
             clusters: `count(max ${by} (porpoise_voters_alive{$of}) <= max ${by} (porpoise_voters_needed{$of})) or vector(0)`,
           },
         },
         {
           title: "Write statements per second",
-          kind: "figure",
+          kind: "stat",
           unit: "ops",
           queries: {
             statements: `sum(rate(mysql_global_status_commands_total{$of,command=~"(insert|replace)(_select)?|(update|delete)(_multi)?|load",role="primary"}[5m]))`,
@@ -40,7 +40,7 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Max time since backup",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: {
             age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0))`,
@@ -48,7 +48,7 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Lowest free space",
-          kind: "figure",
+          kind: "stat",
           unit: "percentunit",
           queries: { free: `min(porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of})` },
         },
@@ -59,19 +59,19 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
       panels: [
         {
           title: "Write availability (1h)",
-          kind: "lines",
+          kind: "timeseries",
           unit: "percentunit",
           queries: { "{{namespace}}/{{cluster}}": `porpoise:writable:ratio_1h{$of}` },
         },
         {
           title: "Queries per second",
-          kind: "lines",
+          kind: "timeseries",
           unit: "ops",
           queries: { "{{namespace}}/{{cluster}}": `sum ${by} (rate(mysql_global_status_queries{$of}[5m]))` },
         },
         {
           title: "Connections in use",
-          kind: "lines",
+          kind: "timeseries",
           unit: "percentunit",
           queries: {
             "{{namespace}}/{{cluster}}": `max ${by} (mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of})`,
@@ -79,20 +79,20 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
         },
         {
           title: "Replication lag",
-          kind: "lines",
+          kind: "timeseries",
           unit: "s",
           queries: { "{{namespace}}/{{cluster}}": `max ${by} (porpoise_replication_lag_seconds{$of})` },
         },
         {
           title: "Primary changes per day",
-          kind: "lines",
+          kind: "timeseries",
           queries: {
             "{{namespace}}/{{cluster}}": `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1d]))`,
           },
         },
         {
           title: "Data volume size",
-          kind: "lines",
+          kind: "timeseries",
           unit: "bytes",
           queries: { "{{namespace}}/{{cluster}}": `sum ${by} (porpoise_volume_size_bytes{$of})` },
         },

@@ -9,10 +9,9 @@ import {
 
 const GRID_COLUMNS = 24;
 const DATA_SOURCE = { type: "prometheus", uid: "${source}" };
-const PANEL_TYPES = { lines: "timeseries", figure: "stat", table: "table" } as const;
 const PANEL_SIZES: Readonly<Record<DashboardPanel["kind"], readonly [width: number, height: number]>> = {
-  lines: [8, 7],
-  figure: [4, 4],
+  timeseries: [8, 7],
+  stat: [4, 4],
   table: [24, 8],
 };
 
@@ -40,7 +39,10 @@ export function buildGrafanaDashboard(
   };
 }
 
-const buildVariable = ({ name, query, isMany }: DashboardVariable, value: string | undefined): object => ({
+const buildVariable = (
+  { name, query, isMultiValue }: DashboardVariable,
+  value: string | undefined,
+): object => ({
   name,
   type: "query",
   datasource: DATA_SOURCE,
@@ -48,12 +50,12 @@ const buildVariable = ({ name, query, isMany }: DashboardVariable, value: string
   sort: 1,
   definition: query,
   query: { query, refId: name },
-  ...(isMany && { multi: true, includeAll: true, allValue: ".*" }),
+  ...(isMultiValue && { multi: true, includeAll: true, allValue: ".*" }),
   ...(value !== undefined && { current: { text: value, value } }),
-  ...(value === undefined && isMany && { current: { text: "All", value: "$__all" } }),
+  ...(value === undefined && isMultiValue && { current: { text: "All", value: "$__all" } }),
 });
 
-function layOutPanels({ rows, of }: DashboardDefinition): object[] {
+function layOutPanels({ rows, labelMatchers }: DashboardDefinition): object[] {
   let [id, y] = [0, 0];
   const next = (): number => (id += 1);
   return rows.flatMap((row: DashboardRow) => {
@@ -64,9 +66,9 @@ function layOutPanels({ rows, of }: DashboardDefinition): object[] {
     const panels = row.panels.map((panel) => {
       const [w, h] = PANEL_SIZES[panel.kind];
       if (x + w > GRID_COLUMNS) [x, y, height] = [0, y + height, 0];
-      const made = buildPanel(panel, { of, id: next(), gridPos: { x, y, w, h } });
+      const built = buildPanel(panel, { labelMatchers, id: next(), gridPos: { x, y, w, h } });
       [x, height] = [x + w, Math.max(height, h)];
-      return made;
+      return built;
     });
     y += height;
     return [heading, ...panels];
@@ -74,34 +76,34 @@ function layOutPanels({ rows, of }: DashboardDefinition): object[] {
 }
 
 interface PanelContext {
-  readonly of: string;
+  readonly labelMatchers: string;
   readonly id: number;
   readonly gridPos: object;
 }
 
-function buildPanel(panel: DashboardPanel, { of, id, gridPos }: PanelContext): object {
-  const { title, about, kind, unit = "short", queries, isNamed } = panel;
+function buildPanel(panel: DashboardPanel, { labelMatchers, id, gridPos }: PanelContext): object {
+  const { title, description, kind, unit = "short", queries, showsSeriesName } = panel;
   return {
     id,
     title,
-    type: PANEL_TYPES[kind],
+    type: kind,
     datasource: DATA_SOURCE,
     gridPos,
-    ...(about !== undefined && { description: about }),
-    fieldConfig: { defaults: { unit, ...(kind === "lines" && { min: 0 }) }, overrides: [] },
-    ...(kind === "figure" && {
+    ...(description !== undefined && { description }),
+    fieldConfig: { defaults: { unit, ...(kind === "timeseries" && { min: 0 }) }, overrides: [] },
+    ...(kind === "stat" && {
       // Grafana's default thresholds would colour every value green below 80 and red above.
       options: {
         colorMode: "none",
         reduceOptions: { calcs: ["lastNotNull"] },
-        textMode: isNamed ? "name" : "auto",
+        textMode: showsSeriesName ? "name" : "auto",
       },
     }),
     targets: Object.entries(queries).map(([legend, query], at) => ({
       refId: String.fromCharCode(65 + at),
       datasource: DATA_SOURCE,
-      expr: expandPanelQuery(query, of),
-      ...(kind === "lines" ? { legendFormat: legend } : { legendFormat: legend, instant: true }),
+      expr: expandPanelQuery(query, labelMatchers),
+      ...(kind === "timeseries" ? { legendFormat: legend } : { legendFormat: legend, instant: true }),
       ...(kind === "table" && { format: "table" }),
     })),
   };

@@ -13,7 +13,7 @@ const lineChart = (
   title: string,
   queries: DashboardPanel["queries"],
   unit: NonNullable<DashboardPanel["unit"]> = "short",
-): DashboardPanel => ({ title, kind: "lines", unit, queries });
+): DashboardPanel => ({ title, kind: "timeseries", unit, queries });
 
 export const MYSQL_DASHBOARD: DashboardDefinition = {
   uid: "porpoise-mysql",
@@ -23,42 +23,42 @@ export const MYSQL_DASHBOARD: DashboardDefinition = {
     {
       name: "instance",
       query: 'label_values(mysql_up{namespace="$namespace",cluster="$cluster"}, instance)',
-      isMany: true,
+      isMultiValue: true,
     },
   ],
-  of: 'namespace="$namespace",cluster="$cluster",instance=~"$instance"',
+  labelMatchers: 'namespace="$namespace",cluster="$cluster",instance=~"$instance"',
   rows: [
     {
       title: "Overview",
       panels: [
         {
           title: "Up",
-          kind: "figure",
+          kind: "stat",
           unit: "none",
           queries: { "{{instance}}": gaugeByInstance("mysql_up") },
         },
         {
           title: "Uptime",
-          kind: "figure",
+          kind: "stat",
           unit: "s",
           queries: { "{{instance}}": gaugeByInstance(`${STATUS}uptime`) },
         },
         {
           title: "Version",
-          kind: "figure",
+          kind: "stat",
           unit: "none",
-          isNamed: true,
+          showsSeriesName: true,
           queries: { "{{version}}": `count by (version) (mysql_version_info{$of})` },
         },
         {
           title: "Buffer pool size",
-          kind: "figure",
+          kind: "stat",
           unit: "bytes",
           queries: { "{{instance}}": gaugeByInstance(`${VARIABLES}innodb_buffer_pool_size`) },
         },
         {
           title: "Threads running",
-          kind: "figure",
+          kind: "stat",
           queries: { "{{instance}}": gaugeByInstance(`${STATUS}threads_running`) },
         },
       ],

@@ -14,11 +14,11 @@ export type GrafanaUnit =
 export interface DashboardPanel {
   readonly title: string;
   /** The panel's description: what it shows and which values indicate a problem. */
-  readonly about?: string;
-  readonly kind: "lines" | "figure" | "table";
+  readonly description?: string;
+  readonly kind: "timeseries" | "stat" | "table";
   readonly unit?: GrafanaUnit;
   /** Makes a stat panel show the series name instead of its value. */
-  readonly isNamed?: true;
+  readonly showsSeriesName?: true;
   /** Queries by legend. `$of` is a placeholder for the dashboard's label matchers. */
   readonly queries: Readonly<Record<string, string>>;
 }
@@ -33,7 +33,7 @@ export interface DashboardVariable {
   /** The query that lists the variable's values. */
   readonly query: string;
   /** Allows selecting several or all values. */
-  readonly isMany?: true;
+  readonly isMultiValue?: true;
 }
 
 export interface DashboardDefinition {
@@ -42,7 +42,7 @@ export interface DashboardDefinition {
   readonly title: string;
   readonly variables: readonly DashboardVariable[];
   /** The label matchers that replace `$of` in each query. */
-  readonly of: string;
+  readonly labelMatchers: string;
   readonly rows: readonly DashboardRow[];
 }
 

@@ -17,7 +17,7 @@ export interface AlertDefinition {
   /** What the user should do. */
   readonly remedy: string;
   /** The manual page, optionally with an anchor. */
-  readonly page: string;
+  readonly runbookPage: string;
   /** Replaces `expr` in a cluster's own rules, which exist only while that cluster should be running. */
   readonly singleClusterExpr?: string;
 }

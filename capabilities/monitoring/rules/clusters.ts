@@ -65,7 +65,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Metrics for MySQL cluster ${CLUSTER} are missing, so alerts that depend on them cannot fire.`,
     remedy:
       "Check status.pending of the MySQLCluster, and check that Prometheus discovers the cluster's exporter pod.",
-    page: "monitoring.md#missing-metrics",
+    runbookPage: "monitoring.md#missing-metrics",
   },
   {
     name: "PorpoiseNobodyWrites",
@@ -76,7 +76,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "1m",
     summary: `MySQL cluster ${CLUSTER} has no reachable primary.${REPORTED_CAUSES}`,
     remedy: "Run kubectl porpoise status to see which members are down, and bring a majority back online.",
-    page: "failover.md#failure-scenarios",
+    runbookPage: "failover.md#failure-scenarios",
   },
   {
     name: "PorpoiseCommitsWait",
@@ -88,7 +88,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.${REPORTED_CAUSES}`,
     remedy:
       "The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.",
-    page: "troubleshooting.md#a-session-that-blocks-all-writes",
+    runbookPage: "troubleshooting.md#a-session-that-blocks-all-writes",
   },
   {
     name: "PorpoiseNoSpareVoter",
@@ -100,7 +100,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `MySQL cluster ${CLUSTER} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
     remedy:
       "Run kubectl porpoise status to find the unavailable member, then bring it back online or rebuild it.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseMemberDown",
@@ -111,7 +111,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `Member ${MEMBER} is not responding.`,
     remedy: "Run kubectl porpoise status to see the member's state and the cause.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseMemberRestarting",
@@ -123,7 +123,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "0m",
     summary: `Member ${MEMBER} has gone down {{ $value }} times in 30 minutes.`,
     remedy: "The cluster's MysqldEnded events give the cause of each crash, such as an OOM kill.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseClusterStalled",
@@ -132,7 +132,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `MySQL cluster ${CLUSTER} needs manual intervention: {{ $labels.reason }}.`,
     remedy: "The cluster's Stalled condition gives the cause and the remedy.",
-    page: "troubleshooting.md#conditions",
+    runbookPage: "troubleshooting.md#conditions",
   },
   {
     name: "PorpoiseReplicaBehind",
@@ -142,7 +142,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Replica ${MEMBER} has a replication lag of {{ $value | humanizeDuration }}.`,
     remedy:
       "A failover can be slow, and will be if every voting replica lags. The cluster's FaultTolerant condition says which applies. Look for long transactions, table locks on the replica and tables without a primary key.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseReplicationStopped",
@@ -152,7 +152,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "4m",
     summary: `The replication SQL thread has stopped on replica ${MEMBER}.`,
     remedy: "Run kubectl porpoise status to see the replication error.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseReplicaClusterStalled",
@@ -161,7 +161,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `Replica cluster ${CLUSTER} is not replicating from its source.`,
     remedy: "Check status.replicaOf.message of the MySQLCluster for the cause.",
-    page: "disaster-recovery.md",
+    runbookPage: "disaster-recovery.md",
   },
   {
     name: "PorpoiseReplicaClusterBehind",
@@ -172,7 +172,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `Replica cluster ${CLUSTER} lags {{ $value | humanizeDuration }} more than its configured delay.`,
     remedy: "Check the connection to the source, and look for long transactions.",
-    page: "disaster-recovery.md",
+    runbookPage: "disaster-recovery.md",
   },
   {
     name: "PorpoiseTransactionsDiscarded",
@@ -181,7 +181,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "0m",
     summary: `MySQL cluster ${CLUSTER} discarded transactions when it rejoined after a forced promotion.`,
     remedy: "Review the file named in status.replicaOf.givenUp, and reapply the changes that you need.",
-    page: "disaster-recovery.md#rejoining-a-recovered-site",
+    runbookPage: "disaster-recovery.md#rejoining-a-recovered-site",
   },
   {
     name: "PorpoiseDiverged",
@@ -191,7 +191,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Replica ${MEMBER} has errant transactions that did not come from a primary.`,
     remedy:
       "A client wrote directly to the replica. Review the errant transactions, then rebuild the member.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   {
     name: "PorpoiseExternalAcknowledger",
@@ -200,7 +200,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "0m",
     summary: `Account {{ $labels.account }} connected to ${CLUSTER} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.`,
     remedy: "Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.",
-    page: "failover.md#external-replicas-and-cdc-clients",
+    runbookPage: "failover.md#external-replicas-and-cdc-clients",
   },
   {
     name: "PorpoiseAgentLacksSafetyFix",
@@ -209,7 +209,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "15m",
     summary: `Agents of ${CLUSTER} lack a data-safety fix of the installed Porpoise release.`,
     remedy: "Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.",
-    page: "failover.md#agents-that-lack-a-data-safety-fix",
+    runbookPage: "failover.md#agents-that-lack-a-data-safety-fix",
   },
   {
     name: "PorpoiseAccountFailed",
@@ -218,7 +218,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "10m",
     summary: `MySQL cluster ${CLUSTER} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }}).`,
     remedy: "Run kubectl get mysqlusers,mysqldatabases, and read the conditions of the failed objects.",
-    page: "accounts.md",
+    runbookPage: "accounts.md",
   },
   {
     name: "PorpoiseBackupFailed",
@@ -227,7 +227,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `The most recent backup of MySQL cluster ${CLUSTER} to one of its stores failed.`,
     remedy: "Check the status of the failed MySQLBackup for the cause.",
-    page: "backup.md#monitoring-backup-age",
+    runbookPage: "backup.md#monitoring-backup-age",
   },
   {
     name: "PorpoiseBackupOverdue",
@@ -236,7 +236,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "10m",
     summary: `The last successful backup of MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} old.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
-    page: "backup.md#monitoring-backup-age",
+    runbookPage: "backup.md#monitoring-backup-age",
   },
   {
     name: "PorpoiseNeverBackedUp",
@@ -245,7 +245,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "10m",
     summary: `MySQL cluster ${CLUSTER} has a backup schedule, but no backup has succeeded.`,
     remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
-    page: "backup.md#monitoring-backup-age",
+    runbookPage: "backup.md#monitoring-backup-age",
   },
   {
     name: "PorpoiseRestoreTestFailed",
@@ -254,7 +254,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `The most recent restore test of MySQL cluster ${CLUSTER} failed (schedule {{ $labels.schedule }}).`,
     remedy: "Check status.restoreTest.lastResult of the MySQLBackupSchedule for the cause.",
-    page: "restore-tests.md#results",
+    runbookPage: "restore-tests.md#results",
   },
   {
     name: "PorpoiseRestoreTestOverdue",
@@ -266,7 +266,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Two restore tests of MySQL cluster ${CLUSTER} were due, and neither has finished (schedule {{ $labels.schedule }}).`,
     remedy:
       "Check status.restoreTest.message of the MySQLBackupSchedule to see what the test is waiting for.",
-    page: "restore-tests.md#results",
+    runbookPage: "restore-tests.md#results",
   },
   {
     name: "PorpoiseArchiveBehind",
@@ -278,7 +278,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Binary log archiving for MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
     remedy:
       "Check the cluster's Recoverable condition for a problem with the backup store or the archiver pod.",
-    page: "archive.md#archive-lag",
+    runbookPage: "archive.md#archive-lag",
   },
   {
     name: "PorpoiseArchiveGap",
@@ -287,7 +287,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `The binary log archive of MySQL cluster ${CLUSTER} has a gap, so some points in time cannot be restored.`,
     remedy: "Take a backup now. Point-in-time recovery is available again from that backup onwards.",
-    page: "archive.md#gaps-in-the-archive",
+    runbookPage: "archive.md#gaps-in-the-archive",
   },
   {
     name: "PorpoiseVolumeFullSoon",
@@ -296,7 +296,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "30m",
     summary: `The data volume of member ${MEMBER} is predicted to fill up within a day.`,
     remedy: "Increase spec.storage.size, or enable spec.storage.autoGrow.",
-    page: "storage.md#when-a-volume-fills-up",
+    runbookPage: "storage.md#when-a-volume-fills-up",
   },
   {
     name: "PorpoiseVolumeNearlyFull",
@@ -306,7 +306,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `The data volume of member ${MEMBER} has only {{ $value | humanizePercentage }} free space.`,
     remedy: "Increase spec.storage.size now. MySQL stops when the volume is full.",
-    page: "storage.md#when-a-volume-fills-up",
+    runbookPage: "storage.md#when-a-volume-fills-up",
   },
   {
     name: "PorpoiseCertificateEnds",
@@ -316,7 +316,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `The TLS certificate of member ${MEMBER} expires in {{ $value | humanizeDuration }}.`,
     remedy:
       "The certificate should already have been renewed. Check the cluster's TLSValid condition for the cause.",
-    page: "certificates.md",
+    runbookPage: "certificates.md",
   },
   {
     name: "PorpoiseConnectionsNearlyUsedUp",
@@ -326,7 +326,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `Member ${MEMBER} is at or near its connection limit.`,
     remedy:
       "Find the account that holds the most connections, then increase max_connections or reduce the size of its connection pools.",
-    page: "configure.md#too-many-connections",
+    runbookPage: "configure.md#too-many-connections",
   },
   {
     name: "PorpoiseLocksHoldUp",
@@ -335,7 +335,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "2m",
     summary: `Statements on member ${MEMBER} have been waiting for locks for up to {{ $value | humanizeDuration }}.`,
     remedy: "Run kubectl porpoise sessions to find the blocking session.",
-    page: "troubleshooting.md#symptoms",
+    runbookPage: "troubleshooting.md#symptoms",
   },
   ...DEGRADATION_ALERTS,
   {
@@ -347,7 +347,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:
       "The cluster's events give the cause of each change. Check the members' nodes, network and memory.",
-    page: "failover.md",
+    runbookPage: "failover.md",
   },
   {
     name: "PorpoiseWritesMissTheirGoal",
@@ -358,6 +358,6 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     for: "2m",
     summary: `MySQL cluster ${CLUSTER} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,
     remedy: "Check the cluster's other alerts for the cause.",
-    page: "monitoring.md#availability-objective-slo",
+    runbookPage: "monitoring.md#availability-objective-slo",
   },
 ];

@@ -18,7 +18,7 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     summary: `The primary of MySQL cluster ${CLUSTER} is running, but cannot be reached through its Service.`,
     remedy:
       "The cluster's PrimaryReachable condition gives the error. Check NetworkPolicies, firewalls and kube-proxy.",
-    page: "troubleshooting.md#clients-cannot-reach-the-primary",
+    runbookPage: "troubleshooting.md#clients-cannot-reach-the-primary",
   },
   {
     name: "PorpoiseDataCorrupt",
@@ -27,7 +27,7 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     for: "0m",
     summary: `Member ${MEMBER} has a corrupt InnoDB page.`,
     remedy: "The cluster's StorageHealthy condition names the table and the remedy.",
-    page: "storage.md#corrupt-pages",
+    runbookPage: "storage.md#corrupt-pages",
   },
   {
     name: "PorpoiseCommitsSlow",
@@ -38,7 +38,7 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     summary: `Test commits on the primary of MySQL cluster ${CLUSTER} {{ if gt $value 0.0 }}take {{ $value | humanizeDuration }}{{ else }}fail{{ end }}.`,
     remedy:
       "Check the cluster's DiskResponsive condition. If the primary's disk is fast, check the replicas' disks and the network.",
-    page: "failover.md#slow-disks",
+    runbookPage: "failover.md#slow-disks",
   },
   {
     name: "PorpoiseThreadsPileUp",
@@ -47,7 +47,7 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `Member ${MEMBER} is running {{ $value | humanize }} statements at once.`,
     remedy: "Run kubectl porpoise sessions to see which statements are piling up.",
-    page: "kubectl.md#sessions",
+    runbookPage: "kubectl.md#sessions",
   },
   {
     name: "PorpoiseUndoHistoryLong",
@@ -56,7 +56,7 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     for: "15m",
     summary: `Member ${MEMBER} has not purged the undo logs of {{ $value | humanize }} transactions.`,
     remedy: "Find the oldest transaction in information_schema.innodb_trx, and end it.",
-    page: "runbooks.md#porpoiseundohistorylong",
+    runbookPage: "runbooks.md#porpoiseundohistorylong",
   },
   {
     name: "PorpoiseAutoIncrementNearlyUsedUp",
@@ -66,6 +66,6 @@ export const DEGRADATION_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: `The AUTO_INCREMENT column {{ $labels.schema }}.{{ $labels.table }}.{{ $labels.column }} in MySQL cluster ${CLUSTER} has used {{ $value | humanizePercentage }} of its range.`,
     remedy: "Change the column to a larger integer type. Inserts fail when the range is used up.",
-    page: "schema-changes.md#changing-a-large-table",
+    runbookPage: "schema-changes.md#changing-a-large-table",
   },
 ];

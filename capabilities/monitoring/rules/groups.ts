@@ -34,7 +34,7 @@ export const buildAlertRule = (
   annotations: {
     summary: alert.summary,
     description: alert.remedy,
-    page: `docs/${alert.page}`,
+    page: `docs/${alert.runbookPage}`,
     runbook_url: `${runbookUrl}#${alert.name.toLowerCase()}`,
   },
 });

@@ -16,7 +16,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
     for: "5m",
     summary: "The Porpoise controller is down or is not completing its periodic resync.",
     remedy: `Failover still works, but changes to clusters are not applied. Check the controller's log: ${CONTROLLER_LOGS_COMMAND}.`,
-    page: "monitoring.md#controller-and-admission-health-probes",
+    runbookPage: "monitoring.md#controller-and-admission-health-probes",
   },
   {
     name: "PorpoiseChangesWait",
@@ -27,7 +27,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
       "A cluster change has been queued in the Porpoise controller for {{ $value | humanizeDuration }}.",
     remedy:
       "The API server, an admission webhook or an agent is responding slowly. The controller dashboard shows the slowest reconcilers.",
-    page: "monitoring.md#dashboards",
+    runbookPage: "monitoring.md#dashboards",
   },
   {
     name: "PorpoiseControllerDeaf",
@@ -40,7 +40,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
     summary:
       "The Porpoise controller detects changes only through its periodic resync, because its watches receive no data (stalled watches: {{ $value }}).",
     remedy: `The API server responds to other requests. Either the watch permission is missing or a proxy blocks streaming responses. Check the controller's log: ${CONTROLLER_LOGS_COMMAND}.`,
-    page: "monitoring.md#controller-and-admission-health-probes",
+    runbookPage: "monitoring.md#controller-and-admission-health-probes",
   },
   {
     name: "PorpoiseNamespaceRefused",
@@ -50,7 +50,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
     summary: "The Porpoise controller has no permissions in watched namespace {{ $labels.namespace }}.",
     remedy:
       "Restore the controller's RoleBinding in that namespace, or remove the namespace from the watched namespaces.",
-    page: "security.md#deleting-or-adding-a-watched-namespace",
+    runbookPage: "security.md#deleting-or-adding-a-watched-namespace",
   },
   {
     name: "PorpoiseControllerFails",
@@ -60,7 +60,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
     for: "10m",
     summary: "The {{ $labels.concern }} reconciler of the Porpoise controller keeps failing.",
     remedy: `Check the controller's log for the error: ${CONTROLLER_LOGS_COMMAND}. Problems that need manual action also appear in the cluster's Stalled condition.`,
-    page: "monitoring.md#logs",
+    runbookPage: "monitoring.md#logs",
   },
   {
     name: "PorpoiseAdmissionFails",
@@ -71,7 +71,7 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
     for: "2m",
     summary: "The Porpoise admission webhooks are failing, so changes to clusters are rejected.",
     remedy: `Running clusters are not affected. Check that the admission pods are running, and read their log: ${LOGS_COMMAND}/pepr-porpoise.`,
-    page: "troubleshooting.md#kubectl-errors-and-warnings",
+    runbookPage: "troubleshooting.md#kubectl-errors-and-warnings",
   },
   {
     name: "PorpoiseWebhookCertificateEnds",
@@ -82,6 +82,6 @@ export const INSTALLATION_ALERTS: readonly AlertDefinition[] = [
       "The Porpoise webhook certificate expires in {{ $value | humanizeDuration }} and has not been renewed.",
     remedy:
       "If you supplied the certificate, renew it. Otherwise, check the controller's log for renewal errors.",
-    page: "monitoring.md#webhook-certificate",
+    runbookPage: "monitoring.md#webhook-certificate",
   },
 ];

@@ -34,7 +34,7 @@ beforeEach(async () => {
   await harness.createReadyCluster();
   statefulSetsBefore = readStatefulSets();
   harness.applySpec({ services: { binlog: { port: 3310 } }, networkPolicy: { clients } });
-  await harness.run();
+  await harness.reconcile();
 });
 
 test("builds two gateway pods by default", () => {
@@ -61,7 +61,7 @@ test("enabling and disabling the binlog Service changes no MySQL pod and leaves 
     binlogService: { instances: 2, ready: 0 },
   });
   harness.applySpec({ services: { binlog: { enabled: false } }, networkPolicy: { clients } });
-  await harness.run();
+  await harness.reconcile();
   expect(listGatewayKinds()).toEqual([]);
   expect(harness.cluster().status?.binlogService).toBeUndefined();
   expect(harness.cluster().status?.endpoints?.binlog).toBeUndefined();
@@ -84,7 +84,7 @@ test("the network policy admits only the cluster's clients, for as long as a gat
   };
   harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata });
   harness.applySpec({ networkPolicy: { clients } });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.kube.find("NetworkPolicy retail/shop-binlog")).toMatchObject({
     spec: { ingress: [{ ports: [{ port: 3306 }], from: clients }] },
   });
@@ -98,6 +98,6 @@ test("the status says why a gateway pod cannot start", async () => {
   };
   const conditions = [{ type: "PodScheduled", status: "False", message: "Insufficient cpu" }];
   harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status: { conditions } } as KubeObject);
-  await harness.run();
+  await harness.reconcile();
   expect(harness.cluster().status?.binlogService?.message).toContain("Insufficient cpu");
 });

@@ -68,13 +68,13 @@ export function buildBinlogGatewayDeployment(input: GatewayDeploymentInput): Typ
       template: buildPodTemplate({
         settings,
         metadata: { labels, annotations: { [ANNOTATION.job]: JSON.stringify(buildConfig(input)) } },
-        recipe: {
+        definition: {
           cluster,
           options: {
             tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
             topologySpreadConstraints: [spread],
           },
-          account: { automountServiceAccountToken: false },
+          serviceAccount: { automountServiceAccountToken: false },
           graceSeconds: GRACE_SECONDS,
           container: buildContainer(name),
         },
@@ -114,11 +114,11 @@ function buildConfig({ cluster, controlSource, internalUsers }: GatewayDeploymen
 
 const buildContainer = (clusterName: string): BundleContainerDefinition => ({
   name: "gateway",
-  runsOn: "porpoise",
-  program: {
+  imageComponent: "porpoise",
+  invocation: {
     bundle: "backup.js",
     nodeOptions: ["--max-semi-space-size=1"],
-    words: ["binlog-gateway", `${PATHS.config}/config.json`],
+    args: ["binlog-gateway", `${PATHS.config}/config.json`],
     files: ["node", "backup.js"],
   },
   env: [],

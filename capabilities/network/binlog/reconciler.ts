@@ -20,24 +20,24 @@ import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 export const binlogGatewayReconciler: Reconciler = {
   name: "binlog",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "creates the gateway of clusters with `spec.services.binlog`",
+      reason: "creates the gateway of clusters with `spec.services.binlog`",
     },
     {
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "keeps a binlog gateway pod running during node drains",
+      reason: "keeps a binlog gateway pod running during node drains",
     },
   ],
   reconcile: (context) =>
     hasBinlogService(context.cluster.spec) ? applyGateway(context) : removeGateway(context),
   status: ({ observed }) => ({ binlogService: observed.binlogService }),
-  comeAgainMs: (_after, { binlogService: found }) =>
+  requeueAfterMs: (_after, { binlogService: found }) =>
     found !== undefined && found.ready < found.instances ? REQUEUE_DEGRADED_MS : undefined,
 };
 

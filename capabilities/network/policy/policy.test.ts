@@ -5,7 +5,7 @@ import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness"
 import { OPERATOR_POD_LABELS } from "../../../cli/install/manifest";
 import { buildInstanceNetworkPolicy, buildProxyNetworkPolicy } from "./policy";
 
-const place = {
+const location = {
   cluster: buildSampleCluster(),
   name: "shop",
   namespace: "retail",
@@ -13,17 +13,17 @@ const place = {
 };
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const POLICY = "NetworkPolicy retail/shop";
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
-beforeEach(() => void (w = new ClusterTestHarness()));
+beforeEach(() => void (harness = new ClusterTestHarness()));
 
 test("the default policy opens MySQL and metrics to all, and the agent port only to members and the controller", () => {
-  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, {})], golden("policy.yaml"));
+  expectToMatchGoldenFile([buildInstanceNetworkPolicy(location, {})], golden("policy.yaml"));
 });
 
 test("empty lists of peers close the ports of the proxies", () => {
-  expect(buildProxyNetworkPolicy(place, { clients: [], monitoring: [] }).spec?.ingress).toEqual([]);
-  expect(buildProxyNetworkPolicy(place, { clients: [] }).spec?.ingress).toHaveLength(1);
+  expect(buildProxyNetworkPolicy(location, { clients: [], monitoring: [] }).spec?.ingress).toEqual([]);
+  expect(buildProxyNetworkPolicy(location, { clients: [] }).spec?.ingress).toHaveLength(1);
 });
 
 test("a policy that restricts clients and monitoring still allows members and backup Jobs", () => {
@@ -34,26 +34,29 @@ test("a policy that restricts clients and monitoring still allows members and ba
   const monitoring = [
     { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } },
   ];
-  expectToMatchGoldenFile([buildInstanceNetworkPolicy(place, { clients, monitoring })], golden("named.yaml"));
+  expectToMatchGoldenFile(
+    [buildInstanceNetworkPolicy(location, { clients, monitoring })],
+    golden("named.yaml"),
+  );
 });
 
 test("the policy selects the controller by the labels of its installed pods", () => {
-  const [, agents] = buildInstanceNetworkPolicy(place, {}).spec?.ingress ?? [];
+  const [, agents] = buildInstanceNetworkPolicy(location, {}).spec?.ingress ?? [];
   const labels = agents?.from?.map(({ podSelector }) => podSelector?.matchLabels);
   expect(OPERATOR_POD_LABELS.watcher).toMatchObject(labels?.[1] ?? { none: true });
 });
 
 test("creates the NetworkPolicy when enabled and deletes it when disabled", async () => {
-  await w.createReadyCluster();
-  expect(w.kube.find(POLICY)).toBeUndefined();
+  await harness.createReadyCluster();
+  expect(harness.kube.find(POLICY)).toBeUndefined();
   for (const [networkPolicy, isThere] of [
     [{}, true],
     [{ enabled: false }, false],
     [{}, true],
     [undefined, false],
   ] as const) {
-    w.applySpec({ ...(networkPolicy && { networkPolicy }) });
-    await w.run();
-    expect(w.kube.find(POLICY) !== undefined).toBe(isThere);
+    harness.applySpec({ ...(networkPolicy && { networkPolicy }) });
+    await harness.reconcile();
+    expect(harness.kube.find(POLICY) !== undefined).toBe(isThere);
   }
 });

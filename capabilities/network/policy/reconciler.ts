@@ -20,12 +20,12 @@ import { mayOwnObject } from "../../core/reconciler/cacheHints";
 
 export const networkPolicyReconciler: Reconciler = {
   name: "network",
-  rights: [
+  permissions: [
     {
       apiVersion: "networking.k8s.io/v1",
       kinds: ["NetworkPolicy"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "restricts connections to the pods of clusters with `spec.networkPolicy`",
+      reason: "restricts connections to the pods of clusters with `spec.networkPolicy`",
     },
   ],
   reconcile,
@@ -33,20 +33,22 @@ export const networkPolicyReconciler: Reconciler = {
 
 async function reconcile(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { networkPolicy: wanted } = context.cluster.spec;
-  const place = getClusterLocation(context);
+  const location = getClusterLocation(context);
   const isWanted = wanted !== undefined && wanted.enabled !== false;
   const proxies =
-    isWanted && (await areProxiesEnabledOrPresent(context)) ? [buildProxyNetworkPolicy(place, wanted)] : [];
+    isWanted && (await areProxiesEnabledOrPresent(context))
+      ? [buildProxyNetworkPolicy(location, wanted)]
+      : [];
   if (proxies.length === 0) await deletePolicy(context, resourceNames.proxy(context.name));
   const gateway =
     isWanted && (await isGatewayEnabledOrRunning(context))
-      ? [buildBinlogGatewayNetworkPolicy(place, wanted)]
+      ? [buildBinlogGatewayNetworkPolicy(location, wanted)]
       : [];
   if (gateway.length === 0) await deletePolicy(context, resourceNames.binlog(context.name));
   if (!isWanted) await deletePolicy(context, resourceNames.networkPolicy(context.name));
   const policies = isWanted
     ? [
-        buildInstanceNetworkPolicy(place, wanted, listAllowedNamespaces(context.cluster)),
+        buildInstanceNetworkPolicy(location, wanted, listAllowedNamespaces(context.cluster)),
         ...proxies,
         ...gateway,
       ]

@@ -13,7 +13,7 @@ export function chooseProxyClusterId(
 ): string {
   if (!stored) return clusterId;
   const restoredIds = [
-    observed.exchange?.clusterId,
+    observed.inPlaceRestore?.clusterId,
     stored.metadata.annotations?.[ANNOTATION.restoredClusterId],
   ];
   if (!restoredIds.includes(clusterId)) return clusterId;

@@ -97,7 +97,7 @@ export function buildProxyWorkloadFields(
   const { name: clusterName, namespace } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, PROXY_COMPONENT);
   const { pod = {} } = proxy;
-  const [container, ...beside] = kind.buildContainers(input, settings.images);
+  const [container, ...sidecars] = kind.buildContainers(input, settings.images);
   return {
     metadata: {
       name: resourceNames.proxy(clusterName),
@@ -121,17 +121,17 @@ export function buildProxyWorkloadFields(
             "prometheus.io/path": "/metrics",
           },
         },
-        recipe: {
+        definition: {
           cluster,
           ...buildAffinity(clusterName, pod),
           options: { ...pod, ...scheduling },
-          account: {
+          serviceAccount: {
             automountServiceAccountToken: false,
             ...(pod.serviceAccountName !== undefined && { serviceAccountName: pod.serviceAccountName }),
           },
           graceSeconds: pod.terminationGracePeriodSeconds ?? GRACE_SECONDS,
           container,
-          beside: [...beside, buildSidecarContainer(kind)],
+          sidecars: [...sidecars, buildSidecarContainer(kind)],
         },
       }),
     },
@@ -167,22 +167,22 @@ function buildAffinity(clusterName: string, pod: ProxyPodSpec): { readonly affin
   return { affinity: { ...own, podAntiAffinity } };
 }
 
-const buildSidecarContainer = ({ forGuide = [] }: ProxyKind): BundleContainerDefinition => ({
+const buildSidecarContainer = ({ sidecarMounts = [] }: ProxyKind): BundleContainerDefinition => ({
   name: PROXY_SIDECAR_NAME,
-  runsOn: "porpoise",
-  program: {
+  imageComponent: "porpoise",
+  invocation: {
     bundle: "guide.js",
     nodeOptions: ["--max-semi-space-size=1"],
-    words: [`${PROXY_PATHS.config}/guide.json`],
+    args: [`${PROXY_PATHS.config}/guide.json`],
     files: ["node", "guide.js"],
   },
   env: [],
   resources: SIDECAR_RESOURCES,
   probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.guide }, periodSeconds: 2 } },
-  ending: { terminationMessagePolicy: "FallbackToLogsOnError" },
+  termination: { terminationMessagePolicy: "FallbackToLogsOnError" },
   volumes: [
     { volumes: [], mounts: [{ name: "config", mountPath: PROXY_PATHS.config, readOnly: true }] },
-    { volumes: [], mounts: [{ name: "run", mountPath: PROXY_PATHS.run }, ...forGuide] },
+    { volumes: [], mounts: [{ name: "run", mountPath: PROXY_PATHS.run }, ...sidecarMounts] },
   ],
 });
 

@@ -30,7 +30,7 @@ export interface ProxyCertificateInfo {
   /** A hash of the certificate and its CAs, which a proxy reads only at startup. */
   readonly digest: string;
   /** True if the certificate is external, or some members may still serve an external one. */
-  readonly isOthers: boolean;
+  readonly isExternal: boolean;
   readonly hasRsaKey: boolean;
 }
 
@@ -49,7 +49,7 @@ export interface ProxyKind {
     images: InstallationImages,
   ): readonly [ThirdPartyContainerDefinition, ...ThirdPartyContainerDefinition[]];
   /** Additional volume mounts for the sidecar. */
-  readonly forGuide?: readonly V1VolumeMount[];
+  readonly sidecarMounts?: readonly V1VolumeMount[];
   /** Returns the configuration error in the containers' termination messages, if there is one. */
   findConfigError(readOutput: (container: string) => string, proxy: ProxySpec): string | undefined;
 }

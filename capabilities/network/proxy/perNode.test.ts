@@ -11,39 +11,39 @@ const SHARED = { proxy: { type: "haproxy" } } as const;
 const PER_NODE = { proxy: { type: "haproxy", placement: "perNode" } } as const;
 const LOCAL = { proxy: { ...PER_NODE.proxy, service: { internalTrafficPolicy: "Local" } } } as const;
 
-let w: ClusterTestHarness;
-beforeEach(() => void (w = new ClusterTestHarness()));
+let harness: ClusterTestHarness;
+beforeEach(() => void (harness = new ClusterTestHarness()));
 
-const findDaemonSet = () => w.kube.find<ProxyDaemonSet>("DaemonSet retail/shop-proxy");
-const findDeployment = () => w.kube.find<ProxyDeployment>("Deployment retail/shop-proxy");
+const findDaemonSet = () => harness.kube.find<ProxyDaemonSet>("DaemonSet retail/shop-proxy");
+const findDeployment = () => harness.kube.find<ProxyDeployment>("Deployment retail/shop-proxy");
 const readService = (name = "shop-proxy") =>
-  w.kube.find<TypedKubeObject<V1Service>>(`Service retail/${name}`)?.spec;
+  harness.kube.find<TypedKubeObject<V1Service>>(`Service retail/${name}`)?.spec;
 const readBudgetSelector = () =>
-  w.kube.find<TypedKubeObject<V1PodDisruptionBudget>>("PodDisruptionBudget retail/shop-proxy")?.spec
+  harness.kube.find<TypedKubeObject<V1PodDisruptionBudget>>("PodDisruptionBudget retail/shop-proxy")?.spec
     ?.selector;
 const listProxyKinds = (): string[] =>
-  [...w.kube.objects.values()]
+  [...harness.kube.objects.values()]
     .flatMap(({ kind, metadata }) => (metadata.name === "shop-proxy" ? [kind] : []))
     .sort();
 
 async function applySpec(spec: MySQLClusterSpec): Promise<void> {
-  w.applySpec(spec);
-  await w.run();
+  harness.applySpec(spec);
+  await harness.reconcile();
 }
 
 async function setReadyNodes(numberReady: number, desiredNumberScheduled = 3): Promise<void> {
   const status = { observedGeneration: 1, numberReady, desiredNumberScheduled };
-  w.kube.put({ ...findDaemonSet(), status } as KubeObject);
-  await w.run();
+  harness.kube.put({ ...findDaemonSet(), status } as KubeObject);
+  await harness.reconcile();
 }
 
 async function setReadyReplicas(readyReplicas: number): Promise<void> {
-  w.kube.put({ ...findDeployment(), status: { readyReplicas } } as KubeObject);
-  await w.run();
+  harness.kube.put({ ...findDeployment(), status: { readyReplicas } } as KubeObject);
+  await harness.reconcile();
 }
 
 async function startProxies(spec: MySQLClusterSpec): Promise<void> {
-  await w.createReadyCluster();
+  await harness.createReadyCluster();
   await applySpec(spec);
   await (findDaemonSet() ? setReadyNodes(3) : setReadyReplicas(2));
 }
@@ -65,7 +65,7 @@ const buildPod = (nodeName: string, metadata: object = {}, status?: object): Pod
 
 test("per-node proxies surge during updates, and are not confined to the members' nodes", async () => {
   const tolerations = [{ key: "database", operator: "Exists" }] as const;
-  await w.createReadyCluster({ ...PER_NODE, pod: { nodeSelector: { pool: "database" }, tolerations } });
+  await harness.createReadyCluster({ ...PER_NODE, pod: { nodeSelector: { pool: "database" }, tolerations } });
   const { updateStrategy, minReadySeconds, template } = findDaemonSet()!.spec!;
   expect(updateStrategy?.rollingUpdate).toEqual({ maxSurge: "10%", maxUnavailable: 0 });
   expect(minReadySeconds).toBe(0);
@@ -75,7 +75,7 @@ test("per-node proxies surge during updates, and are not confined to the members
 });
 
 test("clients are routed to their own node's proxy once one proxy is ready", async () => {
-  await w.createReadyCluster();
+  await harness.createReadyCluster();
   await applySpec({ ...PER_NODE, networkPolicy: {} });
   expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
   await setReadyNodes(1);
@@ -85,11 +85,11 @@ test("clients are routed to their own node's proxy once one proxy is ready", asy
     internalTrafficPolicy: "Cluster",
   });
   expect(listProxyKinds()).toEqual(["DaemonSet", "NetworkPolicy", "Service"]);
-  expect(w.cluster().status?.proxy).toEqual({ instances: 3, ready: 1, routing: "PreferSameNode" });
+  expect(harness.cluster().status?.proxy).toEqual({ instances: 3, ready: 1, routing: "PreferSameNode" });
 });
 
 test("the policy Local applies only while every selected node has a ready proxy", async () => {
-  await w.createReadyCluster();
+  await harness.createReadyCluster();
   await applySpec(LOCAL);
   expect(readService()?.internalTrafficPolicy).toBe("Cluster");
   for (const [ready, nodes, routing] of [
@@ -102,7 +102,7 @@ test("the policy Local applies only while every selected node has a ready proxy"
     await setReadyNodes(ready, nodes);
     expect(readService()?.internalTrafficPolicy).toBe(routing);
     expect(readService()?.trafficDistribution).toBeUndefined();
-    expect(w.cluster().status?.proxy).toEqual({ instances: nodes, ready, routing });
+    expect(harness.cluster().status?.proxy).toEqual({ instances: nodes, ready, routing });
   }
 });
 
@@ -133,7 +133,7 @@ describe("changing the placement", () => {
     await startProxies(SHARED);
     const before = findDeployment();
     await applySpec(PER_NODE);
-    expect(w.condition("Available").status).toBe("True");
+    expect(harness.condition("Available").status).toBe("True");
     await setReadyNodes(2);
     expect(findDeployment()).toEqual(before);
     expect(readBudgetSelector()?.matchExpressions).toEqual([
@@ -147,14 +147,14 @@ describe("changing the placement", () => {
     await startProxies(LOCAL);
     await applySpec(SHARED);
     expect(readService()?.internalTrafficPolicy).toBeUndefined();
-    expect(w.condition("Available").status).toBe("True");
+    expect(harness.condition("Available").status).toBe("True");
     await setReadyReplicas(1);
     expect(findDaemonSet()).toBeDefined();
     await setReadyReplicas(2);
-    await w.run();
+    await harness.reconcile();
     expect(listProxyKinds()).toEqual(["Deployment", "PodDisruptionBudget", "Service"]);
     expect(readBudgetSelector()?.matchExpressions).toBeUndefined();
-    expect(w.cluster().status?.proxy).toEqual({ instances: 2, ready: 2 });
+    expect(harness.cluster().status?.proxy).toEqual({ instances: 2, ready: 2 });
   });
 
   test("is reported if it selects no node, and can be reverted without replacing a proxy", async () => {
@@ -162,7 +162,7 @@ describe("changing the placement", () => {
     const before = findDeployment();
     await applySpec(PER_NODE);
     await setReadyNodes(0, 0);
-    expect(w.condition("Stalled")).toMatchObject({
+    expect(harness.condition("Stalled")).toMatchObject({
       reason: "Unschedulable",
       message: expect.stringMatching(/no node matches .* The running proxies are not affected/),
     });
@@ -175,20 +175,20 @@ describe("changing the placement", () => {
 test("a proxy that cannot start on one node is reported although newer pods run", async () => {
   await startProxies(PER_NODE);
   const conditions = [{ type: "PodScheduled", status: "False", message: "1 Insufficient cpu" }];
-  w.kube.put(buildPod("a", { creationTimestamp: "2026-11-20T00:00:00Z" }, { conditions }));
-  w.kube.put(buildPod("b", { creationTimestamp: "2026-11-21T00:00:00Z" }));
+  harness.kube.put(buildPod("a", { creationTimestamp: "2026-11-20T00:00:00Z" }, { conditions }));
+  harness.kube.put(buildPod("b", { creationTimestamp: "2026-11-21T00:00:00Z" }));
   await setReadyNodes(2);
-  expect(w.condition("Stalled").message).toContain("1 Insufficient cpu");
+  expect(harness.condition("Stalled").message).toContain("1 Insufficient cpu");
 });
 
 test("a node selector that matches no node is not applied to running proxies", async () => {
   await startProxies(PER_NODE);
   const labels = { "kubernetes.io/os": "linux", pool: "web" };
-  w.kube.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a", labels } });
+  harness.kube.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a", labels } });
   const before = findDaemonSet();
   await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "wbe" } } } });
   expect(findDaemonSet()).toEqual(before);
-  expect(w.condition("Stalled").message).toContain("so spec.proxy.pod.nodeSelector is not applied");
+  expect(harness.condition("Stalled").message).toContain("so spec.proxy.pod.nodeSelector is not applied");
   await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "web" } } } });
   expect(findDaemonSet()?.spec?.template.spec?.nodeSelector).toEqual(labels);
 });
@@ -196,9 +196,9 @@ test("a node selector that matches no node is not applied to running proxies", a
 test("stopping the cluster deletes the DaemonSet, and starting it creates it again", async () => {
   await startProxies(PER_NODE);
   await applySpec({ ...PER_NODE, stopped: true });
-  await w.run();
+  await harness.reconcile();
   expect(listProxyKinds()).toEqual(["Service"]);
-  expect(w.cluster().status?.proxy).toMatchObject({ instances: 0, ready: 0 });
+  expect(harness.cluster().status?.proxy).toMatchObject({ instances: 0, ready: 0 });
   await applySpec(PER_NODE);
   expect(listProxyKinds()).toEqual(["DaemonSet", "Service"]);
 });
@@ -208,8 +208,8 @@ test("disabled per-node proxies keep their Service and NetworkPolicy until they 
   await applySpec({ proxy: { ...PER_NODE.proxy, type: "none" }, networkPolicy: {} });
   expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
   expect(listProxyKinds()).toEqual(["DaemonSet", "NetworkPolicy", "Service"]);
-  w.nowMs += PROXY_REMOVAL_DELAY_MS;
-  await w.run();
-  await w.run();
+  harness.nowMs += PROXY_REMOVAL_DELAY_MS;
+  await harness.reconcile();
+  await harness.reconcile();
   expect(listProxyKinds()).toEqual([]);
 });

@@ -11,7 +11,7 @@ import { countNodesWithReadyProxy, hasReadyProxyOnEveryNode } from "../../core/l
 
 export interface ProxyPlacementPlan {
   /** The number of proxies that the requested placement should have, and how many of them are ready. */
-  readonly wanted: number;
+  readonly desired: number;
   readonly ready: number;
   /** Whether the workload of the requested placement is applied. */
   readonly appliesWorkload: boolean;
@@ -36,7 +36,7 @@ function planPerNode(
   const isStopped = isStopRequested(cluster);
   const keepsDeployment = !isStopped && !hasReadyProxyOnEveryNode(daemonSet, pods);
   return {
-    wanted: isStopped ? 0 : (daemonSet?.status?.desiredNumberScheduled ?? 0),
+    desired: isStopped ? 0 : (daemonSet?.status?.desiredNumberScheduled ?? 0),
     ready: countNodesWithReadyProxy(daemonSet, pods),
     // A DaemonSet cannot be scaled to zero, so a stopped cluster has none.
     appliesWorkload: !isStopped,
@@ -50,13 +50,13 @@ function planShared(
   cluster: DefaultedCluster,
   { deployment, daemonSet }: ProxyWorkloads,
 ): ProxyPlacementPlan {
-  const wanted = isStopRequested(cluster) ? 0 : (cluster.spec.proxy?.instances ?? DEFAULT_PROXY_INSTANCES);
+  const desired = isStopRequested(cluster) ? 0 : (cluster.spec.proxy?.instances ?? DEFAULT_PROXY_INSTANCES);
   const ready = deployment?.status?.readyReplicas ?? 0;
   return {
-    wanted,
+    desired,
     ready,
     appliesWorkload: true,
-    deletesDaemonSet: daemonSet !== undefined && ready >= wanted,
+    deletesDaemonSet: daemonSet !== undefined && ready >= desired,
     deletesDeployment: false,
     budget: { hasDaemonSet: daemonSet !== undefined },
   };

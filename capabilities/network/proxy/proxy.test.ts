@@ -23,7 +23,7 @@ const buildObjects = (proxy: ProxySpec, spec: MySQLClusterSpec = {}) => {
   const kind = getProxyKind(proxy);
   if (kind === undefined) throw new Error("no such proxy");
   const cluster = buildSampleCluster({ ...spec, proxy });
-  const certificate = { digest: "5e884898da280471", isOthers: false, hasRsaKey: false };
+  const certificate = { digest: "5e884898da280471", isExternal: false, hasRsaKey: false };
   return [
     buildProxyDeployment({ cluster, clusterId: ID, proxy, kind, certificate }, SAMPLE_CONTROLLER_SETTINGS),
     buildProxyDisruptionBudget(cluster),
@@ -102,8 +102,8 @@ describe("ProxySQL configuration errors", () => {
 describe("HAProxy configuration errors", () => {
   const proxy: ProxySpec = { config: "timeout client 1h\n  timeout cliend 1h" };
   const lines = buildHaproxyConfig(proxy).split("\n");
-  const output = (line: string, why: string): string =>
-    `[NOTICE]   (1) : haproxy version is 3.2.26\n[ALERT]    (1) : config : parsing [/x/haproxy.cfg:${lines.indexOf(line) + 1}] : ${why}\n[ALERT] (1) : config : Error(s) found`;
+  const output = (line: string, reason: string): string =>
+    `[NOTICE]   (1) : haproxy version is 3.2.26\n[ALERT]    (1) : config : parsing [/x/haproxy.cfg:${lines.indexOf(line) + 1}] : ${reason}\n[ALERT] (1) : config : Error(s) found`;
 
   test("reports the line number within spec.proxy.config", () => {
     expect(parseHaproxyConfigError(output("  timeout cliend 1h", "unknown 'cliend'"), proxy)).toBe(
@@ -120,54 +120,57 @@ describe("HAProxy configuration errors", () => {
   });
 });
 
-let w: ClusterTestHarness;
-beforeEach(() => void (w = new ClusterTestHarness()));
+let harness: ClusterTestHarness;
+beforeEach(() => void (harness = new ClusterTestHarness()));
 
 const DEPLOYMENT = "Deployment retail/shop-proxy";
 const readMainServiceTarget = () =>
-  w.kube.find<KubeObject & { spec: { externalName: string } }>("Service retail/shop")?.spec.externalName;
+  harness.kube.find<KubeObject & { spec: { externalName: string } }>("Service retail/shop")?.spec
+    .externalName;
 const listProxyObjects = (): string[] =>
-  [...w.kube.objects.values()]
+  [...harness.kube.objects.values()]
     .filter(({ metadata: { name } }) => name === "shop-proxy")
     .map(({ kind }) => kind)
     .sort();
 const setAvailableProxies = (count: number): void => {
-  const stored = w.kube.find<Deployment>(DEPLOYMENT)!;
-  w.kube.put({ ...stored, status: { availableReplicas: count, readyReplicas: count } } as KubeObject);
+  const stored = harness.kube.find<Deployment>(DEPLOYMENT)!;
+  harness.kube.put({ ...stored, status: { availableReplicas: count, readyReplicas: count } } as KubeObject);
 };
 const mysqlPods = () =>
-  JSON.stringify(w.listStatefulSetNames().map((name) => w.kube.find(`StatefulSet retail/${name}`)));
+  JSON.stringify(
+    harness.listStatefulSetNames().map((name) => harness.kube.find(`StatefulSet retail/${name}`)),
+  );
 
 test("the main Service switches to the proxies once they are ready, and back before they are deleted", async () => {
-  await w.createReadyCluster();
+  await harness.createReadyCluster();
   const before = mysqlPods();
-  w.applySpec({ proxy: { type: "haproxy" }, networkPolicy: {} });
-  await w.run();
+  harness.applySpec({ proxy: { type: "haproxy" }, networkPolicy: {} });
+  await harness.reconcile();
   expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
   expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
   setAvailableProxies(1);
-  await w.run();
+  await harness.reconcile();
   expect(readMainServiceTarget()).toMatch(/^shop-proxy\./);
-  expect(w.cluster().status?.proxy).toEqual({ instances: 2, ready: 1 });
-  w.applySpec({ proxy: { type: "none" }, networkPolicy: {} });
-  await w.run();
+  expect(harness.cluster().status?.proxy).toEqual({ instances: 2, ready: 1 });
+  harness.applySpec({ proxy: { type: "none" }, networkPolicy: {} });
+  await harness.reconcile();
   expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
   expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
-  w.nowMs += PROXY_REMOVAL_DELAY_MS;
-  await w.run();
-  await w.run();
+  harness.nowMs += PROXY_REMOVAL_DELAY_MS;
+  await harness.reconcile();
+  await harness.reconcile();
   expect(listProxyObjects()).toEqual([]);
-  expect(w.cluster().status?.proxy).toBeUndefined();
+  expect(harness.cluster().status?.proxy).toBeUndefined();
   expect(mysqlPods()).toBe(before);
 });
 
-const template = (): string => JSON.stringify(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
+const template = (): string => JSON.stringify(harness.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
 
 /** Returns the distinct pod templates seen over several reconciles. */
 async function collectTemplates(runs: number): Promise<ReadonlySet<string>> {
   const seen = new Set<string>();
   for (let run = 0; run < runs; run += 1) {
-    await w.run();
+    await harness.reconcile();
     seen.add(template());
   }
   return seen;
@@ -175,13 +178,13 @@ async function collectTemplates(runs: number): Promise<ReadonlySet<string>> {
 
 describe.each(["haproxy", "router", "proxysql"] as const)("%s is rolled out once", (type) => {
   test("when enabled, although that adds a name to the server certificate", async () => {
-    await w.createReadyCluster();
-    w.applySpec({ proxy: { type } });
+    await harness.createReadyCluster();
+    harness.applySpec({ proxy: { type } });
     expect((await collectTemplates(4)).size).toBe(1);
   });
 
   test("in a new cluster, whose certificate is issued in the same reconcile", async () => {
-    w.kube.put(buildSampleCluster({ proxy: { type } }));
+    harness.kube.put(buildSampleCluster({ proxy: { type } }));
     expect((await collectTemplates(4)).size).toBe(1);
   });
 });
@@ -197,8 +200,8 @@ describe("MySQL Router certificate handling", () => {
   });
 
   test("disables verification while some members may still serve an external certificate", () => {
-    expect(found({}).isOthers).toBe(false);
-    expect(found({ [CLIENT_CA_BUNDLE_KEY]: "another's" }).isOthers).toBe(true);
+    expect(found({}).isExternal).toBe(false);
+    expect(found({ [CLIENT_CA_BUNDLE_KEY]: "another's" }).isExternal).toBe(true);
   });
 });
 
@@ -215,30 +218,32 @@ const proxyPod = (message: string): Pod => {
 };
 
 test("reports an invalid HAProxy configuration line while the cluster stays available", async () => {
-  await w.createReadyCluster();
-  w.applySpec({ proxy: { type: "haproxy", config: "nonsense" } });
-  await w.run();
+  await harness.createReadyCluster();
+  harness.applySpec({ proxy: { type: "haproxy", config: "nonsense" } });
+  await harness.reconcile();
   setAvailableProxies(2);
   const at = buildHaproxyConfig({ config: "nonsense" }).split("\n").indexOf("nonsense") + 1;
-  w.kube.put(proxyPod(`[ALERT] (1) : config : parsing [/x/haproxy.cfg:${at}] : unknown keyword 'nonsense'`));
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  harness.kube.put(
+    proxyPod(`[ALERT] (1) : config : parsing [/x/haproxy.cfg:${at}] : unknown keyword 'nonsense'`),
+  );
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     status: "False",
     reason: "Rejected",
     message: expect.stringContaining('line 1 of spec.proxy.config, "nonsense": unknown keyword'),
   });
-  expect(w.condition("Available").status).toBe("True");
+  expect(harness.condition("Available").status).toBe("True");
 });
 
 test("reports the cluster as unavailable when no proxy accepts connections", async () => {
-  await w.createReadyCluster();
-  w.applySpec({ proxy: { type: "haproxy" } });
-  await w.run();
+  await harness.createReadyCluster();
+  harness.applySpec({ proxy: { type: "haproxy" } });
+  await harness.reconcile();
   setAvailableProxies(2);
-  await w.run();
+  await harness.reconcile();
   setAvailableProxies(0);
-  await w.run();
+  await harness.reconcile();
   expect(readMainServiceTarget()).toMatch(/^shop-proxy\./);
-  expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
+  expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
 });

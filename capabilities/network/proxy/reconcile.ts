@@ -103,14 +103,14 @@ async function applyProxies(
   if (proxy.type !== "proxysql") await deleteAccountsSecret(context);
   return {
     proxies: {
-      wanted: plan.wanted,
+      desired: plan.desired,
       ready: plan.ready,
       isServing: plan.ready > 0 || hasReadyProxy(stored),
-      areUsed: await isMainServiceRoutedToProxies(context),
+      isRoutedToProxies: await isMainServiceRoutedToProxies(context),
       ...(isPerNode && { routing: await readProxyRouting(context) }),
       ...(isPerNode && findDaemonSetProblem(stored.daemonSet, pods)),
       ...findProxyProblem(pods, proxy, kind),
-      ...(mismatch !== undefined && { trouble: { reason: "Unschedulable", message: mismatch } }),
+      ...(mismatch !== undefined && { podProblem: { reason: "Unschedulable", message: mismatch } }),
     },
     ...appendNameConflicts(context, foreign),
   };
@@ -143,7 +143,7 @@ export function readProxyCertificateInfo(tls: Secret | undefined): ProxyCertific
   const read = decodeSecretValue(tls, "tls.crt") + decodeSecretValue(tls, "ca.crt");
   return {
     digest: createHash("sha256").update(read).digest("hex").slice(0, 16),
-    isOthers: hasExternalCertificate(tls) || decodeSecretValue(tls, CLIENT_CA_BUNDLE_KEY) !== "",
+    isExternal: hasExternalCertificate(tls) || decodeSecretValue(tls, CLIENT_CA_BUNDLE_KEY) !== "",
     hasRsaKey: hasRsaKey(decodeSecretValue(tls, "tls.crt")),
   };
 }
@@ -156,17 +156,17 @@ export function hasRsaKey(certificate: string): boolean {
   }
 }
 
-type ProxyProblem = Pick<ObservedClusterState["proxies"], "refused" | "trouble">;
+type ProxyProblem = Pick<ObservedClusterState["proxies"], "configError" | "podProblem">;
 
 /** Inspects only the newest pod, which has the current configuration. */
 export function findProxyProblem(pods: readonly Pod[], proxy: ProxySpec, kind: ProxyKind): ProxyProblem {
   const createdAt = ({ metadata }: Pod): string => String(metadata.creationTimestamp ?? "");
   const [newest] = [...pods].sort((a, b) => createdAt(b).localeCompare(createdAt(a)));
   if (newest === undefined) return {};
-  const refused = kind.findConfigError((container) => readTerminationMessage(newest, container), proxy);
-  if (refused !== undefined) return { refused };
-  const trouble = findPodProblem(newest);
-  return trouble ? { trouble } : {};
+  const configError = kind.findConfigError((container) => readTerminationMessage(newest, container), proxy);
+  if (configError !== undefined) return { configError };
+  const podProblem = findPodProblem(newest);
+  return podProblem ? { podProblem } : {};
 }
 
 /** A pod can be stuck on one node while newer pods run on the others, so every pod is inspected. */
@@ -174,10 +174,10 @@ function findDaemonSetProblem(daemonSet: ProxyDaemonSet | undefined, pods: reado
   const { observedGeneration, desiredNumberScheduled } = daemonSet?.status ?? {};
   if (observedGeneration !== undefined && desiredNumberScheduled === 0) {
     const message = "no node matches the nodeSelector, affinity and tolerations in spec.proxy.pod";
-    return { trouble: { reason: "Unschedulable", message } };
+    return { podProblem: { reason: "Unschedulable", message } };
   }
-  const [trouble] = pods.flatMap((pod) => findPodProblem(pod) ?? []);
-  return trouble ? { trouble } : {};
+  const [podProblem] = pods.flatMap((pod) => findPodProblem(pod) ?? []);
+  return podProblem ? { podProblem } : {};
 }
 
 /** Returns "" for a container that is ready. */

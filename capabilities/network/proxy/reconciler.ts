@@ -15,31 +15,31 @@ import { reconcileProxies, type ProxyDisabledTimes } from "./reconcile";
 /** `disabledTimes` is kept in memory, so a controller restart delays the removal of disabled proxies. */
 export const createProxyReconciler = (disabledTimes: ProxyDisabledTimes = new Map()): Reconciler => ({
   name: "proxy",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["Deployment", "DaemonSet"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "creates the proxies of clusters with `spec.proxy`",
+      reason: "creates the proxies of clusters with `spec.proxy`",
     },
     {
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "limits node drains to evicting one proxy per cluster at a time",
+      reason: "limits node drains to evicting one proxy per cluster at a time",
     },
   ],
   reconcile: (context) => reconcileProxies(context, disabledTimes),
   conditions: buildProxyConditions,
   status: ({ observed: { proxies: found } }) => ({
     proxy: found && {
-      instances: found.wanted,
+      instances: found.desired,
       ready: found.ready,
       ...(found.routing && { routing: found.routing }),
     },
   }),
-  comeAgainMs: (_after, { proxies: found }) =>
-    disabledTimes.size > 0 || (found !== undefined && found.ready < found.wanted)
+  requeueAfterMs: (_after, { proxies: found }) =>
+    disabledTimes.size > 0 || (found !== undefined && found.ready < found.desired)
       ? REQUEUE_DEGRADED_MS
       : undefined,
 });
@@ -49,14 +49,14 @@ function buildProxyConditions({
   observed: { proxies: found },
 }: ClusterStatusContext): readonly ConditionFinding[] {
   if (found === undefined || isStopRequested(cluster)) return [];
-  const { refused, trouble, areUsed, isServing } = found;
+  const { configError, podProblem, isRoutedToProxies, isServing } = found;
   const clusterName = cluster.metadata.name;
   const impact = isServing ? "The running proxies are not affected." : "No proxy is running.";
-  const cause = refused ?? trouble?.message ?? "the proxy pods are starting";
+  const cause = configError ?? podProblem?.message ?? "the proxy pods are starting";
   const STUCK = ["ImagePull", "Unschedulable", "SecretIncomplete"] as const;
-  const reason = STUCK.find((one) => one === trouble?.reason);
+  const reason = STUCK.find((one) => one === podProblem?.reason);
   return [
-    ...(areUsed && !isServing
+    ...(isRoutedToProxies && !isServing
       ? [
           falseCondition(
             "Available",
@@ -65,13 +65,13 @@ function buildProxyConditions({
           ),
         ]
       : []),
-    ...(refused === undefined
+    ...(configError === undefined
       ? []
       : [
           falseCondition(
             "ConfigApplied",
             "Rejected",
-            `New proxy pods cannot start: ${refused}. ${impact} Correct spec.proxy.config.`,
+            `New proxy pods cannot start: ${configError}. ${impact} Correct spec.proxy.config.`,
           ),
         ]),
     ...(reason === undefined

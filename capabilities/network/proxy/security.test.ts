@@ -13,7 +13,7 @@ import type { ProxySpec } from "./kind";
 import { getProxyKind } from "./kinds";
 
 function buildPod(proxy: ProxySpec, spec: MySQLClusterSpec = {}) {
-  const certificate = { digest: "", isOthers: true, hasRsaKey: true };
+  const certificate = { digest: "", isExternal: true, hasRsaKey: true };
   const input = {
     cluster: buildSampleCluster({ ...spec, proxy }),
     clusterId: "a",

@@ -6,25 +6,25 @@ import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/contro
 const SLICE = "EndpointSlice retail/shop-primary";
 const REFUSED = "slice primary: the API server answered 403: endpoint address 10.0.0.1 is not allowed";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 beforeEach(async () => {
-  w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  expect(w.condition("Available").status).toBe("True");
+  harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  expect(harness.condition("Available").status).toBe("True");
 });
 
 test("reports NotPublished with the agent's API error when the Service does not route to the primary", async () => {
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { unpublished: REFUSED });
-  w.kube.objects.delete(SLICE);
-  expect(await w.run()).toEqual({ requeueAfterMs: 2_000 });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { unpublished: REFUSED });
+  harness.kube.objects.delete(SLICE);
+  expect(await harness.reconcile()).toEqual({ requeueAfterMs: 2_000 });
   const message = `shop-0 is the primary in term 1, but Service shop-primary does not route to it: ${REFUSED}`;
-  expect(w.condition("Available")).toEqual({ status: "False", reason: "NotPublished", message });
-  expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "NotPublished" });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  expect(await w.run()).toBeUndefined();
-  expect(w.condition("Available").status).toBe("True");
-  expect(w.condition("Ready").status).toBe("True");
+  expect(harness.condition("Available")).toEqual({ status: "False", reason: "NotPublished", message });
+  expect(harness.condition("Ready")).toMatchObject({ status: "False", reason: "NotPublished" });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  expect(await harness.reconcile()).toBeUndefined();
+  expect(harness.condition("Available").status).toBe("True");
+  expect(harness.condition("Ready").status).toBe("True");
 });
 
 test.each([
@@ -34,15 +34,15 @@ test.each([
 ])(
   "refers to the pod's log when the slice has $name and an older agent reports no cause",
   async ({ slice }) => {
-    w.kube.put(slice);
-    await w.run();
-    expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
-    expect(w.condition("Available").message).toMatch(/for the cause, run kubectl logs shop-0-0$/);
+    harness.kube.put(slice);
+    await harness.reconcile();
+    expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
+    expect(harness.condition("Available").message).toMatch(/for the cause, run kubectl logs shop-0-0$/);
   },
 );
 
 test("stays Available if the agent cannot read the slice but the Service routes to the primary", async () => {
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { unpublished: "no answer" });
-  await w.run();
-  expect(w.condition("Available").status).toBe("True");
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { unpublished: "no answer" });
+  await harness.reconcile();
+  expect(harness.condition("Available").status).toBe("True");
 });

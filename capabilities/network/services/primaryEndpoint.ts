@@ -20,7 +20,7 @@ export async function reconcileEndpoints(context: ReconcileContext): Promise<Par
   const isPublished = (slice: EndpointSlice | null | undefined) =>
     slice?.endpoints?.some((endpoint) => getEndpointPodName(endpoint) === pod);
   // The result affects only the status. A problem is confirmed with the API server before it is reported.
-  if (cache?.syncedIn(namespace) && isPublished(cache.get(ref))) return {};
+  if (cache?.isNamespaceSynced(namespace) && isPublished(cache.get(ref))) return {};
   if (isPublished(await kube.get<EndpointSlice>(ref))) return {};
-  return { unpublished: writer.unpublished ?? `for the cause, run kubectl logs ${pod}` };
+  return { publishError: writer.unpublished ?? `for the cause, run kubectl logs ${pod}` };
 }

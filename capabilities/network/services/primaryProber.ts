@@ -19,7 +19,7 @@ const FAILED_LOGIN_PAUSE_MS = 300_000;
 export interface PrimaryProbeRequest {
   readonly target: MysqlProbeTarget;
   /** Changes with every election. Results from an earlier primary are discarded. */
-  readonly leadership: string;
+  readonly leadershipId: string;
   /** The result that the status reports, if any. */
   readonly isReportedReachable: boolean | undefined;
 }
@@ -49,7 +49,7 @@ export class PrimaryProber {
     const nowMs = this.dependencies.now().getTime();
     let state = this.states.get(key);
     if (
-      state?.request.leadership !== request.leadership ||
+      state?.request.leadershipId !== request.leadershipId ||
       state.request.target.host !== request.target.host
     ) {
       state = { request, isRunning: false, dueAtMs: nowMs };

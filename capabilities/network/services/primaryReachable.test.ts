@@ -15,7 +15,7 @@ const REFUSED: MysqlProbeResult = { isReachable: false, error: "ECONNREFUSED" };
 const SERVICE = { metadata: { name: "shop-primary" }, spec: { clusterIP: "192.0.2.1" } };
 const CONTROLLER = { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "pepr-system" } } };
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 let answer: () => MysqlProbeResult | Promise<MysqlProbeResult>;
 let wait: () => Promise<unknown>;
 let probed: MysqlProbeTarget[];
@@ -25,7 +25,7 @@ function createProber(): PrimaryProber {
   return new PrimaryProber({
     probe: async (target) => (probed.push(target), answer()),
     enqueue: (key) => void enqueued.push(key),
-    now: () => new Date(w.nowMs),
+    now: () => new Date(harness.nowMs),
     wait: () => wait(),
   });
 }
@@ -33,39 +33,39 @@ function createProber(): PrimaryProber {
 function restartController(): void {
   const endpoints = createEndpointsReconciler(createProber());
   // Only this reconciler gets a cache, which holds the Service's address.
-  const cache = { get: () => SERVICE, list: () => undefined, syncedIn: () => false } as never;
+  const cache = { get: () => SERVICE, list: () => undefined, isNamespaceSynced: () => false } as never;
   const own = enforceDeclaredDataFlow({
     ...endpoints,
     reconcile: (context) => endpoints.reconcile({ ...context, cache }),
   });
-  w.ports = {
-    ...w.ports,
-    reconcilers: w.ports.reconcilers.map((one) => (one.name === own.name ? own : one)),
+  harness.dependencies = {
+    ...harness.dependencies,
+    reconcilers: harness.dependencies.reconcilers.map((one) => (one.name === own.name ? own : one)),
   };
 }
 
 /** Runs one periodic resync, and the reconcile that its probe requests. */
 async function resync(): Promise<void> {
   [probed, enqueued] = [[], []];
-  w.nowMs += 30_000;
-  await w.run();
+  harness.nowMs += 30_000;
+  await harness.reconcile();
   await flush();
-  if (enqueued.length > 0) await w.run();
+  if (enqueued.length > 0) await harness.reconcile();
 }
 
 async function start(spec: MySQLClusterSpec = {}): Promise<void> {
-  await w.createReadyCluster(spec);
+  await harness.createReadyCluster(spec);
   restartController();
   await resync();
 }
 
 const readState = (): string => {
-  const { status, reason } = w.condition("PrimaryReachable");
+  const { status, reason } = harness.condition("PrimaryReachable");
   return `${status} ${reason}`;
 };
 
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
   answer = () => REACHED;
   wait = () => Promise.resolve();
 });
@@ -76,16 +76,19 @@ test.each(["raft", "group", "async"] as const)(
     await start({ topology });
     expect(readState()).toBe("True AsExpected");
     answer = () => REFUSED;
-    w.kube.calls.length = 0;
+    harness.kube.calls.length = 0;
     await resync();
     expect(probed).toHaveLength(4);
     expect(readState()).toBe("False ServiceUnreachable");
-    expect(w.condition("PrimaryReachable").message).toMatch(
+    expect(harness.condition("PrimaryReachable").message).toMatch(
       /Service shop-primary \(ECONNREFUSED\).*switch over/,
     );
-    expect(w.cluster().status).toMatchObject({ phase: "Ready", primary: "shop-0" });
-    expect([w.condition("Ready").status, w.condition("Available").status]).toEqual(["True", "True"]);
-    expect(w.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.cluster().status).toMatchObject({ phase: "Ready", primary: "shop-0" });
+    expect([harness.condition("Ready").status, harness.condition("Available").status]).toEqual([
+      "True",
+      "True",
+    ]);
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
     answer = () => REACHED;
     await resync();
     expect(readState()).toBe("True AsExpected");
@@ -105,7 +108,7 @@ test("stays Unknown until a probe has succeeded, also after a restart of the con
   restartController();
   await resync();
   expect(readState()).toBe("Unknown NeverReached");
-  expect(w.condition("Ready").status).toBe("True");
+  expect(harness.condition("Ready").status).toBe("True");
 });
 
 test("remembers a success across restarts of the controller", async () => {
@@ -122,14 +125,14 @@ test.each([REACHED, REFUSED])("an unchanged result (%j) costs one attempt and no
   await start();
   answer = () => result;
   await resync();
-  const { resourceVersion } = w.cluster().metadata;
+  const { resourceVersion } = harness.cluster().metadata;
   await resync();
-  await w.run();
+  await harness.reconcile();
   expect(probed).toHaveLength(1);
   restartController();
   await resync();
   expect(enqueued).toEqual([]);
-  expect(w.cluster().metadata.resourceVersion).toBe(resourceVersion);
+  expect(harness.cluster().metadata.resourceVersion).toBe(resourceVersion);
 });
 
 test("ignores three failed attempts in a row", async () => {
@@ -142,18 +145,18 @@ test("ignores three failed attempts in a row", async () => {
 test.each([
   {
     name: "another member is elected",
-    change: () => w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]),
+    change: () => harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]),
   },
   {
     name: "the same member is re-elected",
-    change: () => w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { term: 2 }),
+    change: () => harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { term: 2 }),
   },
-  { name: "the primary is lost", change: () => w.agents.members.delete("shop-0") },
+  { name: "the primary is lost", change: () => harness.agents.members.delete("shop-0") },
   {
     name: "the primary is not published",
-    change: () => w.kube.objects.delete("EndpointSlice retail/shop-primary"),
+    change: () => harness.kube.objects.delete("EndpointSlice retail/shop-primary"),
   },
-  { name: "the cluster is paused", change: () => w.applySpec({ paused: true }) },
+  { name: "the cluster is paused", change: () => harness.applySpec({ paused: true }) },
 ])("discards the failed attempts when $name", async ({ change }) => {
   await start();
   const retry = Promise.withResolvers<void>();
@@ -162,27 +165,27 @@ test.each([
   await resync();
   answer = () => REACHED;
   change();
-  await w.run();
+  await harness.reconcile();
   await flush();
   answer = () => REFUSED;
   retry.resolve();
   await flush();
-  await w.run();
+  await harness.reconcile();
   expect([readState(), enqueued]).toEqual(["True AsExpected", []]);
 });
 
 test("is Unknown while the cluster is stopped, and still remembers the success afterwards", async () => {
   await start();
   answer = () => REFUSED;
-  w.applySpec({ stopped: true });
+  harness.applySpec({ stopped: true });
   await resync();
   expect([readState(), probed]).toEqual(["Unknown AsExpected", []]);
-  w.applySpec({});
-  await w.run();
-  w.syncStatefulSets();
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.applySpec({});
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   await resync();
-  await w.run();
+  await harness.reconcile();
   expect(readState()).toBe("False ServiceUnreachable");
 });
 
@@ -195,7 +198,7 @@ test("a probe that hangs blocks neither the reconcile nor another cluster's prob
   const prober = createProber();
   const request = {
     target: { host: "", port: 0, login: {} as never },
-    leadership: "",
+    leadershipId: "",
     isReportedReachable: false,
   };
   prober.observe("retail/hanging", request);
@@ -210,9 +213,9 @@ test("the annotation clears the alarm, and removing it does not bring the alarm 
   answer = () => REFUSED;
   await resync();
   const annotate = (value: string): void => {
-    const { metadata } = w.cluster();
+    const { metadata } = harness.cluster();
     const annotations = { ...metadata.annotations, [ANNOTATION.skipPrimaryProbe]: value };
-    w.kube.put({ ...w.cluster(), metadata: { ...metadata, annotations } });
+    harness.kube.put({ ...harness.cluster(), metadata: { ...metadata, annotations } });
   };
   annotate("true");
   await resync();
@@ -243,7 +246,7 @@ test.each([
   { isProbed: false, spec: { services: { primary: { internalTrafficPolicy: "Local" as const } } } },
 ])("probes only if the spec lets the controller through: %j", async ({ spec, isProbed }) => {
   await start();
-  w.applySpec(spec);
+  harness.applySpec(spec);
   answer = () => REFUSED;
   await resync();
   expect(readState()).toBe(isProbed ? "False ServiceUnreachable" : "Unknown ProbeDisabled");
@@ -259,8 +262,8 @@ async function countSkippedResyncs(): Promise<number> {
 
 test("pauses while the pods may not have a changed password yet", async () => {
   await start();
-  const secret = w.kube.find<Secret>("Secret retail/shop-system")!;
-  w.kube.put({ ...secret, data: { ...secret.data, "repl-password": btoa("changed") } } as Secret);
+  const secret = harness.kube.find<Secret>("Secret retail/shop-system")!;
+  harness.kube.put({ ...secret, data: { ...secret.data, "repl-password": btoa("changed") } } as Secret);
   expect(await countSkippedResyncs()).toBe(4);
   expect(probed[0]?.login.password).toBe("changed");
 });
@@ -268,7 +271,7 @@ test("pauses while the pods may not have a changed password yet", async () => {
 test("a failed login counts as reachable, and is repeated rarely", async () => {
   answer = () => ({ isReachable: true, loginError: "MySQL error 1045" });
   await start();
-  expect(w.condition("PrimaryReachable")).toMatchObject({
+  expect(harness.condition("PrimaryReachable")).toMatchObject({
     status: "True",
     message: expect.stringContaining("1045"),
   });

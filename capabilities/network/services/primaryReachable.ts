@@ -48,7 +48,7 @@ export async function buildPrimaryProbeRequest(
   const isReported = status === "True" || status === "False" || reason === "NeverReached";
   return {
     target: { host, port: getServiceMysqlPort(cluster.spec.services.primary), login },
-    leadership: getLeadershipKey(members.writer),
+    leadershipId: getLeadershipKey(members.writer),
     isReportedReachable: isReported ? status === "True" : undefined,
   };
 }

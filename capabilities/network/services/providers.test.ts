@@ -41,13 +41,13 @@ test.each(Object.entries(EXPECTED))(
   "%s produces the provider's load balancer settings",
   (file, { annotations, loadBalancerClass, spec }) => {
     const { spec: wanted } = load(readFileSync(join(FOLDER, file), "utf8")) as MySQLCluster;
-    const place = {
+    const location = {
       cluster: buildSampleCluster(),
       name: "shop",
       namespace: "retail",
       clusterDomain: "cluster.local",
     };
-    const made = buildClusterServices(place, applyClusterDefaults(wanted));
+    const made = buildClusterServices(location, applyClusterDefaults(wanted));
     const balanced = made.filter((service) => service.spec?.type === "LoadBalancer");
     expect(balanced.map(({ metadata }) => metadata.name)).toContain("shop-primary");
     for (const service of balanced) {

@@ -74,9 +74,9 @@ async function pruneServices(context: ReconcileContext, wanted: readonly string[
   const lingering = (await areProxiesEnabledOrPresent(context)) ? [resourceNames.proxy(name)] : [];
   const services = [...new Set([...wanted, ...lingering])];
   const stored = await kube.list<KubeObject>(query);
-  const found = { services: stored.map(({ metadata }) => metadata.name) };
-  for (const step of computeChangePlan({ found, wanted: { services } })) {
-    if (step.do !== "unserve") continue;
+  const observed = { services: stored.map(({ metadata }) => metadata.name) };
+  for (const step of computeChangePlan({ observed, desired: { services } })) {
+    if (step.action !== "deleteService") continue;
     const own = { namespace, name: step.service };
     const slice = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", ...own };
     await deleteIfOwnedByCluster(kube, slice, name);

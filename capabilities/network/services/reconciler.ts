@@ -20,21 +20,21 @@ import { reconcileServices } from "./reconcile";
 
 export const servicesReconciler: Reconciler = {
   name: "services",
-  rights: [
+  permissions: [
     {
       apiVersion: "v1",
       kinds: ["Service"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "creates each cluster's Services and deletes those of a removed pool",
+      reason: "creates each cluster's Services and deletes those of a removed pool",
     },
     {
       apiVersion: "discovery.k8s.io/v1",
       kinds: ["EndpointSlice"],
       verbs: ["get", "list", "watch", "patch", "delete"],
-      why: "removes the addresses of deleted pods, and the slices of a removed pool",
+      reason: "removes the addresses of deleted pods, and the slices of a removed pool",
     },
   ],
-  serves: [
+  services: [
     SERVICE_DEFINITIONS.front,
     SERVICE_DEFINITIONS.primary,
     SERVICE_DEFINITIONS.replicas,
@@ -76,18 +76,18 @@ export const createEndpointsReconciler = (prober?: PrimaryProber): Reconciler =>
     if (!prober) return found;
     const key = getQueueKey(context.cluster);
     // Available already reports a Service that does not route to the primary.
-    const request = found.unpublished === undefined ? await buildPrimaryProbeRequest(context) : undefined;
+    const request = found.publishError === undefined ? await buildPrimaryProbeRequest(context) : undefined;
     if (!request) prober.forget(key);
     const primaryProbe = request && prober.observe(key, request);
     return { ...found, ...(primaryProbe && { primaryProbe }) };
   },
   conditions: (facts) => [...reportUnpublishedPrimary(facts), ...buildPrimaryReachableConditions(facts)],
   // No watch reports when the Service starts routing to a new primary, so the reconciler polls.
-  comeAgainMs: (after) =>
+  requeueAfterMs: (after) =>
     after.phase === "Ready" && findClusterCondition(after, "Available")?.reason === "NotPublished"
       ? REQUEUE_DEGRADED_MS
       : undefined,
-  hold: async ({ key }) => void prober?.forget(key),
+  onSuspended: async ({ key }) => void prober?.forget(key),
 });
 
 /** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
@@ -96,7 +96,7 @@ function reportUnpublishedPrimary({
   observed,
   members: { writer },
 }: ClusterStatusContext): readonly ConditionFinding[] {
-  const why = observed.unpublished;
+  const why = observed.publishError;
   if (why === undefined || !writer || isStopRequested(cluster)) return [];
   const before = findClusterCondition(cluster.status, "Available");
   const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";

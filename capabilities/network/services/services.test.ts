@@ -4,7 +4,7 @@ import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/c
 import { servicesReconciler as reconciler } from "./reconciler";
 import { buildDataServices, buildPoolServices, buildClusterServices } from "./services";
 
-const place = {
+const location = {
   cluster: buildSampleCluster(),
   name: "shop",
   namespace: "retail",
@@ -12,17 +12,17 @@ const place = {
 };
 
 test("builds the default Services of a cluster", () => {
-  expectToMatchGoldenFile(buildClusterServices(place, {}), join(__dirname, "testdata", "services.yaml"));
+  expectToMatchGoldenFile(buildClusterServices(location, {}), join(__dirname, "testdata", "services.yaml"));
 });
 
 test("a pool has its own Service without a selector", () => {
-  const [pool] = buildPoolServices(place, { readReplicas: [{ name: "reports" }] });
+  const [pool] = buildPoolServices(location, { readReplicas: [{ name: "reports" }] });
   expect(pool).toMatchObject({ metadata: { name: "shop-reports" }, spec: { type: "ClusterIP" } });
   expect(pool?.spec?.selector).toBeUndefined();
 });
 
 test("data Services have no selector, so healthy pods stay in them after an API server outage", () => {
-  expect(buildDataServices(place).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
+  expect(buildDataServices(location).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
 });
 
 test("applies custom load balancers, ports, labels and per-instance Services", () => {
@@ -42,19 +42,21 @@ test("applies custom load balancers, ports, labels and per-instance Services", (
     services: { primary: balancer, instances: { internalTrafficPolicy: "Local" } },
     readReplicas: [{ name: "reports", service: { type: "NodePort" } }],
   } as const;
-  const [, primary, , , ...others] = buildClusterServices(place, spec);
+  const [, primary, , , ...others] = buildClusterServices(location, spec);
   expectToMatchGoldenFile([primary, ...others], join(__dirname, "testdata", "asWanted.yaml"));
 });
 
 test("the Services match the table that certificates and admission use", () => {
   const spec = { services: { instances: {} }, readReplicas: [{ name: "eu" }, { name: "us" }] };
-  const made = buildClusterServices(place, spec).map(({ metadata }) => metadata.name);
+  const made = buildClusterServices(location, spec).map(({ metadata }) => metadata.name);
   expect(made).toContain("shop-us-0");
-  expect(reconciler.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
+  expect(
+    reconciler.services?.flatMap((line) => line.listServices("shop", spec)).map(({ name }) => name),
+  ).toEqual(made);
 });
 
 test("user labels cannot override Porpoise's labels", () => {
   const labels = { "porpoise.dev/cluster": "other", team: "retail" };
-  const [primary] = buildDataServices(place, { services: { primary: { labels } } });
+  const [primary] = buildDataServices(location, { services: { primary: { labels } } });
   expect(primary?.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop", team: "retail" });
 });

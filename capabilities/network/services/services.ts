@@ -26,10 +26,13 @@ export type Service = TypedKubeObject<V1Service>;
 const mysqlPort = { name: "mysql", port: MYSQL_PORT, targetPort: MYSQL_PORT, protocol: "TCP" };
 
 /** `<cluster>` is the name that applications use. It points to the proxy if there is one. */
-export function buildMainService(place: ClusterLocation, routeTo: "primary" | "proxy" = "primary"): Service {
+export function buildMainService(
+  location: ClusterLocation,
+  routeTo: "primary" | "proxy" = "primary",
+): Service {
   const nameOf = routeTo === "proxy" ? resourceNames.proxy : resourceNames.primaryService;
-  const target = `${nameOf(place.name)}.${place.namespace}.svc.${place.clusterDomain}`;
-  return buildService(place, resourceNames.service(place.name), {
+  const target = `${nameOf(location.name)}.${location.namespace}.svc.${location.clusterDomain}`;
+  return buildService(location, resourceNames.service(location.name), {
     type: "ExternalName",
     externalName: target,
   });
@@ -37,12 +40,12 @@ export function buildMainService(place: ClusterLocation, routeTo: "primary" | "p
 
 /** Builds `<cluster>-primary` and `<cluster>-replicas`, whose EndpointSlices the leader's agent writes. */
 export function buildDataServices(
-  place: ClusterLocation,
+  location: ClusterLocation,
   { services = {} }: MySQLClusterSpec = {},
 ): Service[] {
   return [
-    buildClientService(place, resourceNames.primaryService(place.name), services.primary),
-    buildClientService(place, resourceNames.replicasService(place.name), services.replicas),
+    buildClientService(location, resourceNames.primaryService(location.name), services.primary),
+    buildClientService(location, resourceNames.replicasService(location.name), services.replicas),
   ];
 }
 
@@ -50,12 +53,12 @@ export function buildDataServices(
  * `<cluster>-instances` gives each pod a DNS name immediately, so that agents find each other before they are
  * ready.
  */
-export function buildHeadlessService(place: ClusterLocation): Service {
-  return buildService(place, resourceNames.instancesService(place.name), {
+export function buildHeadlessService(location: ClusterLocation): Service {
+  return buildService(location, resourceNames.instancesService(location.name), {
     type: "ClusterIP",
     clusterIP: "None",
     publishNotReadyAddresses: true,
-    selector: { [LABEL.cluster]: place.name, [LABEL.component]: "instance" },
+    selector: { [LABEL.cluster]: location.name, [LABEL.component]: "instance" },
     ports: [
       mysqlPort,
       { name: "agent", port: AGENT_PORT, targetPort: AGENT_PORT, protocol: "TCP" },
@@ -66,11 +69,11 @@ export function buildHeadlessService(place: ClusterLocation): Service {
 
 /** `<cluster>-<pool>` routes reads to one pool. The leader's agent also writes its slice. */
 export function buildPoolServices(
-  place: ClusterLocation,
+  location: ClusterLocation,
   { readReplicas = [] }: MySQLClusterSpec,
 ): Service[] {
   return readReplicas.map((pool) =>
-    buildClientService(place, resourceNames.poolService(place.name, pool.name), pool.service),
+    buildClientService(location, resourceNames.poolService(location.name, pool.name), pool.service),
   );
 }
 
@@ -78,10 +81,10 @@ export function buildPoolServices(
  * `<cluster>-proxy` always exposes the port of `<cluster>-primary`, even if the proxy has its own, because
  * the applications' Secrets name that port.
  */
-function buildProxyServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+function buildProxyServices(location: ClusterLocation, spec: MySQLClusterSpec): Service[] {
   if (!hasProxy(spec)) return [];
   const applicationPort = getServiceMysqlPort(spec.services?.primary);
-  const base = buildClientService(place, resourceNames.proxy(place.name), {
+  const base = buildClientService(location, resourceNames.proxy(location.name), {
     port: applicationPort,
     ...spec.proxy?.service,
   });
@@ -98,47 +101,47 @@ function buildProxyServices(place: ClusterLocation, spec: MySQLClusterSpec): Ser
     port("reads", PROXY_PORTS.read),
     ...EXTRA_PROXY_PORTS[spec.proxy?.type ?? "none"].map((portName) => port(portName, PROXY_PORTS[portName])),
   ];
-  const selector = { [LABEL.cluster]: place.name, [LABEL.component]: "proxy" };
+  const selector = { [LABEL.cluster]: location.name, [LABEL.component]: "proxy" };
   return [{ ...base, spec: { ...base.spec, selector, ports } }];
 }
 
 /** `<cluster>-binlog` routes to the binlog gateway. */
-function buildBinlogServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+function buildBinlogServices(location: ClusterLocation, spec: MySQLClusterSpec): Service[] {
   if (!hasBinlogService(spec)) return [];
-  const base = buildClientService(place, resourceNames.binlog(place.name), spec.services?.binlog);
-  return [{ ...base, spec: { ...base.spec, selector: buildBinlogGatewaySelector(place.name) } }];
+  const base = buildClientService(location, resourceNames.binlog(location.name), spec.services?.binlog);
+  return [{ ...base, spec: { ...base.spec, selector: buildBinlogGatewaySelector(location.name) } }];
 }
 
 /** `<cluster>-<n>` routes to one instance, whatever its role, while its pod is ready. */
-function buildPerInstanceServices(place: ClusterLocation, spec: MySQLClusterSpec): Service[] {
-  return listMembersWithOwnService(place.name, spec).map(({ name }) => {
-    const base = buildClientService(place, name, spec.services?.instances);
+function buildPerInstanceServices(location: ClusterLocation, spec: MySQLClusterSpec): Service[] {
+  return listMembersWithOwnService(location.name, spec).map(({ name }) => {
+    const base = buildClientService(location, name, spec.services?.instances);
     return {
       ...base,
-      spec: { ...base.spec, selector: { [LABEL.cluster]: place.name, [LABEL.member]: name } },
+      spec: { ...base.spec, selector: { [LABEL.cluster]: location.name, [LABEL.member]: name } },
     };
   });
 }
 
 export function buildClusterServices(
-  place: ClusterLocation,
+  location: ClusterLocation,
   spec: MySQLClusterSpec,
   routeTo?: "primary" | "proxy",
 ): Service[] {
   return [
-    buildMainService(place, routeTo),
-    ...buildDataServices(place, spec),
-    buildHeadlessService(place),
-    ...buildPoolServices(place, spec),
-    ...buildProxyServices(place, spec),
-    ...buildPerInstanceServices(place, spec),
-    ...buildBinlogServices(place, spec),
+    buildMainService(location, routeTo),
+    ...buildDataServices(location, spec),
+    buildHeadlessService(location),
+    ...buildPoolServices(location, spec),
+    ...buildProxyServices(location, spec),
+    ...buildPerInstanceServices(location, spec),
+    ...buildBinlogServices(location, spec),
   ];
 }
 
 /** Builds a client-facing Service with the user's settings. */
 function buildClientService(
-  place: ClusterLocation,
+  location: ClusterLocation,
   name: string,
   fields: ConfigurableServiceFields = {},
 ): Service {
@@ -151,7 +154,7 @@ function buildClientService(
     port: getServiceMysqlPort(fields),
     ...(nodePort !== undefined && { nodePort }),
   };
-  const base = buildService(place, name, {
+  const base = buildService(location, name, {
     type,
     ports: [port],
     ...(loadBalancerClass !== undefined && { loadBalancerClass }),
@@ -169,9 +172,9 @@ function buildClientService(
   return { ...base, metadata };
 }
 
-function buildService(place: ClusterLocation, name: string, spec: V1Service["spec"]): Service {
-  const { cluster, namespace } = place;
-  const labels = buildClusterLabels(place.name, "service");
+function buildService(location: ClusterLocation, name: string, spec: V1Service["spec"]): Service {
+  const { cluster, namespace } = location;
+  const labels = buildClusterLabels(location.name, "service");
   return {
     apiVersion: "v1",
     kind: "Service",

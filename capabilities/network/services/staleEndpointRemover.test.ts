@@ -78,17 +78,21 @@ test("keeps the endpoint of a running pod, ready or not, without any API request
   expect(get).not.toHaveBeenCalled();
 });
 
-test.each<{ name: string; become: () => unknown; afterMs: number }>([
-  { name: "is deleted", become: () => remove("Pod retail/shop-0-0"), afterMs: 3_000 },
+test.each<{ name: string; changePod: () => unknown; afterMs: number }>([
+  { name: "is deleted", changePod: () => remove("Pod retail/shop-0-0"), afterMs: 3_000 },
   {
     name: "has terminated",
-    become: () => pod("shop-0-0", { ip: "10.0.0.1", phase: "Failed" }),
+    changePod: () => pod("shop-0-0", { ip: "10.0.0.1", phase: "Failed" }),
     afterMs: 3_000,
   },
-  { name: "is unscheduled", become: () => pod("shop-0-0", { node: "", phase: "Pending" }), afterMs: 3_000 },
-  { name: "has another address", become: () => pod("shop-0-0", { ip: "10.0.0.7" }), afterMs: 10_000 },
-])("removes the endpoint after $afterMs ms when its pod $name", async ({ become, afterMs }) => {
-  become();
+  {
+    name: "is unscheduled",
+    changePod: () => pod("shop-0-0", { node: "", phase: "Pending" }),
+    afterMs: 3_000,
+  },
+  { name: "has another address", changePod: () => pod("shop-0-0", { ip: "10.0.0.7" }), afterMs: 10_000 },
+])("removes the endpoint after $afterMs ms when its pod $name", async ({ changePod, afterMs }) => {
+  changePod();
   await notifyAndWait(afterMs - 1);
   expect(ips()).toEqual(["10.0.0.1"]);
   await vi.advanceTimersByTimeAsync(1);

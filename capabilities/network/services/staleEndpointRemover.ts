@@ -31,7 +31,7 @@ export interface StaleEndpointRemoverDependencies {
 interface StaleEndpoint {
   readonly slice: EndpointSlice;
   readonly address: string;
-  readonly patienceMs: number;
+  readonly graceMs: number;
 }
 
 const getEndpointKey = ({ slice, address }: StaleEndpoint): string => `${slice.metadata.name} ${address}`;
@@ -41,9 +41,9 @@ export class StaleEndpointRemover {
   private readonly deadlines = new Map<string, ReadonlyMap<string, number>>();
   /** The timer for each cluster's next check. */
   private readonly timers = new Map<string, NodeJS.Timeout>();
-  private readonly busy = new Set<string>();
+  private readonly removalsInProgress = new Set<string>();
 
-  constructor(private readonly ports: StaleEndpointRemoverDependencies) {}
+  constructor(private readonly dependencies: StaleEndpointRemoverDependencies) {}
 
   stop(): void {
     this.timers.forEach((timer) => clearTimeout(timer));
@@ -60,7 +60,7 @@ export class StaleEndpointRemover {
     const nowMs = Date.now();
     // Keep the earliest deadline: a recreated pod has a different address even before that is reported.
     const getDeadline = (one: StaleEndpoint): number =>
-      Math.min(before?.get(getEndpointKey(one)) ?? Infinity, nowMs + one.patienceMs);
+      Math.min(before?.get(getEndpointKey(one)) ?? Infinity, nowMs + one.graceMs);
     const deadlines = new Map(stale.map((one) => [getEndpointKey(one), getDeadline(one)]));
     if (deadlines.size === 0) this.deadlines.delete(cluster);
     else this.deadlines.set(cluster, deadlines);
@@ -84,7 +84,7 @@ export class StaleEndpointRemover {
 
   private async findStale(cluster: string): Promise<StaleEndpoint[]> {
     const [namespace = "", name = ""] = cluster.split("/");
-    const { cache, kube } = this.ports;
+    const { cache, kube } = this.dependencies;
     const listObjects = async <T extends KubeObject>(kind: typeof PODS): Promise<readonly T[]> => {
       const query = { ...kind, namespace, labels: { [LABEL.cluster]: name } };
       // Objects that do not fit in the cache are listed from the API server.
@@ -96,9 +96,9 @@ export class StaleEndpointRemover {
     return slices.flatMap((slice) =>
       (slice.endpoints ?? []).flatMap((endpoint) => {
         const pod = getEndpointPodName(endpoint);
-        const patienceMs = pod === undefined ? undefined : getStaleEndpointGraceMs(endpoint, pods.get(pod));
+        const graceMs = pod === undefined ? undefined : getStaleEndpointGraceMs(endpoint, pods.get(pod));
         const [address] = endpoint.addresses;
-        return patienceMs === undefined || address === undefined ? [] : [{ slice, address, patienceMs }];
+        return graceMs === undefined || address === undefined ? [] : [{ slice, address, graceMs }];
       }),
     );
   }
@@ -106,13 +106,13 @@ export class StaleEndpointRemover {
   private async tryRemove(known: KubeObject, addresses: readonly string[]): Promise<void> {
     const { name, namespace = "", labels } = known.metadata;
     const key = `${namespace}/${name}`;
-    if (this.busy.has(key)) return;
-    this.busy.add(key);
-    const { log } = this.ports;
+    if (this.removalsInProgress.has(key)) return;
+    this.removalsInProgress.add(key);
+    const { log } = this.dependencies;
     try {
-      const gone = await this.remove(known, addresses);
-      if (gone.length > 0)
-        log.info({ service: key, addresses: gone }, "removed stale endpoints from the Service");
+      const removed = await this.remove(known, addresses);
+      if (removed.length > 0)
+        log.info({ service: key, addresses: removed }, "removed stale endpoints from the Service");
     } catch (error) {
       // A conflict means that the leader has just written the slice, and the watch will report that.
       if (!(error instanceof KubeError && error.status === 409)) {
@@ -123,7 +123,7 @@ export class StaleEndpointRemover {
         this.scheduleCheck(`${namespace}/${labels?.[LABEL.cluster] ?? ""}`, RETRY_DELAY_MS);
       }
     } finally {
-      this.busy.delete(key);
+      this.removalsInProgress.delete(key);
     }
   }
 
@@ -132,7 +132,7 @@ export class StaleEndpointRemover {
    * @throws KubeError
    */
   private async remove(known: KubeObject, addresses: readonly string[]): Promise<string[]> {
-    const { kube } = this.ports;
+    const { kube } = this.dependencies;
     const ref = toObjectRef(known);
     const slice = await kube.get<EndpointSlice>(ref);
     const endpoints = slice?.endpoints ?? [];

@@ -9,7 +9,7 @@ import { describeScalingWait } from "../../core/status/scaling";
 export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
 
 /** Why a member is not replaced now. Only `Waiting` ends without an administrator. */
-export interface ReplacementObstacle {
+export interface ReplacementBlocker {
   readonly reason:
     | "Waiting"
     | "Disabled"
@@ -57,10 +57,10 @@ export function measureSilenceMs(context: ReplacementContext, { name, member }: 
 }
 
 /** Applies to a member that is silent or corrupt. placement.ts adds the checks that need Kubernetes. */
-export function findMemberObstacle(
+export function findMemberBlocker(
   context: ReplacementContext,
   instance: ObservedInstance,
-): ReplacementObstacle | undefined {
+): ReplacementBlocker | undefined {
   const { auto, replaceAfter } = context.cluster.spec.failover;
   if (!auto || replaceAfter === undefined) {
     const cause = auto ? "spec.failover.replaceAfter is not set" : "spec.failover.auto is false";
@@ -79,7 +79,7 @@ export function findMemberObstacle(
 export const describeDelay = (
   { cluster }: ReplacementContext,
   { name }: ObservedInstance,
-): ReplacementObstacle => ({
+): ReplacementBlocker => ({
   reason: "Waiting",
   message: `${name} is replaced once it has been unresponsive, and its node has been lost, for ${cluster.spec.failover.replaceAfter}.`,
 });
@@ -87,8 +87,8 @@ export const describeDelay = (
 function findDataToSpare(
   context: ReplacementContext,
   { name, member }: ObservedInstance,
-): ReplacementObstacle | undefined {
-  const { exchange } = context.observed;
+): ReplacementBlocker | undefined {
+  const { inPlaceRestore } = context.observed;
   if (readFencedInstances(context.cluster)[name])
     return {
       reason: "Fenced",
@@ -99,10 +99,10 @@ function findDataToSpare(
       reason: "Diverged",
       message: `${name} has errant transactions that exist on no other instance. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,
     };
-  if (exchange?.keptOn === name)
+  if (inPlaceRestore?.preRestoreDataOn === name)
     return {
       reason: "PreRestoreData",
-      message: `${name} holds the data from before MySQLRestore ${exchange.name}. Conclude that restore first.`,
+      message: `${name} holds the data from before MySQLRestore ${inPlaceRestore.name}. Conclude that restore first.`,
     };
   return undefined;
 }
@@ -111,7 +111,7 @@ function findDataToSpare(
 export function findMissingCopies(
   { members }: Pick<ReplacementContext, "members">,
   instance: ObservedInstance,
-): ReplacementObstacle | undefined {
+): ReplacementBlocker | undefined {
   const reason = "NoHealthyMajority";
   const { leader, all, findHealthProblem } = members;
   if (!leader)
@@ -139,7 +139,7 @@ export function findMissingCopies(
 function findDurabilityRisk(
   context: ReplacementContext,
   instance: ObservedInstance,
-): ReplacementObstacle | undefined {
+): ReplacementBlocker | undefined {
   const { name, kind } = instance;
   const { lossy, secondZone } = context.members.leader ?? {};
   if (kind !== "voter") return undefined;
@@ -161,11 +161,11 @@ function findDurabilityRisk(
 function findConcurrentChange(
   { members, observed }: ReplacementContext,
   { name }: ObservedInstance,
-): ReplacementObstacle | undefined {
+): ReplacementBlocker | undefined {
   const others = members.all.filter((one) => one.name !== name);
   const cloning = others.find(({ member }) => member?.mysqld === "cloning");
-  const waitsFor = observed.exchange?.closed
-    ? `MySQLRestore ${observed.exchange.name} to swap in the restored data`
+  const waitsFor = observed.inPlaceRestore?.isSwapping
+    ? `MySQLRestore ${observed.inPlaceRestore.name} to swap in the restored data`
     : (describeScalingWait({ members: { ...members, all: others }, observed: {} }) ??
       (cloning && `the clone of ${cloning.name} to finish`));
   return waitsFor === undefined ? undefined : { reason: "Waiting", message: `Waiting for ${waitsFor}.` };

@@ -22,7 +22,7 @@ import {
   getReplacementDelayMs,
   isCorrupt,
   type ReplacementContext,
-  type ReplacementObstacle,
+  type ReplacementBlocker,
 } from "./eligibility";
 
 export interface ReplacementPlan {
@@ -32,7 +32,7 @@ export interface ReplacementPlan {
   readonly extraClaims: readonly ClaimIdentity[];
 }
 
-export type PlacementVerdict = ReplacementPlan | ReplacementObstacle;
+export type PlacementVerdict = ReplacementPlan | ReplacementBlocker;
 
 interface BoundClaim extends ClaimIdentity {
   /** The nodes that can attach the volume. Absent if all can. */
@@ -58,7 +58,7 @@ export async function checkPlacement(
     : findVolumeReplacementProblem(cluster, instance, await readStorageEnvironment(kube, cluster));
   if (volumeProblem !== undefined) return { reason: "Unschedulable", message: volumeProblem };
   const hold = await checkStatefulSet(context, instance, {
-    set: instance.storedSet,
+    set: instance.storedStatefulSet,
     replacedClaims: [resourceNames.dataVolume(instance.name), ...plan.extraClaims.map(({ name }) => name)],
     skipsTrial: true,
   });

@@ -73,7 +73,9 @@ test("deletes nothing until the primary has removed and excluded the old voter",
 test("keeps the instance out of the intent until its new member responds", async () => {
   const { cluster, old } = await requestReplacement();
   const isIntended = (): boolean =>
-    cluster.agents.running.some(({ disk }) => disk.intent?.members.some(({ name }) => name === "shop-2"));
+    cluster.agents.runningAgents.some(({ disk }) =>
+      disk.intent?.members.some(({ name }) => name === "shop-2"),
+    );
   await cluster.reconcileUntil(() => !isIntended());
   expect(cluster.findIntactClaimUid("shop-2")).toBe(old.claim);
   await cluster.reconcileUntil(isIntended);
@@ -151,7 +153,7 @@ test.each<[string, (cluster: NodeLossSimulation) => unknown]>([
 
 test("the label on a user's operation does not get a healthy member removed or deleted", async () => {
   const cluster = await NodeLossSimulation.start(THREE);
-  const { version } = cluster.agents.state;
+  const { membershipVersion } = cluster.agents.state;
   const labels = { [LABEL.cluster]: "shop", [LABEL.replaces]: "shop-2" };
   cluster.server.store({
     apiVersion: "porpoise.dev/v1",
@@ -161,7 +163,7 @@ test("the label on a user's operation does not get a healthy member removed or d
   });
   await cluster.wait(1_000);
   expect(getResult(cluster)).toMatch(/^Cancelled/);
-  expect(cluster.agents.state.version).toBe(version);
+  expect(cluster.agents.state.membershipVersion).toBe(membershipVersion);
 });
 
 test("replaces a corrupt replica at once, after removing its vote", async () => {

@@ -19,7 +19,7 @@ import {
 import { determineStage, MEMBER_KEY, rebuildProcedure } from "../rebuild";
 import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
 import type { OperationStepState } from "../status";
-import { findMemberObstacle, findMissingCopies, isCorrupt } from "./eligibility";
+import { findMemberBlocker, findMissingCopies, isCorrupt } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
 
 /** A waiting operation blocks all others, including the one that recovers from quorum loss. */
@@ -48,21 +48,22 @@ const findReplacedInstance = ({ operation, members }: OperationSituation): Obser
 
 export const rebuildOrReplaceProcedure: OperationProcedure<ReplacementFacts, WipeVolumeEffect> = {
   ...rebuildProcedure,
-  async read(context, situation) {
-    const facts = await rebuildProcedure.read(context, situation);
+  async readFacts(context, situation) {
+    const facts = await rebuildProcedure.readFacts(context, situation);
     const instance = findReplacedInstance(situation);
-    if (!instance || determineStage({ ...situation, ...facts }, instance.name).at !== "waiting") return facts;
+    if (!instance || determineStage({ ...situation, ...facts }, instance.name).kind !== "waiting")
+      return facts;
     if (instance.member && !isCorrupt(instance)) return facts;
-    const verdict = findMemberObstacle(context, instance) ?? (await checkPlacement(context, instance));
+    const verdict = findMemberBlocker(context, instance) ?? (await checkPlacement(context, instance));
     return { ...facts, verdict };
   },
-  next(situation) {
+  decideNext(situation) {
     const instance = findReplacedInstance(situation);
-    return instance ? decideReplacement(situation, instance) : rebuildProcedure.next(situation);
+    return instance ? decideReplacement(situation, instance) : rebuildProcedure.decideNext(situation);
   },
   cancel(situation) {
     const instance = findReplacedInstance(situation);
-    return instance && determineStage(situation, instance.name).at !== "waiting"
+    return instance && determineStage(situation, instance.name).kind !== "waiting"
       ? decideReplacement(situation, instance)
       : rebuildProcedure.cancel(situation);
   },
@@ -72,15 +73,16 @@ function decideReplacement(situation: ReplacementSituation, instance: ObservedIn
   const { name } = instance;
   const { cluster, members, now } = situation;
   // The removal of the old voter looks like scaling. `findMemberObstacle` checks for other changes.
-  const rebuild = rebuildProcedure.next({ ...situation, busy: undefined });
-  const stage = determineStage(situation, name).at;
+  const rebuild = rebuildProcedure.decideNext({ ...situation, blockingActivity: undefined });
+  const stage = determineStage(situation, name).kind;
   if (stage === "waiting") return prepareDeletion(situation, instance, rebuild);
   const steps = withRemovalStep(instance, "Succeeded", rebuild.steps);
-  if (stage === "done") return { steps, end: buildSucceededOutcome(`Replaced ${name} with a new member.`) };
+  if (stage === "done")
+    return { steps, finalOutcome: buildSucceededOutcome(`Replaced ${name} with a new member.`) };
   if (!members.leader && hasWaitedTooLong(cluster.status?.unavailableSince, now))
     return {
       steps,
-      end: buildFailedOutcome(
+      finalOutcome: buildFailedOutcome(
         `The cluster has no primary, so the replacement of ${name} was left unfinished to let other operations run.`,
       ),
     };
@@ -90,8 +92,8 @@ function decideReplacement(situation: ReplacementSituation, instance: ObservedIn
     return { ...rebuild, steps, ...(isNew && { before: { [SUCCESSOR_KEY]: memberId } }) };
   }
   // The data exists for as long as the pod does.
-  const obstacle = findMissingCopies(situation, instance);
-  if (obstacle) return { steps, waitsFor: quoteObstacle(obstacle.message) };
+  const blocker = findMissingCopies(situation, instance);
+  if (blocker) return { steps, waitsFor: quoteBlocker(blocker.message) };
   const force = instance.member === undefined && instance.pod?.isStuckTerminating === true;
   return { ...rebuild, steps, effect: rebuild.effect && { ...rebuild.effect, force } };
 }
@@ -102,9 +104,10 @@ function prepareDeletion(
   instance: ObservedInstance,
   rebuild: Decision,
 ): Decision {
-  const { name, kind, member, leaving } = instance;
+  const { name, kind, member, isBeingRemoved } = instance;
   const { verdict, members, operation, now } = situation;
-  const isRemoved = kind === "learner" || (leaving === true && !members.hasVote(name) && !members.change);
+  const isRemoved =
+    kind === "learner" || (isBeingRemoved === true && !members.hasVote(name) && !members.pendingChange);
   const pending = rebuild.steps.map(({ name: step }) => ({ name: step, phase: "Pending" as const }));
   // A pending removal leaves the instance in the intent, so it keeps or regains its vote.
   const isAllowed = verdict !== undefined && !("reason" in verdict);
@@ -115,19 +118,22 @@ function prepareDeletion(
   );
   const cancel = (cause: string): Decision => ({
     steps,
-    end: buildCancelledOutcome(`${name} was not replaced, and keeps its volume. ${cause}`),
+    finalOutcome: buildCancelledOutcome(`${name} was not replaced, and keeps its volume. ${cause}`),
   });
   const wait = (waitsFor: string): Decision =>
     hasWaitedTooLong(operation.status?.startTime, now)
       ? cancel(`The operation gave up waiting for ${waitsFor}.`)
       : { steps, waitsFor, before: recordOldMember(situation, name) };
   if (!verdict) return cancel("It is responding and reports no corruption.");
-  if ("reason" in verdict) return wait(quoteObstacle(verdict.message));
+  if ("reason" in verdict) return wait(quoteBlocker(verdict.message));
   if (!isRemoved) {
     const detail = describeMembershipWait(members.leader);
     return wait(`the primary to remove ${name} from the voters${detail === undefined ? "" : ` (${detail})`}`);
   }
-  if (!rebuild.effect) return rebuild.end ? { steps, end: rebuild.end } : wait(rebuild.waitsFor ?? name);
+  if (!rebuild.effect)
+    return rebuild.finalOutcome
+      ? { steps, finalOutcome: rebuild.finalOutcome }
+      : wait(rebuild.waitsFor ?? name);
   return {
     steps: withRemovalStep(instance, "Succeeded", rebuild.steps),
     before: rebuild.before,
@@ -148,7 +154,7 @@ const withRemovalStep = (
 ): readonly OperationStepState[] =>
   kind === "learner" ? steps : [{ name: `${REMOVAL_STEP_PREFIX}${name}`, phase }, ...steps];
 
-const quoteObstacle = (message: string): string => `the replacement to become possible (${message})`;
+const quoteBlocker = (message: string): string => `the replacement to become possible (${message})`;
 
 const hasWaitedTooLong = (since: string | undefined, now: Date): boolean =>
   now.getTime() - Date.parse(since ?? "") >= MAX_WAIT_MS;

@@ -11,7 +11,7 @@ import {
 } from "../../../test/models/cluster/simulated/nodeLoss";
 import { toDefaultedCluster } from "../../core/cluster/cluster";
 import { buildClusterMembers } from "../../core/cluster/members/members";
-import { findMemberObstacle } from "./eligibility";
+import { findMemberBlocker } from "./eligibility";
 
 const THREE = buildReplacementSpec();
 const HOUR_MS = 3_600_000;
@@ -200,10 +200,10 @@ test("spares the holder of pre-restore data", async () => {
   const { server, agents } = await NodeLossSimulation.start(THREE);
   const cluster = toDefaultedCluster(server.find("MySQLCluster", "shop")!);
   const member = { ...agents.members.get("shop-2")!, corruption };
-  const instance = { name: "shop-2", wanted: true, kind: "voter", group: "", member } as const;
+  const instance = { name: "shop-2", isInSpec: true, kind: "voter", group: "", member } as const;
   const members = buildClusterMembers(cluster, [instance]);
-  const observed = { exchange: { name: "undo", closed: false, keptOn: "shop-2" } };
-  expect(findMemberObstacle({ cluster, members, observed, now: new Date() }, instance)).toEqual({
+  const observed = { inPlaceRestore: { name: "undo", isSwapping: false, preRestoreDataOn: "shop-2" } };
+  expect(findMemberBlocker({ cluster, members, observed, now: new Date() }, instance)).toEqual({
     reason: "PreRestoreData",
     message: "shop-2 holds the data from before MySQLRestore undo. Conclude that restore first.",
   });

@@ -19,10 +19,10 @@ import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { isOperationFinished } from "../status";
 import {
   advisePerformingRebuild,
-  findMemberObstacle,
+  findMemberBlocker,
   isCorrupt,
   measureSilenceMs,
-  type ReplacementObstacle,
+  type ReplacementBlocker,
 } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
 import { isRemovingOldMember } from "./procedure";
@@ -43,15 +43,15 @@ export function createReplacementReconciler(): Reconciler {
   const check = createThrottledPlacementCheck();
   return {
     name: "replacement",
-    rights: [
+    permissions: [
       {
         apiVersion: API_VERSION,
         kinds: [MYSQLOPERATION_KIND],
         verbs: ["list", "create"],
-        why: "requests the rebuild of a lost or corrupt member for `failover.replaceAfter`",
+        reason: "requests the rebuild of a lost or corrupt member for `failover.replaceAfter`",
       },
     ],
-    only: "running",
+    runsOnlyWhen: "running",
     reconcile: (context) => reconcileReplacements(context, check),
     status({ cluster, observed }) {
       if (cluster.spec.failover.replaceAfter === undefined || isStopRequested(cluster)) return {};
@@ -65,15 +65,15 @@ export function createReplacementReconciler(): Reconciler {
 
 /** A degraded cluster is reconciled every few seconds, and the check lists all nodes. */
 function createThrottledPlacementCheck(): PlacementCheck {
-  const obstaclesByPod = new Map<string | undefined, { untilMs: number; verdict: PlacementVerdict }>();
+  const blockersByPod = new Map<string | undefined, { expiresAtMs: number; verdict: PlacementVerdict }>();
   return async (context, instance) => {
     const nowMs = context.now.getTime();
-    for (const [uid, { untilMs }] of obstaclesByPod) if (untilMs <= nowMs) obstaclesByPod.delete(uid);
-    const known = obstaclesByPod.get(instance.pod?.uid);
-    if (known) return known.verdict;
+    for (const [uid, { expiresAtMs }] of blockersByPod) if (expiresAtMs <= nowMs) blockersByPod.delete(uid);
+    const cached = blockersByPod.get(instance.pod?.uid);
+    if (cached) return cached.verdict;
     const verdict = await checkPlacement(context, instance);
     if ("reason" in verdict && instance.pod)
-      obstaclesByPod.set(instance.pod.uid, { untilMs: nowMs + REQUEUE_BLOCKED_MS, verdict });
+      blockersByPod.set(instance.pod.uid, { expiresAtMs: nowMs + REQUEUE_BLOCKED_MS, verdict });
     return verdict;
   };
 }
@@ -111,7 +111,7 @@ async function advanceReplacements(
   for (const instance of candidates) {
     if (active && getReplacedInstanceName(active) === instance.name) continue;
     const verdict =
-      findMemberObstacle(context, instance) ??
+      findMemberBlocker(context, instance) ??
       describeOperationWait(active?.metadata.name ?? observed.operation?.name) ??
       findRateLimit(operations, instance, context.now) ??
       (await check(context, instance));
@@ -124,7 +124,7 @@ async function advanceReplacements(
   return replacements;
 }
 
-const describeOperationWait = (name: string | undefined): ReplacementObstacle | undefined =>
+const describeOperationWait = (name: string | undefined): ReplacementBlocker | undefined =>
   name === undefined
     ? undefined
     : { reason: "Waiting", message: `Waiting for MySQLOperation ${name} to finish.` };
@@ -134,7 +134,7 @@ function findRateLimit(
   operations: readonly MySQLOperation[],
   instance: ObservedInstance,
   now: Date,
-): ReplacementObstacle | undefined {
+): ReplacementBlocker | undefined {
   for (const { metadata, status: { phase, completionTime = "" } = {} } of operations) {
     const pauseMs = phase === "Cancelled" ? PAUSE_AFTER_CANCELLATION_MS : PAUSE_AFTER_REPLACEMENT_MS;
     const until = new Date(Date.parse(completionTime) + pauseMs);

@@ -40,7 +40,7 @@ export function buildDeletedVolumeConditions({
 export function buildDeletedVolumeEvents({ before, after, observed }: ClusterStatusChange): ClusterEvent[] {
   const namesIn = (status: ClusterStatusChange["before"]): readonly string[] =>
     (status?.members ?? []).flatMap((one) => (one.volumeDeleted === true ? [one.name] : []));
-  const known = [...namesIn(before), ...(observed.exchanged ?? [])];
+  const known = [...namesIn(before), ...(observed.replacedVolumes ?? [])];
   const condition = after.conditions?.find(({ type }) => type === "StorageHealthy");
   const isNew = namesIn(after).some((name) => !known.includes(name));
   return isNew && condition ? [{ reason: "VolumeDeleted", message: condition.message }] : [];

@@ -29,6 +29,6 @@ test.each([
     },
   });
   harness.applySpec({ readReplicas });
-  await harness.run();
+  await harness.reconcile();
   expect(harness.kube.all("PodDisruptionBudget").map(({ metadata }) => metadata.name)).toEqual(["shop"]);
 });

@@ -20,38 +20,40 @@ async function ready(spec: MySQLClusterSpec): Promise<ClusterTestHarness> {
 }
 
 test("creates and mounts an extra volume for each instance", async () => {
-  const w = await ready({ storage: { extra: [logs()] } });
-  expect(claims(w)).toEqual(expect.arrayContaining(CLAIMS));
-  const set = w.kube.find<StatefulSet>("StatefulSet retail/shop-1");
+  const harness = await ready({ storage: { extra: [logs()] } });
+  expect(claims(harness)).toEqual(expect.arrayContaining(CLAIMS));
+  const set = harness.kube.find<StatefulSet>("StatefulSet retail/shop-1");
   const { volumes = [], containers = [] } = set?.spec?.template.spec ?? {};
   expect(volumes).toContainEqual({ name: "logs", persistentVolumeClaim: { claimName: "logs-shop-1-0" } });
   expect(containers[0]?.volumeMounts).toContainEqual({ name: "logs", mountPath: "/logs" });
 });
 
 test("expands an extra volume and reports the progress", async () => {
-  const w = await ready({ storage: { extra: [logs()] } });
-  w.expandVolumes();
-  w.applySpec({ storage: { extra: [logs("40Gi")] } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  const shown = w.cluster().status?.volumes?.find(({ name }) => name === "logs-shop-0-0");
+  const harness = await ready({ storage: { extra: [logs()] } });
+  harness.expandVolumes();
+  harness.applySpec({ storage: { extra: [logs("40Gi")] } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  const shown = harness.cluster().status?.volumes?.find(({ name }) => name === "logs-shop-0-0");
   expect(shown).toMatchObject({ instance: "shop-0", has: "20Gi", wanted: "40Gi" });
-  expect(w.condition("Reconciling").message).toContain("Expanding volume logs of shop-0 from 20Gi to 40Gi");
+  expect(harness.condition("Reconciling").message).toContain(
+    "Expanding volume logs of shop-0 from 20Gi to 40Gi",
+  );
 });
 
 test("recreates a deleted extra volume, and keeps one that is removed from the spec", async () => {
-  const w = await ready({ storage: { extra: [logs()] } });
-  await w.kube.delete({
+  const harness = await ready({ storage: { extra: [logs()] } });
+  await harness.kube.delete({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
     namespace: "retail",
     name: "logs-shop-0-0",
   });
-  await w.run();
-  expect(claims(w)).toContain(CLAIMS[0]);
-  w.applySpec({});
-  await w.run();
-  expect(claims(w)).toEqual(expect.arrayContaining(CLAIMS));
+  await harness.reconcile();
+  expect(claims(harness)).toContain(CLAIMS[0]);
+  harness.applySpec({});
+  await harness.reconcile();
+  expect(claims(harness)).toEqual(expect.arrayContaining(CLAIMS));
 });
 
 test("creates no extra volume for a witness", () => {

@@ -227,14 +227,14 @@ test("keeps the pod revision across a Porpoise upgrade, so that MySQL is not res
 });
 
 test("grants the pods only the expected permissions", () => {
-  const place = {
+  const location = {
     cluster: buildSampleCluster(),
     name: "shop",
     namespace: "retail",
     clusterDomain: "cluster.local",
   };
   expectToMatchGoldenFile(
-    buildPodRbacObjects(place, { instances: ["shop-0", "shop-1", "shop-2"] }),
+    buildPodRbacObjects(location, { instances: ["shop-0", "shop-1", "shop-2"] }),
     golden("access.yaml"),
   );
 });
@@ -275,27 +275,27 @@ test.each([
 ])(
   "sets minAvailable to $stay for $voters voters and maxUnavailable $maxUnavailable",
   ({ voters, maxUnavailable, stay }) => {
-    const place = {
+    const location = {
       cluster: buildSampleCluster(),
       name: "shop",
       namespace: "retail",
       clusterDomain: "cluster.local",
     };
     // Unlike maxUnavailable, minAvailable also works when a member's pod does not exist.
-    const { spec } = buildVoterDisruptionBudget(place, { voters, maxUnavailable });
+    const { spec } = buildVoterDisruptionBudget(location, { voters, maxUnavailable });
     expect(spec).toMatchObject({ minAvailable: stay });
     expect(spec?.maxUnavailable).toBeUndefined();
   },
 );
 
 test("excludes read replicas from the disruption budget", () => {
-  const place = {
+  const location = {
     cluster: buildSampleCluster(),
     name: "shop",
     namespace: "retail",
     clusterDomain: "cluster.local",
   };
-  const budget = buildVoterDisruptionBudget(place, { voters: 3, maxUnavailable: 1, pools: ["reports"] });
+  const budget = buildVoterDisruptionBudget(location, { voters: 3, maxUnavailable: 1, pools: ["reports"] });
   expect(budget.spec?.selector?.matchExpressions).toEqual([
     { key: "porpoise.dev/pool", operator: "NotIn", values: ["reports"] },
   ]);

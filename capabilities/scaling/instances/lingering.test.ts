@@ -42,15 +42,15 @@ test.each<[string, Pod, boolean]>([
 );
 
 test("shortens the grace period of lingering pods only", async () => {
-  const w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  const stored = w.kube.find<Pod>("Pod retail/shop-2-0")!;
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const stored = harness.kube.find<Pod>("Pod retail/shop-2-0")!;
   const { status, metadata } = pod([ended, runs("tail")]);
   const { deletionTimestamp } = metadata;
   const going = { ...stored.metadata, deletionTimestamp, deletionGracePeriodSeconds: 120 };
-  w.kube.put({ ...stored, status, metadata: going } as Pod);
-  const deletion = vi.spyOn(w.kube, "delete");
-  await w.run();
+  harness.kube.put({ ...stored, status, metadata: going } as Pod);
+  const deletion = vi.spyOn(harness.kube, "delete");
+  await harness.reconcile();
   expect(deletion).toHaveBeenCalledWith(expect.anything(), stored.metadata.uid, { graceSeconds: 1 });
-  expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });

@@ -6,24 +6,24 @@ import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness"
 
 /** Creates a cluster whose containers are waiting with this reason. */
 async function waiting(spec: MySQLClusterSpec, reason: string, message: string): Promise<ClusterTestHarness> {
-  const w = new ClusterTestHarness();
-  w.kube.put(buildSampleCluster(spec));
-  await w.run();
-  w.syncStatefulSets();
-  for (const pod of w.kube.all("Pod")) {
+  const harness = new ClusterTestHarness();
+  harness.kube.put(buildSampleCluster(spec));
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  for (const pod of harness.kube.all("Pod")) {
     const state = { waiting: { reason, message } };
     const status = { phase: "Pending", containerStatuses: [{ name: "mysql", state }] };
-    w.kube.put({ ...pod, status } as never);
+    harness.kube.put({ ...pod, status } as never);
   }
-  await w.run();
-  return w;
+  await harness.reconcile();
+  return harness;
 }
 
 test("reports a missing Secret that an environment variable refers to", async () => {
   const valueFrom = { secretKeyRef: { name: "dsn", key: "url" } };
   const spec = { pod: { env: [{ name: "DSN", valueFrom }] } };
-  const w = await waiting(spec, "CreateContainerConfigError", 'secret "dsn" not found');
-  expect(w.condition("Stalled")).toEqual({
+  const harness = await waiting(spec, "CreateContainerConfigError", 'secret "dsn" not found');
+  expect(harness.condition("Stalled")).toEqual({
     status: "True",
     reason: "SecretIncomplete",
     message: 'shop-0: secret "dsn" not found. The pod will start automatically once you add it.',
@@ -32,19 +32,19 @@ test("reports a missing Secret that an environment variable refers to", async ()
 
 test("reports missing image pull Secrets when a pull fails", async () => {
   const spec = { imagePullSecrets: [{ name: "registry" }, { name: "mirror" }] };
-  const w = await waiting(spec, "ErrImagePull", "401 Unauthorized");
-  const stalled = () => w.condition("Stalled");
+  const harness = await waiting(spec, "ErrImagePull", "401 Unauthorized");
+  const stalled = () => harness.condition("Stalled");
   expect(stalled()).toEqual({
     status: "True",
     reason: "ImagePull",
     message: "shop-0: Secrets registry, mirror in spec.imagePullSecrets do not exist. 401 Unauthorized",
   });
   const made = (name: string) =>
-    w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
+    harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
   made("registry");
-  await w.run();
+  await harness.reconcile();
   expect(stalled().message).toContain("Secret mirror in spec.imagePullSecrets does not exist.");
   made("mirror");
-  await w.run();
+  await harness.reconcile();
   expect(stalled().message).toBe("shop-0: 401 Unauthorized");
 });

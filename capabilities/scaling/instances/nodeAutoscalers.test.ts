@@ -38,7 +38,7 @@ test("scaling out to three voters removes the protection from the running pod", 
   const harness = await start({ instances: 1 });
   expect(readAnnotations(harness)[DISPOSABLE_VOLUMES]).toBeUndefined();
   harness.applySpec({ instances: 3 });
-  await harness.run();
+  await harness.reconcile();
   expect(readAnnotations(harness)[DO_NOT_DISRUPT]).toBeUndefined();
   expect(readAnnotations(harness)[DISPOSABLE_VOLUMES]).toContain("tmp");
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
@@ -48,6 +48,6 @@ test("an annotation that a user sets on a pod is kept", async () => {
   const harness = await start({});
   const ref = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-0-0" };
   await harness.kube.patch(ref, { metadata: { annotations: { [DO_NOT_DISRUPT]: "true" } } });
-  await harness.run();
+  await harness.reconcile();
   expect(readAnnotations(harness)[DO_NOT_DISRUPT]).toBe("true");
 });

@@ -3,7 +3,7 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import {
   INSTANCES_GROUP,
   WITNESS_GROUP,
-  type MemberGroupName,
+  type PodTemplateGroup,
   type MemberKind,
   type DeclaredMember,
 } from "../../../api/kinds/members";
@@ -19,7 +19,7 @@ import { findKeyProviderWait } from "./encryption";
 
 /** Uses the labels, so it also works for a member that is no longer in the spec. */
 export function inferMemberFromStatefulSet(clusterName: string, { metadata }: StatefulSet): DeclaredMember {
-  const group: MemberGroupName = metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP;
+  const group: PodTemplateGroup = metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP;
   const kind: MemberKind =
     group === INSTANCES_GROUP ? "voter" : group === WITNESS_GROUP ? "witness" : "learner";
   return {
@@ -51,7 +51,7 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
   const found = findMemberPod(name, pods);
   if (!found) return undefined;
   const { metadata, spec, status } = found;
-  const startedWith = parseOptionsJson(metadata.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
+  const startupOptions = parseOptionsJson(metadata.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
   const revision = metadata.annotations?.[ANNOTATION.revision];
   const zone = metadata.labels?.["topology.kubernetes.io/zone"];
   return {
@@ -64,7 +64,7 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
     terminating: metadata.deletionTimestamp !== undefined,
     ...observeTermination(found, now),
     ...observeStartup(found, now),
-    ...(startedWith && { startedWith }),
+    ...(startupOptions && { startupOptions }),
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
     ...observeOomKill(found),
@@ -87,8 +87,8 @@ function observeTermination(
   return isNodeLost || isOverdue ? { isStuckTerminating: true } : {};
 }
 
-function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "neverStarted"> {
-  const trouble =
+function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "problem" | "neverStarted"> {
+  const problem =
     findCrashingContainer(pod, now) ??
     findPodProblem(pod) ??
     findAbsentScheduler(pod, now) ??
@@ -97,7 +97,7 @@ function observeStartup(pod: Pod, now: Date): Pick<ObservedPod, "trouble" | "nev
   const hasRun = containerStatuses.some(
     ({ state, lastState }) => state?.running ?? state?.terminated ?? lastState?.terminated,
   );
-  return { ...(trouble && { trouble }), ...(phase === "Pending" && !hasRun && { neverStarted: true }) };
+  return { ...(problem && { problem }), ...(phase === "Pending" && !hasRun && { neverStarted: true }) };
 }
 
 /** With cgroup v1, a container that once lost a process is marked OOMKilled however it exits later. */

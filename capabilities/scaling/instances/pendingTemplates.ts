@@ -12,16 +12,16 @@ const getRevision = ({ spec }: StatefulSet): string | undefined =>
 /** A template that the pod already matches needs no check. Pure. */
 export function needsTemplateCheck(
   cluster: DefaultedCluster,
-  { stored, wanted }: StatefulSetUpdate,
+  { stored, desired }: StatefulSetUpdate,
   observePod: () => ObservedInstance["pod"],
 ): boolean {
   const { preflight, strategy } = cluster.spec.update;
   if (preflight === "none" || strategy === "onDelete" || isStopRequested(cluster)) return false;
-  if (getRevision(stored) === getRevision(wanted)) return false;
+  if (getRevision(stored) === getRevision(desired)) return false;
   const isOwned = stored.metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true;
-  if (!isOwned || [stored, wanted].some(({ spec }) => spec?.replicas === 0)) return false;
+  if (!isOwned || [stored, desired].some(({ spec }) => spec?.replicas === 0)) return false;
   const pod = observePod();
-  if (pod?.revision === getRevision(wanted)) return false;
+  if (pod?.revision === getRevision(desired)) return false;
   const { name } = stored.metadata;
   return (
     isTemplateHeld(stored) || pod?.node !== undefined || isRestartingWithTemplate(cluster, { name, pod })

@@ -26,7 +26,7 @@ import {
   buildPodTemplate,
   buildDownwardApiEnvVar,
   type BundleContainerDefinition,
-  type PodDefinition,
+  type PodTemplateDefinition,
 } from "../../core/cluster/pods/pod";
 import { withDefaultResourceLimits, buildMysqlResources } from "../../core/cluster/pods/resources";
 import { SECRET_FILE_MODE } from "../../core/cluster/pods/security";
@@ -104,8 +104,8 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
       labels: buildMemberLabels(cluster.metadata.name, member),
       annotations: { [ANNOTATION.revision]: computePodRevision(input), ...options },
     },
-    recipe: {
-      account: {
+    definition: {
+      serviceAccount: {
         serviceAccountName: pod.serviceAccountName ?? resourceNames.serviceAccount(cluster.metadata.name),
       },
       hasServiceLinks: true,
@@ -123,7 +123,10 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
  * By default, prefers to spread members across nodes and zones: the voters and witness as one set, and each pool
  * separately.
  */
-function buildScheduling({ cluster, member }: MemberPodInput): Pick<PodDefinition, "affinity" | "options"> {
+function buildScheduling({
+  cluster,
+  member,
+}: MemberPodInput): Pick<PodTemplateDefinition, "affinity" | "options"> {
   const { metadata, spec } = cluster;
   const { pod } = spec;
   const own = { matchLabels: { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" } };
@@ -178,8 +181,8 @@ function buildMysqlContainer(input: MemberPodInput): BundleContainerDefinition {
   const encryption = buildPodEncryptionSettings(cluster, member);
   return {
     name: "mysql",
-    runsOn: "engine",
-    program: { bundle: "supervisor.js", isRenewed: true },
+    imageComponent: "engine",
+    invocation: { bundle: "supervisor.js", isUpdatedInPlace: true },
     env: [...buildEnvironment(input), ...encryption.env, ...withClientDefaults(cluster.spec.pod.env ?? [])],
     ports: [
       { name: "mysql", containerPort: MYSQL_PORT },

@@ -5,39 +5,39 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const POD = "Pod retail/shop-0-0";
 
-function markUnschedulable(w: ClusterTestHarness): void {
+function markUnschedulable(harness: ClusterTestHarness): void {
   const conditions = [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available" }];
-  w.kube.put({ ...w.kube.find(POD), status: { phase: "Pending", conditions } } as never);
+  harness.kube.put({ ...harness.kube.find(POD), status: { phase: "Pending", conditions } } as never);
 }
 
 async function createUnschedulableCluster(): Promise<ClusterTestHarness> {
-  const w = new ClusterTestHarness();
-  w.kube.put(buildSampleCluster({ instances: 1, pod: { nodeSelector: { pool: "none" } } }));
-  await w.run();
-  w.syncStatefulSets();
-  markUnschedulable(w);
-  await w.run();
-  expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
-  return w;
+  const harness = new ClusterTestHarness();
+  harness.kube.put(buildSampleCluster({ instances: 1, pod: { nodeSelector: { pool: "none" } } }));
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  markUnschedulable(harness);
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
+  return harness;
 }
 
 test("a new spec is stalled only by the pod that was created from it", async () => {
-  const w = await createUnschedulableCluster();
-  w.applySpec({ instances: 1, pod: { nodeSelector: { pool: "other" } } });
+  const harness = await createUnschedulableCluster();
+  harness.applySpec({ instances: 1, pod: { nodeSelector: { pool: "other" } } });
   for (let pass = 0; pass < 3; pass += 1) {
-    await w.run();
-    expect(w.condition("Stalled").status).toBe("False");
-    w.syncStatefulSets();
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
+    harness.syncStatefulSets();
   }
-  expect(w.listDeleteCalls("Pod")).toHaveLength(1);
-  markUnschedulable(w);
-  await w.run();
-  expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
+  expect(harness.listDeleteCalls("Pod")).toHaveLength(1);
+  markUnschedulable(harness);
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
 });
 
 test("the cluster stays stalled if the user has to delete the pod", async () => {
-  const w = await createUnschedulableCluster();
-  w.applySpec({ instances: 1, update: { strategy: "onDelete" } });
-  await w.run();
-  expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
+  const harness = await createUnschedulableCluster();
+  harness.applySpec({ instances: 1, update: { strategy: "onDelete" } });
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
 });

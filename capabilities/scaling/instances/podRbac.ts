@@ -23,36 +23,39 @@ export const POD_RBAC_PERMISSIONS: readonly RbacPermission[] = [
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
     verbs: MANAGED_RESOURCE_VERBS,
-    why: "creates the ServiceAccount of a cluster's pods. Delete is needed for the same reason as for ConfigMaps",
+    reason:
+      "creates the ServiceAccount of a cluster's pods. Delete is needed for the same reason as for ConfigMaps",
   },
   {
     apiVersion: RBAC,
     kinds: ["Role", "RoleBinding"],
     verbs: MANAGED_RESOURCE_VERBS,
-    why: "creates the pods' Role. Kubernetes prevents privilege escalation, so that Role never exceeds this table. Delete is needed for the same reason as for ConfigMaps",
+    reason:
+      "creates the pods' Role. Kubernetes prevents privilege escalation, so that Role never exceeds this table. Delete is needed for the same reason as for ConfigMaps",
   },
   {
     apiVersion: "v1",
     kinds: ["Pod"],
     verbs: ["get", "patch"],
-    why: "grants this to the agents, which label their pods with their roles",
+    reason: "grants this to the agents, which label their pods with their roles",
   },
   {
     ...SLICES,
     verbs: ["get", "create", "update", "patch", "delete"],
-    why: "grants this to the agents, which publish the endpoints of the Services",
+    reason: "grants this to the agents, which publish the endpoints of the Services",
   },
   {
     ...SLICES,
-    part: "restricted",
+    subresource: "restricted",
     verbs: ["create"],
-    why: "grants this to the agents, which need it to publish pod addresses on OpenShift. It has no effect elsewhere",
+    reason:
+      "grants this to the agents, which need it to publish pod addresses on OpenShift. It has no effect elsewhere",
   },
   {
     apiVersion: "events.k8s.io/v1",
     kinds: ["Event"],
     verbs: ["create", "patch"],
-    why: "grants this to the agents, which also record events",
+    reason: "grants this to the agents, which also record events",
   },
 ];
 
@@ -61,15 +64,15 @@ export interface PodRbacInput {
   readonly instances: readonly string[];
   readonly pools?: readonly string[];
   /** Dual-stack Services have one EndpointSlice per IP family. */
-  readonly bothFamilies?: boolean;
+  readonly isDualStack?: boolean;
   /** User-supplied ServiceAccounts that the pods run under. */
-  readonly accounts?: readonly string[];
+  readonly serviceAccounts?: readonly string[];
 }
 
 /** Returns the ServiceAccount, Role and RoleBinding named `<c>`. */
-export function buildPodRbacObjects(place: ClusterLocation, input: PodRbacInput): KubeObject[] {
-  const { instances, pools = [], accounts = [], bothFamilies = false } = input;
-  const { name: clusterName, namespace } = place;
+export function buildPodRbacObjects(location: ClusterLocation, input: PodRbacInput): KubeObject[] {
+  const { instances, pools = [], serviceAccounts = [], isDualStack = false } = input;
+  const { name: clusterName, namespace } = location;
   const slices = [
     resourceNames.primarySlice(clusterName),
     resourceNames.replicasSlice(clusterName),
@@ -78,12 +81,12 @@ export function buildPodRbacObjects(place: ClusterLocation, input: PodRbacInput)
   const account: TypedKubeObject<V1ServiceAccount> = {
     apiVersion: "v1",
     kind: "ServiceAccount",
-    metadata: buildMetadata(place, resourceNames.serviceAccount(clusterName)),
+    metadata: buildMetadata(location, resourceNames.serviceAccount(clusterName)),
   };
   const role: TypedKubeObject<V1Role> = {
     apiVersion: RBAC,
     kind: "Role",
-    metadata: buildMetadata(place, resourceNames.role(clusterName)),
+    metadata: buildMetadata(location, resourceNames.role(clusterName)),
     rules: [
       {
         apiGroups: [""],
@@ -94,7 +97,7 @@ export function buildPodRbacObjects(place: ClusterLocation, input: PodRbacInput)
       {
         apiGroups: ["discovery.k8s.io"],
         resources: ["endpointslices"],
-        resourceNames: [...slices, ...(bothFamilies ? slices.map(resourceNames.secondSlice) : [])],
+        resourceNames: [...slices, ...(isDualStack ? slices.map(resourceNames.secondSlice) : [])],
         // OwnerReferencesPermissionEnforcement requires delete in order to restore an owner reference.
         verbs: ["get", "update", "patch", "delete"],
       },
@@ -118,9 +121,9 @@ export function buildPodRbacObjects(place: ClusterLocation, input: PodRbacInput)
   const binding: TypedKubeObject<V1RoleBinding> = {
     apiVersion: RBAC,
     kind: "RoleBinding",
-    metadata: buildMetadata(place, resourceNames.role(clusterName)),
+    metadata: buildMetadata(location, resourceNames.role(clusterName)),
     roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: resourceNames.role(clusterName) },
-    subjects: [resourceNames.serviceAccount(clusterName), ...accounts].map((name) => ({
+    subjects: [resourceNames.serviceAccount(clusterName), ...serviceAccounts].map((name) => ({
       kind: "ServiceAccount",
       name,
       namespace,

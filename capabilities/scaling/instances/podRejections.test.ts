@@ -17,42 +17,42 @@ const event = (reason: string, message: string, at: number): StoredKubeEvent => 
   involvedObject: { uid: "uid-shop-0" },
   lastTimestamp: `2026-11-21T12:00:${String(at).padStart(2, "0")}Z`,
 });
-const failed = (why: string, at: number): StoredKubeEvent =>
-  event("FailedCreate", `create Pod shop-0-0 in StatefulSet shop-0 failed error: ${why}`, at);
+const failed = (reason: string, at: number): StoredKubeEvent =>
+  event("FailedCreate", `create Pod shop-0-0 in StatefulSet shop-0 failed error: ${reason}`, at);
 const made = (at: number): StoredKubeEvent =>
   event("SuccessfulCreate", "create Pod shop-0-0 in StatefulSet shop-0 successful", at);
 const madeVolume = (at: number): StoredKubeEvent =>
   event("SuccessfulCreate", "create Claim data-shop-0-0 Pod shop-0-0 in StatefulSet shop-0 success", at);
 
 test.each([
-  { name: "there are no events", told: [], reason: undefined },
+  { name: "there are no events", events: [], reason: undefined },
   {
     name: "only the volume claim was created",
-    told: [madeVolume(5), failed(MISSING_LIMITS_ERROR, 5)],
+    events: [madeVolume(5), failed(MISSING_LIMITS_ERROR, 5)],
     reason: "QuotaExceeded",
   },
   {
     name: "the pod was created after the failure",
-    told: [failed(MISSING_LIMITS_ERROR, 5), made(9)],
+    events: [failed(MISSING_LIMITS_ERROR, 5), made(9)],
     reason: undefined,
   },
   {
     name: "the pod was created before the failure",
-    told: [made(1), failed("admission webhook denied it", 5)],
+    events: [made(1), failed("admission webhook denied it", 5)],
     reason: "Forbidden",
   },
   {
     name: "the quota was not counted yet",
-    told: [failed('pods "shop-0-0" is forbidden: status unknown for quota: all', 5)],
+    events: [failed('pods "shop-0-0" is forbidden: status unknown for quota: all', 5)],
     reason: undefined,
   },
   {
     name: "the previous volume is still being deleted",
-    told: [failed("pvc data-shop-0-0 is being deleted", 5)],
+    events: [failed("pvc data-shop-0-0 is being deleted", 5)],
     reason: undefined,
   },
-])("finds pod rejection $reason when $name", ({ told, reason }) => {
-  expect(findLatestPodRejection(told)?.reason).toBe(reason);
+])("finds pod rejection $reason when $name", ({ events, reason }) => {
+  expect(findLatestPodRejection(events)?.reason).toBe(reason);
 });
 
 test.each([
@@ -72,8 +72,8 @@ test.each([
     'pods "shop-0-0" is forbidden: violates PodSecurity "restricted:latest": seccompProfile',
     "Change the policy named in this error, or change the spec to comply with it; the pod is then created automatically.",
   ],
-])("adds a remedy to the Kubernetes error: %s", (why, remedy) => {
-  expect(findLatestPodRejection([failed(why, 5)])?.message).toBe(`${why}. ${remedy}`);
+])("adds a remedy to the Kubernetes error: %s", (reason, remedy) => {
+  expect(findLatestPodRejection([failed(reason, 5)])?.message).toBe(`${reason}. ${remedy}`);
 });
 
 test("gives the same message and remedy for several causes in any order", () => {
@@ -89,30 +89,30 @@ test("gives the same message and remedy for several causes in any order", () => 
 });
 
 test("names every instance with a rejected pod in Stalled, until the pods exist", async () => {
-  const w = new ClusterTestHarness();
-  w.kube.put(buildSampleCluster());
-  await w.run();
-  for (const set of w.kube.all("StatefulSet")) {
+  const harness = new ClusterTestHarness();
+  harness.kube.put(buildSampleCluster());
+  await harness.reconcile();
+  for (const set of harness.kube.all("StatefulSet")) {
     const { name } = set.metadata;
     const metadata = { ...set.metadata, uid: `uid-${name}`, creationTimestamp: "2026-11-21T11:59:00Z" };
-    w.kube.put({ ...set, metadata });
-    w.kube.put({
+    harness.kube.put({ ...set, metadata });
+    harness.kube.put({
       ...failed(MISSING_LIMITS_ERROR, 5),
       metadata: { name: `${name}.1`, namespace: "retail" },
       involvedObject: { uid: `uid-${name}` },
     } as StoredKubeEvent);
   }
-  const result = await w.run();
-  expect(w.condition("Stalled")).toEqual({
+  const result = await harness.reconcile();
+  expect(harness.condition("Stalled")).toEqual({
     status: "True",
     reason: "QuotaExceeded",
     message: `Kubernetes cannot create the pods for shop-0, shop-1, shop-2: ${MISSING_LIMITS_ERROR}. Set the required requests and limits in spec.resources; the pod is then created automatically.`,
   });
-  expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
-  expect(w.events("Refused")).toHaveLength(1);
+  expect(harness.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
+  expect(harness.events("Refused")).toHaveLength(1);
   expect(result).toEqual({ requeueAfterMs: 10_000 });
-  w.syncStatefulSets();
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  expect(w.condition("Stalled").status).toBe("False");
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  expect(harness.condition("Stalled").status).toBe("False");
 });

@@ -21,15 +21,15 @@ export async function explainImagePullFailures(
   ).then((each) => each.flat());
   if (missing.length === 0) return instances;
   const [noun, verb] = missing.length === 1 ? ["Secret", "does"] : ["Secrets", "do"];
-  const why = `${noun} ${missing.join(", ")} in spec.imagePullSecrets ${verb} not exist.`;
+  const reason = `${noun} ${missing.join(", ")} in spec.imagePullSecrets ${verb} not exist.`;
   return instances.map((instance) => {
     const { pod } = instance;
-    if (!pod?.trouble || !hasImagePullFailure(instance)) return instance;
+    if (!pod?.problem || !hasImagePullFailure(instance)) return instance;
     return {
       ...instance,
-      pod: { ...pod, trouble: { ...pod.trouble, message: `${why} ${pod.trouble.message}` } },
+      pod: { ...pod, problem: { ...pod.problem, message: `${reason} ${pod.problem.message}` } },
     };
   });
 }
 
-const hasImagePullFailure = ({ pod }: ObservedInstance): boolean => pod?.trouble?.reason === "ImagePull";
+const hasImagePullFailure = ({ pod }: ObservedInstance): boolean => pod?.problem?.reason === "ImagePull";

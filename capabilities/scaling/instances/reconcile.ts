@@ -59,13 +59,13 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
   ]);
   await terminateLingeringPods(context, pods);
-  const wanted = listDeclaredMembers(cluster);
+  const declared = listDeclaredMembers(cluster);
   // These failures are thrown at the end, so that they block nothing else.
   let deferredError: unknown;
   const defer = (error: unknown): void => void (deferredError ??= error);
   const claims = await listClusterVolumeClaims(context).catch(defer);
   await deleteObsoletePoolBudgets(context).catch(defer);
-  const deleted = await findInstancesOnDeletedVolumes(context, claims ? wanted : [], {
+  const deleted = await findInstancesOnDeletedVolumes(context, claims ? declared : [], {
     pods,
     claims: claims ?? [],
   });
@@ -77,14 +77,17 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     ),
   );
   const existing = new Map(sets.map((set) => [set.metadata.name, set]));
-  const { fresh, left } = diffMembers(
+  const { added, removed } = diffMembers(
     sets.map((set) => inferMemberFromStatefulSet(name, set)),
-    wanted,
+    declared,
   );
-  const { built, pending } = buildStatefulSets(context, wanted, { existing, pods });
-  built.filter((set) => fresh.has(set.metadata.name)).forEach((set) => applier.forget(set));
-  const isAtRisk = wanted.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
-  const objects = [...buildSupportingObjects(context, { wanted, left, isAtRisk, claims }), ...built];
+  const { built, pending } = buildStatefulSets(context, declared, { existing, pods });
+  built.filter((set) => added.has(set.metadata.name)).forEach((set) => applier.forget(set));
+  const hasDeletedVoterVolume = declared.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
+  const objects = [
+    ...buildSupportingObjects(context, { declared, removed, hasDeletedVoterVolume, claims }),
+    ...built,
+  ];
   for (const set of built) {
     const member = set.metadata.name;
     await updateAutoscalerAnnotations(context, set, {
@@ -93,39 +96,39 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     });
   }
   const applied = await applyAll(context, objects);
-  const { foreign } = applied;
+  const { foreignObjects } = applied;
   await clearTemplateHolds(
     context,
     sets.filter(({ metadata }) => !pending.has(metadata.name)),
   );
   await startDepartingMembers(
     context,
-    left.flatMap((member) => existing.get(member.name) ?? []),
+    removed.flatMap((member) => existing.get(member.name) ?? []),
   );
-  const podless = wanted
+  const podless = declared
     .flatMap((member) => (findMemberPod(member.name, pods) ? [] : (existing.get(member.name) ?? [])))
     .filter(({ spec }) => spec?.replicas !== 0);
   const refusals = await readPodRejections(context, podless);
   const present = await Promise.all(
-    wanted.map(async (member) => {
-      const refused = refusals.get(member.name);
-      const stored = { pods, existing: existing.get(member.name), refused };
+    declared.map(async (member) => {
+      const podRejection = refusals.get(member.name);
+      const stored = { pods, existing: existing.get(member.name), podRejection };
       const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
       const isLeftover = await isLeftoverFromScaleIn(context, member, stored);
-      const leaving = isLeftover || isOldVoterBeingReplaced(context, member);
+      const isBeingRemoved = isLeftover || isOldVoterBeingReplaced(context, member);
       const volumeDeleted = deleted.has(member.name) && !isLeftover;
-      const pendingSet = blockedBy === undefined ? pending.get(member.name) : undefined;
-      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted, pendingSet });
-      return { ...found, ...(leaving && { leaving }) };
+      const pendingUpdate = blockedBy === undefined ? pending.get(member.name) : undefined;
+      const found = observeInstance(context, member, { ...stored, blockedBy, volumeDeleted, pendingUpdate });
+      return { ...found, ...(isBeingRemoved && { isBeingRemoved }) };
     }),
   );
   const found: Partial<ObservedClusterState> = {
-    ...(foreign.length > 0 && { foreign }),
+    ...(foreignObjects.length > 0 && { foreignObjects }),
     instances: [
       ...(await explainImagePullFailures(context, present)),
-      ...left.map((member) => ({
+      ...removed.map((member) => ({
         ...pickIdentity(member),
-        wanted: false,
+        isInSpec: false,
         ...observeStatefulSet(existing.get(member.name)),
         pod: observeMemberPod(member.name, pods, context.now),
       })),
@@ -147,11 +150,11 @@ function buildStatefulSets(
   for (const member of members) {
     const stored = existing.get(member.name);
     const replicas = computeReplicas(context, { set: stored, pod: findMemberPod(member.name, pods) });
-    const wanted = buildStatefulSet({ ...buildMemberInput(context, member), replicas }, stored);
+    const desired = buildStatefulSet({ ...buildMemberInput(context, member), replicas }, stored);
     const observePod = () => observeInstance(context, member, { pods, existing: stored }).pod;
-    if (stored && needsTemplateCheck(context.cluster, { stored, wanted }, observePod))
-      pending.set(member.name, { stored, wanted });
-    else built.push(wanted);
+    if (stored && needsTemplateCheck(context.cluster, { stored, desired }, observePod))
+      pending.set(member.name, { stored, desired });
+    else built.push(desired);
   }
   return { built, pending };
 }
@@ -163,10 +166,11 @@ function buildStatefulSets(
 function diffMembers(
   present: readonly DeclaredMember[],
   wanted: readonly DeclaredMember[],
-): { readonly fresh: ReadonlySet<string>; readonly left: readonly PlanMemberState[] } {
-  const steps = computeChangePlan({ found: { members: present }, wanted: { members: wanted } });
-  const members = (what: "add" | "remove") => steps.flatMap((step) => (step.do === what ? step.members : []));
-  return { fresh: new Set(members("add").map(({ name }) => name)), left: members("remove") };
+): { readonly added: ReadonlySet<string>; readonly removed: readonly PlanMemberState[] } {
+  const steps = computeChangePlan({ observed: { members: present }, desired: { members: wanted } });
+  const members = (what: "add" | "remove") =>
+    steps.flatMap((step) => (step.action === what ? step.members : []));
+  return { added: new Set(members("add").map(({ name }) => name)), removed: members("remove") };
 }
 
 /**
@@ -177,14 +181,14 @@ async function applyAll(
   context: ReconcileContext,
   objects: readonly KubeObject[],
 ): Promise<
-  ApplyProblems & { readonly foreign: readonly ForeignObject[]; readonly error?: ObjectApplyError }
+  ApplyProblems & { readonly foreignObjects: readonly ForeignObject[]; readonly error?: ObjectApplyError }
 > {
-  const all = (found: readonly ForeignObject[]) => appendNameConflicts(context, found).foreign ?? [];
+  const all = (found: readonly ForeignObject[]) => appendNameConflicts(context, found).foreignObjects ?? [];
   try {
-    return { foreign: all(await context.applier.applyAll(objects, buildApplyOptions(context))) };
+    return { foreignObjects: all(await context.applier.applyAll(objects, buildApplyOptions(context))) };
   } catch (error) {
     if (!(error instanceof ObjectApplyError)) throw error;
-    return { foreign: all(error.foreign), failed: error.failures, error };
+    return { foreignObjects: all(error.foreignObjects), failed: error.failures, error };
   }
 }
 
@@ -197,11 +201,11 @@ function buildApplyOptions(context: ReconcileContext): ObjectApplyOptions {
     // Pods depend on the RBAC objects, but not on the disruption budget or on other StatefulSets.
     dependents: ({ kind }) =>
       ["PodDisruptionBudget", "StatefulSet"].includes(kind) ? "no pod" : "every pod",
-    isLeftOut({ kind, metadata }, met) {
+    shouldSkip({ kind, metadata }, met) {
       if (kind !== "StatefulSet") return false;
       const member = { name: metadata.name, group: metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP };
-      const foreign = [...(context.observed.foreign ?? []), ...met];
-      return findPodPrerequisiteBlocker(context, { foreign }, member) !== undefined;
+      const foreignObjects = [...(context.observed.foreignObjects ?? []), ...met];
+      return findPodPrerequisiteBlocker(context, { foreignObjects }, member) !== undefined;
     },
   };
 }
@@ -219,11 +223,13 @@ function computeReplicas(
   return isStopRequested(cluster) ? (set?.spec?.replicas ?? (pod ? 1 : 0)) : 1;
 }
 
-function observeStatefulSet(set: StatefulSet | undefined): Pick<ObservedInstance, "replicas" | "fillsFrom"> {
-  const fillsFrom = set?.metadata.annotations?.[ANNOTATION.fillFrom];
+function observeStatefulSet(
+  set: StatefulSet | undefined,
+): Pick<ObservedInstance, "replicas" | "populatingFrom"> {
+  const populatingFrom = set?.metadata.annotations?.[ANNOTATION.fillFrom];
   return set === undefined
     ? {}
-    : { replicas: set.spec?.replicas ?? 1, ...(fillsFrom !== undefined && { fillsFrom }) };
+    : { replicas: set.spec?.replicas ?? 1, ...(populatingFrom !== undefined && { populatingFrom }) };
 }
 
 /** Members that are being removed may still hold votes that an election needs. */
@@ -252,23 +258,23 @@ function buildMemberInput(
 }
 
 interface SupportingObjectsInput {
-  readonly wanted: readonly DeclaredMember[];
-  readonly left: readonly PlanMemberState[];
+  readonly declared: readonly DeclaredMember[];
+  readonly removed: readonly PlanMemberState[];
   /** A voter's volume was deleted and will disappear with its pod (deletedVolumes.ts). */
-  readonly isAtRisk: boolean;
+  readonly hasDeletedVoterVolume: boolean;
   /** Undefined if the claims could not be listed. */
   readonly claims: readonly KubeObject[] | void;
 }
 
 function buildSupportingObjects(
   context: ReconcileContext,
-  { wanted, left, isAtRisk, claims }: SupportingObjectsInput,
+  { declared, removed, hasDeletedVoterVolume, claims }: SupportingObjectsInput,
 ): readonly KubeObject[] {
   const { spec } = context.cluster;
-  const place = getClusterLocation(context);
+  const location = getClusterLocation(context);
   const pools = (spec.readReplicas ?? []).map((pool) => pool.name);
-  const voters = [...wanted, ...left].filter(({ kind }) => kind !== "learner").length;
-  const instances = [...wanted, ...left].map((member) => member.name);
+  const voters = [...declared, ...removed].filter(({ kind }) => kind !== "learner").length;
+  const instances = [...declared, ...removed].map((member) => member.name);
   const accounts = [
     ...new Set([spec.pod, spec.witness?.pod, ...(spec.readReplicas ?? []).map(({ pod }) => pod)]),
   ].flatMap((pod) => pod?.serviceAccountName ?? []);
@@ -276,19 +282,19 @@ function buildSupportingObjects(
   const allowed = usesEphemeralStorage(spec)
     ? computeEmptyDirMaxUnavailable(context.cluster, voters)
     : spec.pdb.maxUnavailable;
-  const maxUnavailable = isAtRisk && countToleratedFailures(voters) === 0 ? 0 : allowed;
-  const extra = claims ? buildMissingExtraClaims(context.cluster, wanted, claims) : [];
+  const maxUnavailable = hasDeletedVoterVolume && countToleratedFailures(voters) === 0 ? 0 : allowed;
+  const extra = claims ? buildMissingExtraClaims(context.cluster, declared, claims) : [];
   // A claim that was just deleted must be applied again.
   extra.forEach((claim) => context.applier.forget(claim));
   return [
     ...extra,
-    ...buildPodRbacObjects(place, {
+    ...buildPodRbacObjects(location, {
       instances,
       pools,
-      accounts: [...new Set(accounts)],
-      bothFamilies: needsDualStackAddresses(spec),
+      serviceAccounts: [...new Set(accounts)],
+      isDualStack: needsDualStackAddresses(spec),
     }),
-    buildVoterDisruptionBudget(place, { voters, maxUnavailable, pools }),
+    buildVoterDisruptionBudget(location, { voters, maxUnavailable, pools }),
     ...buildPoolDisruptionBudgets(context.cluster),
   ];
 }
@@ -338,31 +344,31 @@ interface MemberObjects {
   readonly existing?: StatefulSet;
   /** A `waitsFor` phrase. */
   readonly blockedBy?: string;
-  readonly refused?: PersistentApiRejection;
+  readonly podRejection?: PersistentApiRejection;
   readonly volumeDeleted?: boolean;
-  readonly pendingSet?: StatefulSetUpdate;
+  readonly pendingUpdate?: StatefulSetUpdate;
 }
 
 function observeInstance(
   context: ReconcileContext,
   member: DeclaredMember,
-  { pods, existing, blockedBy, refused, pendingSet, volumeDeleted = false }: MemberObjects,
+  { pods, existing, blockedBy, podRejection, pendingUpdate, volumeDeleted = false }: MemberObjects,
 ): ObservedInstance {
   const input = buildMemberInput(context, member);
   const revision = computePodRevision(input);
   const options = member.kind === "witness" ? {} : { options: input.options };
-  const settled = blockedBy === undefined && isStatefulSetUpToDate(existing, revision);
+  const isRevisionObserved = blockedBy === undefined && isStatefulSetUpToDate(existing, revision);
   const restart = volumeDeleted
     ? {
-        why: `volume ${resourceNames.dataVolume(member.name)} was deleted and must be replaced`,
+        reason: `volume ${resourceNames.dataVolume(member.name)} was deleted and must be replaced`,
         force: false,
       }
     : findKubectlRestartRequest(existing, findMemberPod(member.name, pods));
   const target = {
     revision,
     image: resolveComponentImage("engine", input.cluster.spec, context.settings.images),
-    settled,
-    pendingSet,
+    isRevisionObserved,
+    pendingUpdate,
     ...(context.cluster.spec.readOnly && { refusesWrites: true as const }),
     ...(blockedBy !== undefined && { blockedBy }),
     ...(restart && { restart }),
@@ -375,15 +381,15 @@ function observeInstance(
   };
   return {
     ...found,
-    wanted: true,
-    storedSet: existing,
+    isInSpec: true,
+    storedStatefulSet: existing,
     target,
     ...observeInstanceResize(
       { ...found, target },
       { input, existing, pod: findMemberPod(member.name, pods) },
     ),
-    ...(refused && { refused }),
+    ...(podRejection && { podRejection }),
     ...(volumeDeleted && { volumeDeleted }),
-    ...(holdsEmptyDirData(context, found.pod) && { dataInPod: true as const }),
+    ...(holdsEmptyDirData(context, found.pod) && { usesEmptyDir: true as const }),
   };
 }

@@ -20,30 +20,31 @@ import { buildDeletedVolumeEvents, buildDeletedVolumeConditions } from "./delete
 /** Runs after the reconcilers that the pods depend on. */
 export const instancesReconciler: Reconciler = {
   name: "instances",
-  rights: [
+  permissions: [
     {
       apiVersion: "apps/v1",
       kinds: ["StatefulSet"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "creates one for each instance",
+      reason: "creates one for each instance",
     },
     {
       apiVersion: "v1",
       kinds: ["Pod"],
       verbs: ["get", "list", "watch"],
-      why: "observes the state of a cluster's pods",
+      reason: "observes the state of a cluster's pods",
     },
     {
       apiVersion: "v1",
       kinds: ["PersistentVolumeClaim"],
       verbs: ["get", "list", "watch", "create", "patch", "delete"],
-      why: "finds retained volumes and creates those of `storage.extra`. Deletes volumes only if the spec requests it, as with `deletion.volumes: delete`, or to rebuild an instance",
+      reason:
+        "finds retained volumes and creates those of `storage.extra`. Deletes volumes only if the spec requests it, as with `deletion.volumes: delete`, or to rebuild an instance",
     },
     {
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "preserves quorum during node drains. Delete is needed for the same reason as for ConfigMaps",
+      reason: "preserves quorum during node drains. Delete is needed for the same reason as for ConfigMaps",
     },
     ...POD_RBAC_PERMISSIONS,
   ],
@@ -61,10 +62,10 @@ export const instancesReconciler: Reconciler = {
 /** Runs after the members reconciler, because the leader's status decides which members can be removed. */
 export const scaleInReconciler: Reconciler = {
   name: "retirement",
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcileScaleIn,
   events: ({ observed }) =>
-    (observed.retirement?.removed ?? []).map(({ name, volume }) => {
+    (observed.scaleIn?.removed ?? []).map(({ name, volume }) => {
       const fate = volume === "retain" ? "is retained" : "is deleted";
       const data =
         volume === "none"
@@ -80,7 +81,7 @@ export const scaleInReconciler: Reconciler = {
 /** Runs instead of the reconcilers that restart or remove the pods of a running cluster. */
 export const clusterStopReconciler: Reconciler = {
   name: "stop",
-  only: "stopped",
+  runsOnlyWhen: "stopped",
   reconcile: reconcileClusterStop,
 };
 
@@ -97,7 +98,7 @@ const WITNESS_SCHEDULING_GRACE_MS = 120_000;
 
 const isNewUnscheduledWitness = ({ kind, pod }: ObservedInstance, now: Date): boolean =>
   kind === "witness" &&
-  pod?.trouble?.reason === "Unschedulable" &&
+  pod?.problem?.reason === "Unschedulable" &&
   now.getTime() - Date.parse(pod.createdAt ?? "") < WITNESS_SCHEDULING_GRACE_MS;
 
 /**
@@ -106,7 +107,7 @@ const isNewUnscheduledWitness = ({ kind, pod }: ObservedInstance, now: Date): bo
  */
 function isBeingReplaced({ name, pod, target }: ObservedInstance, rollout?: RolloutProgress): boolean {
   if (!rollout?.outdated.some((one) => one.name === name)) return false;
-  const isNextStep = !rollout.byHand && target?.settled === false && !target.pendingSet;
+  const isNextStep = !rollout.isOnDelete && target?.isRevisionObserved === false && !target.pendingUpdate;
   return isNextStep || rollout.restarted?.name === name || pod?.terminating === true;
 }
 
@@ -121,15 +122,15 @@ function buildPodProblemConditions({
     if (needsOwnNode && isNewUnscheduledWitness(instance, now)) continue;
     if (isBeingReplaced(instance, observed.rollout)) continue;
     const { name, pod } = instance;
-    const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.trouble?.reason ?? ""];
-    if (reason) return [stalledCondition(reason, `${name}: ${pod?.trouble?.message}`)];
+    const reason = STALLED_REASON_BY_POD_PROBLEM[pod?.problem?.reason ?? ""];
+    if (reason) return [stalledCondition(reason, `${name}: ${pod?.problem?.message}`)];
   }
   return [];
 }
 
 function buildPodRejectionConditions({ members }: ClusterStatusContext): readonly ConditionFinding[] {
-  const without = members.all.filter(({ refused }) => refused !== undefined);
-  const refused = without[0]?.refused;
+  const without = members.all.filter(({ podRejection }) => podRejection !== undefined);
+  const refused = without[0]?.podRejection;
   if (!refused) return [];
   const pods = without.length === 1 ? "pod" : "pods";
   const message = `Kubernetes cannot create the ${pods} for ${joinInstanceNames(without)}: ${refused.message}`;

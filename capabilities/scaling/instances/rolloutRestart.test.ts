@@ -5,55 +5,59 @@ import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/contro
 
 const KUBECTL_RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
 
-interface Set extends KubeObject {
+interface TemplatedStatefulSet extends KubeObject {
   readonly spec: { readonly template: KubeObject };
 }
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(async () => {
-  w = new ClusterTestHarness();
-  await w.createReadyCluster();
-  w.kube.calls.length = 0;
+  harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  harness.kube.calls.length = 0;
 });
 
-const listDeletedPods = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
+const listDeletedPods = () =>
+  harness.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
 /** Patches the instances' StatefulSets as kubectl does. */
 function restart(at: string, ...names: string[]): void {
-  for (const set of w.kube.all("StatefulSet") as Set[]) {
+  for (const set of harness.kube.all("StatefulSet") as TemplatedStatefulSet[]) {
     if (!names.includes(set.metadata.name)) continue;
     const { template } = set.spec;
     const annotations = { ...template.metadata.annotations, [KUBECTL_RESTARTED_AT]: at };
     const metadata = { ...template.metadata, annotations };
-    w.kube.put({ ...set, spec: { ...set.spec, template: { ...template, metadata } } } as Set);
+    harness.kube.put({
+      ...set,
+      spec: { ...set.spec, template: { ...template, metadata } },
+    } as TemplatedStatefulSet);
   }
 }
 
 async function next(): Promise<void> {
-  await w.run();
-  w.syncStatefulSets();
+  await harness.reconcile();
+  harness.syncStatefulSets();
 }
 
 test("restarts each instance once: the replicas in turn, and the primary after a switchover", async () => {
   restart("2026-11-21T12:00:00Z", ...SAMPLE_VOTER_NAMES);
   await next();
   expect(listDeletedPods()).toEqual(["shop-2-0"]);
-  expect(w.events("Restarted")).toEqual(["Restarting shop-2: requested by kubectl rollout restart."]);
+  expect(harness.events("Restarted")).toEqual(["Restarting shop-2: requested by kubectl rollout restart."]);
   await next();
   await next();
   expect(listDeletedPods()).toEqual(["shop-2-0", "shop-1-0"]);
-  expect(w.agents.asked).toEqual(["transfer shop-0"]);
-  w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
+  expect(harness.agents.requests).toEqual(["transfer shop-0"]);
+  harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
   await next();
   await next();
   await next();
   expect(listDeletedPods()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
-  expect(w.cluster().status?.phase).toBe("Ready");
+  expect(harness.cluster().status?.phase).toBe("Ready");
 });
 
 test("restarts a single instance on every request, regardless of update.strategy", async () => {
-  w.applySpec({ update: { strategy: "onDelete" } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.applySpec({ update: { strategy: "onDelete" } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
   restart("2026-11-21T12:00:00Z", "shop-1");
   await next();
   await next();
@@ -64,10 +68,10 @@ test("restarts a single instance on every request, regardless of update.strategy
 });
 
 test("ignores a restart request that an earlier release ignored", async () => {
-  for (const set of w.kube.all("StatefulSet"))
-    w.kube.put({ ...set, metadata: { ...set.metadata, annotations: {} } });
+  for (const set of harness.kube.all("StatefulSet"))
+    harness.kube.put({ ...set, metadata: { ...set.metadata, annotations: {} } });
   restart("2026-01-01T00:00:00Z", ...SAMPLE_VOTER_NAMES);
-  w.nowMs += 60_000;
+  harness.nowMs += 60_000;
   for (let runs = 0; runs < 3; runs++) await next();
   expect(listDeletedPods()).toEqual([]);
   restart("2026-11-21T12:00:00Z", "shop-2");

@@ -35,5 +35,5 @@ export function findKubectlRestartRequest(
   if (pod === undefined || requested === undefined || ignored === undefined || requested === ignored)
     return undefined;
   if (pod.metadata.annotations?.[KUBECTL_RESTARTED_AT] === requested) return undefined;
-  return { why: "requested by kubectl rollout restart", force: false };
+  return { reason: "requested by kubectl rollout restart", force: false };
 }

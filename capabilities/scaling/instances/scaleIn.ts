@@ -43,13 +43,16 @@ export async function reconcileScaleIn(context: ReconcileContext): Promise<Parti
         waiting.push({ name, waitsFor: `Kubernetes to release the volume of ${name} from its StatefulSet` });
     }
   }
-  return { retirement: { waiting, removed } };
+  return { scaleIn: { waiting, removed } };
 }
 
 /** The volume that holds the pre-restore data is needed to revert the restore. */
-const describeRestoreWait = (name: string, { exchange }: Partial<ObservedClusterState>): string | undefined =>
-  exchange?.keptOn === name
-    ? `MySQLRestore ${exchange.name} to be concluded, because the volume of ${name} holds the pre-restore data`
+const describeRestoreWait = (
+  name: string,
+  { inPlaceRestore }: Partial<ObservedClusterState>,
+): string | undefined =>
+  inPlaceRestore?.preRestoreDataOn === name
+    ? `MySQLRestore ${inPlaceRestore.name} to be concluded, because the volume of ${name} holds the pre-restore data`
     : undefined;
 
 type VolumePolicy = PlanStepOfKind<"remove">["volumes"];
@@ -59,12 +62,15 @@ function planRemovals(
   { spec }: DefaultedCluster,
   instances: readonly ObservedInstance[],
 ): readonly { readonly instance: ObservedInstance; readonly volumes: VolumePolicy }[] {
-  const found = { members: instances.map(toPlanMember) };
-  const wanted = { members: instances.filter((one) => one.wanted).map(toPlanMember), settings: spec };
-  return computeChangePlan({ found, wanted }).flatMap((step) => {
-    if (step.do !== "remove") return [];
-    const going = step.members.map((member) => member.name);
-    return selectInstancesByName(going, instances).map((instance) => ({ instance, volumes: step.volumes }));
+  const observed = { members: instances.map(toPlanMember) };
+  const desired = { members: instances.filter((one) => one.isInSpec).map(toPlanMember), spec };
+  return computeChangePlan({ observed, desired }).flatMap((step) => {
+    if (step.action !== "remove") return [];
+    const departing = step.members.map((member) => member.name);
+    return selectInstancesByName(departing, instances).map((instance) => ({
+      instance,
+      volumes: step.volumes,
+    }));
   });
 }
 
@@ -76,12 +82,12 @@ export function findMemberRemovalBlocker(
 ): string | undefined {
   const { name, kind } = instance;
   if (kind === "learner") return undefined; // Learners do not count towards quorum.
-  const { leader, change } = members;
+  const { leader, pendingChange } = members;
   if (!leader) return "a primary, which is needed to change the membership";
   if (hasOutdatedIntent(leader, wanted)) return `${leader.name} to receive the new member list`;
-  if (change?.name === name) return change.waitsFor;
+  if (pendingChange?.name === name) return pendingChange.waitsFor;
   if (members.hasVote(name)) {
-    if (change) return `the membership change of ${change.name} to complete`;
+    if (pendingChange) return `the membership change of ${pendingChange.name} to complete`;
     const detail = describeMembershipWait(leader);
     return `${leader.name} to remove ${name} from the voters${detail === undefined ? "" : ` (${detail})`}`;
   }

@@ -8,7 +8,7 @@ import { evaluatePodResize } from "../../core/cluster/pods/podResize";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
 import { computePodRevision, type MemberPodInput } from "./pod";
 
-type ResizeFields = Pick<ObservedInstance, "pod" | "target" | "sizing">;
+type ResizeFields = Pick<ObservedInstance, "pod" | "target" | "pendingResize">;
 
 interface ResizeSources {
   readonly input: MemberPodInput;
@@ -19,7 +19,7 @@ interface ResizeSources {
 /** Returns only the fields to override. A witness is never resized in place. */
 export function observeInstanceResize(
   { pod, target }: ResizeFields,
-  { input, existing, pod: found }: ResizeSources,
+  { input, existing: statefulSet, pod: found }: ResizeSources,
 ): ResizeFields {
   const { cluster, member } = input;
   if (!pod || !target || member.kind === "witness") return {};
@@ -27,24 +27,24 @@ export function observeInstanceResize(
     const spec = { ...cluster.spec, resources: own } as DefaultedCluster["spec"];
     return computePodRevision({ ...input, cluster: { ...cluster, spec } });
   };
-  const wanted = buildMysqlResources(cluster);
-  const { revision, sizing, resizeFailed } = evaluatePodResize({
+  const desiredResources = buildMysqlResources(cluster);
+  const { revision, pendingResize, resizeFailure } = evaluatePodResize({
     pod: found,
-    existing,
+    statefulSet,
     revision: target.revision,
-    wanted,
+    desiredResources,
     revisionWith,
   });
   if (revision === undefined) return {};
   return {
     pod: { ...pod, revision },
-    ...(resizeFailed !== undefined && { target: { ...target, resizeFailed } }),
+    ...(resizeFailure !== undefined && { target: { ...target, resizeFailure } }),
     // A pod that will be restarted anyway gets its new resources then.
-    ...(sizing && !isRestartPending({ pod, target }) && { sizing }),
+    ...(pendingResize && !isRestartPending({ pod, target }) && { pendingResize }),
   };
 }
 
 function isRestartPending({ pod, target }: ResizeFields): boolean {
-  const options = listOptionsNeedingRestart(pod?.startedWith ?? {}, target?.options ?? {});
+  const options = listOptionsNeedingRestart(pod?.startupOptions ?? {}, target?.options ?? {});
   return target?.restart !== undefined || options.length > 0;
 }

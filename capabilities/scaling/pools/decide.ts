@@ -26,7 +26,9 @@ export function applyReadPoolSizes(
 export interface ReadPoolObservation {
   readonly cluster: string;
   /** The instance counts by pool name. */
-  readonly there: Readonly<Record<string, { readonly all: number; readonly ready: number } | undefined>>;
+  readonly countsByPool: Readonly<
+    Record<string, { readonly all: number; readonly ready: number } | undefined>
+  >;
   readonly pools: readonly ReadPoolObject[];
   /** RFC 3339. */
   readonly now: string;
@@ -35,31 +37,31 @@ export interface ReadPoolObservation {
 /** Returns why the MySQLReadPool has no effect, if that is so. */
 function findBlocker(
   { metadata, spec }: ReadPoolObject,
-  { cluster, there, pools }: ReadPoolObservation,
+  { cluster, countsByPool, pools }: ReadPoolObservation,
 ): string | undefined {
   const first = findControllingReadPool(pools, spec.pool)?.metadata.name;
   if (first !== undefined && first !== metadata.name)
     return `MySQLReadPool ${first} already sets the size of pool ${spec.pool}. Delete one of the two.`;
-  if (there[spec.pool] !== undefined) return undefined;
+  if (countsByPool[spec.pool] !== undefined) return undefined;
   return `MySQLCluster ${cluster} has no pool named ${spec.pool}. Add it to spec.readReplicas.`;
 }
 
 export function buildReadPoolStatus(pool: ReadPoolObject, found: ReadPoolObservation): MySQLReadPoolStatus {
   const { metadata, spec, status } = pool;
   const { instances = 1 } = spec;
-  const { all, ready } = found.there[spec.pool] ?? { all: 0, ready: 0 };
-  const why = findBlocker(pool, found);
+  const { all, ready } = found.countsByPool[spec.pool] ?? { all: 0, ready: 0 };
+  const reason = findBlocker(pool, found);
   const isDone = all === instances && ready === instances;
-  const isReady = why === undefined && isDone;
+  const isReady = reason === undefined && isDone;
   const observedGeneration = metadata.generation ?? 1;
   const condition = {
     ...({ type: "Ready", status: isReady ? "True" : "False", observedGeneration } as const),
     reason: isReady ? HEALTHY_REASON : "ClusterUnavailable",
-    message: why ?? `Ready instances: ${ready} of ${instances}.`,
+    message: reason ?? `Ready instances: ${ready} of ${instances}.`,
   } as const;
   const before = (status?.conditions ?? []) as readonly StatusCondition[];
   return {
-    phase: why !== undefined ? "Waiting" : isDone ? "Ready" : "Scaling",
+    phase: reason !== undefined ? "Waiting" : isDone ? "Ready" : "Scaling",
     observedGeneration,
     instances: all,
     selector: `${LABEL.cluster}=${found.cluster},${LABEL.pool}=${spec.pool}`,

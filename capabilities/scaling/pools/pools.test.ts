@@ -11,94 +11,94 @@ import { ReadPoolCache, type ReadPoolObject } from "./readPoolCache";
 
 const buildReadPool = (
   instances: number,
-  more: Partial<ReadPoolObject["metadata"]> = {},
+  overrides: Partial<ReadPoolObject["metadata"]> = {},
   pool = "eu",
 ): ReadPoolObject => ({
   apiVersion: API_VERSION,
   kind: MYSQLREADPOOL_KIND,
-  metadata: { name: `shop-${pool}`, namespace: "retail", uid: "1", generation: 1, ...more },
+  metadata: { name: `shop-${pool}`, namespace: "retail", uid: "1", generation: 1, ...overrides },
   spec: { cluster: "shop", pool, instances },
 });
 
 async function createClusterWithPool(): Promise<{
-  played: ClusterTestHarness;
-  book: ReadPoolCache;
-  woken: string[];
+  harness: ClusterTestHarness;
+  poolCache: ReadPoolCache;
+  enqueued: string[];
 }> {
-  const woken: string[] = [];
-  const book = new ReadPoolCache((key) => woken.push(key));
-  const played = new ClusterTestHarness();
-  played.ports = {
-    ...createFakeControllerDependencies(played.kube, played.agents, () => played.nowMs),
-    reconcilers: createTestReconcilers({ pools: book }),
+  const enqueued: string[] = [];
+  const poolCache = new ReadPoolCache((key) => enqueued.push(key));
+  const harness = new ClusterTestHarness();
+  harness.dependencies = {
+    ...createFakeControllerDependencies(harness.kube, harness.agents, () => harness.nowMs),
+    reconcilers: createTestReconcilers({ pools: poolCache }),
   };
-  await played.createReadyCluster({ readReplicas: [{ name: "eu" }] });
-  return { played, book, woken };
+  await harness.createReadyCluster({ readReplicas: [{ name: "eu" }] });
+  return { harness, poolCache, enqueued };
 }
 
-const poolOf = (played: ClusterTestHarness) => played.cluster().spec.readReplicas?.[0];
-const readPool = (played: ClusterTestHarness, name = "shop-eu") =>
-  played.kube.find<ReadPoolObject>(`${MYSQLREADPOOL_KIND} retail/${name}`);
+const poolOf = (harness: ClusterTestHarness) => harness.cluster().spec.readReplicas?.[0];
+const readPool = (harness: ClusterTestHarness, name = "shop-eu") =>
+  harness.kube.find<ReadPoolObject>(`${MYSQLREADPOOL_KIND} retail/${name}`);
 
 test("applies the size of a MySQLReadPool to its pool and reports the status", async () => {
-  const { played, book, woken } = await createClusterWithPool();
+  const { harness, poolCache, enqueued } = await createClusterWithPool();
   // The harness stores defaults, but the API server does not.
-  await played.kube.patch(toObjectRef(played.cluster()), { spec: { readReplicas: [{ name: "eu" }] } });
-  played.kube.put(buildReadPool(3));
-  book.update(buildReadPool(3));
-  expect(woken).toEqual(["retail/shop"]);
-  await played.run();
-  expect(poolOf(played)).toEqual({ name: "eu", instances: 3 });
-  await played.run();
-  expect(played.listStatefulSetNames()).toContain("shop-eu-2");
-  expect(readPool(played)?.status).toMatchObject({
+  await harness.kube.patch(toObjectRef(harness.cluster()), { spec: { readReplicas: [{ name: "eu" }] } });
+  harness.kube.put(buildReadPool(3));
+  poolCache.update(buildReadPool(3));
+  expect(enqueued).toEqual(["retail/shop"]);
+  await harness.reconcile();
+  expect(poolOf(harness)).toEqual({ name: "eu", instances: 3 });
+  await harness.reconcile();
+  expect(harness.listStatefulSetNames()).toContain("shop-eu-2");
+  expect(readPool(harness)?.status).toMatchObject({
     phase: "Scaling",
     selector: "porpoise.dev/cluster=shop,porpoise.dev/pool=eu",
   });
 });
 
 test("removes no instances when an edit of the cluster omits the pool's size", async () => {
-  const { played, book } = await createClusterWithPool();
-  played.kube.put(buildReadPool(2));
-  book.update(buildReadPool(2));
-  for (let i = 0; i < 3; i += 1) await played.run();
-  played.syncStatefulSets();
-  await played.run();
-  played.applySpec({ readReplicas: [{ name: "eu" }] });
-  for (let i = 0; i < 3; i += 1) await played.run();
-  expect(poolOf(played)).toMatchObject({ instances: 2 });
-  expect(played.listDeleteCalls("StatefulSet")).toEqual([]);
+  const { harness, poolCache } = await createClusterWithPool();
+  harness.kube.put(buildReadPool(2));
+  poolCache.update(buildReadPool(2));
+  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
+  harness.applySpec({ readReplicas: [{ name: "eu" }] });
+  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  expect(poolOf(harness)).toMatchObject({ instances: 2 });
+  expect(harness.listDeleteCalls("StatefulSet")).toEqual([]);
 });
 
 test("ignores a deleted MySQLReadPool that is still cached", async () => {
-  const { played, book } = await createClusterWithPool();
-  book.update(buildReadPool(3));
-  await played.run();
-  expect(poolOf(played)?.instances ?? 1).toBe(1);
-  expect(book.listForCluster("retail/shop")).toEqual([]);
+  const { harness, poolCache } = await createClusterWithPool();
+  poolCache.update(buildReadPool(3));
+  await harness.reconcile();
+  expect(poolOf(harness)?.instances ?? 1).toBe(1);
+  expect(poolCache.listForCluster("retail/shop")).toEqual([]);
 });
 
 test("uses the older of two MySQLReadPools for one pool, and reports the conflict on the other", async () => {
-  const { played, book } = await createClusterWithPool();
+  const { harness, poolCache } = await createClusterWithPool();
   const second = buildReadPool(5, { name: "other", uid: "2", creationTimestamp: "2026-11-02T00:00:00Z" });
   for (const one of [buildReadPool(2, { creationTimestamp: "2026-11-01T00:00:00Z" }), second]) {
-    played.kube.put(one);
-    book.update(one);
+    harness.kube.put(one);
+    poolCache.update(one);
   }
-  await played.run();
-  expect(poolOf(played)).toMatchObject({ instances: 2 });
-  expect(readPool(played, "other")?.status?.conditions?.[0]?.message).toBe(
+  await harness.reconcile();
+  expect(poolOf(harness)).toMatchObject({ instances: 2 });
+  expect(readPool(harness, "other")?.status?.conditions?.[0]?.message).toBe(
     "MySQLReadPool shop-eu already sets the size of pool eu. Delete one of the two.",
   );
 });
 
 test("gives up its ownership of the pools, even after the MySQLReadPool has been deleted", async () => {
-  const { played } = await createClusterWithPool();
+  const { harness } = await createClusterWithPool();
   const pools = { "f:readReplicas": { 'k:{"name":"eu"}': { "f:instances": {}, "f:delay": {} } } };
   const flux = { manager: "kustomize-controller", fieldsV1: { "f:spec": pools } };
   const porpoise = (spec: object) => ({ manager: "porpoise", fieldsV1: { "f:spec": spec } });
   const managedFields = [flux, porpoise({ ...pools, "f:stopped": {} })];
-  await played.kube.patch(toObjectRef(played.cluster()), { metadata: { managedFields } });
-  await played.run();
-  expect(played.cluster().metadata).toHaveProperty("managedFields", [flux, porpoise({ "f:stopped": {} })]);
+  await harness.kube.patch(toObjectRef(harness.cluster()), { metadata: { managedFields } });
+  await harness.reconcile();
+  expect(harness.cluster().metadata).toHaveProperty("managedFields", [flux, porpoise({ "f:stopped": {} })]);
 });

@@ -10,7 +10,7 @@ export class ReadPoolCache {
   private readonly pools = new Map<string, ReadPoolObject>();
 
   /** `wake` is called with the cluster's key when a pool's size changes. */
-  constructor(private readonly wake: (cluster: string) => void = () => undefined) {}
+  constructor(private readonly enqueue: (cluster: string) => void = () => undefined) {}
 
   /** Stores an object from a watch or a list. A status-only change does not wake the cluster. */
   update(object: KubeObject): void {
@@ -21,7 +21,7 @@ export class ReadPoolCache {
     const cluster = getClusterKeyForObject(pool);
     const hasChanged =
       known?.metadata.uid !== pool.metadata.uid || known?.spec.instances !== pool.spec.instances;
-    if (cluster !== undefined && hasChanged) this.wake(cluster);
+    if (cluster !== undefined && hasChanged) this.enqueue(cluster);
   }
 
   remove(pool: ReadPoolObject): void {

@@ -22,7 +22,7 @@ export async function reconcileReadPools(
   const pools = isDue ? await refreshPools(context, cache, cached) : cached;
   const resized = isDue ? await writePoolSizes(kube, cluster, pools) : undefined;
   await releasePoolFields(kube, resized ?? cluster);
-  const found = { cluster: name, there: countPoolInstances(context), pools, now: formatRfc3339(now) };
+  const found = { cluster: name, countsByPool: countPoolInstances(context), pools, now: formatRfc3339(now) };
   for (const pool of pools) {
     const status = buildReadPoolStatus(pool, found);
     if (!isDeepStrictEqual(status, pool.status)) await kube.patchStatus(toObjectRef(pool), status);
@@ -69,7 +69,7 @@ async function refreshPools(
 function countPoolInstances({
   cluster,
   observed,
-}: ReconcileContext): Parameters<typeof buildReadPoolStatus>[1]["there"] {
+}: ReconcileContext): Parameters<typeof buildReadPoolStatus>[1]["countsByPool"] {
   const listPoolInstances = (pool: string) =>
     (observed.instances ?? []).filter(({ group, pod }) => group === pool && pod !== undefined);
   return Object.fromEntries(

@@ -8,19 +8,19 @@ import { reconcileReadPools } from "./reconcile";
 /** Runs before scale-in, so that a spec that briefly lacks the size removes no instances. */
 export const createReadPoolReconciler = (cache: ReadPoolCache): Reconciler => ({
   name: "pools",
-  rights: [
+  permissions: [
     {
       apiVersion: API_VERSION,
       kinds: [MYSQLREADPOOL_KIND],
       verbs: ["get", "list", "watch"],
-      why: "applies the size that an autoscaler has set for a read replica pool",
+      reason: "applies the size that an autoscaler has set for a read replica pool",
     },
     {
       apiVersion: API_VERSION,
       kinds: [MYSQLREADPOOL_KIND],
-      part: "status",
+      subresource: "status",
       verbs: ["patch"],
-      why: "reports the pool's current size",
+      reason: "reports the pool's current size",
     },
   ],
   reconcile: (context) => reconcileReadPools(context, cache),

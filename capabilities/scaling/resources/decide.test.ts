@@ -10,105 +10,124 @@ const sized = (memory: string) => ({ requests: { memory: "1Gi" }, limits: { memo
 const resizeStartedAt = (since: string) => ({ pod: "uid", made: {}, revision: "new", since });
 const justStarted = resizeStartedAt("2026-11-21T12:09:50Z");
 const [more, less] = [
-  { has: sized("2Gi"), to: sized("4Gi") },
-  { has: sized("4Gi"), to: sized("2Gi") },
+  { actual: sized("2Gi"), desired: sized("4Gi") },
+  { actual: sized("4Gi"), desired: sized("2Gi") },
 ];
 
 interface Case {
-  readonly what: string;
-  readonly sizing: Partial<PendingPodResize>;
-  readonly says?: Partial<MemberStatus> | null;
+  readonly name: string;
+  readonly pendingResize: Partial<PendingPodResize>;
+  readonly memberStatus?: Partial<MemberStatus> | null;
   readonly step: PodResizeStep;
 }
 
 test.each<Case>([
-  { what: "records the start of a resize first", sizing: more, step: { do: "begin" } },
+  { name: "records the start of a resize first", pendingResize: more, step: { do: "begin" } },
   {
-    what: "resizes the container first when growing",
-    sizing: { ...more, note: justStarted },
-    step: { do: "ask" },
+    name: "resizes the container first when growing",
+    pendingResize: { ...more, record: justStarted },
+    step: { do: "requestResize" },
   },
   {
-    what: "waits for the buffer pool first when shrinking",
-    sizing: { ...less, note: justStarted },
-    says: { mysqldBytes: GIB, options: { pending: true } },
+    name: "waits for the buffer pool first when shrinking",
+    pendingResize: { ...less, record: justStarted },
+    memberStatus: { mysqldBytes: GIB, options: { pending: true } },
     step: { do: "wait", waitsFor: "shop-0 to shrink its buffer pool" },
   },
   {
-    what: "waits for mysqld to release memory when shrinking",
-    sizing: { ...less, note: justStarted },
-    says: { mysqldBytes: 1.9 * GIB },
+    name: "waits for mysqld to release memory when shrinking",
+    pendingResize: { ...less, record: justStarted },
+    memberStatus: { mysqldBytes: 1.9 * GIB },
     step: { do: "wait", waitsFor: "mysqld on shop-0 to release memory" },
   },
   {
-    what: "lowers the limit once mysqld has released memory",
-    sizing: { ...less, note: justStarted },
-    says: { mysqldBytes: GIB },
-    step: { do: "ask" },
+    name: "lowers the limit once mysqld has released memory",
+    pendingResize: { ...less, record: justStarted },
+    memberStatus: { mysqldBytes: GIB },
+    step: { do: "requestResize" },
   },
   {
-    what: "gives up when mysqld does not release memory within 15 minutes",
-    sizing: { ...less, note: resizeStartedAt("2026-11-21T11:50:00Z") },
-    says: { mysqldBytes: 3 * GIB },
-    step: { do: "giveUp", why: "timed out after 15 minutes waiting for mysqld on shop-0 to release memory" },
+    name: "gives up when mysqld does not release memory within 15 minutes",
+    pendingResize: { ...less, record: resizeStartedAt("2026-11-21T11:50:00Z") },
+    memberStatus: { mysqldBytes: 3 * GIB },
+    step: {
+      do: "giveUp",
+      reason: "timed out after 15 minutes waiting for mysqld on shop-0 to release memory",
+    },
   },
   {
-    what: "does not lower the limit while the agent is unresponsive",
-    sizing: { ...less, note: justStarted },
-    says: null,
+    name: "does not lower the limit while the agent is unresponsive",
+    pendingResize: { ...less, record: justStarted },
+    memberStatus: null,
     step: { do: "wait", waitsFor: "shop-0 to respond" },
   },
   {
-    what: "gives up when the agent does not report memory usage",
-    sizing: { ...less, note: justStarted },
+    name: "gives up when the agent does not report memory usage",
+    pendingResize: { ...less, record: justStarted },
     step: {
       do: "giveUp",
-      why: "the agent is from an older release and does not report mysqld's memory usage",
+      reason: "the agent is from an older release and does not report mysqld's memory usage",
     },
   },
   {
-    what: "lowers a memory request without waiting when there is no limit",
-    sizing: { has: { requests: { memory: "4Gi" } }, to: { requests: { memory: "1Gi" } }, note: justStarted },
-    says: { mysqldBytes: 3 * GIB },
-    step: { do: "ask" },
+    name: "lowers a memory request without waiting when there is no limit",
+    pendingResize: {
+      actual: { requests: { memory: "4Gi" } },
+      desired: { requests: { memory: "1Gi" } },
+      record: justStarted,
+    },
+    memberStatus: { mysqldBytes: 3 * GIB },
+    step: { do: "requestResize" },
   },
   {
-    what: "waits for a deferred resize",
-    sizing: { ...more, note: justStarted, isAsked: true, said: { reason: "Deferred", message: "no room" } },
+    name: "waits for a deferred resize",
+    pendingResize: {
+      ...more,
+      record: justStarted,
+      isRequested: true,
+      condition: { reason: "Deferred", message: "no room" },
+    },
     step: { do: "wait", waitsFor: "the node to resize the pod (Deferred: no room)" },
   },
   {
-    what: "gives up on a deferred resize after 2 minutes",
-    sizing: {
+    name: "gives up on a deferred resize after 2 minutes",
+    pendingResize: {
       ...more,
-      note: resizeStartedAt("2026-11-21T12:07:00Z"),
-      isAsked: true,
-      said: { reason: "Deferred", message: "no room" },
+      record: resizeStartedAt("2026-11-21T12:07:00Z"),
+      isRequested: true,
+      condition: { reason: "Deferred", message: "no room" },
     },
-    step: { do: "giveUp", why: "the node did not resize the pod within 2 minutes (Deferred: no room)" },
+    step: { do: "giveUp", reason: "the node did not resize the pod within 2 minutes (Deferred: no room)" },
   },
   {
-    what: "gives up after 2 minutes when the node reports nothing",
-    sizing: { ...more, note: resizeStartedAt("2026-11-21T12:07:00Z"), isAsked: true },
-    step: { do: "giveUp", why: "the node did not resize the pod within 2 minutes" },
+    name: "gives up after 2 minutes when the node reports nothing",
+    pendingResize: { ...more, record: resizeStartedAt("2026-11-21T12:07:00Z"), isRequested: true },
+    step: { do: "giveUp", reason: "the node did not resize the pod within 2 minutes" },
   },
   {
-    what: "gives up immediately on an infeasible resize",
-    sizing: {
+    name: "gives up immediately on an infeasible resize",
+    pendingResize: {
       ...more,
-      note: justStarted,
-      isAsked: true,
-      said: { reason: "Infeasible", message: "too large" },
+      record: justStarted,
+      isRequested: true,
+      condition: { reason: "Infeasible", message: "too large" },
     },
-    step: { do: "giveUp", why: "the node cannot resize the pod in place (Infeasible: too large)" },
+    step: { do: "giveUp", reason: "the node cannot resize the pod in place (Infeasible: too large)" },
   },
-])("$what", ({ sizing, says = {}, step }) => {
+])("$name", ({ pendingResize, memberStatus = {}, step }) => {
   const instance = {
-    ...({ name: "shop-0", wanted: true, kind: "voter", group: "" } as const),
-    target: { revision: "new", settled: true },
+    ...({ name: "shop-0", isInSpec: true, kind: "voter", group: "" } as const),
+    target: { revision: "new", isRevisionObserved: true },
     pod: { uid: "uid", terminating: false },
-    ...(says && { member: buildSampleMemberStatus("shop-0", says) }),
-    sizing: { ...more, made: {}, isAsked: false, said: undefined, note: undefined, ...sizing },
+    ...(memberStatus && { member: buildSampleMemberStatus("shop-0", memberStatus) }),
+    pendingResize: {
+      ...more,
+      original: {},
+      isRequested: false,
+      condition: undefined,
+      record: undefined,
+      ...pendingResize,
+    },
   };
   expect(decidePodResizeStep(instance, now)).toEqual(step);
 });

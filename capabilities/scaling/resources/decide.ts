@@ -20,43 +20,43 @@ export type PodResizeStep =
   /** Record the start time. */
   | { readonly do: "begin" }
   | { readonly do: "wait"; readonly waitsFor: string }
-  | { readonly do: "ask" }
-  | { readonly do: "giveUp"; readonly why: string };
+  | { readonly do: "requestResize" }
+  | { readonly do: "giveUp"; readonly reason: string };
 
 const wait = (waitsFor: string): PodResizeStep => ({ do: "wait", waitsFor });
 
 export function decidePodResizeStep(
-  { name, target, member, pod, sizing }: ObservedInstance,
+  { name, target, member, pod, pendingResize }: ObservedInstance,
   now: Date,
 ): PodResizeStep {
-  if (!sizing || !target || pod?.terminating !== false) return { do: "nothing" };
-  const { note } = sizing;
-  if (note?.revision !== target.revision) return { do: "begin" };
-  const sinceMs = now.getTime() - Date.parse(note.since);
-  if (sizing.isAsked) return decideAfterRequest(sizing, sinceMs);
-  const blocker = isMemoryReduced(sizing) ? findShrinkBlocker(name, member, sizing) : undefined;
-  if (blocker === undefined) return { do: "ask" };
+  if (!pendingResize || !target || pod?.terminating !== false) return { do: "nothing" };
+  const { record } = pendingResize;
+  if (record?.revision !== target.revision) return { do: "begin" };
+  const sinceMs = now.getTime() - Date.parse(record.since);
+  if (pendingResize.isRequested) return decideAfterRequest(pendingResize, sinceMs);
+  const blocker = isMemoryReduced(pendingResize) ? findShrinkBlocker(name, member, pendingResize) : undefined;
+  if (blocker === undefined) return { do: "requestResize" };
   if (blocker === USAGE_NOT_REPORTED)
     return {
       do: "giveUp",
-      why: "the agent is from an older release and does not report mysqld's memory usage",
+      reason: "the agent is from an older release and does not report mysqld's memory usage",
     };
   return sinceMs > BUFFER_POOL_SHRINK_TIMEOUT_MS
-    ? { do: "giveUp", why: `timed out after 15 minutes waiting for ${blocker}` }
+    ? { do: "giveUp", reason: `timed out after 15 minutes waiting for ${blocker}` }
     : wait(blocker);
 }
 
-function decideAfterRequest({ said }: PendingPodResize, sinceMs: number): PodResizeStep {
-  const detail = said === undefined ? "" : ` (${said.reason}: ${said.message})`;
-  if (said?.reason === "Infeasible")
-    return { do: "giveUp", why: `the node cannot resize the pod in place${detail}` };
+function decideAfterRequest({ condition }: PendingPodResize, sinceMs: number): PodResizeStep {
+  const detail = condition === undefined ? "" : ` (${condition.reason}: ${condition.message})`;
+  if (condition?.reason === "Infeasible")
+    return { do: "giveUp", reason: `the node cannot resize the pod in place${detail}` };
   if (sinceMs > NODE_RESIZE_TIMEOUT_MS)
-    return { do: "giveUp", why: `the node did not resize the pod within 2 minutes${detail}` };
+    return { do: "giveUp", reason: `the node did not resize the pod within 2 minutes${detail}` };
   return wait(`the node to resize the pod${detail}`);
 }
 
-const isMemoryReduced = ({ has, to }: PendingPodResize): boolean =>
-  (getContainerMemoryBytes(to) ?? 0) < (getContainerMemoryBytes(has) ?? 0);
+const isMemoryReduced = ({ actual, desired }: PendingPodResize): boolean =>
+  (getContainerMemoryBytes(desired) ?? 0) < (getContainerMemoryBytes(actual) ?? 0);
 
 const USAGE_NOT_REPORTED = "never";
 
@@ -66,18 +66,18 @@ const USAGE_NOT_REPORTED = "never";
 function findShrinkBlocker(
   name: string,
   member: MemberStatus | undefined,
-  { to }: PendingPodResize,
+  { desired }: PendingPodResize,
 ): string | undefined {
   if (member === undefined) return `${name} to respond`;
   if (member.options?.pending === true) return `${name} to shrink its buffer pool`;
-  const limit = to.limits?.["memory"];
+  const limit = desired.limits?.["memory"];
   // Exceeding a request does not get a process killed. Only a limit does.
   if (limit === undefined) return undefined;
   const { mysqldBytes, rssBytes } = member;
   if (mysqldBytes === undefined)
     return member.mysqld === "running" ? USAGE_NOT_REPORTED : `mysqld on ${name} to start`;
   const used = mysqldBytes + (rssBytes?.agent ?? 0) + (rssBytes?.supervisor ?? 0);
-  return used <= MAX_MEMORY_USAGE_RATIO * (getContainerMemoryBytes(to) ?? 0)
+  return used <= MAX_MEMORY_USAGE_RATIO * (getContainerMemoryBytes(desired) ?? 0)
     ? undefined
     : `mysqld on ${name} to release memory`;
 }

@@ -19,7 +19,9 @@ const MAX_REASON_LENGTH = 300;
 /** Runs before the rollout, which restarts the pods that cannot be resized in place. */
 export async function reconcilePodResizes(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { all } = context.members;
-  const done = all.filter(({ sizing }) => sizing !== undefined && isPodResizeComplete(sizing));
+  const done = all.filter(
+    ({ pendingResize }) => pendingResize !== undefined && isPodResizeComplete(pendingResize),
+  );
   await Promise.all(done.map((instance) => recordResize(context, instance, { done: true })));
   const due = selectInstancesToResize(all);
   const resizes = await Promise.all(due.map((instance) => advance(context, instance)));
@@ -46,19 +48,19 @@ async function advance(context: ReconcileContext, instance: ObservedInstance): P
       await recordResize(context, instance);
       return { name, waitsFor: "the resize to start" };
     case "giveUp":
-      await recordResize(context, instance, { failed: step.why.slice(0, MAX_REASON_LENGTH) });
-      return { name, waitsFor: `a restart: ${step.why}` };
-    case "ask":
+      await recordResize(context, instance, { failed: step.reason.slice(0, MAX_REASON_LENGTH) });
+      return { name, waitsFor: `a restart: ${step.reason}` };
+    case "requestResize":
       return { name, waitsFor: await requestResize(context, instance) };
   }
 }
 
 /** Returns what the resize waits for next. Throws if the API server is unavailable or reports a conflict. */
 async function requestResize(context: ReconcileContext, instance: ObservedInstance): Promise<string> {
-  const { name, sizing } = instance;
+  const { name, pendingResize } = instance;
   const pod = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: resourceNames.pod(name) };
   try {
-    await context.kube.resize(pod, { name: "mysql", resources: sizing?.to ?? {} });
+    await context.kube.resize(pod, { name: "mysql", resources: pendingResize?.desired ?? {} });
   } catch (error) {
     if (!(error instanceof KubeError) || isApiServerUnavailable(error) || error.status === 409) throw error;
     const why = `Kubernetes rejected the in-place resize: ${error.reason}`;
@@ -72,12 +74,12 @@ async function requestResize(context: ReconcileContext, instance: ObservedInstan
 
 async function recordResize(
   { kube, namespace, now }: ReconcileContext,
-  { name, pod, target, sizing }: ObservedInstance,
+  { name, pod, target, pendingResize }: ObservedInstance,
   outcome: Pick<PodResizeRecord, "done" | "failed"> = {},
 ): Promise<void> {
   const known: PodResizeRecord = {
     pod: pod?.uid ?? "",
-    made: sizing?.made ?? {},
+    made: pendingResize?.original ?? {},
     revision: target?.revision ?? "",
     since: formatRfc3339(now),
     ...outcome,

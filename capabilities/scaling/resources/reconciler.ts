@@ -12,22 +12,22 @@ import { reconcilePodResizes } from "./reconcile";
 
 export const podResizeReconciler: Reconciler = {
   name: "resources",
-  rights: [
+  permissions: [
     {
       apiVersion: "v1",
       kinds: ["Pod"],
-      part: "resize",
+      subresource: "resize",
       verbs: ["patch"],
-      why: "changes a pod's CPU and memory without a restart",
+      reason: "changes a pod's CPU and memory without a restart",
     },
   ],
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcilePodResizes,
   conditions: (facts) =>
     (facts.observed.resizes ?? []).length === 0
       ? []
       : [evaluateConditionUnlessStopped("ConfigApplied", facts, () => buildResizingCondition(facts))],
-  comeAgainMs: (_after, { resizes = [] }) => (resizes.length > 0 ? REQUEUE_BUSY_MS : undefined),
+  requeueAfterMs: (_after, { resizes = [] }) => (resizes.length > 0 ? REQUEUE_BUSY_MS : undefined),
 };
 
 function buildResizingCondition({ observed: { resizes = [] } }: ClusterStatusContext): ConditionFinding {

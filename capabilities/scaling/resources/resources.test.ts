@@ -14,7 +14,7 @@ class ResizableCluster extends ClusterTestHarness {
 
   pods = (): readonly Pod[] => this.kube.all("Pod");
 
-  kubelet(): void {
+  simulateKubelet(): void {
     this.syncStatefulSets();
     for (const pod of this.pods()) {
       const said = this.refusal && { type: "PodResizePending", status: "True", ...this.refusal };
@@ -26,16 +26,16 @@ class ResizableCluster extends ClusterTestHarness {
     }
   }
 
-  async runs(times: number, mysqldBytes = 2 ** 28): Promise<void> {
+  async reconcileTimes(times: number, mysqldBytes = 2 ** 28): Promise<void> {
     for (let i = 0; i < times; i++) {
-      this.kubelet();
+      this.simulateKubelet();
       this.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
       for (const [name, one] of this.agents.members) this.agents.members.set(name, { ...one, mysqldBytes });
-      await this.run();
+      await this.reconcile();
     }
   }
 
-  pool = (name: string): number =>
+  bufferPoolMib = (name: string): number =>
     Number(this.agents.intents.get(`${name}-0.shop-instances.retail.svc`)?.at(-1)?.onlineConfig[MEMORY]) /
     2 ** 20;
 
@@ -43,69 +43,69 @@ class ResizableCluster extends ClusterTestHarness {
 }
 
 async function startCluster(memory: string): Promise<ResizableCluster> {
-  const played = new ResizableCluster();
-  await played.createReadyCluster(sized(memory));
-  await played.runs(2);
-  return played;
+  const harness = new ResizableCluster();
+  await harness.createReadyCluster(sized(memory));
+  await harness.reconcileTimes(2);
+  return harness;
 }
 
 test("adds memory to the containers and then the buffer pools without restarting any pod", async () => {
-  const played = await startCluster("1Gi");
-  expect(played.pool("shop-0")).toBe(512);
-  played.applySpec(sized("2Gi"));
-  await played.runs(1);
-  expect(played.pool("shop-0")).toBe(512);
-  await played.runs(5);
-  expect(played.calls("resize")).toHaveLength(3);
-  expect(played.pool("shop-0")).toBe(1024);
+  const harness = await startCluster("1Gi");
+  expect(harness.bufferPoolMib("shop-0")).toBe(512);
+  harness.applySpec(sized("2Gi"));
+  await harness.reconcileTimes(1);
+  expect(harness.bufferPoolMib("shop-0")).toBe(512);
+  await harness.reconcileTimes(5);
+  expect(harness.calls("resize")).toHaveLength(3);
+  expect(harness.bufferPoolMib("shop-0")).toBe(1024);
   // Return to the size with which the pods were created, and which their revision still names.
-  played.applySpec(sized("1Gi"));
-  await played.runs(6);
-  expect(played.calls("resize")).toHaveLength(6);
-  expect(played.pods()[0]?.spec?.containers[0]?.resources?.limits).toEqual({ memory: "1Gi" });
-  expect(played.condition("ConfigApplied").status).toBe("True");
-  expect(played.listDeleteCalls("Pod")).toEqual([]);
+  harness.applySpec(sized("1Gi"));
+  await harness.reconcileTimes(6);
+  expect(harness.calls("resize")).toHaveLength(6);
+  expect(harness.pods()[0]?.spec?.containers[0]?.resources?.limits).toEqual({ memory: "1Gi" });
+  expect(harness.condition("ConfigApplied").status).toBe("True");
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("lowers the memory limit only after mysqld has released the memory", async () => {
-  const played = await startCluster("4Gi");
-  played.applySpec(sized("2Gi"));
-  await played.runs(4, 3 * 2 ** 30);
-  expect(played.pool("shop-0")).toBe(1024);
-  expect(played.calls("resize")).toEqual([]);
-  expect(played.condition("ConfigApplied").message).toContain("mysqld on shop-0 to release memory");
-  await played.runs(4);
-  expect(played.calls("resize")).toHaveLength(3);
-  expect(played.listDeleteCalls("Pod")).toEqual([]);
+  const harness = await startCluster("4Gi");
+  harness.applySpec(sized("2Gi"));
+  await harness.reconcileTimes(4, 3 * 2 ** 30);
+  expect(harness.bufferPoolMib("shop-0")).toBe(1024);
+  expect(harness.calls("resize")).toEqual([]);
+  expect(harness.condition("ConfigApplied").message).toContain("mysqld on shop-0 to release memory");
+  await harness.reconcileTimes(4);
+  expect(harness.calls("resize")).toHaveLength(3);
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("restarts a pod that its node cannot resize, and reports why", async () => {
-  const played = await startCluster("1Gi");
-  played.applySpec(sized("2Gi"));
-  played.refusal = { reason: "Infeasible", message: "Node didn't have enough capacity" };
-  await played.runs(5);
-  expect(played.listDeleteCalls("Pod")[0]).toBe("delete Pod retail/shop-2-0");
-  expect(played.events("Restarted")[0]).toContain("Infeasible: Node didn't have enough capacity");
+  const harness = await startCluster("1Gi");
+  harness.applySpec(sized("2Gi"));
+  harness.refusal = { reason: "Infeasible", message: "Node didn't have enough capacity" };
+  await harness.reconcileTimes(5);
+  expect(harness.listDeleteCalls("Pod")[0]).toBe("delete Pod retail/shop-2-0");
+  expect(harness.events("Restarted")[0]).toContain("Infeasible: Node didn't have enough capacity");
 });
 
 test("restarts pods when the API server rejects the resize, and does not request it again", async () => {
-  const played = await startCluster("1Gi");
-  SAMPLE_VOTER_NAMES.forEach((name) => played.kube.refused.add(`resize Pod retail/${name}-0`));
-  played.applySpec(sized("2Gi"));
-  await played.runs(3);
-  expect(played.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
-  await played.runs(3);
-  expect(played.calls("resize")).toHaveLength(3);
+  const harness = await startCluster("1Gi");
+  SAMPLE_VOTER_NAMES.forEach((name) => harness.kube.rejectedKeys.add(`resize Pod retail/${name}-0`));
+  harness.applySpec(sized("2Gi"));
+  await harness.reconcileTimes(3);
+  expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  await harness.reconcileTimes(3);
+  expect(harness.calls("resize")).toHaveLength(3);
 });
 
 test("does not revert a later resize by another controller, such as a VerticalPodAutoscaler", async () => {
-  const played = await startCluster("1Gi");
-  played.applySpec(sized("2Gi"));
-  await played.runs(6);
+  const harness = await startCluster("1Gi");
+  harness.applySpec(sized("2Gi"));
+  await harness.reconcileTimes(6);
   const pod = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-0-0" };
-  await played.kube.resize(pod, { name: "mysql", resources: sized("3Gi").resources as object });
-  await played.runs(4);
-  expect(played.calls("resize")).toHaveLength(4);
-  expect(played.pool("shop-0")).toBe(1536);
-  expect(played.listDeleteCalls("Pod")).toEqual([]);
+  await harness.kube.resize(pod, { name: "mysql", resources: sized("3Gi").resources as object });
+  await harness.reconcileTimes(4);
+  expect(harness.calls("resize")).toHaveLength(4);
+  expect(harness.bufferPoolMib("shop-0")).toBe(1536);
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });

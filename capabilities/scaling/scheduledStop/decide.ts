@@ -14,7 +14,11 @@ export type OperatingHoursState = "running" | "resting" | "manual";
 export type OperatingHoursAction =
   | { readonly do: "nothing" }
   /** Only records the state. `why` is the event message if the stop was skipped. */
-  | { readonly do: "note"; readonly state: OperatingHoursState | undefined; readonly why?: string }
+  | {
+      readonly do: "recordState";
+      readonly state: OperatingHoursState | undefined;
+      readonly skipReason?: string;
+    }
   | { readonly do: "wait"; readonly waitsFor: string }
   | { readonly do: "write"; readonly stopped: boolean; readonly state: OperatingHoursState };
 
@@ -24,30 +28,31 @@ const MAX_STOP_DELAY_MS = 2 * 3_600_000;
 export interface OperatingHoursInput {
   readonly hours: MaintenanceWindows | undefined;
   /** The state that is recorded in the cluster's annotation. */
-  readonly noted: string | undefined;
+  readonly recordedState: string | undefined;
   readonly isStopped: boolean;
   /** What a stop has to wait for, if anything. */
-  readonly busy: string | undefined;
+  readonly blockingActivity: string | undefined;
   readonly now: Date;
 }
 
 export function decideOperatingHoursAction({
   hours,
-  noted,
+  recordedState,
   isStopped,
-  busy,
+  blockingActivity,
   now,
 }: OperatingHoursInput): OperatingHoursAction {
-  if (hours === undefined) return noted === undefined ? { do: "nothing" } : { do: "note", state: undefined };
-  const isStoppedBySchedule = isStopped && noted === "resting";
+  if (hours === undefined)
+    return recordedState === undefined ? { do: "nothing" } : { do: "recordState", state: undefined };
+  const isStoppedBySchedule = isStopped && recordedState === "resting";
   if (isAnyWindowOpen(hours, now)) {
     if (isStoppedBySchedule) return { do: "write", stopped: false, state: "running" };
-    return noted === "running" ? { do: "nothing" } : { do: "note", state: "running" };
+    return recordedState === "running" ? { do: "nothing" } : { do: "recordState", state: "running" };
   }
-  if (isStoppedBySchedule || noted === "manual") return { do: "nothing" };
+  if (isStoppedBySchedule || recordedState === "manual") return { do: "nothing" };
   // The hours are new, or a user has started or stopped the cluster.
-  if (noted !== "running" || isStopped) return { do: "note", state: "manual" };
-  return decideStop(hours, busy, now);
+  if (recordedState !== "running" || isStopped) return { do: "recordState", state: "manual" };
+  return decideStop(hours, blockingActivity, now);
 }
 
 function decideStop(hours: MaintenanceWindows, busy: string | undefined, now: Date): OperatingHoursAction {
@@ -55,8 +60,8 @@ function decideStop(hours: MaintenanceWindows, busy: string | undefined, now: Da
   const closedMs = findLastWindowEnd(hours, now)?.getTime() ?? now.getTime();
   if (now.getTime() - closedMs < MAX_STOP_DELAY_MS) return { do: "wait", waitsFor: busy };
   return {
-    do: "note",
+    do: "recordState",
     state: "manual",
-    why: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
+    skipReason: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
   };
 }

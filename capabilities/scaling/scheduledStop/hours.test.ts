@@ -7,70 +7,82 @@ const hours = [{ schedule: "0 7 * * 1-5", duration: "12h" }];
 const [noon, evening, night] = ["12:00", "19:10", "21:30"].map(
   (time) => new Date(`2026-11-23T${time}:00Z`),
 ) as [Date, Date, Date];
-const busy = "MySQLBackup nightly to finish";
+const blockingActivity = "MySQLBackup nightly to finish";
 
 test.each<[what: string, input: Partial<OperatingHoursInput>, step: OperatingHoursAction]>([
   ["does nothing without operating hours", { hours: undefined }, { do: "nothing" }],
   [
     "clears its state when the hours are removed",
-    { hours: undefined, noted: "running" },
-    { do: "note", state: undefined },
+    { hours: undefined, recordedState: "running" },
+    { do: "recordState", state: undefined },
   ],
   [
     "does not stop the cluster immediately when hours are added",
     { now: evening },
-    { do: "note", state: "manual" },
+    { do: "recordState", state: "manual" },
   ],
-  ["does nothing during the operating hours", { noted: "running" }, { do: "nothing" }],
+  ["does nothing during the operating hours", { recordedState: "running" }, { do: "nothing" }],
   [
     "stops the cluster when the hours end",
-    { noted: "running", now: evening },
+    { recordedState: "running", now: evening },
     { do: "write", stopped: true, state: "resting" },
   ],
   [
     "records a manual start outside the hours",
-    { noted: "resting", now: evening },
-    { do: "note", state: "manual" },
+    { recordedState: "resting", now: evening },
+    { do: "recordState", state: "manual" },
   ],
-  ["does not stop a cluster again that a user started", { noted: "manual", now: evening }, { do: "nothing" }],
-  ["remembers its own stop overnight", { noted: "resting", isStopped: true, now: night }, { do: "nothing" }],
+  [
+    "does not stop a cluster again that a user started",
+    { recordedState: "manual", now: evening },
+    { do: "nothing" },
+  ],
+  [
+    "remembers its own stop overnight",
+    { recordedState: "resting", isStopped: true, now: night },
+    { do: "nothing" },
+  ],
   [
     "starts the cluster when the hours begin",
-    { noted: "resting", isStopped: true },
+    { recordedState: "resting", isStopped: true },
     { do: "write", stopped: false, state: "running" },
   ],
-  ["respects a manual stop during the hours", { noted: "running", isStopped: true }, { do: "nothing" }],
+  [
+    "respects a manual stop during the hours",
+    { recordedState: "running", isStopped: true },
+    { do: "nothing" },
+  ],
   [
     "records a manual stop when the hours end",
-    { noted: "running", isStopped: true, now: evening },
-    { do: "note", state: "manual" },
+    { recordedState: "running", isStopped: true, now: evening },
+    { do: "recordState", state: "manual" },
   ],
   [
     "delays the stop while a backup is running",
-    { noted: "running", now: evening, busy },
-    { do: "wait", waitsFor: busy },
+    { recordedState: "running", now: evening, blockingActivity },
+    { do: "wait", waitsFor: blockingActivity },
   ],
   [
     "never delays a start",
-    { noted: "resting", isStopped: true, busy },
+    { recordedState: "resting", isStopped: true, blockingActivity },
     { do: "write", stopped: false, state: "running" },
   ],
   [
     "skips a stop that is blocked for more than two hours",
-    { noted: "running", now: night, busy },
+    { recordedState: "running", now: night, blockingActivity },
     {
-      do: "note",
+      do: "recordState",
       state: "manual",
-      why: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
+      skipReason: `Skipped the scheduled stop after waiting two hours for ${blockingActivity}. The cluster keeps running until the next scheduled stop.`,
     },
   ],
 ])("the schedule %s", (_, input, step) => {
   expect(
     decideOperatingHoursAction({
       hours,
-      noted: undefined,
+      recordedState: undefined,
       isStopped: false,
-      busy: undefined,
+      blockingActivity: undefined,
       now: noon,
       ...input,
     }),
@@ -78,37 +90,37 @@ test.each<[what: string, input: Partial<OperatingHoursInput>, step: OperatingHou
 });
 
 test("stops a cluster in the evening once it is healthy, and starts it in the morning", async () => {
-  const played = new ClusterTestHarness();
-  const at = (time: string) => void (played.nowMs = Date.parse(time));
-  const isStopped = () => played.cluster().spec.stopped === true;
+  const harness = new ClusterTestHarness();
+  const at = (time: string) => void (harness.nowMs = Date.parse(time));
+  const isStopped = () => harness.cluster().spec.stopped === true;
   at("2026-11-23T12:00:00Z");
-  await played.createReadyCluster({ maintenance: { hours } });
-  expect(played.cluster().metadata.annotations).toMatchObject({ "porpoise.dev/hours": "running" });
+  await harness.createReadyCluster({ maintenance: { hours } });
+  expect(harness.cluster().metadata.annotations).toMatchObject({ "porpoise.dev/hours": "running" });
   at("2026-11-23T19:00:00Z");
-  const ill = played.agents.members.get("shop-2")!;
-  played.agents.members.set("shop-2", { ...ill, ready: false });
-  await played.run();
+  const ill = harness.agents.members.get("shop-2")!;
+  harness.agents.members.set("shop-2", { ...ill, ready: false });
+  await harness.reconcile();
   expect(isStopped()).toBe(false);
-  expect(played.cluster().status?.pending?.[0]).toContain(
+  expect(harness.cluster().status?.pending?.[0]).toContain(
     "Stopping the cluster on schedule: waiting for shop-2",
   );
-  played.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await played.run();
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
   expect(isStopped()).toBe(true);
   at("2026-11-24T07:00:00Z");
-  await played.run();
+  await harness.reconcile();
   expect(isStopped()).toBe(false);
-  expect(played.cluster().apiVersion).toBe(API_VERSION);
+  expect(harness.cluster().apiVersion).toBe(API_VERSION);
 });
 
 test("does not start a cluster that a user has stopped", async () => {
-  const played = new ClusterTestHarness();
-  played.nowMs = noon.getTime();
-  await played.createReadyCluster({ maintenance: { hours } });
-  played.applySpec({ ...played.cluster().spec, stopped: true });
+  const harness = new ClusterTestHarness();
+  harness.nowMs = noon.getTime();
+  await harness.createReadyCluster({ maintenance: { hours } });
+  harness.applySpec({ ...harness.cluster().spec, stopped: true });
   for (const time of [noon, evening, new Date("2026-11-24T07:00:00Z")]) {
-    played.nowMs = time.getTime();
-    await played.run();
-    expect(played.cluster().spec.stopped).toBe(true);
+    harness.nowMs = time.getTime();
+    await harness.reconcile();
+    expect(harness.cluster().spec.stopped).toBe(true);
   }
 });

@@ -16,13 +16,13 @@ export async function reconcileScheduledStop(
   const { metadata, spec } = cluster;
   const step = decideOperatingHoursAction({
     hours: spec.maintenance?.hours,
-    noted: metadata.annotations?.[ANNOTATION.hours],
+    recordedState: metadata.annotations?.[ANNOTATION.hours],
     isStopped: isStopRequested(cluster),
-    busy: describeDisruptionWait(disruption) ?? findScheduledStopBlocker(context),
+    blockingActivity: describeDisruptionWait(disruption) ?? findScheduledStopBlocker(context),
     now,
   });
   if (step.do === "nothing") return {};
-  if (step.do === "wait") return { hours: { waitsFor: step.waitsFor } };
+  if (step.do === "wait") return { scheduledStop: { waitsFor: step.waitsFor } };
   // If the cluster is updated concurrently, this patch fails and the reconciliation is retried.
   const { resourceVersion } = metadata;
   const annotations = { [ANNOTATION.hours]: step.state ?? null };
@@ -31,5 +31,7 @@ export async function reconcileScheduledStop(
     toObjectRef(cluster),
     step.do === "write" ? { ...change, spec: { stopped: step.stopped } } : change,
   );
-  return step.do === "note" && step.why !== undefined ? { hours: { givenUp: step.why } } : {};
+  return step.do === "recordState" && step.skipReason !== undefined
+    ? { scheduledStop: { skipReason: step.skipReason } }
+    : {};
 }

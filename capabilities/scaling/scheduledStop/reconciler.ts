@@ -6,7 +6,7 @@ export const scheduledStopReconciler: Reconciler = {
   name: "hours",
   reconcile: reconcileScheduledStop,
   events: ({ observed }) => {
-    const why = observed.hours?.givenUp;
+    const why = observed.scheduledStop?.skipReason;
     return why === undefined ? [] : [{ reason: "Missed", message: why }];
   },
 };

@@ -23,12 +23,12 @@ export function findScheduledStopBlocker(
   context: Pick<ReconcileContext, "members" | "observed" | "now">,
 ): string | undefined {
   const { members, observed } = context;
-  const { backups, exchange, operation, filling = {}, restoring } = observed;
-  if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to finish`;
-  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
-  if (restoring) return "the initial data to be restored";
+  const { backups, inPlaceRestore, operation, volumePopulation = {}, bootstrapProgress } = observed;
+  if (backups?.runningBackup !== undefined) return `MySQLBackup ${backups.runningBackup} to finish`;
+  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
+  if (bootstrapProgress) return "the initial data to be restored";
   if (operation) return `MySQLOperation ${operation.name} to finish`;
-  const [filled] = Object.keys(filling);
+  const [filled] = Object.keys(volumePopulation);
   if (filled !== undefined) return `the volume of ${filled} to be restored`;
   if (!members.leader) return "a primary";
   const change = describeScalingWait(context);
@@ -36,8 +36,8 @@ export function findScheduledStopBlocker(
   const behind = findArchiveBlocker(context);
   if (behind !== undefined) return behind;
   const unready = members.all.flatMap((one) => {
-    const why = members.findHealthProblem(one);
-    return why === undefined ? [] : [`${one.name} to become ready (${why})`];
+    const reason = members.findHealthProblem(one);
+    return reason === undefined ? [] : [`${one.name} to become ready (${reason})`];
   });
   return unready.length === 0 ? undefined : unready.join(" and ");
 }

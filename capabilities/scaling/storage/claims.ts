@@ -33,7 +33,7 @@ import { bindExtraClaim, PROVISIONING_TIMEOUT_MS } from "./volumeTrial";
 /** The instances reconciler reports `claimProblem`, ahead of the scheduling failure that it causes. */
 export const claimsReconciler: Reconciler = {
   name: "claims",
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcileClaims,
 };
 
@@ -54,9 +54,9 @@ async function reconcileClaims(context: ReconcileContext): Promise<Partial<Obser
   const {
     cluster,
     kube,
-    observed: { instances = [], restoring },
+    observed: { instances = [], bootstrapProgress },
   } = context;
-  if (usesEphemeralStorage(cluster.spec) || restoring) return {};
+  if (usesEphemeralStorage(cluster.spec) || bootstrapProgress) return {};
   const candidates = instances.filter((instance) => mayNeedNewClaim(context, instance));
   if (candidates.length === 0) return {};
   const waits = new Map<ObservedInstance, ClaimWait | undefined>(
@@ -91,7 +91,7 @@ function blockRestarts(
     instances: instances.map((instance) => {
       const wait = waits.get(instance);
       if (!wait || !instance.target) return instance;
-      if (isUnstarted(instance) && !instance.target.pendingSet) return instance;
+      if (isUnstarted(instance) && !instance.target.pendingUpdate) return instance;
       return { ...instance, target: { blockedBy: wait.waitsFor, ...instance.target } };
     }),
   };
@@ -137,7 +137,7 @@ async function checkExtraClaim(
 ): Promise<ClaimWait | undefined> {
   const claim = findClaim(context, request);
   // A claim that has just been created may not be listed yet, or may have no status.
-  if (claim?.status?.phase === undefined) return instance.target?.pendingSet && waitForVolume(request);
+  if (claim?.status?.phase === undefined) return instance.target?.pendingUpdate && waitForVolume(request);
   if (!isUnboundClaim(claim)) return undefined;
   if (isReplaceable(context, claim, request)) {
     // The instances reconciler creates the replacement.
@@ -214,7 +214,7 @@ async function repairDataClaim(
   request: VolumeRequest,
 ): Promise<void> {
   const { kube, namespace, disruption } = context;
-  if (disruption.taken !== undefined || target?.settled !== true) return;
+  if (disruption.inProgress !== undefined || target?.isRevisionObserved !== true) return;
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
   if (!set || set.metadata.deletionTimestamp !== undefined) return;
   const claim = findClaim(context, request);
@@ -222,7 +222,7 @@ async function repairDataClaim(
     // If the claim binds after all, it is moved to the requested class like any other volume.
     const annotations = { [ANNOTATION.movesTo]: request.storageClass ?? null };
     if (claim) await kube.patch(toObjectRef(claim), { metadata: { annotations } });
-    return kube.release(toObjectRef(set), set.metadata.uid);
+    return kube.deleteAndOrphan(toObjectRef(set), set.metadata.uid);
   }
   if (!claim || !isReplaceable(context, claim, request)) return;
   await deleteUnboundClaim(context, claim);

@@ -15,7 +15,7 @@ const corrupt = (...tables: string[]) => ({ corruption: { since: "2026-11-21T11:
 function computeStatus(members: readonly (Partial<MemberStatus> | null)[], before?: ClusterStatus) {
   const instances = members.map((status, index) => ({
     name: `shop-${index}`,
-    wanted: true,
+    isInSpec: true,
     kind: "voter" as const,
     group: "",
     pod: { uid: "u", ip: "10.0.0.1", phase: "Running", terminating: false },

@@ -29,7 +29,7 @@ export function parseVolumeSizePolicy({
 
 export interface VolumeSizePlan {
   readonly volume: ObservedVolume;
-  readonly wantedBytes: number;
+  readonly desiredBytes: number;
   /** The volume is full or nearly full, so it takes priority. */
   readonly isUrgent: boolean;
   /** The claim should request `wantedBytes` now. */
@@ -39,7 +39,7 @@ export interface VolumeSizePlan {
   /** The wait needs user action. */
   readonly isStuck?: true;
   /** The volume will be replaced by one of this StorageClass. */
-  readonly movesTo?: string;
+  readonly targetStorageClass?: string;
   /** The spec requests another class. Unlike `movesTo`, this is known before the move is recorded. */
   readonly changesClass?: boolean;
   /** The volume will be replaced by a smaller one. */
@@ -54,37 +54,37 @@ export function planVolumeSize(
   rule: VolumeSizePolicy,
   dataBytes = 0,
 ): VolumeSizePlan {
-  const { askedBytes, hasBytes, refused } = volume;
-  const isGrowing = refused === undefined && askedBytes > hasBytes;
+  const { requestedBytes, capacityBytes, expansionRejection } = volume;
+  const isGrowing = expansionRejection === undefined && requestedBytes > capacityBytes;
   // Expansions run one at a time, because the free space is unknown until one finishes.
   const neededBytes = isGrowing ? undefined : computeAutoGrowSize(volume, rule.autoGrow, dataBytes);
   const bounded = neededBytes === undefined ? 0 : Math.min(neededBytes, rule.autoGrow?.maxBytes ?? 0);
-  const asked = Math.max(rule.sizeBytes, bounded, hasBytes);
-  const wantedBytes = refused === undefined ? Math.max(asked, askedBytes) : asked;
+  const requested = Math.max(rule.sizeBytes, bounded, capacityBytes);
+  const desiredBytes = expansionRejection === undefined ? Math.max(requested, requestedBytes) : requested;
   const plan = {
     volume,
-    wantedBytes,
-    isUrgent: bounded > hasBytes,
-    ...(neededBytes !== undefined && bounded <= hasBytes && { isAtMax: true as const }),
+    desiredBytes,
+    isUrgent: bounded > capacityBytes,
+    ...(neededBytes !== undefined && bounded <= capacityBytes && { isAtMax: true as const }),
   };
   if (isGrowing) return { ...plan, isDue: false, ...describeExpansionWait(volume) };
-  if (wantedBytes === hasBytes) return { ...plan, isDue: false };
+  if (desiredBytes === capacityBytes) return { ...plan, isDue: false };
   // The same size would be rejected again.
-  if (wantedBytes === askedBytes)
+  if (desiredBytes === requestedBytes)
     return { ...plan, isDue: false, isStuck: true, waitsFor: describeRejection(volume) };
   return { ...plan, isDue: true };
 }
 
-const describeRejection = ({ askedBytes, refused = "" }: ObservedVolume): string =>
-  `a size that the storage driver accepts. It rejected ${formatQuantity(askedBytes)}: ${refused}`;
+const describeRejection = ({ requestedBytes, expansionRejection = "" }: ObservedVolume): string =>
+  `a size that the storage driver accepts. It rejected ${formatQuantity(requestedBytes)}: ${expansionRejection}`;
 
 /** Returns what a requested expansion is waiting for. */
 function describeExpansionWait({
-  failed,
+  expansionError,
   waitsForNode,
 }: ObservedVolume): Pick<VolumeSizePlan, "waitsFor" | "isStuck"> {
-  if (failed !== undefined)
-    return { waitsFor: `the storage driver to retry the expansion: ${failed}`, isStuck: true };
+  if (expansionError !== undefined)
+    return { waitsFor: `the storage driver to retry the expansion: ${expansionError}`, isStuck: true };
   return {
     waitsFor: waitsForNode ? "the node to expand the file system" : "the storage driver to expand the volume",
   };
@@ -98,15 +98,15 @@ function computeAutoGrowSize(
   auto: VolumeSizePolicy["autoGrow"],
   dataBytes: number,
 ): number | undefined {
-  const { disk, hasBytes, grownFromBytes = 0 } = volume;
+  const { disk, capacityBytes, grownFromBytes = 0 } = volume;
   // A measurement from before the last expansion would trigger another one.
   if (!auto || !disk || isVolumeOnSharedDisk(volume) || disk.totalBytes <= grownFromBytes) return undefined;
   const used = Math.max(getUsedDiskBytes(disk), dataBytes);
   if (used < auto.at * disk.totalBytes) return undefined;
   // One step must be enough however full the volume is, because some providers allow only one expansion every
   // few hours.
-  const enough = (used / auto.at / disk.totalBytes) * hasBytes;
-  return roundUpSize(Math.max(hasBytes + computeIncrement(auto.by, hasBytes), enough));
+  const enough = (used / auto.at / disk.totalBytes) * capacityBytes;
+  return roundUpSize(Math.max(capacityBytes + computeIncrement(auto.by, capacityBytes), enough));
 }
 
 const computeIncrement = (by: string, hasBytes: number): number =>

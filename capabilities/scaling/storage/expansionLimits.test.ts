@@ -13,11 +13,11 @@ const due = (instance: string, more: Partial<VolumeSizePlan> = {}, free = 1): Vo
     instance,
     group: "",
     storageClass: "fast",
-    askedBytes: 10 * GI,
-    hasBytes: 10 * GI,
+    requestedBytes: 10 * GI,
+    capacityBytes: 10 * GI,
     disk: { totalBytes: 10 * GI, freeBytes: free * GI },
   },
-  wantedBytes: 20 * GI,
+  desiredBytes: 20 * GI,
   isUrgent: false,
   isDue: true,
   ...more,
@@ -58,9 +58,9 @@ test("blocks a volume whose StorageClass does not allow expansion", () => {
 test("expands no volume when the quota covers only two of three", () => {
   const quotas = [quota({ "requests.storage": "50Gi" }, { "requests.storage": "30Gi" })];
   const plans = ALL.map((name) => due(name));
-  const why = "ResourceQuota storage to be raised (20Gi available, 30Gi needed)";
+  const reason = "ResourceQuota storage to be raised (20Gi available, 30Gi needed)";
   expect(summarise(applyVolumeExpansionLimits(plans, { classes: [fast(true)], quotas }))).toEqual(
-    ALL.map((one) => `${one} ${why}`),
+    ALL.map((one) => `${one} ${reason}`),
   );
 });
 

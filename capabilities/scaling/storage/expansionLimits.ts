@@ -54,7 +54,7 @@ interface QuotaAllowance {
   readonly quota: string;
   /** Absent if the limit applies to all classes. */
   readonly storageClass?: string;
-  leftBytes: number;
+  remainingBytes: number;
 }
 
 const TOTAL_QUOTA_KEY = "requests.storage";
@@ -63,10 +63,10 @@ const CLASS_QUOTA_SUFFIX = `.storageclass.storage.k8s.io/${TOTAL_QUOTA_KEY}`;
 function listAllowances({ metadata, status }: ResourceQuota): QuotaAllowance[] {
   return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
     if (name !== TOTAL_QUOTA_KEY && !name.endsWith(CLASS_QUOTA_SUFFIX)) return [];
-    const leftBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");
+    const remainingBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");
     const storageClass =
       name === TOTAL_QUOTA_KEY ? {} : { storageClass: name.slice(0, -CLASS_QUOTA_SUFFIX.length) };
-    return [{ quota: metadata.name, ...storageClass, leftBytes }];
+    return [{ quota: metadata.name, ...storageClass, remainingBytes }];
   });
 }
 
@@ -77,16 +77,19 @@ function reserveQuota(
 ): readonly VolumeSizePlan[] {
   const needs = bounds.map((bound) => {
     const own = plans.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));
-    const bytes = own.reduce((sum, { volume, wantedBytes }) => sum + wantedBytes - volume.askedBytes, 0);
+    const bytes = own.reduce(
+      (sum, { volume, desiredBytes }) => sum + desiredBytes - volume.requestedBytes,
+      0,
+    );
     return { bound, bytes };
   });
-  const short = needs.find(({ bound, bytes }) => bytes > Math.max(0, bound.leftBytes));
+  const short = needs.find(({ bound, bytes }) => bytes > Math.max(0, bound.remainingBytes));
   if (short === undefined) {
-    needs.forEach(({ bound, bytes }) => (bound.leftBytes -= bytes));
+    needs.forEach(({ bound, bytes }) => (bound.remainingBytes -= bytes));
     return plans;
   }
   const { bound, bytes } = short;
-  const left = formatQuantity(Math.max(0, bound.leftBytes));
-  const why = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicaliseQuantity(bytes)} needed)`;
-  return plans.map((plan) => markBlocked(plan, why));
+  const left = formatQuantity(Math.max(0, bound.remainingBytes));
+  const reason = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicaliseQuantity(bytes)} needed)`;
+  return plans.map((plan) => markBlocked(plan, reason));
 }

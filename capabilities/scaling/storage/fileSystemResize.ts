@@ -16,13 +16,13 @@ export function buildVolumeResizeAnnotations(
   volumes: readonly ObservedVolume[],
 ): ReadonlyMap<string, string> {
   const waiting = volumes.filter(({ waitsForNode }) => waitsForNode);
-  const notes = new Map<string, string>();
-  for (const { instance, name, askedBytes } of waiting) {
-    const before = notes.get(instance);
-    const note = `${name}=${canonicaliseQuantity(askedBytes)}`;
-    notes.set(instance, before === undefined ? note : `${before},${note}`);
+  const annotationsByInstance = new Map<string, string>();
+  for (const { instance, name, requestedBytes } of waiting) {
+    const before = annotationsByInstance.get(instance);
+    const annotation = `${name}=${canonicaliseQuantity(requestedBytes)}`;
+    annotationsByInstance.set(instance, before === undefined ? annotation : `${before},${annotation}`);
   }
-  return notes;
+  return annotationsByInstance;
 }
 
 /** Failures are only logged, because the kubelet's periodic sync completes the expansion anyway. */
@@ -30,11 +30,11 @@ export async function triggerFileSystemResizes(
   { kube, namespace, log }: Pick<ReconcileContext, "kube" | "namespace" | "log">,
   volumes: readonly ObservedVolume[],
 ): Promise<void> {
-  const calls = [...buildVolumeResizeAnnotations(volumes)].map(async ([instance, note]) => {
+  const calls = [...buildVolumeResizeAnnotations(volumes)].map(async ([instance, annotation]) => {
     const ref = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) };
     const pod = await kube.get<Pod>(ref);
-    if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.grows] === note) return;
-    await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.grows]: note } } });
+    if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.grows] === annotation) return;
+    await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.grows]: annotation } } });
   });
   const ended = await Promise.allSettled(calls);
   for (const one of ended)

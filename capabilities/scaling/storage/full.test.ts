@@ -21,9 +21,9 @@ const secondsAfter = (result: ReconcileResult | undefined): number =>
 
 class FullCluster extends ClusterTestHarness {
   private seconds = 0;
-  private nextLook = 0;
-  private readonly askedAt = new Map<string, number>();
-  private readonly podSeen = new Map<string, string>();
+  private nextReconcileSeconds = 0;
+  private readonly requestedAtByClaim = new Map<string, number>();
+  private readonly lastPodState = new Map<string, string>();
 
   private claims(): VolumeClaim[] {
     return this.kube.all("PersistentVolumeClaim");
@@ -51,12 +51,12 @@ class FullCluster extends ClusterTestHarness {
         claim.status?.capacity?.["storage"],
       ];
       if (asked === has || claim.status?.conditions) continue;
-      const since = this.askedAt.get(claim.metadata.name) ?? this.seconds;
-      this.askedAt.set(claim.metadata.name, since);
+      const since = this.requestedAtByClaim.get(claim.metadata.name) ?? this.seconds;
+      this.requestedAtByClaim.set(claim.metadata.name, since);
       if (this.seconds < since + STORAGE_S) continue;
       const conditions = [{ type: "FileSystemResizePending", status: "True" }];
       this.kube.put({ ...claim, status: { ...claim.status, conditions } } as KubeObject);
-      this.nextLook = this.seconds + 1; // The watch triggers a reconcile.
+      this.nextReconcileSeconds = this.seconds + 1; // The watch triggers a reconcile.
     }
   }
 
@@ -64,8 +64,8 @@ class FullCluster extends ClusterTestHarness {
     for (const pod of this.kube.all("Pod") as Pod[]) {
       const { name, annotations } = pod.metadata;
       const text = JSON.stringify(annotations);
-      const isChanged = (this.podSeen.get(name) ?? text) !== text;
-      this.podSeen.set(name, text);
+      const isChanged = (this.lastPodState.get(name) ?? text) !== text;
+      this.lastPodState.set(name, text);
       if (!isChanged && this.seconds % NODE_S !== 0) continue;
       const claim = this.claims().find(({ metadata }) => metadata.name === `data-${name}`);
       if (!claim?.status?.conditions) continue;
@@ -75,33 +75,33 @@ class FullCluster extends ClusterTestHarness {
 
   /** Returns the seconds from the volumes filling up, unnoticed, until all of them have free space. */
   async measureOutage(): Promise<number> {
-    this.nextLook = secondsAfter(await this.run());
+    this.nextReconcileSeconds = secondsAfter(await this.reconcile());
     while (this.claims().some((claim) => this.bytesOf(claim) <= 10 * GI)) {
       this.seconds += 1;
       if (this.seconds > 300) throw new Error("the volumes were not expanded within five minutes");
       if (this.seconds % MEASUREMENT_S === 0) this.measure();
       this.simulateDriver();
       this.simulateKubelet();
-      if (this.seconds < this.nextLook) continue;
-      this.nextLook = this.seconds + secondsAfter(await this.run());
+      if (this.seconds < this.nextReconcileSeconds) continue;
+      this.nextReconcileSeconds = this.seconds + secondsAfter(await this.reconcile());
     }
     return this.seconds;
   }
 }
 
 test("expands the full volumes of a paused cluster without waiting for the kubelet's periodic sync", async () => {
-  const w = new FullCluster();
+  const harness = new FullCluster();
   const storage = { size: "10Gi", autoGrow: { max: "100Gi" } };
-  await w.createReadyCluster({ storage });
-  w.applySpec({ storage, paused: true });
-  expect(await w.measureOutage()).toBeLessThan(25);
-  const notes = w.kube.all("Pod").map(({ metadata }) => metadata.annotations?.["porpoise.dev/grows"]);
+  await harness.createReadyCluster({ storage });
+  harness.applySpec({ storage, paused: true });
+  expect(await harness.measureOutage()).toBeLessThan(25);
+  const notes = harness.kube.all("Pod").map(({ metadata }) => metadata.annotations?.["porpoise.dev/grows"]);
   expect(notes).toEqual(SAMPLE_VOTER_NAMES.map((name) => `data-${name}-0=13Gi`));
 });
 
 test("does not poll a paused cluster without autoGrow", async () => {
-  const w = new FullCluster();
-  await w.createReadyCluster();
-  w.applySpec({ paused: true });
-  expect((await w.run())?.requeueAfterMs).toBeUndefined();
+  const harness = new FullCluster();
+  await harness.createReadyCluster();
+  harness.applySpec({ paused: true });
+  expect((await harness.reconcile())?.requeueAfterMs).toBeUndefined();
 });

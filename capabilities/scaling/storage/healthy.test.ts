@@ -26,7 +26,7 @@ function messageForDisk(total: number, free: number, own?: number, former?: numb
     ...(former !== undefined && { formerBytes: former * GIB }),
   };
   const pod = { uid: "u", ip: "10.0.0.1", node: "node2", phase: "Running", terminating: false };
-  const shop = { name: "shop-0", wanted: true, kind: "voter" as const, group: "", pod };
+  const shop = { name: "shop-0", isInSpec: true, kind: "voter" as const, group: "", pod };
   const instances = [{ ...shop, member: buildSampleMemberStatus("shop-0", { role: "primary", disk }) }];
   const status = computeTestClusterStatus(buildSampleCluster({ instances: 1 }), {
     ...input,

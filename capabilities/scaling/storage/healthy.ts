@@ -26,14 +26,14 @@ interface VolumeUsage {
   readonly percent: number;
   readonly totalBytes: number;
   /** The size of the instance's own files, if its agent reports it. */
-  readonly ownBytes?: number;
+  readonly instanceBytes?: number;
   /** The size of the pre-restore data that is kept until a restore is concluded. */
-  readonly formerBytes?: number;
+  readonly preRestoreBytes?: number;
   /** The claim's capacity, or the size in the spec if the claim was not read. */
   readonly claimBytes: number;
   readonly state?: VolumeState;
   /** Set if the data is in an emptyDir, in memory or on the node's disk. */
-  readonly inPod?: "memory" | "disk";
+  readonly emptyDirMedium?: "memory" | "disk";
 }
 
 export function buildStorageHealthyCondition(facts: ClusterStatusContext): ConditionFinding {
@@ -55,15 +55,15 @@ function assessFreeSpace(facts: ClusterStatusContext): ConditionFinding {
   const from = ({ from, until }: typeof FILLING_PERCENT | typeof FULL_PERCENT, isOn: boolean): number =>
     isOn ? until : from;
   const [filling, full] = [from(FILLING_PERCENT, wasFilling), from(FULL_PERCENT, before === "Full")];
-  const tight = (observed.instances ?? [])
+  const lowOnSpace = (observed.instances ?? [])
     .flatMap((instance) => getVolumeUsage(instance, facts) ?? [])
     .filter(({ percent, state }) => percent >= (isGrowing(state, facts) ? full : filling))
     .sort((a, b) => b.percent - a.percent);
   const failed = (observed.volumes ?? []).filter((state) => isVolumeExpansionStuck(state, facts));
-  const [worst] = tight;
+  const [worst] = lowOnSpace;
   if (worst === undefined && failed.length === 0) return reportFreeSpace(facts);
-  const others = tight.filter(isOnSharedDisk);
-  const own = tight.filter((volume) => !others.includes(volume));
+  const others = lowOnSpace.filter(isOnSharedDisk);
+  const own = lowOnSpace.filter((volume) => !others.includes(volume));
   const growth = failed.length > 0 ? failed : (observed.volumes ?? []).filter((one) => isGrowing(one, facts));
   const texts = [
     ...describeDedicatedVolumes(own, facts),
@@ -95,18 +95,19 @@ function getVolumeUsage(
   { name, group, pod, member }: ObservedInstance,
   { cluster, observed }: ClusterStatusContext,
 ): VolumeUsage | undefined {
-  const { freeBytes, totalBytes, ownBytes, formerBytes } = member?.disk ?? {};
+  const { freeBytes, totalBytes, ownBytes: instanceBytes, formerBytes: preRestoreBytes } = member?.disk ?? {};
   if (freeBytes === undefined || totalBytes === undefined) return undefined;
-  const state = observed.volumes?.find((one) => one.instance === name && one.extra === undefined);
+  const state = observed.volumes?.find((one) => one.instance === name && one.extraVolumeName === undefined);
   return {
     name,
     ...(pod?.node !== undefined && { node: pod.node }),
     percent: totalBytes === 0 ? 0 : Math.floor(100 * (1 - freeBytes / totalBytes)),
     totalBytes,
-    ...(ownBytes !== undefined && { ownBytes }),
-    ...(formerBytes !== undefined && { formerBytes }),
+    ...(instanceBytes !== undefined && { instanceBytes }),
+    ...(preRestoreBytes !== undefined && { preRestoreBytes }),
     claimBytes:
-      state?.hasBytes ?? parseQuantity(resolveClusterForMember(cluster, { name, group }).spec.storage.size),
+      state?.capacityBytes ??
+      parseQuantity(resolveClusterForMember(cluster, { name, group }).spec.storage.size),
     ...(state && { state }),
     ...getEmptyDirMedium(cluster),
   };
@@ -114,9 +115,9 @@ function getVolumeUsage(
 
 function getEmptyDirMedium({
   spec: { storage },
-}: ClusterStatusContext["cluster"]): Pick<VolumeUsage, "inPod"> {
+}: ClusterStatusContext["cluster"]): Pick<VolumeUsage, "emptyDirMedium"> {
   if (storage.emptyDir === undefined) return {};
-  return { inPod: storage.emptyDir.medium === "Memory" ? "memory" : "disk" };
+  return { emptyDirMedium: storage.emptyDir.medium === "Memory" ? "memory" : "disk" };
 }
 
 /**
@@ -124,11 +125,20 @@ function getEmptyDirMedium({
  * system is larger than the claim, and other data can fill it. A claim that was not read may instead have
  * been expanded manually, so without the data size only a much larger file system counts as shared.
  */
-function isOnSharedDisk({ percent, totalBytes, ownBytes, claimBytes, state, inPod }: VolumeUsage): boolean {
-  if (inPod !== undefined) return inPod === "disk";
-  if (state !== undefined) return state.isFolder === true;
+function isOnSharedDisk({
+  percent,
+  totalBytes,
+  instanceBytes,
+  claimBytes,
+  state,
+  emptyDirMedium,
+}: VolumeUsage): boolean {
+  if (emptyDirMedium !== undefined) return emptyDirMedium === "disk";
+  if (state !== undefined) return state.isNodeDirectory === true;
   if (totalBytes < 1.2 * claimBytes) return false;
-  return ownBytes === undefined ? totalBytes > 4 * claimBytes : ownBytes < (totalBytes * percent) / 200;
+  return instanceBytes === undefined
+    ? totalBytes > 4 * claimBytes
+    : instanceBytes < (totalBytes * percent) / 200;
 }
 
 function describeDedicatedVolumes(
@@ -145,18 +155,18 @@ function describeDedicatedVolumes(
       ? ""
       : ` ${atMax.join(", ")} reached spec.storage.autoGrow.max (${max}). Raise that limit.`;
   const areAllChanging = volumes.every(({ state }) => state?.waitsFor !== undefined);
-  const larger = volumes.some(({ inPod }) => inPod !== undefined)
+  const larger = volumes.some(({ emptyDirMedium }) => emptyDirMedium !== undefined)
     ? "or create a cluster with a larger spec.storage.emptyDir.sizeLimit"
     : "or raise spec.storage.size";
   const advice = ` Delete data, lower binlog_expire_logs_seconds, ${larger}.`;
   return [`Disk space is low: ${which}.${former}${limit}${areAllChanging || limit !== "" ? "" : advice}`];
 }
 
-const describePreRestoreData = ({ name, formerBytes }: VolumeUsage): string[] =>
-  formerBytes === undefined
+const describePreRestoreData = ({ name, preRestoreBytes }: VolumeUsage): string[] =>
+  preRestoreBytes === undefined
     ? []
     : [
-        ` ${name} holds ${formatQuantity(formerBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
+        ` ${name} holds ${formatQuantity(preRestoreBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
       ];
 
 function describeSharedDisk({
@@ -164,14 +174,14 @@ function describeSharedDisk({
   node,
   percent,
   totalBytes,
-  ownBytes,
+  instanceBytes,
   claimBytes,
-  inPod,
+  emptyDirMedium,
 }: VolumeUsage): string {
   const disk = `a shared ${formatQuantity(totalBytes)} disk that is ${percent}% full`;
-  const usage = ownBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(ownBytes)})`;
+  const usage = instanceBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(instanceBytes)})`;
   const remedy = `Free up space on ${node === undefined ? "that disk" : `node ${node}`}`;
-  if (inPod !== undefined)
+  if (emptyDirMedium !== undefined)
     return `The data of ${name} is in an emptyDir on ${disk}${usage ?? ""}. ${remedy}: if the disk fills up, Kubernetes evicts the pod and its data is lost.`;
   const detail = usage ?? ` (the claim requests ${formatQuantity(claimBytes)})`;
   return `The volume of ${name} is a directory on ${disk}${detail}. ${remedy}. Expanding the claim will not help.`;

@@ -18,7 +18,7 @@ interface Claim extends KubeObject {
 
 /** Kubernetes keeps a claim that a pod uses. */
 class ClusterWithProtectedClaims extends VolumeTestHarness {
-  readonly givenUp: string[] = [];
+  readonly deletedClaims: string[] = [];
 
   constructor() {
     super();
@@ -26,7 +26,7 @@ class ClusterWithProtectedClaims extends VolumeTestHarness {
     this.kube.delete = async (ref: KubeObjectRef, uid?: string) => {
       const claim = this.kube.find(describeObjectRef(ref));
       if (ref.kind !== "PersistentVolumeClaim" || !claim) return remove(ref, uid);
-      this.givenUp.push(ref.name);
+      this.deletedClaims.push(ref.name);
       const deletionTimestamp = new Date(this.nowMs).toISOString();
       this.kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp } });
     };
@@ -54,11 +54,11 @@ class ClusterWithProtectedClaims extends VolumeTestHarness {
   }
 
   /** The data size in GiB, on volumes of 200 GiB. */
-  data = 0;
+  dataGib = 0;
 
   override refreshMemberStatuses(): void {
     super.refreshMemberStatuses();
-    const [totalBytes, ownBytes] = [200 * 2 ** 30, this.data * 2 ** 30];
+    const [totalBytes, ownBytes] = [200 * 2 ** 30, this.dataGib * 2 ** 30];
     for (const [name, member] of this.agents.members)
       this.agents.members.set(name, {
         ...member,
@@ -70,108 +70,119 @@ class ClusterWithProtectedClaims extends VolumeTestHarness {
 const spec = (storageClass: string) => ({ storage: { storageClass } });
 
 test("moves each instance to the new StorageClass without warnings, the primary last and after a switchover", async () => {
-  const w = new ClusterWithProtectedClaims();
-  await w.createReadyCluster(spec("slow"));
-  w.applySpec(spec("fast"));
-  w.refreshMemberStatuses();
-  const taken = await w.settle();
-  taken.push(...(await w.settle()));
-  expect(w.classes()).toEqual(["fast", "fast", "fast"]);
-  expect(w.givenUp).toEqual(["data-shop-2-0", "data-shop-1-0", "data-shop-0-0"]);
+  const harness = new ClusterWithProtectedClaims();
+  await harness.createReadyCluster(spec("slow"));
+  harness.applySpec(spec("fast"));
+  harness.refreshMemberStatuses();
+  const taken = await harness.settle();
+  taken.push(...(await harness.settle()));
+  expect(harness.classes()).toEqual(["fast", "fast", "fast"]);
+  expect(harness.deletedClaims).toEqual(["data-shop-2-0", "data-shop-1-0", "data-shop-0-0"]);
   expect(taken).toEqual([
     ...["delete Pod retail/shop-2-0", "delete Pod retail/shop-1-0"],
     ...["transfer shop-0", "delete Pod retail/shop-0-0"],
   ]);
-  expect(w.events("VolumeDeleted")).toEqual([]);
-  expect(w.cluster().status?.phase).toBe("Ready");
+  expect(harness.events("VolumeDeleted")).toEqual([]);
+  expect(harness.cluster().status?.phase).toBe("Ready");
 });
 
 test("deletes no claim while an instance is unhealthy, and reports the wait", async () => {
-  const w = new ClusterWithProtectedClaims();
-  await w.createReadyCluster(spec("slow"));
-  w.applySpec(spec("fast"));
-  w.refreshMemberStatuses();
-  const silent = w.agents.members.get("shop-1")!;
-  w.agents.members.set("shop-1", { ...silent, ready: false, phase: "is cloning" });
+  const harness = new ClusterWithProtectedClaims();
+  await harness.createReadyCluster(spec("slow"));
+  harness.applySpec(spec("fast"));
+  harness.refreshMemberStatuses();
+  const silent = harness.agents.members.get("shop-1")!;
+  harness.agents.members.set("shop-1", { ...silent, ready: false, phase: "is cloning" });
   for (let run = 0; run < 8; run++) {
-    await w.run();
-    w.syncStatefulSets();
+    await harness.reconcile();
+    harness.syncStatefulSets();
   }
-  expect(w.givenUp).toEqual([]);
-  expect(w.cluster().status?.pending?.join("\n")).toContain(
+  expect(harness.deletedClaims).toEqual([]);
+  expect(harness.cluster().status?.pending?.join("\n")).toContain(
     "Moving the volume of shop-2 to fast: waiting for all instances to be healthy",
   );
 });
 
 test("removing the class cancels a move and restores the volume templates", async () => {
-  const w = new ClusterWithProtectedClaims();
+  const harness = new ClusterWithProtectedClaims();
   const templateClasses = () =>
     SAMPLE_VOTER_NAMES.map(
-      (name) => w.kube.find(`StatefulSet retail/${name}`).spec.volumeClaimTemplates[0].spec.storageClassName,
+      (name) =>
+        harness.kube.find(`StatefulSet retail/${name}`).spec.volumeClaimTemplates[0].spec.storageClassName,
     );
-  await w.createReadyCluster({});
-  w.applySpec(spec("fast"));
-  w.refreshMemberStatuses();
-  w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1"), ready: false, phase: "is cloning" });
+  await harness.createReadyCluster({});
+  harness.applySpec(spec("fast"));
+  harness.refreshMemberStatuses();
+  harness.agents.members.set("shop-1", {
+    ...harness.agents.members.get("shop-1"),
+    ready: false,
+    phase: "is cloning",
+  });
   for (let run = 0; run < 8; run++) {
-    await w.run();
-    w.syncStatefulSets();
+    await harness.reconcile();
+    harness.syncStatefulSets();
   }
   expect(templateClasses()).toContain("fast");
-  w.applySpec({ storage: {} });
-  w.refreshMemberStatuses();
-  expect([...(await w.settle()), ...(await w.settle())]).toEqual([]);
-  expect(w.givenUp).toEqual([]);
+  harness.applySpec({ storage: {} });
+  harness.refreshMemberStatuses();
+  expect([...(await harness.settle()), ...(await harness.settle())]).toEqual([]);
+  expect(harness.deletedClaims).toEqual([]);
   expect(templateClasses()).toEqual([undefined, undefined, undefined]);
-  expect(w.cluster().status?.phase).toBe("Ready");
+  expect(harness.cluster().status?.phase).toBe("Ready");
 });
 
 test("leaves a volume that was manually created on another StorageClass", async () => {
-  const w = new ClusterWithProtectedClaims();
-  await w.createReadyCluster(spec("slow"));
-  const claim = w.claim("shop-1") as Claim;
-  w.kube.put({ ...claim, spec: { ...claim.spec, storageClassName: "other" } } as KubeObject);
-  await w.settle();
-  expect(w.givenUp).toEqual([]);
-  expect(w.kube.find(describeObjectRef(toObjectRef(claim)))?.metadata.deletionTimestamp).toBeUndefined();
+  const harness = new ClusterWithProtectedClaims();
+  await harness.createReadyCluster(spec("slow"));
+  const claim = harness.claim("shop-1") as Claim;
+  harness.kube.put({ ...claim, spec: { ...claim.spec, storageClassName: "other" } } as KubeObject);
+  await harness.settle();
+  expect(harness.deletedClaims).toEqual([]);
+  expect(
+    harness.kube.find(describeObjectRef(toObjectRef(claim)))?.metadata.deletionTimestamp,
+  ).toBeUndefined();
 });
 
 describe("shrinking volumes", () => {
   const sized = (size: string) => ({ storage: { size } });
 
   async function lowered(gib: number): Promise<ClusterWithProtectedClaims> {
-    const w = new ClusterWithProtectedClaims();
-    await w.createReadyCluster(sized("200Gi"));
-    w.allowShrink();
-    w.applySpec(sized("100Gi"));
-    w.data = gib;
-    w.refreshMemberStatuses();
-    return w;
+    const harness = new ClusterWithProtectedClaims();
+    await harness.createReadyCluster(sized("200Gi"));
+    harness.allowShrink();
+    harness.applySpec(sized("100Gi"));
+    harness.dataGib = gib;
+    harness.refreshMemberStatuses();
+    return harness;
   }
 
   test("replaces each volume once, the primary's last", async () => {
-    const w = await lowered(50);
-    await w.settle();
-    await w.settle();
-    expect(w.sizes()).toEqual(["100Gi", "100Gi", "100Gi"]);
-    expect(w.givenUp).toEqual(["data-shop-2-0", "data-shop-1-0", "data-shop-0-0"]);
-    expect(w.events("VolumeDeleted")).toEqual([]);
+    const harness = await lowered(50);
+    await harness.settle();
+    await harness.settle();
+    expect(harness.sizes()).toEqual(["100Gi", "100Gi", "100Gi"]);
+    expect(harness.deletedClaims).toEqual(["data-shop-2-0", "data-shop-1-0", "data-shop-0-0"]);
+    expect(harness.events("VolumeDeleted")).toEqual([]);
     // A user expands one volume manually while the annotation is still set.
-    const claim = w.claim("shop-1") as Claim;
+    const claim = harness.claim("shop-1") as Claim;
     const requests = { storage: "150Gi" };
-    w.kube.put({ ...claim, spec: { resources: { requests } }, status: { capacity: requests } } as KubeObject);
-    await w.settle();
-    expect(w.givenUp).toHaveLength(3);
+    harness.kube.put({
+      ...claim,
+      spec: { resources: { requests } },
+      status: { capacity: requests },
+    } as KubeObject);
+    await harness.settle();
+    expect(harness.deletedClaims).toHaveLength(3);
   });
 
   test("keeps the volumes and reports why when the data would not fit", async () => {
-    const w = await lowered(90);
+    const harness = await lowered(90);
     for (let run = 0; run < 8; run++) {
-      await w.run();
-      w.syncStatefulSets();
+      await harness.reconcile();
+      harness.syncStatefulSets();
     }
-    expect(w.givenUp).toEqual([]);
-    expect(w.condition("Reconciling").message).toContain(
+    expect(harness.deletedClaims).toEqual([]);
+    expect(harness.condition("Reconciling").message).toContain(
       "Moving shop-2 to a smaller volume: waiting for the data (90Gi) to fit within 75% of the new size (100Gi).",
     );
   });

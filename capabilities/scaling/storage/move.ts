@@ -37,10 +37,12 @@ import { deleteVolumeTrials, tryDataVolume } from "./volumeTrial";
  */
 export function getTargetStorageClass(
   { spec }: DefaultedCluster,
-  { storageClass, movesTo }: ObservedVolume,
+  { storageClass, targetStorageClass }: ObservedVolume,
 ): string | undefined {
   const wanted = spec.storage.storageClass;
-  return wanted !== undefined && wanted === movesTo && wanted !== storageClass ? wanted : undefined;
+  return wanted !== undefined && wanted === targetStorageClass && wanted !== storageClass
+    ? wanted
+    : undefined;
 }
 
 export const getTemplateStorageClass = ({ spec }: StatefulSet): string | undefined =>
@@ -56,9 +58,9 @@ export function getChangedStorageClass(
 
 export interface VolumeMoveInput {
   readonly members: ClusterMembers;
-  readonly exchange?: ObservedClusterState["exchange"];
+  readonly inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
   /** A `waitsFor` phrase for another disruptive action in this reconcile. */
-  readonly busy?: string;
+  readonly blockingActivity?: string;
 }
 
 /**
@@ -67,20 +69,23 @@ export interface VolumeMoveInput {
  */
 export function findVolumeMoveBlocker(
   instance: ObservedInstance,
-  { members, exchange, busy }: VolumeMoveInput,
+  { members, inPlaceRestore, blockingActivity }: VolumeMoveInput,
 ): string | undefined {
-  const { all, leader, change } = members;
+  const { all, leader, pendingChange } = members;
   if (leader === undefined) return "a primary";
-  if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
-  if (change) return `the membership change of ${change.name}, which is waiting for ${change.waitsFor}`;
-  const emptied = all.find(({ volumeDeleted, fillsFrom }) => volumeDeleted ?? fillsFrom !== undefined);
+  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
+  if (pendingChange)
+    return `the membership change of ${pendingChange.name}, which is waiting for ${pendingChange.waitsFor}`;
+  const emptied = all.find(
+    ({ volumeDeleted, populatingFrom }) => volumeDeleted ?? populatingFrom !== undefined,
+  );
   if (emptied) return `${emptied.name} to get its new volume`;
   const unfit = all.find((one) => members.findHealthProblem(one) !== undefined);
   if (unfit) return `all instances to be healthy (${unfit.name}: ${members.findHealthProblem(unfit)})`;
   if (planRollingRestart(all).outdated.size > 0) return "the rolling restart to finish";
   const isAlone = !all.some(({ kind, name }) => kind === "voter" && name !== instance.name);
   const mayGo = leader.name === instance.name ? !isAlone : members.canTolerateLossOf(instance);
-  return mayGo ? busy : `enough healthy voters to keep quorum without ${instance.name}`;
+  return mayGo ? blockingActivity : `enough healthy voters to keep quorum without ${instance.name}`;
 }
 
 /**
@@ -107,7 +112,7 @@ export async function holdImpossibleReplacements(
     const { storageClass } = resolveClusterForMember(cluster, member).spec.storage;
     return {
       ...state,
-      ...(plan.changesClass && { movesTo: storageClass }),
+      ...(plan.changesClass && { targetStorageClass: storageClass }),
       isStuck: true,
       waitsFor,
       problem,
@@ -128,10 +133,14 @@ export async function replaceNextVolume(
   if (first === undefined) return volumes;
   const window = describeRestartWindowWait(context.cluster, context.now);
   if (window !== undefined)
-    return volumes.map((one) => (isMoving(one) ? { ...one, waitsFor: window, isWindow: true } : one));
-  const busy = describeDisruptionWait(disruption);
-  const { exchange } = observed;
-  const situation = { members, ...(exchange && { exchange }), ...(busy !== undefined && { busy }) };
+    return volumes.map((one) => (isMoving(one) ? { ...one, waitsFor: window, awaitsWindow: true } : one));
+  const blockingActivity = describeDisruptionWait(disruption);
+  const { inPlaceRestore } = observed;
+  const situation = {
+    members,
+    ...(inPlaceRestore && { inPlaceRestore }),
+    ...(blockingActivity !== undefined && { blockingActivity }),
+  };
   const next = moving.get(first.name);
   const blocker = findVolumeMoveBlocker(first, situation);
   const wait = blocker === undefined ? await deleteClaim(context, first, next) : { waitsFor: blocker };
@@ -147,7 +156,7 @@ const isMoving = (one: VolumeState): boolean => needsVolumeReplacement(one) && o
 /** Returns whether the StatefulSet would create a volume that is larger than the desired size. */
 function isTemplateTooLarge({ spec }: StatefulSet, next: VolumeState | undefined): boolean {
   const size = spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.["storage"];
-  return next?.shrinks === true && parseQuantity(size ?? "0") > next.wantedBytes;
+  return next?.shrinks === true && parseQuantity(size ?? "0") > next.desiredBytes;
 }
 
 /** Returns what the move waits for next. */

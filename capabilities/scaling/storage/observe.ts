@@ -54,13 +54,14 @@ async function queryMembers(context: ReconcileContext): Promise<MemberStatuses> 
 }
 
 interface VolumeObservation {
-  readonly wishes: readonly VolumeSizePlan[];
+  readonly sizePlans: readonly VolumeSizePlan[];
   /** The instances whose claim is being deleted so that it can be replaced. */
-  readonly exchanged: readonly string[];
+  readonly replacedVolumes: readonly string[];
 }
 
 export async function observeVolumes(context: ReconcileContext): Promise<VolumeObservation> {
-  if (context.isNew || usesEphemeralStorage(context.cluster.spec)) return { wishes: [], exchanged: [] };
+  if (context.isNew || usesEphemeralStorage(context.cluster.spec))
+    return { sizePlans: [], replacedVolumes: [] };
   const { instances } = context.observed;
   const statuses = instances === undefined ? await queryMembers(context) : indexMemberStatuses(instances);
   const { kube, namespace, name, cluster } = context;
@@ -78,7 +79,7 @@ export async function observeVolumes(context: ReconcileContext): Promise<VolumeO
         claim && parseVolumeClaim(claim, { instance, group, ...(member?.disk && { disk: member.disk }) });
       const own = resolveClusterForGroup(cluster, group, ordinal);
       if (volume === undefined)
-        return { wishes: [], exchanged: isBeingReplaced(claim, own) ? [instance] : [] };
+        return { sizePlans: [], replacedVolumes: isBeingReplaced(claim, own) ? [instance] : [] };
       const movesTo = kind === "witness" ? undefined : getTargetStorageClass(own, volume);
       const isCopying = kind !== "witness" && member?.ready === false;
       // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
@@ -90,15 +91,15 @@ export async function observeVolumes(context: ReconcileContext): Promise<VolumeO
         kind === "witness" ? undefined : planVolumeShrink(volume, { ...rule, isAllowed, dataBytes });
 
       return {
-        wishes: [addReplacement({ ...plan, changesClass: willBeReplaced }, movesTo, shrink)],
-        exchanged: [],
+        sizePlans: [addReplacement({ ...plan, changesClass: willBeReplaced }, movesTo, shrink)],
+        replacedVolumes: [],
       };
     },
   );
   const all = await Promise.all(observations);
   return {
-    wishes: [...all.flatMap(({ wishes }) => wishes), ...planExtraVolumes(cluster, claims)],
-    exchanged: all.flatMap(({ exchanged }) => exchanged),
+    sizePlans: [...all.flatMap(({ sizePlans }) => sizePlans), ...planExtraVolumes(cluster, claims)],
+    replacedVolumes: all.flatMap(({ replacedVolumes }) => replacedVolumes),
   };
 }
 
@@ -117,14 +118,14 @@ const resolveSizePolicy = (
  */
 function addReplacement(
   found: VolumeSizePlan,
-  movesTo: string | undefined,
+  targetStorageClass: string | undefined,
   shrink: VolumeShrinkPlan | undefined,
 ): VolumeSizePlan {
-  const plan = { ...found, ...(movesTo !== undefined && { movesTo }) };
+  const plan = { ...found, ...(targetStorageClass !== undefined && { targetStorageClass }) };
   if (shrink === undefined || plan.isDue || plan.waitsFor !== undefined) return plan;
   const { toBytes, waitsFor } = shrink;
   return waitsFor === undefined
-    ? { ...plan, wantedBytes: toBytes, shrinks: true }
+    ? { ...plan, desiredBytes: toBytes, shrinks: true }
     : { ...plan, isStuck: true, shrinks: true, waitsFor };
 }
 
@@ -136,11 +137,11 @@ function planExtraVolumes(
   const members = listDeclaredMembers(cluster).filter(({ kind }) => kind !== "witness");
   return members.flatMap(({ name: instance, group, ordinal }) =>
     listExtraVolumes(resolveClusterForGroup(cluster, group, ordinal).spec.storage).flatMap(
-      ({ name: extra, size }) => {
+      ({ name: extraVolumeName, size }) => {
         const claim = claims.find(
-          ({ metadata }) => metadata.name === resourceNames.extraVolume(instance, extra),
+          ({ metadata }) => metadata.name === resourceNames.extraVolume(instance, extraVolumeName),
         );
-        const volume = claim && parseVolumeClaim(claim, { instance, group, extra });
+        const volume = claim && parseVolumeClaim(claim, { instance, group, extraVolumeName });
         return volume ? [planVolumeSize(volume, { sizeBytes: parseQuantity(size) })] : [];
       },
     ),
@@ -162,8 +163,9 @@ async function isClassChangePending(
 
 function isBeingReplaced(claim: VolumeClaim | undefined, { spec }: DefaultedCluster): boolean {
   const { deletionTimestamp, annotations } = claim?.metadata ?? {};
-  const asked = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]) ?? 0;
-  const isOther = annotations?.[ANNOTATION.movesTo] !== undefined || asked > parseQuantity(spec.storage.size);
+  const specBytes = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]) ?? 0;
+  const isOther =
+    annotations?.[ANNOTATION.movesTo] !== undefined || specBytes > parseQuantity(spec.storage.size);
   return deletionTimestamp !== undefined && isOther;
 }
 

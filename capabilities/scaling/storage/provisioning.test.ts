@@ -174,7 +174,7 @@ describe("replacing a data volume", () => {
     cluster.applySpec(onClass("fast"));
     for (let run = 0; run < 20 && cluster.deletedBoundClaims.length === 0; run++) {
       cluster.recreatePods();
-      await cluster.run();
+      await cluster.reconcile();
     }
     expect(cluster.cluster().status?.volumes?.map(({ storageClass }) => storageClass)).toEqual([
       "standard",
@@ -214,7 +214,7 @@ describe("replacing a data volume", () => {
     const cluster = await start(before);
     await cluster.change(after);
     cluster.nowMs += 600_000;
-    await cluster.run();
+    await cluster.reconcile();
     const stalled = cluster.condition("Stalled").message;
     await cluster.change(before);
     expect(cluster.listClaims()).toEqual(Array(3).fill("standard Bound"));
@@ -255,7 +255,7 @@ describe("the trial volume", () => {
     await start({}, cluster);
     expect(await cluster.change(onClass("broken"))).toEqual([]);
     cluster.nowMs += 600_000;
-    await cluster.run();
+    await cluster.reconcile();
     expectStalled(cluster, "spec.storage: StorageClass broken has not provisioned a trial volume");
     await cluster.change({});
     expect([cluster.deletedBoundClaims, cluster.listTrials()]).toEqual([[], []]);
@@ -327,7 +327,7 @@ describe("adding an extra volume to a single instance", () => {
     const cluster = await start({ instances: 1 });
     expect(await cluster.change(mistake)).toEqual([]);
     cluster.nowMs += 600_000;
-    await cluster.run();
+    await cluster.reconcile();
     expectStalled(cluster, "spec.storage.extra[0]");
     expect(await cluster.change(withLogs("fast"))).toEqual(["delete Pod retail/shop-0-0"]);
     expect(cluster.listClaims()).toEqual(["standard Bound", "fast Bound"]);
@@ -357,7 +357,7 @@ describe("adding an extra volume to a single instance", () => {
       },
     });
     cluster.nowMs += 600_000;
-    await cluster.run();
+    await cluster.reconcile();
     expectStalled(cluster, "no volume has been provisioned for logs-shop-0-0");
     expect(JSON.stringify(cluster.kube.all("StatefulSet"))).not.toContain("logs-shop-0-0");
     cluster.workingClasses.add("local");
@@ -446,7 +446,7 @@ describe("the witness's volume", () => {
   async function reconcile(cluster: ProvisionedCluster, spec: MySQLClusterSpec): Promise<void> {
     cluster.applySpec(spec);
     for (let round = 0; round < 8; round++) {
-      await cluster.run();
+      await cluster.reconcile();
       cluster.nowMs += 60_000;
       cluster.syncStatefulSets();
       cluster.refreshMemberStatuses();

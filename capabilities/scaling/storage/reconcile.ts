@@ -25,9 +25,9 @@ import { parseVolumeSizePolicy, type VolumeSizePlan } from "./desiredSize";
 export async function reconcileStorage(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   // If the cluster is paused or invalid, or its pods were not observed, only nearly full volumes are
   // expanded.
-  const isHeld = context.observed.instances === undefined;
-  const { wishes: all, exchanged } = await observeVolumes(context);
-  const plans = all.map((plan) => (isHeld && !plan.isUrgent ? { ...plan, isDue: false } : plan));
+  const isSuspended = context.observed.instances === undefined;
+  const { sizePlans: all, replacedVolumes } = await observeVolumes(context);
+  const plans = all.map((plan) => (isSuspended && !plan.isUrgent ? { ...plan, isDue: false } : plan));
   await triggerFileSystemResizes(
     context,
     plans.map(({ volume }) => volume),
@@ -41,13 +41,17 @@ export async function reconcileStorage(context: ReconcileContext): Promise<Parti
       ? await requestExpansion(context, plan).catch((error: unknown) => classifyError(error))
       : {};
     if (outcome.error !== undefined) failed.push(outcome.error);
-    volumes.push(toVolumeState({ ...plan, ...outcome.found }));
+    volumes.push(toVolumeState({ ...plan, ...outcome.wait }));
   }
-  const growsWhileHeld = isHeld && hasAutoGrow(context.cluster);
-  const found = { volumes: volumes.sort((a, b) => (a.name < b.name ? -1 : 1)), exchanged, growsWhileHeld };
+  const growsWhileSuspended = isSuspended && hasAutoGrow(context.cluster);
+  const found = {
+    volumes: volumes.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    replacedVolumes,
+    growsWhileSuspended,
+  };
   if (failed.length > 0)
     throw new PartialReconcileError(found, new AggregateError(failed, "failed to expand volumes"));
-  if (isHeld || isStopRequested(context.cluster)) return found;
+  if (isSuspended || isStopRequested(context.cluster)) return found;
   await recordSpecSizes(
     context,
     plans.map(({ volume }) => volume),
@@ -67,7 +71,7 @@ async function recordSpecSizes(
     const { size } = resolveClusterForMember(cluster, { name: volume.instance, group: volume.group }).spec
       .storage;
     const bytes = getSpecSizeToRecord(volume, { sizeBytes: parseQuantity(size), isAllowed });
-    if (volume.extra !== undefined || volume.group === WITNESS_GROUP || bytes === undefined) return;
+    if (volume.extraVolumeName !== undefined || volume.group === WITNESS_GROUP || bytes === undefined) return;
     const annotations = { [ANNOTATION.specSize]: canonicaliseQuantity(bytes) };
     await kube.patch({ ...PVC_TYPE, namespace, name: volume.name }, { metadata: { annotations } });
   });
@@ -87,54 +91,54 @@ async function readExpansionLimits({ kube, namespace }: ReconcileContext): Promi
 }
 
 interface ExpansionOutcome {
-  readonly found?: Pick<VolumeSizePlan, "waitsFor" | "isStuck">;
+  readonly wait?: Pick<VolumeSizePlan, "waitsFor" | "isStuck">;
   readonly error?: unknown;
 }
 
 async function requestExpansion(
   { kube, namespace, log }: ReconcileContext,
-  { volume, wantedBytes }: VolumeSizePlan,
+  { volume, desiredBytes }: VolumeSizePlan,
 ): Promise<ExpansionOutcome> {
   const ref = { ...PVC_TYPE, namespace, name: volume.name };
   const { totalBytes } = volume.disk ?? {};
   const annotations = totalBytes === undefined ? undefined : { [ANNOTATION.grownFrom]: String(totalBytes) };
-  const storage = canonicaliseQuantity(wantedBytes);
+  const storage = canonicaliseQuantity(desiredBytes);
   await kube.patch<VolumeClaim>(ref, {
     // The resourceVersion protects a concurrent manual expansion, which may request more.
     metadata: { resourceVersion: volume.resourceVersion, ...(annotations && { annotations }) },
     spec: { resources: { requests: { storage } } },
   });
   log?.info({ volume: `${namespace}/${volume.name}`, size: storage }, "requested volume expansion");
-  return { found: { waitsFor: "the storage driver to expand the volume" } };
+  return { wait: { waitsFor: "the storage driver to expand the volume" } };
 }
 
 /** A permanent rejection is reported in the status. Other errors are retried soon. */
 function classifyError(error: unknown): ExpansionOutcome {
-  const lasting = findPersistentApiRejection([error]);
-  if (!lasting) return { error, found: { waitsFor: "the API server" } };
+  const rejection = findPersistentApiRejection([error]);
+  if (!rejection) return { error, wait: { waitsFor: "the API server" } };
   return {
-    found: {
-      waitsFor: `an administrator to resolve this error: ${lasting.message.replace(/\.$/, "")}`,
+    wait: {
+      waitsFor: `an administrator to resolve this error: ${rejection.message.replace(/\.$/, "")}`,
       isStuck: true,
     },
   };
 }
 
 function toVolumeState(plan: VolumeSizePlan): VolumeState {
-  const { volume, wantedBytes, waitsFor, isStuck, isAtMax, movesTo, shrinks } = plan;
-  const { name, instance, hasBytes, storageClass, extra } = volume;
+  const { volume, desiredBytes, waitsFor, isStuck, isAtMax, targetStorageClass, shrinks } = plan;
+  const { name, instance, capacityBytes, storageClass, extraVolumeName } = volume;
   return {
     name,
     instance,
-    wantedBytes,
-    hasBytes,
-    ...(extra !== undefined && { extra }),
+    desiredBytes,
+    capacityBytes,
+    ...(extraVolumeName !== undefined && { extraVolumeName }),
     ...(waitsFor !== undefined && { waitsFor }),
     ...(isStuck && { isStuck }),
     ...(isAtMax && { isAtMax }),
     ...(storageClass !== undefined && { storageClass }),
-    ...(movesTo !== undefined && { movesTo }),
+    ...(targetStorageClass !== undefined && { targetStorageClass }),
     ...(shrinks && { shrinks }),
-    ...(isVolumeOnSharedDisk(volume) && { isFolder: true as const }),
+    ...(isVolumeOnSharedDisk(volume) && { isNodeDirectory: true as const }),
   };
 }

@@ -19,33 +19,34 @@ const POLL_INTERVAL_MS = 5_000;
 /** Runs after the members reconciler, because each member reports its own disk usage. */
 export const storageReconciler: Reconciler = {
   name: "storage",
-  rights: [
+  permissions: [
     {
       apiVersion: "v1",
       kinds: ["PersistentVolumeClaim"],
       verbs: ["get", "list", "watch", "patch"],
-      why: "expands volumes when `spec.storage.size` is raised or `autoGrow` is triggered",
+      reason: "expands volumes when `spec.storage.size` is raised or `autoGrow` is triggered",
     },
     {
       apiVersion: "v1",
       kinds: ["Pod"],
       verbs: ["get", "patch"],
-      why: "annotates a pod after its volume is expanded, so that the kubelet resizes the file system immediately",
+      reason:
+        "annotates a pod after its volume is expanded, so that the kubelet resizes the file system immediately",
     },
     {
       apiVersion: "storage.k8s.io/v1",
       kinds: ["StorageClass"],
       verbs: ["list"],
-      why: "checks whether volumes can be expanded",
+      reason: "checks whether volumes can be expanded",
     },
     {
       apiVersion: "v1",
       kinds: ["ResourceQuota"],
       verbs: ["list"],
-      why: "checks that the quota covers all volumes before expanding the first",
+      reason: "checks that the quota covers all volumes before expanding the first",
     },
   ],
-  alsoWhileHeld: true,
+  runsWhileSuspended: true,
   reconcile: reconcileStorage,
   conditions: (facts) => [
     evaluateConditionUnlessStopped("StorageHealthy", facts, () => buildStorageHealthyCondition(facts)),
@@ -58,9 +59,9 @@ export const storageReconciler: Reconciler = {
   },
   events: buildStorageEvents,
   // While the cluster is otherwise not being reconciled, nothing else polls its disk usage.
-  comeAgainMs: (_, { volumes = [], growsWhileHeld = false }) =>
-    growsWhileHeld ||
-    volumes.some(({ waitsFor, isStuck, isWindow }) => waitsFor !== undefined && !isStuck && !isWindow)
+  requeueAfterMs: (_, { volumes = [], growsWhileSuspended = false }) =>
+    growsWhileSuspended ||
+    volumes.some(({ waitsFor, isStuck, awaitsWindow }) => waitsFor !== undefined && !isStuck && !awaitsWindow)
       ? POLL_INTERVAL_MS
       : undefined,
 };

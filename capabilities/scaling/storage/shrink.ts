@@ -39,8 +39,8 @@ export function planVolumeShrink(
   };
 }
 
-const isLowered = ({ specBytes, hasBytes }: ObservedVolume, sizeBytes: number): boolean =>
-  specBytes !== undefined && specBytes > sizeBytes && hasBytes > sizeBytes;
+const isLowered = ({ specBytes, capacityBytes }: ObservedVolume, sizeBytes: number): boolean =>
+  specBytes !== undefined && specBytes > sizeBytes && capacityBytes > sizeBytes;
 
 /**
  * Returns the size to record on the claim, or undefined to leave it unchanged. A shrinking volume keeps the

@@ -26,10 +26,10 @@ export function buildVolumeStatuses(facts: ClusterStatusContext): readonly Volum
 }
 
 function buildVolumeStatus(state: VolumeState, facts: ClusterStatusContext): VolumeStatus {
-  const { name, instance, wantedBytes, hasBytes, storageClass, waitsFor } = state;
+  const { name, instance, desiredBytes, capacityBytes, storageClass, waitsFor } = state;
   const size = {
-    wanted: canonicaliseQuantity(wantedBytes),
-    has: canonicaliseQuantity(hasBytes),
+    wanted: canonicaliseQuantity(desiredBytes),
+    has: canonicaliseQuantity(capacityBytes),
     ...(storageClass !== undefined && { storageClass }),
   };
   if (waitsFor === undefined) return { name, instance, ...size };
@@ -43,14 +43,14 @@ function buildVolumeStatus(state: VolumeState, facts: ClusterStatusContext): Vol
 }
 
 /** Returns when the volume started waiting for its current desired size. */
-function getWaitStart({ name, wantedBytes }: VolumeState, { cluster, now }: ClusterStatusContext): Date {
+function getWaitStart({ name, desiredBytes }: VolumeState, { cluster, now }: ClusterStatusContext): Date {
   const before = cluster.status?.volumes?.find((one) => one.name === name);
-  const isSame = before?.wanted === canonicaliseQuantity(wantedBytes);
+  const isSame = before?.wanted === canonicaliseQuantity(desiredBytes);
   return isSame && before?.since !== undefined ? new Date(before.since) : now;
 }
 
-export const needsVolumeReplacement = ({ movesTo, shrinks }: VolumeState): boolean =>
-  movesTo !== undefined || shrinks === true;
+export const needsVolumeReplacement = ({ targetStorageClass, shrinks }: VolumeState): boolean =>
+  targetStorageClass !== undefined || shrinks === true;
 
 /** Returns whether the volume will not reach its desired size without user action. */
 export function isVolumeExpansionStuck(state: VolumeState, facts: ClusterStatusContext): boolean {
@@ -64,10 +64,11 @@ export function isVolumeExpansionStuck(state: VolumeState, facts: ClusterStatusC
 
 /** Describes a volume's pending change and what it is waiting for. */
 export function describePendingVolumeChange(state: VolumeState): string {
-  const { instance, extra, hasBytes, wantedBytes, movesTo, waitsFor = "" } = state;
-  const which = extra === undefined ? "the data volume" : `volume ${extra}`;
-  const sizes = `from ${formatQuantity(hasBytes)} to ${formatQuantity(wantedBytes)}`;
-  const next = movesTo === undefined ? "a smaller volume" : `a volume of StorageClass ${movesTo}`;
+  const { instance, extraVolumeName, capacityBytes, desiredBytes, targetStorageClass, waitsFor = "" } = state;
+  const which = extraVolumeName === undefined ? "the data volume" : `volume ${extraVolumeName}`;
+  const sizes = `from ${formatQuantity(capacityBytes)} to ${formatQuantity(desiredBytes)}`;
+  const next =
+    targetStorageClass === undefined ? "a smaller volume" : `a volume of StorageClass ${targetStorageClass}`;
   const what = needsVolumeReplacement(state)
     ? `Moving ${instance} to ${next}`
     : `Expanding ${which} of ${instance} ${sizes}`;
@@ -79,10 +80,11 @@ export function buildVolumeChangeConditions({
   observed,
   initialised,
 }: ClusterStatusContext): readonly ConditionFinding[] {
-  const { volumes = [], exchanged = [] } = observed;
+  const { volumes = [], replacedVolumes = [] } = observed;
   const open = volumes.filter(({ waitsFor }) => waitsFor !== undefined);
-  if (!initialised || (exchanged.length === 0 && open.every(({ isWindow }) => isWindow))) return [];
-  const all = volumes.length + exchanged.length;
+  if (!initialised || (replacedVolumes.length === 0 && open.every(({ awaitsWindow }) => awaitsWindow)))
+    return [];
+  const all = volumes.length + replacedVolumes.length;
   const head = `Volumes up to date: ${volumes.length - open.length} of ${all}.`;
   const message = [head, ...open.map(describePendingVolumeChange)].join(" ").slice(0, 4_000);
   return [{ ...trueCondition("Reconciling", message), reason: "Growing" }];
@@ -109,16 +111,16 @@ function buildStorageHealthEvents({
   before,
   after,
 }: Pick<ClusterStatusChange, "before" | "after">): ClusterEvent[] {
-  const [was, is] = [
+  const [previous, current] = [
     findClusterCondition(before, "StorageHealthy"),
     findClusterCondition(after, "StorageHealthy"),
   ];
-  if (is?.status !== "False" || is.reason === "Deleted") return [];
-  if (is.reason === "Corrupt")
-    return was?.reason === "Corrupt" ? [] : [{ reason: "DataCorrupt", message: is.message }];
-  return is.reason === was?.reason || was?.reason === "Full"
+  if (current?.status !== "False" || current.reason === "Deleted") return [];
+  if (current.reason === "Corrupt")
+    return previous?.reason === "Corrupt" ? [] : [{ reason: "DataCorrupt", message: current.message }];
+  return current.reason === previous?.reason || previous?.reason === "Full"
     ? []
-    : [{ reason: "DiskFilling", message: is.message }];
+    : [{ reason: "DiskFilling", message: current.message }];
 }
 
 /** Compares capacities, so that a manual expansion is reported too. */

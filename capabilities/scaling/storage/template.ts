@@ -27,7 +27,7 @@ export async function updateVolumeClaimTemplates(
   if (volumes.some(({ waitsFor }) => waitsFor !== undefined) || describeDisruptionWait(disruption)) return;
   for (const instance of (observed.instances ?? []).filter(isIdle)) {
     const group = resolveClusterForMember(cluster, instance);
-    if (instance.storedSet && isTemplateCurrent(instance.storedSet, group)) continue;
+    if (instance.storedStatefulSet && isTemplateCurrent(instance.storedStatefulSet, group)) continue;
     const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: instance.name };
     const set = await kube.get<StatefulSet>(ref);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
@@ -67,7 +67,7 @@ async function renewTemplate(
   // The move is recorded first, because the new template does not show that the volume must be replaced.
   if (movesTo !== undefined) await markClaim(movesTo);
   await copyResizeRecordToPod(kube, set);
-  await kube.release(toObjectRef(set), set.metadata.uid);
+  await kube.deleteAndOrphan(toObjectRef(set), set.metadata.uid);
   if (isCancelled) await markClaim(null);
   return true;
 }
@@ -98,21 +98,21 @@ const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
 
 /** Recreating the StatefulSet of a busy instance would lose pending requests for it or its pod. */
 const isIdle = ({
-  wanted,
+  isInSpec,
   kind,
   pod,
   target,
-  fillsFrom,
+  populatingFrom,
   volumeDeleted,
   member,
-  sizing,
+  pendingResize,
 }: ObservedInstance): boolean =>
-  wanted &&
+  isInSpec &&
   kind !== "witness" &&
   pod?.terminating === false &&
   member?.ready === true &&
-  target?.settled === true &&
+  target?.isRevisionObserved === true &&
   target.restart === undefined &&
-  fillsFrom === undefined &&
-  sizing === undefined &&
+  populatingFrom === undefined &&
+  pendingResize === undefined &&
   volumeDeleted === undefined;

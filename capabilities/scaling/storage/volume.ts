@@ -1,7 +1,7 @@
 /** Describes an instance's volume from its claim and its agent's report. Pure. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { MemberGroupName } from "../../../api/kinds/members";
+import type { PodTemplateGroup } from "../../../api/kinds/members";
 import { parseQuantityNanos, parseQuantity } from "../../../api/kinds/quantity";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { TypedKubeObject } from "../../../lib/kube/objects";
@@ -13,17 +13,17 @@ export interface ObservedVolume {
   readonly name: string;
   readonly resourceVersion?: string;
   readonly instance: string;
-  readonly group: MemberGroupName;
+  readonly group: PodTemplateGroup;
   /** The volume's name in `spec.storage.extra`. Absent for the data volume. */
-  readonly extra?: string;
+  readonly extraVolumeName?: string;
   readonly storageClass?: string;
   /** `askedBytes` is the claim's request, and `hasBytes` is its capacity. */
-  readonly askedBytes: number;
-  readonly hasBytes: number;
+  readonly requestedBytes: number;
+  readonly capacityBytes: number;
   /** The driver's message if it has permanently rejected the expansion. */
-  readonly refused?: string;
+  readonly expansionRejection?: string;
   /** The error of the last expansion attempt, which will be retried. */
-  readonly failed?: string;
+  readonly expansionError?: string;
   /** The disk is expanded, but the node has not resized the file system yet. */
   readonly waitsForNode?: true;
   /** The file system's size when the last expansion was requested. */
@@ -31,7 +31,7 @@ export interface ObservedVolume {
   /** The size that the spec last requested, if recorded. */
   readonly specBytes?: number;
   /** The StorageClass that the volume is marked to move to. */
-  readonly movesTo?: string;
+  readonly targetStorageClass?: string;
   /** The disk usage that the member reports. Unknown usage never triggers an action. */
   readonly disk?: MemberStatus["disk"];
 }
@@ -39,21 +39,22 @@ export interface ObservedVolume {
 /** The instance that uses a volume, and the disk usage that it reports. */
 export interface VolumeOwner {
   readonly instance: string;
-  readonly group: MemberGroupName;
-  readonly extra?: string;
+  readonly group: PodTemplateGroup;
+  readonly extraVolumeName?: string;
   readonly disk?: MemberStatus["disk"];
 }
 
 /** Returns undefined for a claim that is unbound or being deleted, because it cannot be resized. */
 export function parseVolumeClaim(claim: VolumeClaim, owner: VolumeOwner): ObservedVolume | undefined {
   const { metadata, spec, status } = claim;
-  const [asked, has] = [spec?.resources?.requests?.["storage"], status?.capacity?.["storage"]];
-  if (metadata.deletionTimestamp !== undefined || asked === undefined || has === undefined) return undefined;
+  const [requested, capacity] = [spec?.resources?.requests?.["storage"], status?.capacity?.["storage"]];
+  if (metadata.deletionTimestamp !== undefined || requested === undefined || capacity === undefined)
+    return undefined;
   return {
     name: metadata.name,
     ...owner,
-    askedBytes: parseQuantity(asked),
-    hasBytes: parseQuantity(has),
+    requestedBytes: parseQuantity(requested),
+    capacityBytes: parseQuantity(capacity),
     ...(spec?.storageClassName !== undefined && { storageClass: spec.storageClassName }),
     ...parseClaimMetadata(metadata),
     ...parseExpansionState(claim),
@@ -65,12 +66,12 @@ function parseClaimMetadata({
   annotations,
 }: VolumeClaim["metadata"]): Partial<ObservedVolume> {
   const grownFrom = Number(annotations?.[ANNOTATION.grownFrom] ?? Number.NaN);
-  const movesTo = annotations?.[ANNOTATION.movesTo];
+  const targetStorageClass = annotations?.[ANNOTATION.movesTo];
   const specBytes = parseSizeAnnotation(annotations?.[ANNOTATION.specSize]);
   return {
     ...(specBytes !== undefined && { specBytes }),
     ...(resourceVersion !== undefined && { resourceVersion }),
-    ...(movesTo !== undefined && { movesTo }),
+    ...(targetStorageClass !== undefined && { targetStorageClass }),
     ...(Number.isFinite(grownFrom) && { grownFromBytes: grownFrom }),
   };
 }
@@ -84,15 +85,15 @@ export function parseSizeAnnotation(text: string | undefined): number | undefine
 /** Reads the conditions and states that Kubernetes records for an expansion. */
 function parseExpansionState({
   status,
-}: VolumeClaim): Pick<ObservedVolume, "refused" | "failed" | "waitsForNode"> {
+}: VolumeClaim): Pick<ObservedVolume, "expansionRejection" | "expansionError" | "waitsForNode"> {
   const isOn = (wanted: string) =>
     status?.conditions?.find((one) => one.type === wanted && one.status === "True");
   const error = isOn("ControllerResizeError") ?? isOn("NodeResizeError");
   const message = (error?.message ?? "").replace(/\s+/g, " ").slice(0, 200);
   const state = status?.allocatedResourceStatuses?.["storage"] ?? "";
   if (state.endsWith("Infeasible"))
-    return { refused: message === "" ? "the size is not supported" : message };
-  if (error) return { failed: message === "" ? "the last attempt failed" : message };
+    return { expansionRejection: message === "" ? "the size is not supported" : message };
+  if (error) return { expansionError: message === "" ? "the last attempt failed" : message };
   return isOn("FileSystemResizePending") ? { waitsForNode: true } : {};
 }
 
@@ -100,8 +101,8 @@ function parseExpansionState({
  * A directory on the node's disk (local-path, hostPath) has no size of its own. Its file system is larger
  * than the request, and expanding the claim adds no space.
  */
-export function isVolumeOnSharedDisk({ disk, hasBytes, askedBytes }: ObservedVolume): boolean {
-  return disk !== undefined && disk.totalBytes > 1.2 * Math.max(hasBytes, askedBytes);
+export function isVolumeOnSharedDisk({ disk, capacityBytes, requestedBytes }: ObservedVolume): boolean {
+  return disk !== undefined && disk.totalBytes > 1.2 * Math.max(capacityBytes, requestedBytes);
 }
 
 export const getUsedDiskBytes = ({ freeBytes, totalBytes }: NonNullable<ObservedVolume["disk"]>): number =>

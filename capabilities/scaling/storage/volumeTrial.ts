@@ -21,7 +21,7 @@ import {
 } from "../../core/cluster/volumes/volumeProvisioning";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { toNanos, type PodWithSpec, type PreflightHold } from "../../core/reconciler/preflight/replacement";
-import { deleteTrials, ensureTrial, listTrials } from "../../core/restarts/preflight/trial";
+import { deleteTrialPods, ensureTrial, listTrialPods } from "../../core/restarts/preflight/trial";
 import { buildNodeTerm, buildTrialPod, TRIAL_COMPONENT } from "../../core/restarts/preflight/trialPod";
 import type { VolumeClaim } from "./volume";
 
@@ -40,7 +40,7 @@ export async function tryDataVolume(
   if (cluster.spec.update.preflight === "none") return undefined;
   const environment = await readStorageEnvironment(kube, cluster);
   if (!needsTrial(spec, environment)) return undefined;
-  const hasStarted = (await listTrials(context, VOLUME_TRIAL)).length > 0;
+  const hasStarted = (await listTrialPods(context, VOLUME_TRIAL)).length > 0;
   if (!hasStarted && !hasQuotaForTrial(spec, environment)) return undefined;
   const trial = await ensureVolumePod(context, instance, {
     suffix: VOLUME_TRIAL,
@@ -89,7 +89,7 @@ export function deleteVolumeTrials(
   next: ObservedInstance | undefined,
 ): Promise<void> {
   const others = context.members.all.filter((instance) => instance !== next);
-  return deleteTrials(
+  return deleteTrialPods(
     context,
     others.map(({ name }) => resourceNames.pod(name)),
     VOLUME_TRIAL,
@@ -105,7 +105,7 @@ export async function bindExtraClaim(
   instance: ObservedInstance,
   { metadata }: VolumeClaim,
 ): Promise<boolean> {
-  const [node, update] = [instance.pod?.node, instance.target?.pendingSet];
+  const [node, update] = [instance.pod?.node, instance.target?.pendingUpdate];
   if (node === undefined || !update || mayChangeNode(update)) return false;
   const required = { nodeSelectorTerms: [buildNodeTerm(node)] };
   const trial = await ensureVolumePod(context, instance, {
@@ -120,8 +120,8 @@ export async function bindExtraClaim(
   return trial !== "skipped";
 }
 
-function mayChangeNode({ stored, wanted }: StatefulSetUpdate): boolean {
-  const [current, next] = [stored, wanted].map(({ spec }) => {
+function mayChangeNode({ stored, desired }: StatefulSetUpdate): boolean {
+  const [current, next] = [stored, desired].map(({ spec }) => {
     const { nodeSelector = {}, affinity = {}, tolerations = [], containers = [] } = spec?.template.spec ?? {};
     const { cpu = "0", memory = "0" } = containers[0]?.resources?.requests ?? {};
     return toCanonicalJson([

@@ -5,18 +5,23 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { resolvePatchUpgradeImage } from "./desiredImage";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 const putCatalog = (data: object, namespace = "retail"): void =>
-  w.kube.put({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "mysql", namespace }, data } as never);
+  harness.kube.put({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "mysql", namespace },
+    data,
+  } as never);
 
 /** Lists the distinct images of the StatefulSets. */
 const images = (): unknown[] => {
-  const all = w.kube.all("StatefulSet") as unknown as {
+  const all = harness.kube.all("StatefulSet") as unknown as {
     readonly spec: { readonly template: { readonly spec: { readonly containers: { image: string }[] } } };
   }[];
   return [...new Set(all.map(({ spec }) => spec.template.spec.containers[0]?.image))];
@@ -24,32 +29,32 @@ const images = (): unknown[] => {
 
 async function reconcileTimes(times: number): Promise<void> {
   for (let run = 0; run < times; run++) {
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
   }
 }
 
 test("a new cluster starts with the catalog's image and is updated when the catalog changes", async () => {
   putCatalog({ "9.7": "corp/mysql:9.7.4" });
-  w.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await w.run();
+  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
+  await harness.reconcile();
   expect(images()).toEqual([]);
-  await w.run();
+  await harness.reconcile();
   expect(images()).toEqual(["corp/mysql:9.7.4"]);
   await reconcileTimes(3);
-  expect(w.cluster().status).toMatchObject({ phase: "Ready", image: "corp/mysql:9.7.4" });
+  expect(harness.cluster().status).toMatchObject({ phase: "Ready", image: "corp/mysql:9.7.4" });
   putCatalog({ "9.7": "corp/mysql:9.7.5" });
   await reconcileTimes(3);
   expect(images()).toEqual(["corp/mysql:9.7.5"]);
-  expect(w.listDeleteCalls("Pod")).toHaveLength(1);
+  expect(harness.listDeleteCalls("Pod")).toHaveLength(1);
 });
 
 describe("catalogs of the same name in both namespaces", () => {
   const [SHARED, LOCAL] = ["all/mysql:9.7.4", "own/mysql:9.7.4"];
   const start = async (...args: Parameters<typeof buildSampleCluster>) => {
-    w.kube.put(buildSampleCluster(...args));
-    await w.run();
+    harness.kube.put(buildSampleCluster(...args));
+    await harness.reconcile();
     await reconcileTimes(4);
   };
   /** The annotation that release 0.3.0 wrote. */
@@ -84,7 +89,12 @@ describe("catalogs of the same name in both namespaces", () => {
       await start({ imageCatalog: "mysql" }, metadata);
       putCatalog({ "9.7": LOCAL });
       await reconcileTimes(2);
-      await w.kube.delete({ apiVersion: "v1", kind: "ConfigMap", namespace: "pepr-system", name: "mysql" });
+      await harness.kube.delete({
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        namespace: "pepr-system",
+        name: "mysql",
+      });
       await reconcileTimes(2);
       expect(images()).toEqual([SHARED]);
     },
@@ -94,7 +104,7 @@ describe("catalogs of the same name in both namespaces", () => {
     putCatalog({ "9.7": LOCAL });
     await start({ imageCatalog: "mysql" }, buildLegacyMetadata(LOCAL));
     expect(images()).toEqual([LOCAL]);
-    expect(w.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
     putCatalog({ "9.7": "own/mysql:9.7.5" });
     await reconcileTimes(3);
     expect(images()).toEqual(["own/mysql:9.7.5"]);
@@ -111,10 +121,10 @@ test.each([
   ["the image has a mutable tag", { "9.7": "corp/mysql:latest" }, /uses the mutable tag latest/],
 ])("creates no pods and reports Stalled when %s", async (_, data, message) => {
   if (data) putCatalog(data);
-  w.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await w.run();
+  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
+  await harness.reconcile();
   expect(images()).toEqual([]);
-  expect(w.condition("Stalled")).toMatchObject({
+  expect(harness.condition("Stalled")).toMatchObject({
     reason: "ImagePull",
     message: expect.stringMatching(message),
   });
@@ -122,15 +132,20 @@ test.each([
 
 test("a cluster keeps its image while another cluster is ahead of it in the update order", async () => {
   putCatalog({ "9.7": "corp/mysql:9.7.4" });
-  w.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await w.run();
+  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
+  await harness.reconcile();
   await reconcileTimes(3);
-  const { metadata, spec, status } = w.cluster();
-  w.kube.put({ ...w.cluster(), metadata: { ...metadata, name: "bank", uid: "b" }, spec, status } as never);
+  const { metadata, spec, status } = harness.cluster();
+  harness.kube.put({
+    ...harness.cluster(),
+    metadata: { ...metadata, name: "bank", uid: "b" },
+    spec,
+    status,
+  } as never);
   putCatalog({ "9.7": "corp/mysql:9.7.5" });
   await reconcileTimes(2);
   expect(images()).toEqual(["corp/mysql:9.7.4"]);
-  expect(w.condition("ConfigApplied").message).toBe(
+  expect(harness.condition("ConfigApplied").message).toBe(
     "The update to image corp/mysql:9.7.5 is waiting for cluster retail/bank to be updated first.",
   );
 });
@@ -152,17 +167,17 @@ describe("maintenance.upgrade: patch", () => {
   test("a catalog update waits for the maintenance window", async () => {
     putCatalog({ "9.7": "corp/mysql:9.7.4" });
     const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], upgrade: "patch" } as const;
-    w.kube.put(buildSampleCluster({ imageCatalog: "mysql", maintenance }));
-    await w.run();
+    harness.kube.put(buildSampleCluster({ imageCatalog: "mysql", maintenance }));
+    await harness.reconcile();
     await reconcileTimes(3);
     putCatalog({ "9.7": "corp/mysql:9.7.5" });
     await reconcileTimes(2);
     expect(images()).toEqual(["corp/mysql:9.7.4"]);
-    expect(w.condition("ConfigApplied")).toMatchObject({
+    expect(harness.condition("ConfigApplied")).toMatchObject({
       reason: "WindowPending",
       message: expect.stringContaining("the maintenance window at 2026-11-22T03:00:00Z"),
     });
-    w.nowMs = Date.parse("2026-11-22T03:10:00Z");
+    harness.nowMs = Date.parse("2026-11-22T03:10:00Z");
     await reconcileTimes(2);
     expect(images()).toEqual(["corp/mysql:9.7.5"]);
   });

@@ -20,8 +20,8 @@ export function resolvePatchUpgradeImage(
   shipped: (series: string) => string | undefined = getShippedPatchVersion,
 ): DesiredImage | undefined {
   const { spec, status } = cluster;
-  const taken = getCurrentAdoptedImage(cluster);
-  const kept = taken === undefined ? undefined : { image: taken };
+  const adopted = getCurrentAdoptedImage(cluster);
+  const kept = adopted === undefined ? undefined : { image: adopted };
   const isAutomatic =
     spec.maintenance?.upgrade === "patch" && parseMysqlVersion(spec.version)?.patch === undefined;
   const series = getMysqlSeriesName(spec.version);

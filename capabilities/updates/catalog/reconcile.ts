@@ -27,20 +27,22 @@ export async function reconcileImageCatalog(
   const { cluster, settings } = context;
   const { image, imageCatalog } = cluster.spec;
   if (image !== undefined) return {};
-  const taken = getCurrentAdoptedImage(cluster);
+  const adopted = getCurrentAdoptedImage(cluster);
   const { location, images } = await findImageCatalog(context);
   const resourceVersion = await recordCatalog(context, location);
   const desired =
     imageCatalog === undefined
-      ? resolvePatchUpgradeImage(cluster, settings.engineRepository ?? settings.images.engine)
+      ? resolvePatchUpgradeImage(cluster, settings.mysqlRepository ?? settings.images.engine)
       : resolveCatalogImage(cluster, images);
   // Pods cannot be created until an image has been recorded.
-  const blocked = imageCatalog !== undefined && taken === undefined && { prerequisitesUnknown: true };
-  if (desired === undefined || ("image" in desired && desired.image === taken)) return {};
+  const blocked = imageCatalog !== undefined && adopted === undefined && { prerequisitesUnknown: true };
+  if (desired === undefined || ("image" in desired && desired.image === adopted)) return {};
   if ("fault" in desired) return { catalog: { fault: desired.fault }, ...blocked };
   const blocker =
-    taken === undefined && imageCatalog !== undefined ? undefined : await findUpdateBlocker(context, desired);
-  if (blocker) return { catalog: { next: { image: desired.image, ...blocker } } };
+    adopted === undefined && imageCatalog !== undefined
+      ? undefined
+      : await findUpdateBlocker(context, desired);
+  if (blocker) return { catalog: { pendingUpdate: { image: desired.image, ...blocker } } };
   await recordImage(context, desired.image, resourceVersion);
   return blocked ? blocked : {};
 }
@@ -56,7 +58,7 @@ async function recordCatalog(
   return (await kube.patch(toObjectRef(cluster), { metadata })).metadata.resourceVersion;
 }
 
-type UpdateBlocker = { readonly waitsFor: string; readonly isWindow?: true };
+type UpdateBlocker = { readonly waitsFor: string; readonly awaitsWindow?: true };
 
 /** Only automatic updates are delayed here. A user's own change to the spec takes effect immediately. */
 async function findUpdateBlocker(
@@ -66,7 +68,7 @@ async function findUpdateBlocker(
   const { cluster, now, kube, namespace, name } = context;
   const nextWindow =
     cluster.spec.maintenance?.upgrade === "patch" ? describeMaintenanceWindowWait(cluster, now) : undefined;
-  if (nextWindow !== undefined) return { waitsFor: nextWindow, isWindow: true };
+  if (nextWindow !== undefined) return { waitsFor: nextWindow, awaitsWindow: true };
   const all = await kube.list<MySQLCluster>({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND });
   const peers = all.flatMap((one) => toUpdatePeer(one, getImageSource(cluster.spec), namespace));
   const waitsFor = findImageUpdateBlocker(`${namespace}/${name}`, desired.image, {
@@ -85,17 +87,17 @@ function toUpdatePeer(
   source: string,
   namespace: string,
 ): ImageUpdatePeer[] {
-  const taken = readAdoptedImage({ metadata });
+  const adopted = readAdoptedImage({ metadata });
   const sharesCatalog = spec.imageCatalog === undefined || metadata.namespace === namespace;
-  if (taken?.source !== source || spec.image !== undefined || !sharesCatalog) return [];
+  if (adopted?.source !== source || spec.image !== undefined || !sharesCatalog) return [];
   const { phase, image, rollout } = status ?? {};
   const isRolledOut = rollout === undefined || rollout.updated === rollout.total;
   return [
     {
       key: `${metadata.namespace}/${metadata.name}`,
-      taken,
-      isWell: phase === "Ready" && image === taken.image && isRolledOut,
-      isAway: spec.stopped === true || spec.paused === true || metadata.deletionTimestamp !== undefined,
+      adoptedImage: adopted,
+      isHealthy: phase === "Ready" && image === adopted.image && isRolledOut,
+      isSkipped: spec.stopped === true || spec.paused === true || metadata.deletionTimestamp !== undefined,
     },
   ];
 }
@@ -105,7 +107,7 @@ async function recordImage(
   image: string,
   resourceVersion?: string,
 ): Promise<void> {
-  const note: AdoptedImage = { source: getImageSource(cluster.spec), image, at: formatRfc3339(now) };
-  const annotations = { [ANNOTATION.takenImage]: JSON.stringify(note) };
+  const record: AdoptedImage = { source: getImageSource(cluster.spec), image, at: formatRfc3339(now) };
+  const annotations = { [ANNOTATION.takenImage]: JSON.stringify(record) };
   await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations } });
 }

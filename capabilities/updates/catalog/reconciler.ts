@@ -7,27 +7,34 @@ import { reconcileImageCatalog } from "./reconcile";
 /** Runs early, because it determines the image of the pods. */
 export const imageCatalogReconciler: Reconciler = {
   name: "catalog",
-  rights: [
+  permissions: [
     {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
       verbs: ["get"],
-      why: "reads the image catalogs that clusters refer to",
+      reason: "reads the image catalogs that clusters refer to",
     },
   ],
   podsDependOnIt: true,
   reconcile: reconcileImageCatalog,
   conditions({ observed }) {
-    const { next, fault } = observed.catalog ?? {};
-    const text = next && `The update to image ${next.image} is waiting for ${next.waitsFor}.`;
+    const { pendingUpdate, fault } = observed.catalog ?? {};
+    const text =
+      pendingUpdate && `The update to image ${pendingUpdate.image} is waiting for ${pendingUpdate.waitsFor}.`;
     return [
       ...(fault === undefined ? [] : [stalledCondition("ImagePull", fault)]),
       ...(text
-        ? [falseCondition("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)]
+        ? [
+            falseCondition(
+              "ConfigApplied",
+              pendingUpdate.awaitsWindow ? "WindowPending" : "RestartPending",
+              text,
+            ),
+          ]
         : []),
     ];
   },
   // The other reconcilers see a newly recorded image only in the next reconciliation, so one is scheduled.
-  comeAgainMs: (_, { catalog: found, prerequisitesUnknown }) =>
+  requeueAfterMs: (_, { catalog: found, prerequisitesUnknown }) =>
     prerequisitesUnknown && !found?.fault ? REQUEUE_DEGRADED_MS : undefined,
 };

@@ -8,21 +8,21 @@ type State = "old" | "well" | "busy" | "ill" | "away";
 const buildPeers = (states: readonly State[]): ImageUpdatePeer[] =>
   states.map((state, at) => ({
     key: `retail/${String.fromCharCode(97 + at)}`,
-    taken: {
+    adoptedImage: {
       source: "catalog mysql 9.7",
       image: ["old", "away"].includes(state) ? "mysql:9.7.4" : "mysql:9.7.5",
       at: state === "ill" ? "2026-11-21T11:00:00Z" : "2026-11-21T11:59:00Z",
     },
-    isWell: state !== "busy" && state !== "ill",
-    isAway: state === "away",
+    isHealthy: state !== "busy" && state !== "ill",
+    isSkipped: state === "away",
   }));
 
 const listEligibleClusters = (...states: State[]): string[] => {
   const peers = buildPeers(states);
-  const may = ({ key, taken }: ImageUpdatePeer) =>
-    taken.image === "mysql:9.7.4" &&
+  const may = ({ key, adoptedImage }: ImageUpdatePeer) =>
+    adoptedImage.image === "mysql:9.7.4" &&
     findImageUpdateBlocker(key, "mysql:9.7.5", { peers, now: NOW }) === undefined;
-  return peers.filter((peer) => !peer.isAway && may(peer)).map(({ key }) => key.replace("retail/", ""));
+  return peers.filter((peer) => !peer.isSkipped && may(peer)).map(({ key }) => key.replace("retail/", ""));
 };
 
 test.each<[string, State[], string[]]>([

@@ -9,11 +9,11 @@ import type { AdoptedImage } from "../../../api/mysql/catalog";
 export interface ImageUpdatePeer {
   /** "namespace/name" */
   readonly key: string;
-  readonly taken: AdoptedImage;
+  readonly adoptedImage: AdoptedImage;
   /** The cluster is Ready, and every instance is up to date and runs the recorded image. */
-  readonly isWell: boolean;
+  readonly isHealthy: boolean;
   /** The cluster is stopped, paused or being deleted, so it is skipped. */
-  readonly isAway: boolean;
+  readonly isSkipped: boolean;
 }
 
 /** Longer than the rolling restart of most clusters. */
@@ -28,13 +28,13 @@ export function findImageUpdateBlocker(
   image: string,
   { peers, now }: { readonly peers: readonly ImageUpdatePeer[]; readonly now: number },
 ): string | undefined {
-  const active = peers.filter(({ isAway }) => !isAway);
-  const started = active.filter(({ taken }) => taken.image === image);
-  const updating = started.filter(({ isWell }) => !isWell);
-  const overdue = updating.find(({ taken }) => now - Date.parse(taken.at) >= UPDATE_TIMEOUT_MS);
+  const active = peers.filter(({ isSkipped }) => !isSkipped);
+  const started = active.filter(({ adoptedImage }) => adoptedImage.image === image);
+  const updating = started.filter(({ isHealthy }) => !isHealthy);
+  const overdue = updating.find(({ adoptedImage }) => now - Date.parse(adoptedImage.at) >= UPDATE_TIMEOUT_MS);
   if (overdue)
-    return `cluster ${overdue.key} to become ready with ${image} (its update started at ${overdue.taken.at})`;
-  const waiting = active.filter(({ taken }) => taken.image !== image).map((peer) => peer.key);
+    return `cluster ${overdue.key} to become ready with ${image} (its update started at ${overdue.adoptedImage.at})`;
+  const waiting = active.filter(({ adoptedImage }) => adoptedImage.image !== image).map((peer) => peer.key);
   const position = waiting.sort().indexOf(key);
   const maxConcurrent = Math.max(1, started.length - updating.length);
   if (updating.length + Math.max(0, position) < maxConcurrent) return undefined;

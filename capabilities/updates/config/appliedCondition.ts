@@ -31,8 +31,8 @@ export function computeConfigAppliedCondition(facts: ClusterStatusContext): Cond
   const desiredVersion = { epoch: getIntentEpoch(cluster), generation: cluster.metadata.generation ?? 0 };
   const hasConfirmed = (member: MemberStatus): boolean =>
     !hasOutdatedIntent(member, desiredVersion) && member.options?.pending !== true;
-  const behind = members.answers.filter((member) => !hasConfirmed(member));
-  if (behind.length > 0 || members.answers.length === 0) {
+  const behind = members.statuses.filter((member) => !hasConfirmed(member));
+  if (behind.length > 0 || members.statuses.length === 0) {
     const who = behind.length > 0 ? joinInstanceNames(behind) : "any instance";
     return {
       ...falseCondition(
@@ -45,42 +45,46 @@ export function computeConfigAppliedCondition(facts: ClusterStatusContext): Cond
   }
   const refused = describeUnappliedSettings(facts);
   if (refused !== "") return falseCondition("ConfigApplied", "Rejected", refused.slice(0, 4_000));
-  const others = (cluster.files?.others ?? []).map((one) => ` ${one}`).join("");
+  const others = (cluster.optionFileReport?.notices ?? []).map((one) => ` ${one}`).join("");
   return trueCondition("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
 }
 
 function reportPendingRestart({
   outdated,
-  byHand,
+  isOnDelete,
   waitsFor,
-  isWindow,
+  awaitsWindow,
 }: RolloutProgress): ConditionFinding | undefined {
   if (outdated.length === 0) return undefined;
-  const what = [...new Set(outdated.map(({ why }) => why))].join("; ");
-  const next = byHand
+  const what = [...new Set(outdated.map(({ reason }) => reason))].join("; ");
+  const next = isOnDelete
     ? " Because update.strategy is onDelete, delete the pods yourself, replicas first."
     : waitsFor === undefined
       ? ""
       : ` Waiting for ${waitsFor}.`;
   const text = `A restart of ${joinInstanceNames(outdated)} is pending (${what}).${next}`;
-  return falseCondition("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
+  return falseCondition(
+    "ConfigApplied",
+    awaitsWindow ? "WindowPending" : "RestartPending",
+    text.slice(0, 4_000),
+  );
 }
 
 /** Describes the settings in the spec and the Secrets that were not applied. Returns "" if there are none. */
 function describeUnappliedSettings({
   observed,
-  cluster: { metadata, spec, files },
+  cluster: { metadata, spec, optionFileReport },
   members,
 }: ClusterStatusContext): string {
   const each = [
-    describeRejectedOptions(members.answers),
+    describeRejectedOptions(members.statuses),
     describeOptionsNotReset(observed.instances ?? []),
     describeSkippedGroupOption(observed.instances ?? []),
     describeIgnoredOptions(Object.keys(spec.config ?? {})),
-    ...(files?.left ?? []),
+    ...(optionFileReport?.ignoredLines ?? []),
     describeReservedNames(members.writer?.reservedNames ?? [], metadata.name),
     describeRootAccountConflict(members.writer),
-    observed.secrets?.frayed,
+    observed.secretProblems?.malformedNames,
   ];
   return each.filter((one) => one !== undefined).join(" ");
 }
@@ -117,8 +121,11 @@ function describeRootAccountConflict(writer: MemberStatus | undefined): string |
 function describeRejectedOptions(members: readonly MemberStatus[]): string | undefined {
   const instancesByError = new Map<string, string[]>();
   for (const { name, options } of members)
-    for (const [option, why] of Object.entries(options?.refused ?? {}))
-      instancesByError.set(`${option}: ${why}`, [...(instancesByError.get(`${option}: ${why}`) ?? []), name]);
+    for (const [option, reason] of Object.entries(options?.refused ?? {}))
+      instancesByError.set(`${option}: ${reason}`, [
+        ...(instancesByError.get(`${option}: ${reason}`) ?? []),
+        name,
+      ]);
   if (instancesByError.size === 0) return undefined;
   const each = [...instancesByError].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
   return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);
@@ -126,10 +133,10 @@ function describeRejectedOptions(members: readonly MemberStatus[]): string | und
 
 function describeOptionsNotReset(instances: readonly ObservedInstance[]): string | undefined {
   const found = instances.flatMap(({ name, member, pod, target }) => {
-    const answer = member?.options;
-    if (answer === undefined || agentResetsRemovedOptions(answer) || !target?.options) return [];
+    const response = member?.options;
+    if (response === undefined || agentResetsRemovedOptions(response) || !target?.options) return [];
     const wanted = target.options;
-    const removed = Object.keys(pod?.startedWith ?? {}).filter((option) => wanted[option] === undefined);
+    const removed = Object.keys(pod?.startupOptions ?? {}).filter((option) => wanted[option] === undefined);
     const options = removed.filter((option) => isDynamicOption(option) && !isIgnoredLegacyOption(option));
     return options.length === 0 ? [] : [`${options.join(", ")} on ${name}`];
   });

@@ -12,26 +12,26 @@ const SPEC: MySQLClusterSpec = {
   config: { wait_timeout: 60 },
 };
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  w = new ClusterTestHarness();
-  w.ports = { ...w.ports, rules: (cluster) => validateCluster(cluster) };
+  harness = new ClusterTestHarness();
+  harness.dependencies = { ...harness.dependencies, validate: (cluster) => validateCluster(cluster) };
 });
 
 const put = (kind: string, name: string, data: object): void =>
-  w.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as KubeObject);
+  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as KubeObject);
 const putTuningConfigMap = (...lines: readonly string[]): void =>
   put("ConfigMap", "tuning", { "my.cnf": ["[mysqld]", ...lines].join("\r\n") });
 const putOptionSecret = (text: string): void =>
   put("Secret", "more", { "my.cnf": Buffer.from(text).toString("base64"), other: "" });
 const readSentOption = (option: string): unknown =>
-  [...w.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig?.[option])[0];
-const effective = () => w.cluster().status?.effective;
+  [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig?.[option])[0];
+const effective = () => harness.cluster().status?.effective;
 
 async function ready(): Promise<void> {
   putTuningConfigMap("max_connections = 300", "wait_timeout = 10", "innodb-page-cleaners=2");
   putOptionSecret("sort_buffer_size=1M\nmax_connections=400");
-  await w.createReadyCluster(SPEC);
+  await harness.createReadyCluster(SPEC);
 }
 
 test("later option files override earlier ones, and spec.config overrides all files", async () => {
@@ -42,18 +42,18 @@ test("later option files override earlier ones, and spec.config overrides all fi
     innodb_page_cleaners: "2",
     sort_buffer_size: "1M",
   });
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
 test("a change to an option file is applied online or by a rolling restart", async () => {
   await ready();
   putOptionSecret("max_connections=500");
-  await w.run();
+  await harness.reconcile();
   expect(readSentOption("max_connections")).toBe("500");
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
   putTuningConfigMap("innodb-page-cleaners=4");
-  await w.run();
-  expect(w.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  await harness.reconcile();
+  expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });
 
 test("invalid lines of an option file are ignored and reported, and the other lines are applied", async () => {
@@ -62,51 +62,51 @@ test("invalid lines of an option file are ignored and reported, and the other li
       "[client]\nport=3306\n[mysqld]\nport = 3307\nmax_conections=5\nmax_connections=lots\nsql_mode=ANSI\n",
   });
   putOptionSecret("general_log=1");
-  await w.createReadyCluster(SPEC);
+  await harness.createReadyCluster(SPEC);
   expect(effective()).toMatchObject({ sql_mode: "ANSI", general_log: "1", max_connections: "100" });
-  expect(w.condition("ConfigApplied")).toEqual({
+  expect(harness.condition("ConfigApplied")).toEqual({
     status: "False",
     reason: "Rejected",
     message:
       "Ignored in ConfigMap tuning, my.cnf: line 4: port is managed by Porpoise; got 3307. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
   });
   putTuningConfigMap("sql_mode=ANSI");
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
 test("a new cluster waits for a missing option file, and a running cluster keeps the file's last options", async () => {
-  w.kube.put(buildSampleCluster(SPEC));
-  await w.run();
-  expect(w.kube.all("StatefulSet")).toEqual([]);
-  expect(w.condition("Stalled")).toMatchObject({
+  harness.kube.put(buildSampleCluster(SPEC));
+  await harness.reconcile();
+  expect(harness.kube.all("StatefulSet")).toEqual([]);
+  expect(harness.condition("Stalled")).toMatchObject({
     status: "True",
     message:
       "spec.configFrom: ConfigMap tuning does not exist; Secret more does not exist. The cluster will be created once you add it.",
   });
   await ready();
-  w.kube.objects.delete("ConfigMap retail/tuning");
-  for (let i = 0; i < 3; i += 1) await w.run();
+  harness.kube.objects.delete("ConfigMap retail/tuning");
+  for (let i = 0; i < 3; i += 1) await harness.reconcile();
   expect(effective()).toMatchObject({ max_connections: "400", innodb_page_cleaners: "2" });
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
       "ConfigMap tuning does not exist: the options that were last read remain in effect. Add it, or remove it from spec.configFrom.",
   });
-  w.applySpec({ config: { wait_timeout: 60 } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
+  harness.applySpec({ config: { wait_timeout: 60 } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
   expect(effective()).toMatchObject({ max_connections: "100", wait_timeout: "60" });
 });
 
 test("an option file cannot change lower_case_table_names after initialisation", async () => {
   putTuningConfigMap("lower_case_table_names=1");
   putOptionSecret("general_log=1");
-  await w.createReadyCluster(SPEC);
+  await harness.createReadyCluster(SPEC);
   for (const lines of [["lower-case-table-names=0"], []]) {
     putTuningConfigMap(...lines);
-    await w.run();
+    await harness.reconcile();
     expect(effective()).toMatchObject({ lower_case_table_names: "1" });
   }
 });
@@ -116,9 +116,9 @@ test.each([
   [{ character_set_server: "utf8mb4" }, "collation_server=latin1_bin"],
 ])("with %j in spec.config, the line %s of an option file is ignored and reported", async (config, line) => {
   putTuningConfigMap(line);
-  await w.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
+  await harness.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
   expect(effective()).toMatchObject({ character_set_server: "utf8mb4" });
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     message: expect.stringContaining(`line 2: ${line.split("=")[0]} does not match`),
   });
 });
@@ -126,15 +126,15 @@ test.each([
 const FROM_FILE: MySQLClusterSpec = { configFrom: [{ configMap: "tuning" }] };
 const IN_SPEC: MySQLClusterSpec = { config: { lower_case_table_names: 1 } };
 const findDenial = (spec: MySQLClusterSpec) =>
-  formatAdmissionDenial(reviewClusterChange({ ...w.cluster(), spec }, w.cluster()));
+  formatAdmissionDenial(reviewClusterChange({ ...harness.cluster(), spec }, harness.cluster()));
 
 async function expectAcceptedWithoutRestart(spec: MySQLClusterSpec): Promise<void> {
-  w.ports = { ...w.ports, rules: validateCluster };
+  harness.dependencies = { ...harness.dependencies, validate: validateCluster };
   expect(findDenial(spec)).toBeUndefined();
-  w.applySpec(spec);
-  await w.run();
-  expect(w.condition("Stalled")).toMatchObject({ status: "False" });
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  harness.applySpec(spec);
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "False" });
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 }
 
 test.each<[string, MySQLClusterSpec, MySQLClusterSpec]>([
@@ -144,28 +144,28 @@ test.each<[string, MySQLClusterSpec, MySQLClusterSpec]>([
   ["is in a file and another option changes", FROM_FILE, { ...FROM_FILE, config: { wait_timeout: 60 } }],
 ])("lower_case_table_names stays in effect when it %s", async (_name, before, after) => {
   putTuningConfigMap("lower_case_table_names=1");
-  await w.createReadyCluster(before);
+  await harness.createReadyCluster(before);
   await expectAcceptedWithoutRestart(after);
   expect(effective()).toMatchObject({ lower_case_table_names: "1" });
 });
 
 test("admission rejects removing the file that sets lower_case_table_names", async () => {
   putTuningConfigMap("lower_case_table_names=1");
-  await w.createReadyCluster(FROM_FILE);
+  await harness.createReadyCluster(FROM_FILE);
   expect(findDenial({})).toContain("Set it to 1 here when you remove configFrom.");
 });
 
 test("the controller accepts a change that keeps an option which only an earlier release allowed", async () => {
   const config = { innodb_undo_directory: "/data/undo" };
-  w.ports = { ...w.ports, rules: () => [] };
-  await w.createReadyCluster({ config });
+  harness.dependencies = { ...harness.dependencies, validate: () => [] };
+  await harness.createReadyCluster({ config });
   await expectAcceptedWithoutRestart({ config: { ...config, wait_timeout: 60 } });
 });
 
 test("the stock lines of a distribution's my.cnf leave ConfigApplied True", async () => {
   putTuningConfigMap("user=mysql", "port=3306", "datadir=/var/lib/mysql", "skip-external-locking");
-  await w.createReadyCluster(FROM_FILE);
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  await harness.createReadyCluster(FROM_FILE);
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     status: "True",
     message: expect.stringContaining("user, port, datadir, skip_external_locking.") as string,
   });
@@ -177,14 +177,14 @@ test.each([
   ["tmpdir", "/tmp"],
 ])("skips and reports the previous host's path in %s", async (name, path) => {
   putTuningConfigMap(`${name}=${path}`);
-  await w.createReadyCluster(FROM_FILE);
+  await harness.createReadyCluster(FROM_FILE);
   expect(effective()?.[name]).toBeUndefined();
-  expect(w.condition("ConfigApplied").message).toContain(`line 2: ${name} names ${path}`);
+  expect(harness.condition("ConfigApplied").message).toContain(`line 2: ${name} names ${path}`);
 });
 
 test("keeps a path from an option file if it is already in effect", async () => {
   putTuningConfigMap("tmpdir=/tmp");
-  await w.createReadyCluster({ config: { tmpdir: "/tmp" } });
+  await harness.createReadyCluster({ config: { tmpdir: "/tmp" } });
   await expectAcceptedWithoutRestart(FROM_FILE);
   expect(effective()).toMatchObject({ tmpdir: "/tmp" });
 });
@@ -194,8 +194,8 @@ test.each([
   ["protocol_compression_algorithms", "uncompressed", { replica_compressed_protocol: "ON" }],
 ])("ignores %s = %s in a file if it would stop replication with %j", async (name, value, config) => {
   putTuningConfigMap(`${name} = ${value}`);
-  await w.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
+  await harness.createReadyCluster({ configFrom: [{ configMap: "tuning" }], config });
   expect(effective()).toMatchObject(config);
   expect(effective()).not.toHaveProperty(name);
-  expect(w.condition("ConfigApplied")?.message).toContain(`line 2: ${name} would stop replication`);
+  expect(harness.condition("ConfigApplied")?.message).toContain(`line 2: ${name} would stop replication`);
 });

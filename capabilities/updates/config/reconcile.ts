@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
 import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
-import { INSTANCES_GROUP, listDeclaredMembers, type MemberGroupName } from "../../../api/kinds/members";
+import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { readMinimumWriterEpoch } from "../../../api/kinds/siteRole";
@@ -40,7 +40,7 @@ export function computeClusterMysqlOptions(
   cluster: DefaultedCluster,
   maxBytesByOptionSet: ReadonlyMap<string, number> = new Map(),
 ): ClusterMysqlOptions {
-  const sized = (optionSet: string, group: MemberGroupName, ordinal?: number) =>
+  const sized = (optionSet: string, group: PodTemplateGroup, ordinal?: number) =>
     computeEffectiveOptions(
       collectRequestedOptions(cluster.spec),
       Math.min(

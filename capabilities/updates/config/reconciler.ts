@@ -10,12 +10,13 @@ import { computeSupportedCondition } from "./supportedCondition";
 
 export const configReconciler: Reconciler = {
   name: "config",
-  rights: [
+  permissions: [
     {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
       verbs: MANAGED_RESOURCE_VERBS,
-      why: "creates a cluster's my.cnf. Kubernetes deletes it with the cluster; delete is needed to restore its owner on OpenShift",
+      reason:
+        "creates a cluster's my.cnf. Kubernetes deletes it with the cluster; delete is needed to restore its owner on OpenShift",
     },
   ],
   podsDependOnIt: true,
@@ -27,7 +28,7 @@ export const configReconciler: Reconciler = {
   status: ({ observed }) => ({ effective: { ...observed.options } }),
   events: (change) => [...buildAppliedEvents(change), ...buildRejectionEvents(change)],
   // No watch event signals that the agents have applied the options, so the controller polls.
-  comeAgainMs: (after) =>
+  requeueAfterMs: (after) =>
     after.phase === "Ready" && findClusterCondition(after, "ConfigApplied")?.status === "Unknown"
       ? REQUEUE_DEGRADED_MS
       : undefined,

@@ -31,13 +31,13 @@ export function evaluateVersionSupport(version: string, now: Date): ConditionFin
     return falseCondition(
       "Supported",
       "VersionEnded",
-      `MySQL ${series} reached end of life on ${known.ends} and no longer receives security fixes.${remedy}`,
+      `MySQL ${series} reached end of life on ${known.endOfLife} and no longer receives security fixes.${remedy}`,
     );
   if (state === "ending")
     return falseCondition(
       "Supported",
       "VersionEnding",
-      `MySQL ${series} reaches end of life on ${known.ends}.${remedy}`,
+      `MySQL ${series} reaches end of life on ${known.endOfLife}.${remedy}`,
     );
-  return trueCondition("Supported", `MySQL ${series} is supported until ${known.ends}.`);
+  return trueCondition("Supported", `MySQL ${series} is supported until ${known.endOfLife}.`);
 }

@@ -9,23 +9,23 @@ import { validateMysqlConfig } from "../../../webhooks/mysqlcluster/config";
 import { buildShopCluster } from "../../../test/samples/webhookCluster";
 import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 const OLD: MySQLClusterSpec = { config: { replica_exec_mode: "IDEMPOTENT", max_connections: 77 } };
 
 test("a newly reserved option is reported on an existing cluster and rejected on a new one", async () => {
-  await w.createReadyCluster(OLD);
-  expect(w.condition("ConfigApplied")).toEqual({
+  await harness.createReadyCluster(OLD);
+  expect(harness.condition("ConfigApplied")).toEqual({
     status: "False",
     reason: "Rejected",
     message:
       "Ignored in spec.config: replica_exec_mode is managed by Porpoise: a replica must not skip rows that differ. Remove this option.",
   });
-  expect([w.condition("Ready").status, w.condition("Stalled").status]).toEqual(["True", "False"]);
-  expect(w.events("Refused")).toHaveLength(1);
+  expect([harness.condition("Ready").status, harness.condition("Stalled").status]).toEqual(["True", "False"]);
+  expect(harness.events("Refused")).toHaveLength(1);
   const validate = (next: MySQLClusterSpec, previous?: ReturnType<typeof buildShopCluster>): string[] =>
     validateMysqlConfig({ next: buildShopCluster(next), ...(previous && { previous }), facts: {} }).map(
       formatValidationProblem,
@@ -38,66 +38,66 @@ test("a newly reserved option is reported on an existing cluster and rejected on
 });
 
 test("removing a reserved option restarts no instance", async () => {
-  await w.createReadyCluster(OLD);
-  w.applySpec({ config: { max_connections: 77 } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  await harness.createReadyCluster(OLD);
+  harness.applySpec({ config: { max_connections: 77 } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("reports a removed option that an older agent cannot reset, with the remedy", async () => {
-  await w.createReadyCluster({ config: { wait_timeout: 60 } });
-  w.applySpec({});
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: {} });
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  await harness.createReadyCluster({ config: { wait_timeout: 60 } });
+  harness.applySpec({});
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: {} });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
       "Removed options are still in effect because agents from an older release cannot reset them: wait_timeout on shop-0. Set spec.update.agent: now, or restart the instances.",
   });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { takesBack: true } });
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { takesBack: true } });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
 test("reports a conflict between rootAccess: remote and an existing root account, with the remedy", async () => {
-  await w.createReadyCluster({ rootAccess: "remote" });
-  const sent = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
+  await harness.createReadyCluster({ rootAccess: "remote" });
+  const sent = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
   expect(new Set(sent)).toEqual(new Set([true]));
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { isRootTaken: true });
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { isRootTaken: true });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message: expect.stringMatching(/root@'%'.*left unchanged.*rootAccess: local/),
   });
 });
 
 test("reports a reserved name in a Secret by Secret and key, without revealing the value", async () => {
-  await w.createReadyCluster();
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { reservedNames: ["app/database", "s3cret"] });
-  await w.run();
-  expect(w.condition("ConfigApplied")).toEqual({
+  await harness.createReadyCluster();
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { reservedNames: ["app/database", "s3cret"] });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toEqual({
     status: "False",
     reason: "Rejected",
     message:
       "A name in Secret shop-app (database) is reserved for MySQL or Porpoise, so the account or database was not created. Choose a different name.",
   });
-  expect(w.events("Refused")).toHaveLength(1);
-  expect(w.condition("Ready").status).toBe("True");
+  expect(harness.events("Refused")).toHaveLength(1);
+  expect(harness.condition("Ready").status).toBe("True");
 });
 
 test("reports a group's transaction size limit that an older agent skips, with the remedy", async () => {
-  await w.createReadyCluster({ topology: "group" });
-  w.applySpec({ topology: "group", config: { group_replication_transaction_size_limit: "512M" } });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { agentVersion: "0.3.0" });
-  await w.run();
-  expect(w.condition("ConfigApplied").message).toMatch(
+  await harness.createReadyCluster({ topology: "group" });
+  harness.applySpec({ topology: "group", config: { group_replication_transaction_size_limit: "512M" } });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { agentVersion: "0.3.0" });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied").message).toMatch(
     /^group_replication_transaction_size_limit .*update.agent: now/,
   );
-  for (const [name, member] of w.agents.members)
-    w.agents.members.set(name, { ...member, agentVersion: "0.4.0" });
-  await w.run();
-  expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
+  for (const [name, member] of harness.agents.members)
+    harness.agents.members.set(name, { ...member, agentVersion: "0.4.0" });
+  await harness.reconcile();
+  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });

@@ -13,27 +13,27 @@ const quorum = { voters: 3, needed: 2, alive: 3 };
 
 interface AgentUpdateCase {
   readonly name: string;
-  readonly wanted: ObservedInstance[];
-  readonly more?: Partial<AgentUpdateInput>;
+  readonly instances: ObservedInstance[];
+  readonly overrides?: Partial<AgentUpdateInput>;
   readonly step: string;
 }
 
 const cases: AgentUpdateCase[] = [
   {
     name: "does nothing when all agents are current",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("b") } }),
     ],
     step: "nothing",
   },
   {
     name: "skips an agent that does not report its bundle",
-    wanted: [buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum } })],
+    instances: [buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum } })],
     step: "nothing",
   },
   {
     name: "updates followers first",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
       buildObservedInstance("shop-1", { status: withBundle("a") }),
       buildObservedInstance("shop-2", { status: withBundle("a") }),
@@ -42,7 +42,7 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "updates the leader last",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
       buildObservedInstance("shop-1", { status: withBundle("b") }),
       buildObservedInstance("shop-2", { status: withBundle("b") }),
@@ -51,15 +51,15 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "does nothing with the lazy policy",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
     ],
-    more: { policy: "lazy" },
+    overrides: { policy: "lazy" },
     step: "nothing",
   },
   {
     name: "waits while every remaining voter is needed for quorum",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         status: { ...PRIMARY_MEMBER_STATUS, quorum: { ...quorum, alive: 2 }, ...withBundle("a") },
       }),
@@ -70,7 +70,7 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "accepts a brief pause when both of two voters are ready",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         status: { ...PRIMARY_MEMBER_STATUS, quorum: { voters: 2, needed: 2, alive: 2 }, ...withBundle("a") },
       }),
@@ -80,7 +80,7 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "updates a single instance",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         status: { ...PRIMARY_MEMBER_STATUS, quorum: { voters: 1, needed: 1, alive: 1 }, ...withBundle("a") },
       }),
@@ -89,7 +89,7 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "proceeds when one of five voters is down",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         status: { ...PRIMARY_MEMBER_STATUS, quorum: { voters: 5, needed: 3, alive: 4 }, ...withBundle("a") },
       }),
@@ -102,7 +102,7 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "waits for a terminating pod that the leader still counts as alive",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
       buildObservedInstance("shop-1", { status: withBundle("a") }),
       buildObservedInstance("shop-2", { status: withBundle("b"), pod: { terminating: true } }),
@@ -111,27 +111,27 @@ const cases: AgentUpdateCase[] = [
   },
   {
     name: "waits for the previous update to finish",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
       buildObservedInstance("shop-1", { status: withBundle("a") }),
       buildObservedInstance("shop-2", { status: withBundle("a") }),
     ],
-    more: { sent: new Map([["shop-2", 95_000]]) },
+    overrides: { sentAtByPod: new Map([["shop-2", 95_000]]) },
     step: "wait: shop-2 to start its updated agent",
   },
   {
     name: "does not send a rejected bundle to another member",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
       buildObservedInstance("shop-1", { status: withBundle("a") }),
       buildObservedInstance("shop-2", { status: withBundle("a", "it died twice") }),
     ],
-    more: { sent: new Map([["shop-2", 0]]) },
+    overrides: { sentAtByPod: new Map([["shop-2", 0]]) },
     step: "wait: a working agent release (shop-2 rejected the update: it died twice)",
   },
   {
     name: "ignores the rejection of an earlier release's bundle",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("b") } }),
       buildObservedInstance("shop-1", { status: withBundle("a", "it died twice") }),
       buildObservedInstance("shop-2", { status: withBundle("b") }),
@@ -140,12 +140,12 @@ const cases: AgentUpdateCase[] = [
   },
 ];
 
-test.each(cases)("agent update: $name", ({ wanted, more, step }) => {
-  const base = { sha256: "b", policy: "now" as const, sent: new Map<string, number>(), now: 100_000 };
+test.each(cases)("agent update: $name", ({ instances, overrides, step }) => {
+  const base = { sha256: "b", policy: "now" as const, sentAtByPod: new Map<string, number>(), now: 100_000 };
   const taken = decideAgentUpdateStep({
-    members: buildClusterMembers(buildSampleCluster(), wanted),
+    members: buildClusterMembers(buildSampleCluster(), instances),
     ...base,
-    ...more,
+    ...overrides,
   });
   const text = taken.do === "wait" ? `wait: ${taken.waitsFor}` : taken.do;
   expect(taken.do === "renew" ? `renew ${taken.instance.name}` : text).toBe(step);

@@ -14,30 +14,32 @@ export interface AgentUpdateInput extends AgentUpdateAttempts {
   readonly members: ClusterMembers;
   readonly policy: "lazy" | "window" | "now";
   /** Whether the switchover before the leader's update is automatic or manual. */
-  readonly primary?: "switchover" | "manual";
+  readonly primaryPolicy?: "switchover" | "manual";
   /** The last disruptive action, if its effect has not been observed yet. */
-  readonly settling?: string;
+  readonly pendingDisruption?: string;
 }
 
 export type AgentUpdateStep =
   | { readonly do: "nothing" }
-  | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true }
+  | { readonly do: "wait"; readonly waitsFor: string; readonly needsApproval?: true }
   | { readonly do: "renew"; readonly instance: ObservedInstance };
 
 /** An agent that does not report its bundle is skipped, because it cannot accept a new one. */
 export function decideAgentUpdateStep(input: AgentUpdateInput): AgentUpdateStep {
-  const { members, sha256, policy, primary, settling } = input;
+  const { members, sha256, policy, primaryPolicy, pendingDisruption } = input;
   const outdated =
     policy !== "now" ? [] : members.all.filter((instance) => runsOtherBundle(instance, sha256));
   const next = selectNextInstance(outdated, input);
   if (!next) return { do: "nothing" };
   const blocker =
-    settling ?? findBundleRejection(outdated, input) ?? describePendingAgentUpdate(members.all, input);
+    pendingDisruption ??
+    findBundleRejection(outdated, input) ??
+    describePendingAgentUpdate(members.all, input);
   if (blocker !== undefined) return { do: "wait", waitsFor: blocker };
   if (!members.leader) return { do: "wait", waitsFor: "a primary before updating the agents" };
   const needsSwitchover = next.name === members.leader.name && members.electable.length > 1;
-  if (primary === "manual" && needsSwitchover)
-    return { do: "wait", waitsFor: describeManualSwitchoverWait(next.name), byPerson: true };
+  if (primaryPolicy === "manual" && needsSwitchover)
+    return { do: "wait", waitsFor: describeManualSwitchoverWait(next.name), needsApproval: true };
   if (members.canRestartAgent(next)) return { do: "renew", instance: next };
   return { do: "wait", waitsFor: "enough healthy voters to update the agents safely" };
 }
@@ -50,13 +52,13 @@ function selectNextInstance(
   outdated: readonly ObservedInstance[],
   { members }: AgentUpdateInput,
 ): ObservedInstance | undefined {
-  const buildPlanState = (agentOf: (one: ObservedInstance) => "former" | "present") => ({
-    members: members.all.map((one) => ({ ...toPlanMember(one), agent: agentOf(one) })),
+  const buildPlanState = (agentOf: (one: ObservedInstance) => "outdated" | "current") => ({
+    members: members.all.map((one) => ({ ...toPlanMember(one), agentRelease: agentOf(one) })),
   });
-  const found = buildPlanState((one) => (outdated.includes(one) ? "former" : "present"));
+  const observed = buildPlanState((one) => (outdated.includes(one) ? "outdated" : "current"));
   const steps = computeChangePlan({
-    found,
-    wanted: buildPlanState(() => "present"),
+    observed,
+    desired: buildPlanState(() => "current"),
     primary: members.leader?.name,
   });
   return selectInstancesByName(
@@ -73,10 +75,10 @@ function runsOtherBundle({ member, pod }: ObservedInstance, sha256: string | und
 /** A bundle that one member rejected is not sent to any other. */
 function findBundleRejection(
   outdated: readonly ObservedInstance[],
-  { sent }: AgentUpdateAttempts,
+  { sentAtByPod }: AgentUpdateAttempts,
 ): string | undefined {
   const tried = outdated.find(
-    ({ pod, member }) => sent.has(pod?.uid ?? "") && member?.bundle?.refused !== undefined,
+    ({ pod, member }) => sentAtByPod.has(pod?.uid ?? "") && member?.bundle?.refused !== undefined,
   );
   return (
     tried &&

@@ -23,22 +23,27 @@ export interface RolloutInput {
   readonly members: ClusterMembers;
   readonly strategy: "rolling" | "onDelete";
   /** Defaults to no delays. */
-  readonly pace?: RolloutPacing;
+  readonly pacing?: RolloutPacing;
   /** A membership change that has to finish first. */
-  readonly busy?: string;
+  readonly blockingActivity?: string;
   /** The last disruptive action, if its effect has not been observed yet. */
-  readonly settling?: string;
+  readonly pendingDisruption?: string;
   /** An in-place restore that has not been concluded, and the instance that holds the previous data. */
-  readonly exchange?: { readonly name: string; readonly keptOn?: string };
+  readonly inPlaceRestore?: { readonly name: string; readonly preRestoreDataOn?: string };
 }
 
 export type RolloutStep =
   | { readonly do: "nothing" }
-  | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true; readonly isWindow?: true }
+  | {
+      readonly do: "wait";
+      readonly waitsFor: string;
+      readonly needsApproval?: true;
+      readonly awaitsWindow?: true;
+    }
   /** Only pools that need user action remain, so other work may proceed. */
   | { readonly do: "pause"; readonly waitsFor: string }
-  | { readonly do: "restart"; readonly instance: ObservedInstance; readonly why: string }
-  | { readonly do: "handOver"; readonly from: ObservedInstance; readonly why: string };
+  | { readonly do: "restart"; readonly instance: ObservedInstance; readonly reason: string }
+  | { readonly do: "switchover"; readonly from: ObservedInstance; readonly reason: string };
 
 const wait = (waitsFor: string): RolloutStep => ({ do: "wait", waitsFor });
 
@@ -67,44 +72,46 @@ function decideNext(
   input: RolloutInput,
 ): RolloutStep {
   const { outdated, steps } = restarts;
-  const { members, busy, settling, exchange } = input;
+  const { members, blockingActivity, pendingDisruption, inPlaceRestore } = input;
   const findRestartBlocker = (instance: ObservedInstance) =>
-    findPodDeletionBlocker(instance, members, exchange);
-  if (settling !== undefined) return wait(settling);
-  const unsettled = candidates.find(({ target }) => target?.settled !== true && !target?.pendingSet);
+    findPodDeletionBlocker(instance, members, inPlaceRestore);
+  if (pendingDisruption !== undefined) return wait(pendingDisruption);
+  const unsettled = candidates.find(
+    ({ target }) => target?.isRevisionObserved !== true && !target?.pendingUpdate,
+  );
   if (unsettled) return wait(`Kubernetes to observe the new pod template of ${unsettled.name}`);
   // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
   const stuck = candidates.find(
     (one) =>
       one.pod?.terminating === false &&
-      (one.pod.trouble !== undefined || one.pod.neverStarted === true) &&
+      (one.pod.problem !== undefined || one.pod.neverStarted === true) &&
       one.member === undefined &&
-      !one.target?.pendingSet &&
+      !one.target?.pendingUpdate &&
       findRestartBlocker(one) === undefined,
   );
   if (stuck) return restart(stuck);
-  if (busy !== undefined) return wait(busy);
+  if (blockingActivity !== undefined) return wait(blockingActivity);
   const requested = findImmediateRestart(candidates, restarts, members);
   if (requested)
-    return requested.do === "restart" ? restart(requested.instance) : handOver(requested.instance);
+    return requested.do === "restart" ? restart(requested.instance) : switchOver(requested.instance);
   const health = assessHealth(candidates, members);
   if (health.broken) return restart(health.broken);
   const next = steps.find(
     ({ instance }) => candidates.includes(instance) && !health.unready.includes(instance),
   );
   if (!next || !members.leader) return wait(health.waitsFor ?? "a primary");
-  const blocked = findStepDelay(next, { members, outdated, health }, input.pace);
+  const blocked = findStepDelay(next, { members, outdated, health }, input.pacing);
   if (blocked) return { do: "wait", ...blocked };
-  return next.do === "switchover" ? handOver(next.instance) : restart(next.instance);
+  return next.do === "switchover" ? switchOver(next.instance) : restart(next.instance);
 
   function restart(instance: ObservedInstance): RolloutStep {
     const waitsFor = findRestartBlocker(instance);
     if (waitsFor !== undefined) return wait(waitsFor);
-    return { do: "restart", instance, why: outdated.get(instance) ?? "" };
+    return { do: "restart", instance, reason: outdated.get(instance) ?? "" };
   }
-  function handOver(from: ObservedInstance): RolloutStep {
+  function switchOver(from: ObservedInstance): RolloutStep {
     if (isLastToUpgradeInGroup(from, members)) return restart(from);
-    return { do: "handOver", from, why: outdated.get(from) ?? "" };
+    return { do: "switchover", from, reason: outdated.get(from) ?? "" };
   }
 }
 
@@ -125,12 +132,13 @@ interface MemberHealth {
 function findStepDelay(
   next: RollingRestartPlan["steps"][number],
   { health, ...state }: Parameters<typeof findRolloutDelay>[1] & { readonly health: MemberHealth },
-  pace = NO_ROLLOUT_PACING,
+  pacing = NO_ROLLOUT_PACING,
 ): RolloutDelay | undefined {
   const { unready, waitsFor } = health;
-  const delay = findRolloutDelay(next, state, pace);
+  const delay = findRolloutDelay(next, state, pacing);
   // A replica that fails to start halts the rollout, because the next one would probably fail too.
-  const canOverlap = !delay && !unready.some(isFailing) && canRestartAlongside(next.instance, unready, pace);
+  const canOverlap =
+    !delay && !unready.some(isFailing) && canRestartAlongside(next.instance, unready, pacing);
   return waitsFor === undefined || canOverlap ? delay : { waitsFor };
 }
 
@@ -139,10 +147,10 @@ function assessHealth(candidates: readonly ObservedInstance[], members: ClusterM
   const broken = candidates.find(isBroken);
   const problems = members.all.filter(shouldWaitForMember).flatMap((instance) => {
     if (instance === broken) return [];
-    const why =
+    const reason =
       members.findHealthProblem(instance) ??
       (candidates.includes(instance) ? undefined : describeSidecarProblem(instance));
-    return why === undefined ? [] : [{ instance, why }];
+    return reason === undefined ? [] : [{ instance, why: reason }];
   });
   const unready = problems.map(({ instance }) => instance);
   // The broken instance's agent still votes. While another member is down, the primary may depend on that
@@ -150,20 +158,23 @@ function assessHealth(candidates: readonly ObservedInstance[], members: ClusterM
   if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
     return { broken, unready };
   const waitsFor = problems
-    .map(({ instance, why }) => `${instance.name} to become ready (${why}${suggestRebuild(instance)})`)
+    .map(
+      ({ instance, why: reason }) =>
+        `${instance.name} to become ready (${reason}${suggestRebuild(instance)})`,
+    )
     .join(" and ");
   return unready.length > 0 ? { unready, waitsFor } : { unready };
 }
 
 const isFailing = (instance: ObservedInstance): boolean =>
-  instance.pod?.trouble !== undefined || instance.refused !== undefined || isBroken(instance);
+  instance.pod?.problem !== undefined || instance.podRejection !== undefined || isBroken(instance);
 
 /**
  * A sidecar that fails in an updated pod would also fail in the others, so it halts the rollout. Outdated
  * pods are not checked, because their restart may fix the sidecar.
  */
 const describeSidecarProblem = ({ pod }: ObservedInstance): string | undefined =>
-  pod?.trouble && formatPodProblem(pod.trouble);
+  pod?.problem && formatPodProblem(pod.problem);
 
 /** Matches MySQL's own error for a data directory that a newer series has opened. */
 const suggestRebuild = ({ name, member }: ObservedInstance): string =>

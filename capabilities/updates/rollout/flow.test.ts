@@ -2,92 +2,96 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 describe("rolling restart", () => {
-  const podNames = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
+  const podNames = () => harness.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
   test("restarts the replicas one at a time, switches over, and restarts the former primary last", async () => {
-    await w.createReadyCluster();
-    w.kube.calls.length = 0;
-    w.applySpec({ resources: { requests: { memory: "2Gi" } } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
+    await harness.createReadyCluster();
+    harness.kube.calls.length = 0;
+    harness.applySpec({ resources: { requests: { memory: "2Gi" } } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
     expect(podNames()).toEqual([]); // Kubernetes does not know the template yet.
-    expect(w.cluster().status).toMatchObject({ phase: "Updating", rollout: { updated: 0, total: 3 } });
-    w.syncStatefulSets();
-    await w.run();
+    expect(harness.cluster().status).toMatchObject({ phase: "Updating", rollout: { updated: 0, total: 3 } });
+    harness.syncStatefulSets();
+    await harness.reconcile();
     expect(podNames()).toEqual(["shop-2-0"]);
-    await w.run();
+    await harness.reconcile();
     expect(podNames()).toEqual(["shop-2-0"]); // The pod has not been re-created yet.
-    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-2 to become ready (pod does not exist yet)");
-    w.syncStatefulSets();
-    await w.run();
+    expect(harness.cluster().status?.rollout?.waitingFor).toBe(
+      "shop-2 to become ready (pod does not exist yet)",
+    );
+    harness.syncStatefulSets();
+    await harness.reconcile();
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0"]);
-    w.syncStatefulSets();
-    await w.run();
-    expect(w.agents.asked).toEqual(["transfer shop-0"]);
+    harness.syncStatefulSets();
+    await harness.reconcile();
+    expect(harness.agents.requests).toEqual(["transfer shop-0"]);
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0"]);
-    w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
-    await w.run();
+    harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
+    await harness.reconcile();
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
-    w.syncStatefulSets();
-    await w.run();
-    expect(w.cluster().status).toMatchObject({ phase: "Ready", rollout: { updated: 3, total: 3 } });
-    expect(w.events("Restarted")).toHaveLength(3);
-    expect(w.events("Restarted")[0]).toMatch(/^Restarting shop-2: pod template \w+ -> \w+/);
+    harness.syncStatefulSets();
+    await harness.reconcile();
+    expect(harness.cluster().status).toMatchObject({ phase: "Ready", rollout: { updated: 3, total: 3 } });
+    expect(harness.events("Restarted")).toHaveLength(3);
+    expect(harness.events("Restarted")[0]).toMatch(/^Restarting shop-2: pod template \w+ -> \w+/);
   });
 
   test("sizes online options for the current pod's memory, not for the memory after the restart", async () => {
-    await w.createReadyCluster();
-    w.applySpec({ resources: { requests: { memory: "8Gi" } } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    const last = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig);
+    await harness.createReadyCluster();
+    harness.applySpec({ resources: { requests: { memory: "8Gi" } } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    const last = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig);
     const pools = last.map((config) => config?.["innodb_buffer_pool_size"]);
     expect(pools).toEqual(Array(3).fill(String(512 * 1024 ** 2)));
   });
 
   test("reports a rejected switchover and does not restart the primary", async () => {
-    await w.createReadyCluster({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
-    w.applySpec({ instances: 2 });
-    await w.run();
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(["shop-0", "shop-1"]);
-    await w.run();
-    w.agents.transferAnswer = { accepted: false, reason: "shop-1 lags by 4 s" };
-    const pod = w.kube.find("Pod retail/shop-0-0")!;
+    await harness.createReadyCluster({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
+    harness.applySpec({ instances: 2 });
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(["shop-0", "shop-1"]);
+    await harness.reconcile();
+    harness.agents.switchoverResponse = { accepted: false, reason: "shop-1 lags by 4 s" };
+    const pod = harness.kube.find("Pod retail/shop-0-0")!;
     const annotations = { ...pod.metadata.annotations, "porpoise.dev/revision": "old" };
-    w.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(["shop-0", "shop-1"]);
+    harness.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(["shop-0", "shop-1"]);
     for (const name of ["shop-0", "shop-1"]) {
-      const one = w.kube.find(`Pod retail/${name}-0`)!;
-      const config = { "porpoise.dev/config": JSON.stringify(w.cluster().status?.effective) };
-      w.kube.put({
+      const one = harness.kube.find(`Pod retail/${name}-0`)!;
+      const config = { "porpoise.dev/config": JSON.stringify(harness.cluster().status?.effective) };
+      harness.kube.put({
         ...one,
         metadata: { ...one.metadata, annotations: { ...one.metadata.annotations, ...config } },
       });
     }
-    await w.run();
-    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-0 to switch over: shop-1 lags by 4 s");
+    await harness.reconcile();
+    expect(harness.cluster().status?.rollout?.waitingFor).toBe("shop-0 to switch over: shop-1 lags by 4 s");
     expect(podNames()).toEqual([]);
   });
 
   test("with onDelete, reports the pending restarts, restarts nothing and stays Ready", async () => {
-    await w.createReadyCluster();
-    w.applySpec({ image: "other", update: { strategy: "onDelete" } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await w.run();
-    w.syncStatefulSets();
-    await w.run();
+    await harness.createReadyCluster();
+    harness.applySpec({ image: "other", update: { strategy: "onDelete" } });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    await harness.reconcile();
     expect(podNames()).toEqual([]);
-    expect(w.cluster().status?.phase).toBe("Ready");
-    expect(w.condition("ConfigApplied").message).toContain("update.strategy is onDelete, delete the pods");
+    expect(harness.cluster().status?.phase).toBe("Ready");
+    expect(harness.condition("ConfigApplied").message).toContain(
+      "update.strategy is onDelete, delete the pods",
+    );
   });
 });
 
@@ -99,18 +103,18 @@ test.each([
   ],
   ["by default, a Porpoise upgrade does not update running agents", undefined, []],
 ])("%s", async (_, agent, asked) => {
-  await w.createReadyCluster(agent === undefined ? {} : { update: { agent } });
+  await harness.createReadyCluster(agent === undefined ? {} : { update: { agent } });
   const bundle = { code: Buffer.from("agent"), sha256: "new" };
-  w.ports = { ...w.ports, bundle };
+  harness.dependencies = { ...harness.dependencies, bundle };
   const runsOld = (...names: string[]) =>
     SAMPLE_VOTER_NAMES.forEach((name) => {
       const sha256 = names.includes(name) ? "old" : "new";
-      w.agents.members.set(name, { ...w.agents.members.get(name)!, bundle: { sha256 } });
+      harness.agents.members.set(name, { ...harness.agents.members.get(name)!, bundle: { sha256 } });
     });
   for (const left of [["shop-0", "shop-1", "shop-2"], ["shop-0", "shop-1"], ["shop-0"], []]) {
     runsOld(...left);
-    await w.run();
-    await w.run(); // A second reconciliation must not send the bundle again.
+    await harness.reconcile();
+    await harness.reconcile(); // A second reconciliation must not send the bundle again.
   }
-  expect(w.agents.asked).toEqual(asked);
+  expect(harness.agents.requests).toEqual(asked);
 });

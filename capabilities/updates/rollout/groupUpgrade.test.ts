@@ -13,9 +13,9 @@ const GROUP = { writers: ["shop-0"], certifying: 0, conflicts: 0 };
 test.each([
   { topology: "group", primary: "8.4.2", others: "9.7.4", step: "restart" },
   { topology: "group", primary: "9.7.4-2", others: "9.7.10", step: "restart" },
-  { topology: "group", primary: "9.7.4-2", others: "9.7.4", step: "handOver" },
-  { topology: "group", primary: "9.7.5", others: "9.7.4", step: "handOver" },
-  { topology: "raft", primary: "8.4.2", others: "9.7.4", step: "handOver" },
+  { topology: "group", primary: "9.7.4-2", others: "9.7.4", step: "switchover" },
+  { topology: "group", primary: "9.7.5", others: "9.7.4", step: "switchover" },
+  { topology: "raft", primary: "8.4.2", others: "9.7.4", step: "switchover" },
 ])(
   "$topology with the primary on $primary and the others on $others: $step",
   ({ topology, primary, others, step }) => {

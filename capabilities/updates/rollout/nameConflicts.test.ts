@@ -5,14 +5,14 @@
 import { beforeEach, expect, test } from "vitest";
 import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
-const restarted = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
-const waitsFor = () => w.cluster().status?.rollout?.waitingFor;
+const restarted = () => harness.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
+const waitsFor = () => harness.cluster().status?.rollout?.waitingFor;
 
 const resources = { requests: { memory: "2Gi" } };
 
@@ -22,29 +22,29 @@ async function changeSpecWithConflict(
   { before = {}, change = { resources } }: { before?: object; change?: object } = {},
 ): Promise<void> {
   const readReplicas = [{ name: "eu" }];
-  await w.createReadyCluster({ readReplicas, ...before });
+  await harness.createReadyCluster({ readReplicas, ...before });
   const metadata = { name: service, namespace: "retail", uid: "foreign", labels: { app: "web" } };
-  w.kube.put({ apiVersion: "v1", kind: "Service", metadata });
-  w.nowMs += 30_000;
-  w.applySpec({ readReplicas, ...change });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
-  w.syncStatefulSets();
+  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata });
+  harness.nowMs += 30_000;
+  harness.applySpec({ readReplicas, ...change });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
+  harness.syncStatefulSets();
 }
 
 test("a conflict on a pool's Service blocks the restart of the pool but not of the voters", async () => {
   await changeSpecWithConflict("shop-eu");
   for (const pod of ["shop-2-0", "shop-1-0"]) {
-    await w.run();
+    await harness.reconcile();
     expect(restarted().at(-1)).toBe(pod);
-    w.syncStatefulSets();
+    harness.syncStatefulSets();
   }
-  await w.run();
-  expect(w.agents.asked).toEqual(["transfer shop-0"]);
-  w.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
-  await w.run();
-  w.syncStatefulSets();
-  await w.run();
+  await harness.reconcile();
+  expect(harness.agents.requests).toEqual(["transfer shop-0"]);
+  harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
   expect(waitsFor()).toBe(
     "the name conflict with Service retail/shop-eu to be resolved, because it blocks shop-eu-0",
@@ -53,15 +53,15 @@ test("a conflict on a pool's Service blocks the restart of the pool but not of t
 
 test("a pool that has no pod because of a Service conflict does not block the voters", async () => {
   await changeSpecWithConflict("shop-eu");
-  w.kube.objects.delete("Pod retail/shop-eu-0-0");
-  w.agents.members.delete("shop-eu-0");
-  await w.run();
+  harness.kube.objects.delete("Pod retail/shop-eu-0-0");
+  harness.agents.members.delete("shop-eu-0");
+  await harness.reconcile();
   expect(restarted()).toEqual(["shop-2-0"]);
 });
 
 test("a conflict on the primary Service blocks all restarts and is reported", async () => {
   await changeSpecWithConflict("shop-primary");
-  await w.run();
+  await harness.reconcile();
   expect(restarted()).toEqual([]);
   expect(waitsFor()).toBe(
     "the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-0",
@@ -70,10 +70,10 @@ test("a conflict on the primary Service blocks all restarts and is reported", as
 
 test("a pool is restarted once the conflicting Service is deleted", async () => {
   await changeSpecWithConflict("shop-eu");
-  w.kube.objects.delete("Service retail/shop-eu");
-  await w.run();
-  w.syncStatefulSets();
-  await w.run();
+  harness.kube.objects.delete("Service retail/shop-eu");
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
   expect(restarted()).toEqual(["shop-eu-0-0"]);
 });
 
@@ -83,11 +83,11 @@ test("a blocked pool does not prevent agent updates", async () => {
     before: { update },
     change: { update, readReplicas: [{ name: "eu", resources }] },
   });
-  for (const [name, member] of w.agents.members)
-    w.agents.members.set(name, { ...member, bundle: { sha256: "old" } });
-  w.ports = { ...w.ports, bundle: { code: Buffer.from("agent"), sha256: "new" } };
-  await w.run();
+  for (const [name, member] of harness.agents.members)
+    harness.agents.members.set(name, { ...member, bundle: { sha256: "old" } });
+  harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
+  await harness.reconcile();
   expect(restarted()).toEqual([]);
-  expect(w.agents.asked).toHaveLength(1);
-  expect(w.agents.asked[0]).toMatch(/^renew shop-/);
+  expect(harness.agents.requests).toHaveLength(1);
+  expect(harness.agents.requests[0]).toMatch(/^renew shop-/);
 });

@@ -3,33 +3,33 @@ import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 type Update = NonNullable<MySQLClusterSpec["update"]>;
 
-const restarted = () => w.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
-const waitsFor = () => w.cluster().status?.rollout?.waitingFor;
+const restarted = () => harness.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
+const waitsFor = () => harness.cluster().status?.rollout?.waitingFor;
 
 /** Re-creates missing pods before each reconciliation. */
 async function reconcileTimes(times: number, leader = "shop-0"): Promise<void> {
   const all = [leader, ...SAMPLE_VOTER_NAMES.filter((name) => name !== leader)];
   for (let run = 0; run < times; run++) {
-    w.syncStatefulSets();
-    w.simulateHealthyMembers(all);
-    await w.run();
+    harness.syncStatefulSets();
+    harness.simulateHealthyMembers(all);
+    await harness.reconcile();
   }
 }
 
 async function changeImage(update: Update): Promise<void> {
-  await w.createReadyCluster({ update });
-  w.nowMs += 3_600_000;
-  w.applySpec({ update, image: "other" });
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await w.run();
+  await harness.createReadyCluster({ update });
+  harness.nowMs += 3_600_000;
+  harness.applySpec({ update, image: "other" });
+  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  await harness.reconcile();
 }
 
 test("update.canary restarts one instance and then waits for approval", async () => {
@@ -37,9 +37,9 @@ test("update.canary restarts one instance and then waits for approval", async ()
   await reconcileTimes(6);
   expect(restarted()).toEqual(["shop-2-0"]);
   expect(waitsFor()).toContain("approval of the canary update on shop-2");
-  expect(w.cluster().status?.phase).toBe("Ready");
-  expect(w.condition("ConfigApplied").message).toContain("set update.canary to 0 to continue");
-  w.applySpec({ image: "other" });
+  expect(harness.cluster().status?.phase).toBe("Ready");
+  expect(harness.condition("ConfigApplied").message).toContain("set update.canary to 0 to continue");
+  harness.applySpec({ image: "other" });
   await reconcileTimes(4);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
 });
@@ -47,14 +47,14 @@ test("update.canary restarts one instance and then waits for approval", async ()
 test("correcting or reverting a change restarts only the canary again", async () => {
   await changeImage({ canary: 1 });
   await reconcileTimes(4);
-  w.applySpec({ update: { canary: 1 }, image: "third" });
+  harness.applySpec({ update: { canary: 1 }, image: "third" });
   await reconcileTimes(5);
   expect(restarted()).toEqual(["shop-2-0", "shop-2-0"]);
-  w.applySpec({ update: { canary: 1 } });
+  harness.applySpec({ update: { canary: 1 } });
   await reconcileTimes(5);
   expect(restarted()).toEqual(["shop-2-0", "shop-2-0", "shop-2-0"]);
-  expect(w.cluster().status?.rollout).toMatchObject({ updated: 3, total: 3 });
-  expect(w.cluster().status?.rollout?.since).toBeUndefined();
+  expect(harness.cluster().status?.rollout).toMatchObject({ updated: 3, total: 3 });
+  expect(harness.cluster().status?.rollout?.since).toBeUndefined();
 });
 
 test("update.settle delays the next restart until all instances have been ready for that long", async () => {
@@ -62,8 +62,8 @@ test("update.settle delays the next restart until all instances have been ready 
   await reconcileTimes(5);
   expect(restarted()).toEqual(["shop-2-0"]);
   expect(waitsFor()).toBe("shop-2 to stay ready for 5m (update.settle)");
-  expect(w.cluster().status?.phase).toBe("Updating");
-  w.nowMs += 300_000;
+  expect(harness.cluster().status?.phase).toBe("Updating");
+  harness.nowMs += 300_000;
   await reconcileTimes(3);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
 });
@@ -72,7 +72,7 @@ test("update.primary: manual restarts the former primary only after a manual swi
   await changeImage({ primary: "manual" });
   await reconcileTimes(5);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
-  expect(w.agents.asked).toEqual([]);
+  expect(harness.agents.requests).toEqual([]);
   expect(waitsFor()).toBe("a manual switchover from shop-0 (update.primary is manual)");
   await reconcileTimes(3, "shop-1");
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
@@ -80,14 +80,14 @@ test("update.primary: manual restarts the former primary only after a manual swi
 
 test("maintenance.restarts: window delays restarts until the window, and the cluster stays Ready", async () => {
   const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], restarts: "window" } as const;
-  await w.createReadyCluster({ maintenance });
-  w.applySpec({ maintenance, image: "other" });
+  await harness.createReadyCluster({ maintenance });
+  harness.applySpec({ maintenance, image: "other" });
   await reconcileTimes(3);
   expect(restarted()).toEqual([]);
-  expect(w.cluster().status?.phase).toBe("Ready");
-  expect(w.condition("ConfigApplied").reason).toBe("WindowPending");
+  expect(harness.cluster().status?.phase).toBe("Ready");
+  expect(harness.condition("ConfigApplied").reason).toBe("WindowPending");
   expect(waitsFor()).toBe("the maintenance window at 2026-11-22T03:00:00Z");
-  w.nowMs = Date.parse("2026-11-22T03:00:00Z");
+  harness.nowMs = Date.parse("2026-11-22T03:00:00Z");
   await reconcileTimes(1);
   expect(restarted()).toEqual(["shop-2-0"]);
 });

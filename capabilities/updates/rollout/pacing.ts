@@ -12,9 +12,9 @@ import type { RollingRestartPlan } from "../../core/restarts/restarts";
 
 export interface RolloutPacing {
   /** The number of instances to update before pausing. 0 disables the pause. */
-  readonly canary: number;
+  readonly canaryCount: number;
   readonly settleMs: number;
-  readonly primary: "switchover" | "manual";
+  readonly primaryPolicy: "switchover" | "manual";
   /** How many replicas of each read pool may be unavailable at once. Defaults to 1. */
   readonly maxUnavailableByPool?: ReadonlyMap<string, number>;
   /** When the current change was first observed (RFC 3339). Absent until that is stored in the status. */
@@ -22,18 +22,23 @@ export interface RolloutPacing {
   /**
    * A `waitsFor` phrase for the next maintenance window. Set only if restarts need a window and none is open.
    */
-  readonly window?: string;
+  readonly windowWait?: string;
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
 }
 
-export const NO_ROLLOUT_PACING: RolloutPacing = { canary: 0, settleMs: 0, primary: "switchover", now: 0 };
+export const NO_ROLLOUT_PACING: RolloutPacing = {
+  canaryCount: 0,
+  settleMs: 0,
+  primaryPolicy: "switchover",
+  now: 0,
+};
 
 /** Why the next step is delayed. `byPerson` means that only user action ends the delay. */
 export interface RolloutDelay {
   readonly waitsFor: string;
-  readonly byPerson?: true;
-  readonly isWindow?: true;
+  readonly needsApproval?: true;
+  readonly awaitsWindow?: true;
 }
 
 type PlannedStep = RollingRestartPlan["steps"][number];
@@ -55,23 +60,25 @@ export function findRolloutDelay(
     members,
     outdated,
   }: { readonly members: ClusterMembers; readonly outdated: RollingRestartPlan["outdated"] },
-  pace: RolloutPacing,
+  pacing: RolloutPacing,
 ): RolloutDelay | undefined {
   const { all } = members;
   const dirty = next.do === "restart" ? describeDirtyPageWait(next.instance) : undefined;
   if (dirty !== undefined) return { waitsFor: dirty };
   const unsettled = all
     .filter(shouldWaitForMember)
-    .filter((one) => (members.findHealthProblem(one) ? 0 : measureReadyMs(one, pace.now)) < pace.settleMs);
-  if (!canRestartAlongside(next.instance, unsettled, pace))
+    .filter(
+      (one) => (members.findHealthProblem(one) ? 0 : measureReadyMs(one, pacing.now)) < pacing.settleMs,
+    );
+  if (!canRestartAlongside(next.instance, unsettled, pacing))
     return {
-      waitsFor: `${unsettled[0]?.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)`,
+      waitsFor: `${unsettled[0]?.name} to stay ready for ${formatDuration(pacing.settleMs)} (update.settle)`,
     };
   if (next.instance.target?.restart !== undefined) return undefined;
-  if (pace.window !== undefined) return { waitsFor: pace.window, isWindow: true };
+  if (pacing.windowWait !== undefined) return { waitsFor: pacing.windowWait, awaitsWindow: true };
   return (
-    findCanaryDelay(all, outdated, pace) ??
-    (pace.primary === "manual" ? findManualPrimaryDelay(next, members) : undefined)
+    findCanaryDelay(all, outdated, pacing) ??
+    (pacing.primaryPolicy === "manual" ? findManualPrimaryDelay(next, members) : undefined)
   );
 }
 
@@ -88,19 +95,19 @@ function measureReadyMs({ pod }: ObservedInstance, now: number): number {
 function findCanaryDelay(
   all: readonly ObservedInstance[],
   outdated: RollingRestartPlan["outdated"],
-  { canary, since }: RolloutPacing,
+  { canaryCount, since }: RolloutPacing,
 ): RolloutDelay | undefined {
-  if (canary === 0) return undefined;
+  if (canaryCount === 0) return undefined;
   if (since === undefined) return { waitsFor: "the start of the rollout to be recorded" };
   const isUpdated = (one: ObservedInstance): boolean =>
     !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since);
   const canaries = all.filter(
     (one) => isUpdated(one) || (shouldWaitForMember(one) && one.pod?.terminating !== false),
   );
-  if (canaries.length < canary) return undefined;
+  if (canaries.length < canaryCount) return undefined;
   const names = canaries.map(({ name }) => name).join(", ");
   const waitsFor = `approval of the canary update on ${names} (set update.canary to 0 to continue, or revert the change)`;
-  return { waitsFor, byPerson: true };
+  return { waitsFor, needsApproval: true };
 }
 
 export const describeManualSwitchoverWait = (name: string): string =>
@@ -111,7 +118,10 @@ function findManualPrimaryDelay(
   { do: action, instance: { name } }: PlannedStep,
   members: ClusterMembers,
 ): RolloutDelay | undefined {
-  if (action === "switchover") return { waitsFor: describeManualSwitchoverWait(name), byPerson: true };
+  if (action === "switchover") return { waitsFor: describeManualSwitchoverWait(name), needsApproval: true };
   if (members.leader?.name !== name) return undefined;
-  return { waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`, byPerson: true };
+  return {
+    waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`,
+    needsApproval: true,
+  };
 }

@@ -21,8 +21,8 @@ const STATES = {
   terminating: { ...OUTDATED_REVISION, pod: { ...LONG_READY, terminating: true } },
   absent: { pod: "none", status: "silent" },
   starting: { pod: { createdAt: NOW }, status: { ready: false } },
-  failing: { status: FAILED_STARTUP_STATUS },
-  unschedulable: { pod: { trouble: { reason: "Unschedulable", message: "no node" } }, status: "silent" },
+  failingActions: { status: FAILED_STARTUP_STATUS },
+  unschedulable: { pod: { problem: { reason: "Unschedulable", message: "no node" } }, status: "silent" },
   justReady: { pod: { createdAt: NOW, readySince: NOW } },
   updated: { pod: LONG_READY },
 } satisfies Record<string, ObservedInstanceOverrides>;
@@ -32,59 +32,70 @@ type State = keyof typeof STATES;
 interface Case {
   readonly name: string;
   /** The replicas of the pool with `maxUnavailable: 2`, which restarts first, by ascending ordinal. */
-  readonly reports: readonly State[];
+  readonly reportsPool: readonly State[];
   /** The only replica of another pool. */
-  readonly audit?: State;
+  readonly auditPool?: State;
   readonly voter?: State;
-  readonly pace?: Partial<RolloutPacing>;
-  readonly restarts?: string;
+  readonly pacing?: Partial<RolloutPacing>;
+  readonly expectedRestart?: string;
 }
 
 const CASES: readonly Case[] = [
   ...(["terminating", "absent", "starting", "lagging"] as const).map((state): Case => ({
     name: `restarts a second replica while the first is ${state}`,
-    reports: ["outdated", "outdated", state],
-    restarts: "shop-reports-1",
+    reportsPool: ["outdated", "outdated", state],
+    expectedRestart: "shop-reports-1",
   })),
-  { name: "waits at the limit", reports: ["outdated", "terminating", "starting"] },
-  { name: "counts a replica that is down for another reason", reports: ["lagging", "outdated", "starting"] },
+  { name: "waits at the limit", reportsPool: ["outdated", "terminating", "starting"] },
+  {
+    name: "counts a replica that is down for another reason",
+    reportsPool: ["lagging", "outdated", "starting"],
+  },
   {
     name: "continues as soon as one replica is back",
-    reports: ["outdated", "starting", "updated"],
-    restarts: "shop-reports-0",
+    reportsPool: ["outdated", "starting", "updated"],
+    expectedRestart: "shop-reports-0",
   },
-  { name: "halts if mysqld fails in an updated replica", reports: ["outdated", "outdated", "failing"] },
-  { name: "halts if an updated pod finds no node", reports: ["outdated", "outdated", "unschedulable"] },
-  { name: "waits for a voter", reports: ["outdated", "outdated", "outdated"], voter: "starting" },
-  { name: "waits for another pool", reports: ["outdated", "outdated", "outdated"], audit: "starting" },
-  { name: "finishes before the next pool", reports: ["starting", "updated", "updated"], audit: "outdated" },
-  { name: "finishes before the first voter", reports: ["starting", "updated", "updated"] },
+  { name: "halts if mysqld fails in an updated replica", reportsPool: ["outdated", "outdated", "failing"] },
+  { name: "halts if an updated pod finds no node", reportsPool: ["outdated", "outdated", "unschedulable"] },
+  { name: "waits for a voter", reportsPool: ["outdated", "outdated", "outdated"], voter: "starting" },
+  {
+    name: "waits for another pool",
+    reportsPool: ["outdated", "outdated", "outdated"],
+    auditPool: "starting",
+  },
+  {
+    name: "finishes before the next pool",
+    reportsPool: ["starting", "updated", "updated"],
+    auditPool: "outdated",
+  },
+  { name: "finishes before the first voter", reportsPool: ["starting", "updated", "updated"] },
   ...(["terminating", "absent", "starting"] as const).map((state): Case => ({
     name: `does not exceed the canary count while the canary is ${state}`,
-    reports: ["outdated", "outdated", state],
-    pace: { canary: 1 },
+    reportsPool: ["outdated", "outdated", state],
+    pacing: { canaryCount: 1 },
   })),
   {
     name: "restarts two canaries at once",
-    reports: ["outdated", "outdated", "terminating"],
-    pace: { canary: 2 },
-    restarts: "shop-reports-1",
+    reportsPool: ["outdated", "outdated", "terminating"],
+    pacing: { canaryCount: 2 },
+    expectedRestart: "shop-reports-1",
   },
   {
     name: "restarts a second replica while the first settles",
-    reports: ["outdated", "outdated", "justReady"],
-    pace: { settleMs: 60_000 },
-    restarts: "shop-reports-1",
+    reportsPool: ["outdated", "outdated", "justReady"],
+    pacing: { settleMs: 60_000 },
+    expectedRestart: "shop-reports-1",
   },
   {
     name: "counts a replica that has not settled",
-    reports: ["outdated", "terminating", "justReady"],
-    pace: { settleMs: 60_000 },
+    reportsPool: ["outdated", "terminating", "justReady"],
+    pacing: { settleMs: 60_000 },
   },
   {
     name: "starts no further restart after the window has closed",
-    reports: ["outdated", "outdated", "starting"],
-    pace: { window: "the next window" },
+    reportsPool: ["outdated", "outdated", "starting"],
+    pacing: { windowWait: "the next window" },
   },
 ];
 
@@ -98,18 +109,20 @@ test.each(CASES)("a read pool with maxUnavailable 2 $name", (row) => {
     buildObservedInstance("shop-0", { ...STATES.outdated, status: PRIMARY_MEMBER_STATUS }),
     buildObservedInstance("shop-1", STATES.outdated),
     buildObservedInstance("shop-2", STATES[row.voter ?? "outdated"]),
-    buildReplica("audit", 0, row.audit ?? "updated"),
-    ...row.reports.map((state, ordinal) => buildReplica("reports", ordinal, state)),
+    buildReplica("audit", 0, row.auditPool ?? "updated"),
+    ...row.reportsPool.map((state, ordinal) => buildReplica("reports", ordinal, state)),
   ]);
   const maxUnavailableByPool = new Map([["reports", 2]]);
-  const pace = {
+  const pacing = {
     ...NO_ROLLOUT_PACING,
     maxUnavailableByPool,
     since: SINCE,
     now: Date.parse(NOW),
-    ...row.pace,
+    ...row.pacing,
   };
-  expect(decideRolloutStep({ members, strategy: "rolling", pace })).toMatchObject(
-    row.restarts === undefined ? { do: "wait" } : { do: "restart", instance: { name: row.restarts } },
+  expect(decideRolloutStep({ members, strategy: "rolling", pacing })).toMatchObject(
+    row.expectedRestart === undefined
+      ? { do: "wait" }
+      : { do: "restart", instance: { name: row.expectedRestart } },
   );
 });

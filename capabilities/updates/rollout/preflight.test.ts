@@ -26,7 +26,7 @@ class ScheduledCluster extends OperationTestHarness {
       this.syncStatefulSets();
       for (const name of this.listStatefulSetNames()) await this.runKubelet(name);
       this.simulateHealthyMembers(this.voters, { mysqlVersion: "9.7.4" });
-      await this.run();
+      await this.reconcile();
     }
   }
 
@@ -58,12 +58,12 @@ class ScheduledCluster extends OperationTestHarness {
   async evict(instance: string): Promise<Pod> {
     this.kube.objects.delete(`Pod retail/${instance}-0`);
     this.agents.members.delete(instance);
-    await this.run();
+    await this.reconcile();
     this.restartController();
     this.syncStatefulSets();
     await this.patchPod(`${instance}-0`, { status: { phase: "Pending", conditions: [] } });
-    await this.run();
-    await this.run();
+    await this.reconcile();
+    await this.reconcile();
     return this.findPod(`${instance}-0`)!;
   }
 
@@ -214,8 +214,8 @@ test("the switchover that applies readOnly needs no viable replacement", async (
   const shop = await start(3, { pod: { env: fromSecret("deleted", "token") } });
   await shop.change({ readOnly: true });
   shop.simulateHealthyMembers(shop.voters, { refusesWrites: false });
-  await shop.run();
-  expect(shop.agents.asked).toContain("transfer shop-0");
+  await shop.reconcile();
+  expect(shop.agents.requests).toContain("transfer shop-0");
 });
 
 test("a faulty change that arrives during a restart does not reach the new pod", async () => {
@@ -283,8 +283,8 @@ describe("a pod that is evicted while a faulty change is held", () => {
     await shop.change(MISSING_SECRET);
     await shop.evict("shop-0");
     shop.add("Secret", "late", { data: { token: "eA==" } });
-    await shop.run();
-    await shop.run();
+    await shop.reconcile();
+    await shop.reconcile();
     expect(shop.restarted()).toEqual(["shop-0"]);
   });
 });
@@ -551,7 +551,7 @@ describe("mistakes that appear only after the first restart", () => {
     const shop = await restartFirst();
     await shop.patchPod("shop-2-0", { spec: { schedulerName: "typo" }, status: { phase: "Pending" } });
     shop.nowMs += 60_000;
-    await shop.run();
+    await shop.reconcile();
     expect(shop.condition("Stalled").message).toContain("scheduler typo has not scheduled the pod");
   });
 
@@ -560,8 +560,8 @@ describe("mistakes that appear only after the first restart", () => {
     await shop.patchPod("shop-2-0", { status: { phase: "Pending" } });
     shop.agents.members.delete("shop-2");
     shop.applySpec(shop.base);
-    await shop.run();
-    await shop.run();
+    await shop.reconcile();
+    await shop.reconcile();
     expect(shop.restarted()).toEqual(["shop-2", "shop-2"]);
   });
 });
@@ -582,15 +582,15 @@ test("the archiver keeps its pod until a node matches the new selector", async (
   const getTemplateSpec = () => shop.deployment()?.spec?.template.spec;
   shop.kube.put(buildNode("a"));
   await shop.createReadyCluster(base);
-  await shop.run();
+  await shop.reconcile();
   shop.startPod();
   shop.kube.put({ ...shop.pod(), spec: { ...getTemplateSpec(), nodeName: "a" } } as Pod);
   shop.applySpec({ ...base, pod: { nodeSelector: { [HOST]: "b" } } });
-  await shop.run();
+  await shop.reconcile();
   expect(getTemplateSpec()?.nodeSelector).not.toHaveProperty([HOST]);
   expect(shop.condition("Stalled").message).toContain("pod.nodeSelector");
   shop.kube.put(buildNode("b"));
-  await shop.run();
+  await shop.reconcile();
   expect(getTemplateSpec()?.nodeSelector).toMatchObject({ [HOST]: "b" });
 });
 
@@ -599,9 +599,9 @@ test("an archiver that only a webhook has changed needs no replacement", async (
   installImageMirror(shop);
   shop.kube.put({ ...buildNode("a"), spec: { unschedulable: true } } as KubeObject);
   await shop.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  await shop.run();
+  await shop.reconcile();
   shop.startPod();
   shop.kube.put({ ...shop.pod(), spec: { ...shop.deployment()?.spec?.template.spec, nodeName: "a" } } as Pod);
-  await shop.run();
+  await shop.reconcile();
   expect(shop.condition("Stalled").status).toBe("False");
 });

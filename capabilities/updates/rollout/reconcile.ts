@@ -19,23 +19,23 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { RolloutPacing } from "./pacing";
 import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight/check";
-import { deleteTrials } from "../../core/restarts/preflight/trial";
+import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 
 type StepResult = Pick<
   RolloutProgress,
-  "waitsFor" | "restarted" | "byPerson" | "isWindow" | "preflightProblem"
+  "waitsFor" | "restarted" | "needsApproval" | "awaitsWindow" | "preflightProblem"
 > & {
   readonly isPaused?: boolean;
 };
 
 export async function reconcileRollout(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
-  const outdated = [...planRollingRestart(context.members.all).outdated].map(([{ name }, why]) => ({
+  const outdated = [...planRollingRestart(context.members.all).outdated].map(([{ name }, reason]) => ({
     name,
-    why,
+    reason,
   }));
-  const byHand = context.cluster.spec.update.strategy === "onDelete";
+  const isOnDelete = context.cluster.spec.update.strategy === "onDelete";
   const upToDate = context.members.all.filter(({ name }) => !outdated.some((one) => one.name === name));
-  await deleteTrials(
+  await deleteTrialPods(
     context,
     upToDate.map(({ name }) => resourceNames.pod(name)),
   );
@@ -44,13 +44,15 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
     restartResult === undefined || restartResult.isPaused
       ? ((await updateNextAgent(context)) ?? restartResult)
       : restartResult;
-  const { waitsFor, restarted, byPerson, isWindow } = result ?? {};
-  const pauseFlags = { ...(byPerson && { byPerson }), ...(isWindow && { isWindow }) };
+  const { waitsFor, restarted, needsApproval, awaitsWindow } = result ?? {};
+  const pauseFlags = { ...(needsApproval && { needsApproval }), ...(awaitsWindow && { awaitsWindow }) };
   const since = outdated.length > 0 && {
     since: getRolloutStart(context.cluster) ?? formatRfc3339(context.now),
   };
   const preflightProblem = restartResult?.preflightProblem;
-  return { rollout: { outdated, byHand, waitsFor, restarted, preflightProblem, ...pauseFlags, ...since } };
+  return {
+    rollout: { outdated, isOnDelete, waitsFor, restarted, preflightProblem, ...pauseFlags, ...since },
+  };
 }
 
 /** Returns when the current change was first observed, according to the status. */
@@ -63,37 +65,46 @@ const toWaitResult = ({
 }: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
 
 function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing {
-  const { canary, settle, primary } = cluster.spec.update;
+  const { canary: canaryCount, settle, primary: primaryPolicy } = cluster.spec.update;
   const since = getRolloutStart(cluster);
   const maxUnavailableByPool = new Map(
     cluster.spec.readReplicas?.map((pool) => [pool.name, getPoolMaxUnavailable(pool)]),
   );
   const own = {
-    canary,
-    primary,
+    canaryCount,
+    primaryPolicy,
     maxUnavailableByPool,
     settleMs: parseDurationMs(settle),
     now: now.getTime(),
   };
-  const window = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
-  return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
+  const windowWait = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
+  return { ...own, ...(since !== undefined && { since }), ...(windowWait !== undefined && { windowWait }) };
 }
 
 /** Returns undefined if no restart is pending. */
 async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members, observed } = context;
   const { strategy } = cluster.spec.update;
-  const { exchange } = observed;
-  const blockers = { busy: describeScalingWait(context), settling: describePendingDisruption(context) };
-  const step = decideRolloutStep({ members, strategy, exchange, pace: readPacing(context), ...blockers });
+  const { inPlaceRestore } = observed;
+  const blockers = {
+    blockingActivity: describeScalingWait(context),
+    pendingDisruption: describePendingDisruption(context),
+  };
+  const step = decideRolloutStep({
+    members,
+    strategy,
+    inPlaceRestore,
+    pacing: readPacing(context),
+    ...blockers,
+  });
   switch (step.do) {
     case "nothing":
       return undefined;
     case "wait":
-      return { ...toWaitResult(step), preflightProblem: step.isWindow && findTemplateProblem(context) };
+      return { ...toWaitResult(step), preflightProblem: step.awaitsWindow && findTemplateProblem(context) };
     case "pause":
       return { waitsFor: step.waitsFor, isPaused: true };
-    case "handOver":
+    case "switchover":
       // A switchover applies spec.readOnly without replacing any pod.
       if (hasOutdatedReadOnlyMode(step.from))
         return { waitsFor: await requestSwitchover(context, step.from) };
@@ -112,7 +123,7 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
       };
       // On SIGTERM, the agent transfers leadership if it has it, and then stops mysqld.
       await context.kube.delete(ref, pod?.uid);
-      return { restarted: { name, why: step.why } };
+      return { restarted: { name, reason: step.reason } };
     }
   }
 }
@@ -127,9 +138,11 @@ async function runPreflight(
   instance: ObservedInstance,
 ): Promise<StepResult | undefined> {
   // While the template is held, even a failed pod would only return with the same settings.
-  const { pendingSet, restart } = instance.target ?? {};
+  const { pendingUpdate, restart } = instance.target ?? {};
   const hold =
-    pendingSet && !restart ? getTemplateHold(context, instance) : await checkReplacement(context, instance);
+    pendingUpdate && !restart
+      ? getTemplateHold(context, instance)
+      : await checkReplacement(context, instance);
   return (
     hold && { waitsFor: hold.waitsFor, preflightProblem: hold.problem, isPaused: hold.problem !== undefined }
   );
@@ -141,11 +154,13 @@ async function requestSwitchover(context: ReconcileContext, from: ObservedInstan
   const address = getAgentAddress(context, from);
   if (!credentials || !address) return `${from.name} to respond`;
   const reason = "rolling restart";
-  const answer = await context.agents
+  const response = await context.agents
     .transfer(address, credentials, { reason, spare: true })
     .catch(getErrorMessage);
-  if (typeof answer === "string") return `${from.name} to switch over: ${answer}`;
-  return answer.accepted ? `${from.name} to switch over` : `${from.name} to switch over: ${answer.reason}`;
+  if (typeof response === "string") return `${from.name} to switch over: ${response}`;
+  return response.accepted
+    ? `${from.name} to switch over`
+    : `${from.name} to switch over: ${response.reason}`;
 }
 
 const isAgentUpdateDue = ({ cluster, observed, now }: ReconcileContext): boolean =>
@@ -156,22 +171,22 @@ async function updateNextAgent(context: ReconcileContext): Promise<StepResult | 
   const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
   const { credentials } = observed;
   if (describeScalingWait(context) !== undefined || !bundle || !credentials) return undefined;
-  const { primary } = cluster.spec.update;
+  const { primary: primaryPolicy } = cluster.spec.update;
   const policy = isAgentUpdateDue(context) ? "now" : cluster.spec.update.agent;
   const now = context.now.getTime();
-  const own = { members, sha256: bundle.sha256, policy, primary, sent: bundleSentAtByPod, now };
-  const step = decideAgentUpdateStep({ ...own, settling: describePendingDisruption(context) });
+  const own = { members, sha256: bundle.sha256, policy, primaryPolicy, sentAtByPod: bundleSentAtByPod, now };
+  const step = decideAgentUpdateStep({ ...own, pendingDisruption: describePendingDisruption(context) });
   if (step.do === "nothing") return undefined;
   if (step.do === "wait") return toWaitResult(step);
   const { name, pod } = step.instance;
   const address = getAgentAddress(context, step.instance);
   if (!address) return undefined;
   bundleSentAtByPod.set(pod?.uid ?? "", now);
-  const answer = await context.agents.upgradeAgent(address, credentials, bundle).catch(getErrorMessage);
+  const response = await context.agents.upgradeAgent(address, credentials, bundle).catch(getErrorMessage);
   return {
     waitsFor:
-      typeof answer === "string"
-        ? `${name} to accept the agent update: ${answer}`
+      typeof response === "string"
+        ? `${name} to accept the agent update: ${response}`
         : `${name} to start its updated agent`,
   };
 }

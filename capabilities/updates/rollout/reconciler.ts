@@ -8,34 +8,34 @@ import { reconcileRollout } from "./reconcile";
 /** Runs late, when the state of the members and any membership change are known. */
 export const rolloutReconciler: Reconciler = {
   name: "rollout",
-  rights: [
-    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts pods one at a time" },
+  permissions: [
+    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], reason: "restarts pods one at a time" },
     {
       apiVersion: "v1",
       kinds: ["Pod"],
       verbs: ["list", "create"],
-      why: "checks a replacement pod with a dry run and a trial pod before it deletes a healthy one",
+      reason: "checks a replacement pod with a dry run and a trial pod before it deletes a healthy one",
     },
     {
       apiVersion: "v1",
       kinds: ["ResourceQuota"],
       verbs: ["list"],
-      why: "checks that a replacement pod fits the quota",
+      reason: "checks that a replacement pod fits the quota",
     },
     {
       apiVersion: "v1",
       kinds: ["Node"],
       verbs: ["list"],
-      why: "checks that a node can hold a replacement pod. Optional",
+      reason: "checks that a node can hold a replacement pod. Optional",
     },
     {
       apiVersion: "v1",
       kinds: ["PersistentVolume"],
       verbs: ["get"],
-      why: "finds the nodes that can attach a replacement pod's volumes. Optional",
+      reason: "finds the nodes that can attach a replacement pod's volumes. Optional",
     },
   ],
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcileRollout,
   status: ({ observed }) => ({ rollout: buildRolloutStatus(observed) }),
   conditions({ observed }) {
@@ -45,12 +45,12 @@ export const rolloutReconciler: Reconciler = {
   events({ observed }) {
     const { restarted } = observed.rollout ?? {};
     return restarted
-      ? [{ reason: "Restarted", message: `Restarting ${restarted.name}: ${restarted.why}.` }]
+      ? [{ reason: "Restarted", message: `Restarting ${restarted.name}: ${restarted.reason}.` }]
       : [];
   },
-  comeAgainMs(after, observed) {
-    const { waitsFor, byHand, byPerson, isWindow } = observed.rollout ?? {};
-    const isRenewing = waitsFor !== undefined && !byHand && !byPerson && !isWindow;
+  requeueAfterMs(after, observed) {
+    const { waitsFor, isOnDelete, needsApproval, awaitsWindow } = observed.rollout ?? {};
+    const isRenewing = waitsFor !== undefined && !isOnDelete && !needsApproval && !awaitsWindow;
     return after.phase === "Ready" && isRenewing ? REQUEUE_DEGRADED_MS : undefined;
   },
 };
@@ -60,7 +60,7 @@ function buildRolloutStatus({
   instances = [],
   rollout: found,
 }: Partial<ObservedClusterState>): ClusterStatus["rollout"] {
-  const wanted = instances.filter((one) => one.wanted);
+  const wanted = instances.filter((one) => one.isInSpec);
   const revision = wanted[0]?.target?.revision;
   if (revision === undefined || !found) return undefined;
   const total = wanted.length;

@@ -12,27 +12,27 @@ import { planRollingRestart } from "../../core/restarts/restarts";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { buildClusterMembers } from "../../core/cluster/members/members";
 
-function input(wanted: ObservedInstance[], more: Partial<RolloutInput> = {}): RolloutInput {
-  return { members: buildClusterMembers(buildSampleCluster(), wanted), strategy: "rolling", ...more };
+function input(wanted: ObservedInstance[], overrides: Partial<RolloutInput> = {}): RolloutInput {
+  return { members: buildClusterMembers(buildSampleCluster(), wanted), strategy: "rolling", ...overrides };
 }
 
 function formatStep(step: RolloutStep): string {
   if (step.do === "wait") return `wait: ${step.waitsFor}`;
-  if (step.do === "restart") return `restart ${step.instance.name}: ${step.why}`;
-  return step.do === "handOver" ? `hand over ${step.from.name}` : "nothing";
+  if (step.do === "restart") return `restart ${step.instance.name}: ${step.reason}`;
+  return step.do === "switchover" ? `hand over ${step.from.name}` : "nothing";
 }
 
 interface Row {
   readonly name: string;
-  readonly wanted: ObservedInstance[];
-  readonly more?: Partial<RolloutInput>;
+  readonly instances: ObservedInstance[];
+  readonly overrides?: Partial<RolloutInput>;
   readonly step: string;
 }
 
 const rows: Row[] = [
   {
     name: "does nothing when all pods are up to date",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1"),
     ],
@@ -40,7 +40,7 @@ const rows: Row[] = [
   },
   {
     name: "restarts the replica with the highest ordinal first",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", OUTDATED_REVISION),
@@ -49,7 +49,7 @@ const rows: Row[] = [
   },
   {
     name: "restarts learners before the witness and the replicas",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-witness", {
@@ -67,15 +67,15 @@ const rows: Row[] = [
   },
   {
     name: "restarts an instance for a static option",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: PRIMARY_MEMBER_STATUS }),
-      buildObservedInstance("shop-1", { pod: { startedWith: { innodb_page_cleaners: "1" } } }),
+      buildObservedInstance("shop-1", { pod: { startupOptions: { innodb_page_cleaners: "1" } } }),
     ],
     step: "restart shop-1: innodb_page_cleaners",
   },
   {
     name: "switches over when only the primary is outdated",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1"),
       buildObservedInstance("shop-2"),
@@ -84,7 +84,7 @@ const rows: Row[] = [
   },
   {
     name: "restarts the former primary after the switchover",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", OUTDATED_REVISION),
       buildObservedInstance("shop-1", { status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-2"),
@@ -93,12 +93,12 @@ const rows: Row[] = [
   },
   {
     name: "restarts a single instance without a switchover",
-    wanted: [buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS })],
+    instances: [buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS })],
     step: "restart shop-0: pod template old -> new",
   },
   {
     name: "does not switch over to a learner",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-reports-0", { kind: "learner", status: { role: "learner" } }),
     ],
@@ -106,7 +106,7 @@ const rows: Row[] = [
   },
   {
     name: "waits for a terminating pod",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", { pod: { terminating: true }, status: "silent" }),
@@ -115,7 +115,7 @@ const rows: Row[] = [
   },
   {
     name: "waits for a restarted instance to become ready",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", { status: { ready: false, phase: "starts mysqld" } }),
@@ -124,7 +124,7 @@ const rows: Row[] = [
   },
   {
     name: "waits for a lagging replica",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", { status: { lagMs: 12_000 } }),
@@ -133,30 +133,30 @@ const rows: Row[] = [
   },
   {
     name: "waits for a failing sidecar in an updated pod",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", {
-        pod: { trouble: { reason: "ImagePull", message: "no such image" } },
+        pod: { problem: { reason: "ImagePull", message: "no such image" } },
       }),
     ],
     step: "wait: shop-2 to become ready (pod: no such image)",
   },
   {
     name: "restarts an outdated pod with a failing sidecar",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1"),
       buildObservedInstance("shop-2", {
         ...OUTDATED_REVISION,
-        pod: { revision: "old", trouble: { reason: "ImagePull", message: "no" } },
+        pod: { revision: "old", problem: { reason: "ImagePull", message: "no" } },
       }),
     ],
     step: "restart shop-2: pod template old -> new",
   },
   {
     name: "waits for a joining instance to become a voter",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         ...OUTDATED_REVISION,
         status: { ...PRIMARY_MEMBER_STATUS, configuration: buildVoterConfiguration("shop-0", "shop-1") },
@@ -168,16 +168,16 @@ const rows: Row[] = [
   },
   {
     name: "waits for a membership change",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
     ],
-    more: { busy: "shop-3 joins" },
+    overrides: { blockingActivity: "shop-3 joins" },
     step: "wait: shop-3 joins",
   },
   {
     name: "waits until Kubernetes has observed the new template",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", { ...OUTDATED_REVISION, settled: false }),
     ],
@@ -185,7 +185,7 @@ const rows: Row[] = [
   },
   {
     name: "waits for a primary",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", OUTDATED_REVISION),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
     ],
@@ -193,11 +193,11 @@ const rows: Row[] = [
   },
   {
     name: "replaces a pod whose image is missing even while others are down",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", {
         ...OUTDATED_REVISION,
         status: "silent",
-        pod: { trouble: { reason: "ImagePull", message: "no" } },
+        pod: { problem: { reason: "ImagePull", message: "no" } },
       }),
       buildObservedInstance("shop-1", { ...OUTDATED_REVISION, status: "silent" }),
     ],
@@ -205,7 +205,7 @@ const rows: Row[] = [
   },
   {
     name: "replaces an outdated pod whose mysqld fails to start",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", { ...OUTDATED_REVISION, status: FAILED_STARTUP_STATUS }),
@@ -214,7 +214,7 @@ const rows: Row[] = [
   },
   {
     name: "waits for an up-to-date pod whose mysqld fails to start",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
       buildObservedInstance("shop-2", { status: FAILED_STARTUP_STATUS }),
@@ -223,7 +223,7 @@ const rows: Row[] = [
   },
   {
     name: "keeps a broken instance whose vote is needed for quorum",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", { ...OUTDATED_REVISION, status: "silent" }),
       buildObservedInstance("shop-2", { ...OUTDATED_REVISION, status: FAILED_STARTUP_STATUS }),
@@ -232,12 +232,12 @@ const rows: Row[] = [
   },
   {
     name: "replaces a single instance whose mysqld fails to start",
-    wanted: [buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: FAILED_STARTUP_STATUS })],
+    instances: [buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: FAILED_STARTUP_STATUS })],
     step: "restart shop-0: pod template old -> new",
   },
   {
     name: "flushes dirty pages before an upgrade, which needs a clean shutdown",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", {
         ...OUTDATED_REVISION,
@@ -249,7 +249,7 @@ const rows: Row[] = [
   },
   {
     name: "does not wait for dirty pages when the image is unchanged",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", {
         ...OUTDATED_REVISION,
@@ -261,17 +261,17 @@ const rows: Row[] = [
   },
   {
     name: "waits for manual deletion with onDelete",
-    wanted: [
+    instances: [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
     ],
-    more: { strategy: "onDelete" },
+    overrides: { strategy: "onDelete" },
     step: "wait: the pods of shop-0, shop-1 to be deleted manually",
   },
 ];
 
-test.each(rows)("rolling restart: $name", ({ wanted, more, step }) => {
-  expect(formatStep(decideRolloutStep(input(wanted, more)))).toBe(step);
+test.each(rows)("rolling restart: $name", ({ instances, overrides, step }) => {
+  expect(formatStep(decideRolloutStep(input(instances, overrides)))).toBe(step);
 });
 
 test("a pod from a release without template revisions is not considered outdated", () => {

@@ -18,9 +18,9 @@ import type { Reconciler } from "../../core/reconciler/reconciler";
 import { PartialReconcileError } from "../../core/loop/runReconcilers";
 
 /** Runs before the reconcilers that patch StatefulSets, whose changes it would otherwise overwrite. */
-export const templatesReconciler: Reconciler = {
+export const templatePreflightReconciler: Reconciler = {
   name: "templates",
-  only: "running",
+  runsOnlyWhen: "running",
   reconcile: reconcileTemplates,
 };
 
@@ -33,14 +33,14 @@ async function reconcileTemplates(context: ReconcileContext): Promise<Partial<Ob
   const firstResults: FirstResults = new Map();
   const errors: unknown[] = [];
   for (const instance of sortInRestartOrder(all, leader?.name)) {
-    const update = instance.target?.pendingSet;
+    const update = instance.target?.pendingUpdate;
     if (!update) continue;
     const hold = await findHold(context, { instance, update }, firstResults).catch((error: unknown) => {
       errors.push(error);
       return { waitsFor: `the new pod template of ${instance.name} to be checked` };
     });
     if (hold) templateHolds.set(instance.name, hold);
-    const write = hold ? keepTemplate(context, update) : context.applier.applyAll([update.wanted]);
+    const write = hold ? keepTemplate(context, update) : context.applier.applyAll([update.desired]);
     await write.catch((error: unknown) => errors.push(error));
   }
   if (errors.length > 0) throw new PartialReconcileError({ templateHolds }, errors[0]);
@@ -60,7 +60,7 @@ async function findHold(
   const hold =
     firstResults.get(revision) ??
     (await checkStatefulSet(context, instance, {
-      set: await dryRunWorkload(context, update.wanted),
+      set: await dryRunWorkload(context, update.desired),
       skipsTrial,
     }));
   if (!skipsTrial) firstResults.set(revision, hold);
@@ -74,7 +74,7 @@ function hasWorkingTemplate(
   { stored }: StatefulSetUpdate,
 ): boolean {
   if (isTemplateHeld(stored) || isRestartingWithTemplate(cluster, instance))
-    return instance.refused === undefined;
+    return instance.podRejection === undefined;
   const isOnlyUnreachable = instance.member === undefined && instance.pod?.readySince !== undefined;
   return isRunningMysql(instance) || isOnlyUnreachable;
 }
@@ -82,9 +82,9 @@ function hasWorkingTemplate(
 /** A new pod reads the current my.cnf whatever its template, so the record of its options is kept up to date. */
 async function keepTemplate(
   { kube, applier }: ReconcileContext,
-  { stored, wanted }: StatefulSetUpdate,
+  { stored, desired }: StatefulSetUpdate,
 ): Promise<void> {
-  const { template, persistentVolumeClaimRetentionPolicy } = wanted.spec ?? {};
+  const { template, persistentVolumeClaimRetentionPolicy } = desired.spec ?? {};
   const options = template?.metadata?.annotations?.[STARTUP_OPTIONS_ANNOTATION] ?? null;
   const change = {
     metadata: { annotations: { [ANNOTATION.templateHeld]: "true" } },
@@ -94,6 +94,6 @@ async function keepTemplate(
     },
   };
   if (containsDesiredFields(stored, change)) return;
-  applier.forget(wanted);
+  applier.forget(desired);
   await kube.patch(toObjectRef(stored), change);
 }

@@ -20,9 +20,9 @@ export const appendPermissionHint = (message: string): string =>
     : message;
 
 export function simplifyValidationError(reason: string): string {
-  const words = reason.replace(WEBHOOK_PREFIX, "");
-  if (!INVALID_OBJECT_PREFIX.test(words)) return words;
-  const causes = words
+  const rejection = reason.replace(WEBHOOK_PREFIX, "");
+  if (!INVALID_OBJECT_PREFIX.test(rejection)) return rejection;
+  const causes = rejection
     .replace(INVALID_OBJECT_PREFIX, "")
     .replace(/^\[(.*)\]$/s, "$1")
     .split(CAUSE_SEPARATOR);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { buildChartPath, computeAxisMaximum, computeTimeAxisSpanMs } from "./chart";
 
-const box = { width: 100, height: 10, fromMs: 0, toMs: 100, top: 20 };
+const box = { width: 100, height: 10, fromMs: 0, toMs: 100, maxValue: 20 };
 
 test("the chart path has a gap at an unknown sample", () => {
   const samples = [0, 25, 50, 75, 100].map((atMs) => ({ atMs, value: atMs === 50 ? undefined : atMs / 5 }));

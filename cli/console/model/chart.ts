@@ -12,7 +12,7 @@ export interface ChartBounds {
   readonly fromMs: number;
   readonly toMs: number;
   /** The value at the top edge. The bottom edge is always 0. */
-  readonly top: number;
+  readonly maxValue: number;
 }
 
 /** Returns the `d` attribute of an SVG path. A single sample is drawn as a dot. */
@@ -24,7 +24,7 @@ export function buildChartPath(samples: readonly ChartSample[], box: ChartBounds
       return "";
     }
     const x = ((atMs - box.fromMs) / (box.toMs - box.fromMs)) * box.width;
-    const y = box.height * (1 - Math.min(1, value / box.top));
+    const y = box.height * (1 - Math.min(1, value / box.maxValue));
     const command = isDrawing ? "L" : "M";
     isDrawing = true;
     return `${command}${x.toFixed(1)} ${y.toFixed(1)}`;

@@ -21,7 +21,7 @@ const [healthy, degraded, bare] = ["healthy.yaml", "degraded.yaml", "unreconcile
 
 describe("timeline", () => {
   test("lists scheduled entries first and each failover only once", () =>
-    expect(buildTimeline(healthy).map(({ sort, title }) => `${sort}: ${title}`)).toEqual([
+    expect(buildTimeline(healthy).map(({ category, title }) => `${category}: ${title}`)).toEqual([
       "plan: Certificate expires",
       "plan: Next backup",
       "backup: Backup succeeded",
@@ -40,12 +40,12 @@ describe("timeline", () => {
   });
 
   test("collapses consecutive successful backups", () => {
-    const entry = (sort: "backup" | "event", tone: "plain" | "bad", atMs: number) => ({
+    const entry = (category: "backup" | "event", tone: "plain" | "bad", atMs: number) => ({
       key: String(atMs),
-      sort,
+      category,
       tone,
       atMs,
-      title: `${sort} ${atMs}`,
+      title: `${category} ${atMs}`,
     });
     const all = [
       ...[entry("backup", "plain", 9), entry("backup", "plain", 8), entry("backup", "plain", 7)],
@@ -67,7 +67,7 @@ describe("recovery window", () => {
     const range = buildRecoveryWindow(healthy)!;
     expect(range.backups.map(({ name }) => name)).toEqual(["nightly-20261121"]);
     expect(range.startMs).toBe(Date.parse("2026-11-14T02:30:58Z"));
-    const { fromMs, toMs } = range.reach!;
+    const { fromMs, toMs } = range.pitrRange!;
     expect([
       findNearestRestorableTime(range, 0),
       findNearestRestorableTime(range, nowMs),
@@ -78,7 +78,7 @@ describe("recovery window", () => {
   test("selects the nearest backup if there is no binary log archive", () => {
     const { backup: _, ...status } = healthy.cluster.status!;
     const range = buildRecoveryWindow({ ...healthy, cluster: { ...healthy.cluster, status } })!;
-    expect(range.reach).toBeUndefined();
+    expect(range.pitrRange).toBeUndefined();
     expect(findNearestRestorableTime(range, nowMs)).toBe(Date.parse("2026-11-21T02:31:10Z"));
   });
 

@@ -7,7 +7,7 @@ export interface BackupMarker {
   readonly name: string;
   readonly atMs: number;
   /** Position on the bar, from 0 to 1. */
-  readonly at: number;
+  readonly position: number;
   readonly size?: string;
 }
 
@@ -18,7 +18,7 @@ export interface RecoveryWindow {
   /**
    * The range available for point-in-time recovery. If absent, only the backups themselves can be restored.
    */
-  readonly reach?: { readonly fromMs: number; readonly toMs: number };
+  readonly pitrRange?: { readonly fromMs: number; readonly toMs: number };
   /** Oldest first. */
   readonly backups: readonly BackupMarker[];
 }
@@ -31,7 +31,7 @@ export function buildRecoveryWindow({
 }: ClusterDetailsResponse): RecoveryWindow | undefined {
   const { restorableFrom, restorableTo } = cluster.status?.backup ?? {};
   const [fromMs, toMs] = [Date.parse(restorableFrom ?? ""), Date.parse(restorableTo ?? "")];
-  const reach = fromMs < toMs ? { fromMs, toMs } : undefined;
+  const pitrRange = fromMs < toMs ? { fromMs, toMs } : undefined;
   const successful = listCompleteBackups("all" in backups ? backups.all : [], cluster)
     .map(({ metadata, status }) => ({
       name: metadata.name,
@@ -40,19 +40,19 @@ export function buildRecoveryWindow({
     }))
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .sort((a, b) => a.atMs - b.atMs);
-  const startMs = Math.min(reach?.fromMs ?? nowMs, successful[0]?.atMs ?? nowMs);
+  const startMs = Math.min(pitrRange?.fromMs ?? nowMs, successful[0]?.atMs ?? nowMs);
   if (startMs >= nowMs) return undefined;
   const at = (ms: number): number => (ms - startMs) / (nowMs - startMs);
   return {
     startMs,
     endMs: nowMs,
-    backups: successful.map((one) => ({ ...one, at: at(one.atMs) })),
-    ...(reach && { reach }),
+    backups: successful.map((one) => ({ ...one, position: at(one.atMs) })),
+    ...(pitrRange && { pitrRange }),
   };
 }
 
-export function findNearestRestorableTime({ reach, backups }: RecoveryWindow, targetMs: number): number {
-  const between = reach && Math.min(Math.max(targetMs, reach.fromMs), reach.toMs);
+export function findNearestRestorableTime({ pitrRange, backups }: RecoveryWindow, targetMs: number): number {
+  const between = pitrRange && Math.min(Math.max(targetMs, pitrRange.fromMs), pitrRange.toMs);
   const distance = (ms: number): number => Math.abs(ms - targetMs);
   return [...(between === undefined ? [] : [between]), ...backups.map(({ atMs }) => atMs)].reduce(
     (best, ms) => (distance(ms) < distance(best) ? ms : best),

@@ -8,27 +8,27 @@ export type TimelineCategory = "failover" | "operation" | "restore" | "backup" |
 
 export interface TimelineEntry {
   readonly key: string;
-  readonly sort: TimelineCategory;
+  readonly category: TimelineCategory;
   readonly atMs: number;
   /** A label shown instead of the time, for an entry that has no fixed time. */
-  readonly when?: string;
+  readonly timeLabel?: string;
   readonly tone: "good" | "bad" | "busy" | "plain";
   readonly title: string;
   readonly detail?: string;
   /** The number of entries that were collapsed into this one. */
   readonly count?: number;
   /** The operation, backup or restore whose progress page this entry links to. */
-  readonly act?: { readonly kind: string; readonly name: string };
+  readonly linkedAction?: { readonly kind: string; readonly name: string };
 }
 
 /** Collapses consecutive successful backups into one entry, so that they do not hide other activity. */
 export function collapseSuccessfulBackups(all: readonly TimelineEntry[]): TimelineEntry[] {
-  const isGood = ({ sort, tone }: TimelineEntry): boolean => sort === "backup" && tone === "plain";
+  const isGood = ({ category, tone }: TimelineEntry): boolean => category === "backup" && tone === "plain";
   return all.reduce<TimelineEntry[]>((before, one) => {
     const last = before.at(-1);
     if (!last || !isGood(last) || !isGood(one)) return [...before, one];
     const count = (last.count ?? 1) + 1;
-    const { act: _, ...row } = last;
+    const { linkedAction: _, ...row } = last;
     return [
       ...before.slice(0, -1),
       { ...row, count, title: `${count} backups succeeded`, detail: undefined },
@@ -76,7 +76,7 @@ export const getActionPhaseTone = (phase = "Pending"): TimelineEntry["tone"] => 
 
 function buildActionEntry(
   resource: PorpoiseResource<string, object, ActionStatus>,
-  sort: TimelineCategory,
+  category: TimelineCategory,
   label: string,
 ): TimelineEntry {
   const { kind, metadata, status = {} } = resource;
@@ -84,9 +84,9 @@ function buildActionEntry(
   const failed = conditions.find(({ type, status: is }) => type === "Failed" && is === "True")?.message;
   return {
     key: `${kind}/${metadata.name}`,
-    sort,
+    category,
     tone: getActionPhaseTone(phase),
-    act: { kind, name: metadata.name },
+    linkedAction: { kind, name: metadata.name },
     atMs: Date.parse(startTime ?? metadata.creationTimestamp ?? ""),
     title: `${label[0]?.toUpperCase()}${label.slice(1)} ${phase.replace(/(?<=.)[A-Z]/g, (letter) => ` ${letter}`).toLowerCase()}`,
     detail: failed ?? status.result ?? status.size ?? status.restoredTo ?? metadata.name,
@@ -100,7 +100,7 @@ function buildRestoreTestEntries({ schedules }: ClusterDetailsResponse): Timelin
     const hasPassed = result.reason === "Succeeded";
     return {
       key: `restore-test/${metadata.name}`,
-      sort: "restore",
+      category: "restore",
       atMs: Date.parse(result.endTime),
       tone: hasPassed ? "plain" : "bad",
       title: hasPassed ? "Restore test passed" : "Restore test failed",
@@ -117,7 +117,7 @@ function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntr
   return [
     {
       key: "failover",
-      sort: "failover",
+      category: "failover",
       atMs: Date.parse(last.at),
       tone: isPlanned ? "plain" : "bad",
       title: `${last.from ?? "no primary"} → ${last.to ?? "no primary"}`,
@@ -139,16 +139,16 @@ function buildEventEntries({ events: seen, cluster }: ClusterDetailsResponse): T
     const { metadata, type, reason = "", message = "" } = event;
     const atMs = Date.parse(getEventTimestamp(event));
     if (isDuplicate(event, atMs)) return [];
-    const sort = reason === "FailedOver" ? "failover" : "event";
+    const category = reason === "FailedOver" ? "failover" : "event";
     const tone = type === "Warning" ? "bad" : "plain";
-    return [{ key: `event/${metadata.name}`, sort, atMs, tone, title: reason, detail: message }];
+    return [{ key: `event/${metadata.name}`, category, atMs, tone, title: reason, detail: message }];
   });
 }
 
 function buildScheduledEntries({ cluster, schedules, nowMs }: ClusterDetailsResponse): TimelineEntry[] {
   const plan = (key: string, at: string | undefined, title: string, detail?: string): TimelineEntry => ({
     key: `plan/${key}`,
-    sort: "plan",
+    category: "plan",
     atMs: Date.parse(at ?? ""),
     tone: "plain",
     title,
@@ -170,7 +170,7 @@ function buildScheduledEntries({ cluster, schedules, nowMs }: ClusterDetailsResp
     ...pending.map((what, at) => ({
       ...plan(`pending-${at}`, undefined, "Pending change", what),
       atMs: nowMs + 1,
-      when: "pending",
+      timeLabel: "pending",
     })),
   ];
 }

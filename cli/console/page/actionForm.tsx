@@ -19,59 +19,59 @@ interface DryRunState {
   readonly dryRun?: DryRunResponse;
   readonly error?: ConsoleRequestError;
   /** The serialised request that this result belongs to. */
-  readonly text: string;
+  readonly requestJson: string;
 }
 
 function useDryRun(wish: ConsoleActionRequest): DryRunState & { readonly isFresh: boolean } {
-  const text = JSON.stringify(wish);
-  const [tried, setTried] = useState<DryRunState>({ text: "" });
+  const requestJson = JSON.stringify(wish);
+  const [tried, setTried] = useState<DryRunState>({ requestJson: "" });
   useEffect(() => {
     let isCancelled = false;
     const timer = setTimeout(() => {
-      callConsoleApi<DryRunResponse>("try", JSON.parse(text) as ConsoleActionRequest).then(
-        (dryRun) => !isCancelled && setTried({ dryRun, text }),
-        (error: ConsoleRequestError) => !isCancelled && setTried({ error, text }),
+      callConsoleApi<DryRunResponse>("try", JSON.parse(requestJson) as ConsoleActionRequest).then(
+        (dryRun) => !isCancelled && setTried({ dryRun, requestJson }),
+        (error: ConsoleRequestError) => !isCancelled && setTried({ error, requestJson }),
       );
     }, DEBOUNCE_MS);
     return () => {
       isCancelled = true;
       clearTimeout(timer);
     };
-  }, [text]);
-  return { ...tried, isFresh: tried.text === text };
+  }, [requestJson]);
+  return { ...tried, isFresh: tried.requestJson === requestJson };
 }
 
 export interface ActionFormProps {
   readonly title: string;
   /** The label of the submit button. */
-  readonly verb: string;
-  readonly about: string;
-  readonly back: string;
-  readonly first?: FormValues;
-  readonly wish: (fields: FormValues) => ConsoleActionRequest;
+  readonly submitLabel: string;
+  readonly description: string;
+  readonly backLink: string;
+  readonly initialValues?: FormValues;
+  readonly buildRequest: (fields: FormValues) => ConsoleActionRequest;
   /** Returns the link to open after submission. Defaults to the action's progress page. */
-  readonly next?: (done: AppliedResourceRef) => string;
+  readonly getNextLink?: (done: AppliedResourceRef) => string;
   readonly children: (filled: FormState) => ComponentChildren;
 }
 
 export function ActionFormPage({
   title,
-  verb,
-  about,
-  back,
-  first = {},
-  wish,
-  next,
+  submitLabel,
+  description,
+  backLink,
+  initialValues = {},
+  buildRequest,
+  getNextLink,
   children,
 }: ActionFormProps): JSX.Element {
-  const [fields, setFields] = useState<FormValues>(first);
+  const [fields, setFields] = useState<FormValues>(initialValues);
   const [failure, setFailure] = useState<ConsoleRequestError>();
   const [isBusy, setBusy] = useState(false);
   const set = (name: string, value: string): void => {
     setFailure(undefined);
     setFields((before) => ({ ...before, [name]: value }));
   };
-  const request = wish(fields);
+  const request = buildRequest(fields);
   const { dryRun, error, isFresh } = useDryRun(request);
   const canSubmit = isFresh && dryRun !== undefined && isAccepted(dryRun) && !isBusy;
   const submit = async (event: Event): Promise<void> => {
@@ -81,7 +81,8 @@ export function ActionFormPage({
     try {
       const done = await callConsoleApi<AppliedResourceRef>("do", request);
       const { kind, namespace, name } = done;
-      location.hash = next?.(done) ?? buildRouteLink("cluster", namespace, request.name, "act", kind, name);
+      location.hash =
+        getNextLink?.(done) ?? buildRouteLink("cluster", namespace, request.name, "act", kind, name);
     } catch (error) {
       setFailure(error as ConsoleRequestError);
       setBusy(false);
@@ -91,19 +92,19 @@ export function ActionFormPage({
     <MainContent class="task">
       <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
-        {back !== "#/" && <a href={back}>{request.name}</a>}
+        {backLink !== "#/" && <a href={backLink}>{request.name}</a>}
       </nav>
       <h1>{title}</h1>
-      <p class="about">{about}</p>
+      <p class="about">{description}</p>
       <form class="halves" onSubmit={(event) => void submit(event)}>
         <div class="asked">{children({ fields, set })}</div>
         <Preview dryRun={dryRun} error={error} isFresh={isFresh} />
         <div class="end">
           <div class="tasks">
             <button type="submit" class="strong" disabled={!canSubmit}>
-              {isBusy ? "Submitting…" : verb}
+              {isBusy ? "Submitting…" : submitLabel}
             </button>
-            <a class="button" href={back}>
+            <a class="button" href={backLink}>
               Back
             </a>
           </div>
@@ -121,7 +122,7 @@ function Preview({
   dryRun,
   error,
   isFresh,
-}: Omit<DryRunState, "text"> & { readonly isFresh: boolean }): JSX.Element {
+}: Omit<DryRunState, "requestJson"> & { readonly isFresh: boolean }): JSX.Element {
   return (
     <aside class={`preview ${isFresh ? "" : "stale"}`} aria-busy={!isFresh}>
       <h2>Change plan</h2>

@@ -8,8 +8,8 @@ import { buildRouteLink, type ConsoleRoute } from "./routes";
 import { buildQueryString, usePolling } from "./client";
 
 export function ActionProgressPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
-  const { namespace, more } = route;
-  const [kind = "", name = ""] = more;
+  const { namespace, extraSegments } = route;
+  const [kind = "", name = ""] = extraSegments;
   const { data, error } = usePolling<ActionProgressResponse>(
     `act?${buildQueryString({ kind, namespace, name })}`,
     1_000,

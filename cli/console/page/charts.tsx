@@ -26,8 +26,12 @@ interface ChartProps {
   readonly format: (value: number) => string;
 }
 
-export function LiveMetricCharts({ looks }: { readonly looks: readonly LiveClusterMetrics[] }): JSX.Element {
-  const now = looks.at(-1);
+export function LiveMetricCharts({
+  history,
+}: {
+  readonly history: readonly LiveClusterMetrics[];
+}): JSX.Element {
+  const now = history.at(-1);
   const names = (now?.members ?? []).map(({ name }) => name);
   const replicas = (now?.members ?? []).filter(({ role }) => role !== "primary").map(({ name }) => name);
   return (
@@ -36,19 +40,19 @@ export function LiveMetricCharts({ looks }: { readonly looks: readonly LiveClust
       <div class="curves">
         <Chart
           title="Commits per second"
-          lines={[{ name: "primary", samples: computeCommitRates(looks) }]}
+          lines={[{ name: "primary", samples: computeCommitRates(history) }]}
           {...{ minAxis: 10, format: (value) => (value < 10 ? value.toFixed(1) : String(Math.round(value))) }}
         />
         <Chart
           title="Commit latency"
-          lines={[{ name: "primary", samples: computeCommitLatencies(looks) }]}
+          lines={[{ name: "primary", samples: computeCommitLatencies(history) }]}
           {...{ minAxis: 5, format: formatMilliseconds }}
         />
         <Chart
           title="Replication lag"
           lines={replicas.map((name) => ({
             name,
-            samples: extractMemberSamples(looks, name, ({ lagMs }) => lagMs),
+            samples: extractMemberSamples(history, name, ({ lagMs }) => lagMs),
           }))}
           {...{ minAxis: 100, format: formatMilliseconds }}
         />
@@ -56,7 +60,7 @@ export function LiveMetricCharts({ looks }: { readonly looks: readonly LiveClust
           title="Disk usage"
           lines={names.map((name) => ({
             name,
-            samples: extractMemberSamples(looks, name, computeVolumeUsage),
+            samples: extractMemberSamples(history, name, computeVolumeUsage),
           }))}
           {...{ minAxis: 1, format: (value) => `${Math.round(value * 100)}%` }}
         />
@@ -82,7 +86,7 @@ function Chart({ title, lines, minAxis, format }: ChartProps): JSX.Element {
     height: HEIGHT,
     toMs,
     fromMs: toMs - spanMs,
-    top: computeAxisMaximum(known, minAxis),
+    maxValue: computeAxisMaximum(known, minAxis),
   };
   const now = latest.length === 0 ? "unknown" : format(Math.max(...latest));
   return (
@@ -93,7 +97,7 @@ function Chart({ title, lines, minAxis, format }: ChartProps): JSX.Element {
       </figcaption>
       <div class="plot">
         <p class="value-axis">
-          <span>{format(box.top)}</span>
+          <span>{format(box.maxValue)}</span>
           <span>0</span>
         </p>
         <svg

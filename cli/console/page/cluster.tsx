@@ -52,7 +52,7 @@ export function ClusterPage({ route }: { readonly route: ConsoleRoute }): JSX.El
       </header>
       <ErrorBanner error={error} />
       {!facts && !error && <LoadingIndicator />}
-      {facts && <ClusterSections facts={facts} looks={history} />}
+      {facts && <ClusterSections facts={facts} history={history} />}
     </MainContent>
   );
 }
@@ -80,10 +80,10 @@ const ACTION_LABELS = { change: "Edit", switchover: "Switch over", backup: "Back
 
 function ClusterSections({
   facts,
-  looks,
+  history,
 }: {
   readonly facts: ClusterDetailsResponse;
-  readonly looks: readonly LiveClusterMetrics[];
+  readonly history: readonly LiveClusterMetrics[];
 }): JSX.Element {
   const { cluster, nowMs } = facts;
   return (
@@ -101,10 +101,10 @@ function ClusterSections({
       <Problems facts={facts} />
       <Progress facts={facts} />
       <PageSection title="Members">
-        <MemberTopology {...{ cluster, nowMs, live: looks.at(-1) }} />
+        <MemberTopology {...{ cluster, nowMs, live: history.at(-1) }} />
       </PageSection>
       <PageSection title="Live metrics">
-        <LiveMetricCharts looks={looks} />
+        <LiveMetricCharts history={history} />
       </PageSection>
       <PageSection title="Recovery window" aside={formatArchiveLag(facts)}>
         <RecoveryWindowPicker facts={facts} />
@@ -206,7 +206,7 @@ function Details({
 function HiddenResources({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element | null {
   const { operations, restores, backups, schedules, events } = facts;
   const hidden = Object.entries({ operations, restores, backups, schedules, events }).flatMap(
-    ([name, seen]) => ("hidden" in seen ? [`${name}: ${seen.hidden}`] : []),
+    ([name, listing]) => ("hidden" in listing ? [`${name}: ${listing.hidden}`] : []),
   );
   return hidden.length === 0 ? null : <NoticeBanner>Not shown. {hidden.join("; ")}.</NoticeBanner>;
 }

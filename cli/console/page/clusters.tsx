@@ -15,12 +15,13 @@ const [FAST_POLL_MS, SLOW_POLL_MS] = [3_000, 30_000];
 const MAX_CLUSTERS_FOR_FAST_POLL = 200;
 
 export function ClusterListPage(): JSX.Element {
-  const [everyMs, setEveryMs] = useState(FAST_POLL_MS);
-  const { data, error } = usePolling<ClusterListResponse>("overview", everyMs);
+  const [intervalMs, setIntervalMs] = useState(FAST_POLL_MS);
+  const { data, error } = usePolling<ClusterListResponse>("overview", intervalMs);
   const clusters = data
     ? [...getVisibleItems(data.clusters)].sort((a, b) => getClusterKey(a).localeCompare(getClusterKey(b)))
     : [];
-  if (clusters.length > MAX_CLUSTERS_FOR_FAST_POLL && everyMs === FAST_POLL_MS) setEveryMs(SLOW_POLL_MS);
+  if (clusters.length > MAX_CLUSTERS_FOR_FAST_POLL && intervalMs === FAST_POLL_MS)
+    setIntervalMs(SLOW_POLL_MS);
   return (
     <MainContent>
       <header class="page-head">

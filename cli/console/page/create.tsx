@@ -22,13 +22,18 @@ export function CreateClusterForm(): JSX.Element {
   const defaults = questions.map(([name, { defaultValue }]) => [name, defaultValue]);
   return (
     <ActionFormPage
-      {...{ title: "New cluster", verb: "Create", back: "#/" }}
-      about="The defaults create a highly available cluster. You can scale it later."
-      first={{
+      {...{ title: "New cluster", submitLabel: "Create", backLink: "#/" }}
+      description="The defaults create a highly available cluster. You can scale it later."
+      initialValues={{
         ...(Object.fromEntries(defaults) as Record<string, string>),
         namespace: data?.home ?? "default",
       }}
-      wish={({ name = "", namespace = "", ...fields }) => ({ task: "create", namespace, name, fields })}
+      buildRequest={({ name = "", namespace = "", ...fields }) => ({
+        task: "create",
+        namespace,
+        name,
+        fields,
+      })}
     >
       {(filled) => (
         <>

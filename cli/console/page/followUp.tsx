@@ -8,18 +8,19 @@ import { ActionFormPage } from "./actionForm";
 export const FOLLOW_UP_FORMS = {
   cancel: {
     title: "Cancel",
-    verb: "Cancel the operation",
-    about: "Depending on the operation, completed steps are kept or rolled back. Its status shows which.",
+    submitLabel: "Cancel the operation",
+    description:
+      "Depending on the operation, completed steps are kept or rolled back. Its status shows which.",
   },
   accept: {
     title: "Accept the restored data",
-    verb: "Accept and delete the previous data",
-    about: "Keeps the restored data and deletes any data that it replaced. This cannot be undone.",
+    submitLabel: "Accept and delete the previous data",
+    description: "Keeps the restored data and deletes any data that it replaced. This cannot be undone.",
   },
   revert: {
     title: "Revert to the previous data",
-    verb: "Revert the restore",
-    about:
+    submitLabel: "Revert the restore",
+    description:
       "Drops the restored data and puts back any data that it replaced. Everything written to the restored data is lost.",
   },
 } as const;
@@ -31,19 +32,19 @@ export const isFollowUpAction = (word: string | undefined): word is FollowUpActi
 
 export function FollowUpActionForm({
   route,
-  how,
+  action,
 }: {
   readonly route: ConsoleRoute;
-  readonly how: FollowUpAction;
+  readonly action: FollowUpAction;
 }): JSX.Element {
-  const { namespace, name: cluster, more } = route;
-  const [kind = "", name = ""] = more;
+  const { namespace, name: cluster, extraSegments } = route;
+  const [kind = "", name = ""] = extraSegments;
   return (
     <ActionFormPage
-      {...FOLLOW_UP_FORMS[how]}
-      back={buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
-      wish={() => ({ task: how, namespace, name, fields: {} })}
-      next={() => buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
+      {...FOLLOW_UP_FORMS[action]}
+      backLink={buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
+      buildRequest={() => ({ task: action, namespace, name, fields: {} })}
+      getNextLink={() => buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
     >
       {() => null}
     </ActionFormPage>

@@ -16,7 +16,7 @@ export interface ClusterFormProps {
   readonly route: ConsoleRoute;
 }
 
-const FORMS: Readonly<Record<string, (about: ClusterFormProps) => JSX.Element>> = {
+const FORMS: Readonly<Record<string, (props: ClusterFormProps) => JSX.Element>> = {
   change: EditClusterForm,
   switchover: SwitchoverForm,
   backup: BackupForm,
@@ -51,9 +51,9 @@ function SwitchoverForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
   const replicas = members.filter(({ role }) => role === "replica");
   return (
     <ActionFormPage
-      {...{ title: "Switch over", verb: "Switch over", back: buildClusterPageLink(cluster) }}
-      about={`Promotes a replica to replace ${primary ?? "the primary"}. Writes pause briefly, and no commits are lost.`}
-      wish={createActionRequestBuilder(cluster, "switchover")}
+      {...{ title: "Switch over", submitLabel: "Switch over", backLink: buildClusterPageLink(cluster) }}
+      description={`Promotes a replica to replace ${primary ?? "the primary"}. Writes pause briefly, and no commits are lost.`}
+      buildRequest={createActionRequestBuilder(cluster, "switchover")}
     >
       {(filled) => (
         <RadioGroup
@@ -76,9 +76,9 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
   const stores = cluster.spec.backup?.stores ?? [];
   return (
     <ActionFormPage
-      {...{ title: "Back up", verb: "Back up now", back: buildClusterPageLink(cluster) }}
-      about="The backup is taken from a replica while applications keep running."
-      wish={createActionRequestBuilder(cluster, "backup")}
+      {...{ title: "Back up", submitLabel: "Back up now", backLink: buildClusterPageLink(cluster) }}
+      description="The backup is taken from a replica while applications keep running."
+      buildRequest={createActionRequestBuilder(cluster, "backup")}
     >
       {(filled) => (
         <>
@@ -135,7 +135,7 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
 
 function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
   const { instances, storage, resources, config } = applyClusterDefaults(cluster.spec);
-  const first: FormValues = {
+  const initialValues: FormValues = {
     instances: String(instances),
     storage: String(storage.size),
     memory: String(resources.requests.memory),
@@ -144,15 +144,22 @@ function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element 
     config: formatOptionLines(config),
   };
   const changed = (fields: FormValues): FormValues => {
-    const own = Object.entries(fields).filter(([name, value]) => value.trim() !== first[name]?.trim());
-    return { ...Object.fromEntries(own), configBefore: first["config"] ?? "" };
+    const edited = Object.entries(fields).filter(
+      ([name, value]) => value.trim() !== initialValues[name]?.trim(),
+    );
+    return { ...Object.fromEntries(edited), configBefore: initialValues["config"] ?? "" };
   };
   return (
     <ActionFormPage
-      {...{ title: "Edit cluster", verb: "Apply the change", back: buildClusterPageLink(cluster), first }}
-      about="Only the fields that you change are submitted. If the cluster's manifest is in Git, update it there too."
-      wish={(fields) => createActionRequestBuilder(cluster, "change")(changed(fields))}
-      next={() => buildClusterPageLink(cluster)}
+      {...{
+        title: "Edit cluster",
+        submitLabel: "Apply the change",
+        backLink: buildClusterPageLink(cluster),
+        initialValues,
+      }}
+      description="Only the fields that you change are submitted. If the cluster's manifest is in Git, update it there too."
+      buildRequest={(fields) => createActionRequestBuilder(cluster, "change")(changed(fields))}
+      getNextLink={() => buildClusterPageLink(cluster)}
     >
       {(filled) => (
         <>

@@ -24,7 +24,7 @@ function App(): JSX.Element {
         </div>
       </header>
       <Page
-        key={[route.page, route.namespace, route.name, route.task, ...route.more].join("/")}
+        key={[route.page, route.namespace, route.name, route.task, ...route.extraSegments].join("/")}
         route={route}
       />
     </>
@@ -40,10 +40,10 @@ function Context(): JSX.Element {
 function Page({ route }: { readonly route: ConsoleRoute }): JSX.Element {
   if (route.page === "new") return <CreateClusterForm />;
   if (route.page !== "cluster") return <ClusterListPage />;
-  const how = route.more[2];
+  const action = route.extraSegments[2];
   if (route.task === "act")
-    return isFollowUpAction(how) ? (
-      <FollowUpActionForm {...{ route, how }} />
+    return isFollowUpAction(action) ? (
+      <FollowUpActionForm {...{ route, action }} />
     ) : (
       <ActionProgressPage route={route} />
     );

@@ -30,14 +30,14 @@ function Bar({
   readonly facts: ClusterDetailsResponse;
   readonly range: RecoveryWindow;
 }): JSX.Element {
-  const { startMs, endMs, reach, backups } = range;
-  const [wantedMs, setWanted] = useState<number>();
-  const pickedMs = findNearestRestorableTime(range, wantedMs ?? reach?.toMs ?? endMs);
+  const { startMs, endMs, pitrRange, backups } = range;
+  const [requestedMs, setRequestedMs] = useState<number>();
+  const pickedMs = findNearestRestorableTime(range, requestedMs ?? pitrRange?.toMs ?? endMs);
   const at = (ms: number): number => Math.min(1, Math.max(0, (ms - startMs) / (endMs - startMs)));
   // The browser rounds the handle to a step, which in a short window would move it off the selected time.
   const stepMs = endMs - startMs < 3_600_000 ? 1_000 : 60_000;
   const label = formatUtcTimestamp(pickedMs);
-  const selectedBackup = reach ? undefined : backups.find(({ atMs }) => atMs === pickedMs);
+  const selectedBackup = pitrRange ? undefined : backups.find(({ atMs }) => atMs === pickedMs);
   const point: Readonly<Record<string, string>> = selectedBackup
     ? { backup: selectedBackup.name }
     : { at: new Date(pickedMs).toISOString() };
@@ -45,12 +45,12 @@ function Bar({
   return (
     <div class="restorable">
       <div class="bar">
-        {reach && (
+        {pitrRange && (
           <div
             class="reach"
             style={{
-              left: formatPercent(at(reach.fromMs)),
-              width: formatPercent(at(reach.toMs) - at(reach.fromMs)),
+              left: formatPercent(at(pitrRange.fromMs)),
+              width: formatPercent(at(pitrRange.toMs) - at(pitrRange.fromMs)),
             }}
           />
         )}
@@ -58,7 +58,7 @@ function Bar({
           <span
             key={one.name}
             class="tick"
-            style={{ left: formatPercent(one.at) }}
+            style={{ left: formatPercent(one.position) }}
             title={`${one.name}, ${formatUtcTimestamp(one.atMs)}`}
           />
         ))}
@@ -67,7 +67,7 @@ function Bar({
           aria-label="Point in time to restore"
           aria-valuetext={label}
           {...{ min: startMs, max: endMs, step: stepMs, value: pickedMs }}
-          onInput={({ currentTarget }) => setWanted(Number(currentTarget.value))}
+          onInput={({ currentTarget }) => setRequestedMs(Number(currentTarget.value))}
         />
       </div>
       <p class="scale">

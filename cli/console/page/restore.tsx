@@ -25,17 +25,17 @@ interface RestoreFormProps {
 export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
   const { cluster, nowMs } = facts;
   const range = buildRecoveryWindow(facts);
-  const reach = range?.reach;
+  const pitrRange = range?.pitrRange;
   const [at, backup] = [route.query.get("at"), route.query.get("backup")];
-  const targetMs = at === null ? (reach?.toMs ?? nowMs) : Date.parse(at);
-  const first: FormValues = {
+  const targetMs = at === null ? (pitrRange?.toMs ?? nowMs) : Date.parse(at);
+  const initialValues: FormValues = {
     where: "new",
     into: `${cluster.metadata.name}-restored`,
-    from: backup === null && reach ? "moment" : "backup",
+    from: backup === null && pitrRange ? "moment" : "backup",
     moment: Number.isNaN(targetMs) ? "" : formatUtcTimestamp(targetMs),
     backup: backup ?? range?.backups.at(-1)?.name ?? "",
   };
-  const wish = (fields: FormValues): ConsoleActionRequest => {
+  const buildRequest = (fields: FormValues): ConsoleActionRequest => {
     const { from, moment: time = "", backup: chosen = "", ...others } = fields;
     return createActionRequestBuilder(
       cluster,
@@ -44,13 +44,19 @@ export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
   };
   return (
     <ActionFormPage
-      {...{ title: "Restore", verb: "Restore", back: buildClusterPageLink(cluster), first, wish }}
-      about="Restoring into a new cluster leaves the original unchanged, so you can compare them before you move the application."
+      {...{
+        title: "Restore",
+        submitLabel: "Restore",
+        backLink: buildClusterPageLink(cluster),
+        initialValues,
+        buildRequest,
+      }}
+      description="Restoring into a new cluster leaves the original unchanged, so you can compare them before you move the application."
     >
-      {(filled) => (
+      {(form) => (
         <>
-          <Source {...{ filled, facts, reach }} />
-          <Target {...{ filled, name: cluster.metadata.name }} />
+          <Source {...{ form, facts, pitrRange }} />
+          <Target {...{ form, name: cluster.metadata.name }} />
         </>
       )}
     </ActionFormPage>
@@ -58,13 +64,13 @@ export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
 }
 
 function Source({
-  filled,
+  form,
   facts,
-  reach,
+  pitrRange,
 }: {
-  readonly filled: FormState;
+  readonly form: FormState;
   readonly facts: ClusterDetailsResponse;
-  readonly reach: RecoveryWindow["reach"];
+  readonly pitrRange: RecoveryWindow["pitrRange"];
 }): JSX.Element {
   const good = sortBackupsNewestFirst(
     getVisibleItems(facts.backups).filter(({ status }) => status?.phase === "Succeeded"),
@@ -72,25 +78,25 @@ function Source({
   return (
     <>
       <RadioGroup
-        {...{ ...filled, name: "from", label: "Source" }}
+        {...{ ...form, name: "from", label: "Source" }}
         choices={[
-          ...(reach ? [{ value: "moment", label: "A point in time" }] : []),
+          ...(pitrRange ? [{ value: "moment", label: "A point in time" }] : []),
           { value: "backup", label: "A backup" },
         ]}
       />
-      {filled.fields["from"] === "moment" && reach ? (
+      {form.fields["from"] === "moment" && pitrRange ? (
         <TextField
-          {...{ ...filled, name: "moment", label: "Target time (UTC)" }}
+          {...{ ...form, name: "moment", label: "Target time (UTC)" }}
           hint={
             <>
-              From <Timestamp atMs={reach.fromMs} /> to <Timestamp atMs={reach.toMs} />. For a local time,
-              replace Z with an offset, such as +01:00.
+              From <Timestamp atMs={pitrRange.fromMs} /> to <Timestamp atMs={pitrRange.toMs} />. For a local
+              time, replace Z with an offset, such as +01:00.
             </>
           }
         />
       ) : (
         <RadioGroup
-          {...{ ...filled, name: "backup", label: "Backup" }}
+          {...{ ...form, name: "backup", label: "Backup" }}
           choices={good.map((backup) => ({
             value: backup.metadata.name,
             label: backup.metadata.name,
@@ -113,11 +119,11 @@ function describeBackupChoice(backup: MySQLBackup, cluster: MySQLCluster): strin
     .join(", ");
 }
 
-function Target({ filled, name }: { readonly filled: FormState; readonly name: string }): JSX.Element {
+function Target({ form, name }: { readonly form: FormState; readonly name: string }): JSX.Element {
   return (
     <>
       <RadioGroup
-        {...{ ...filled, name: "where", label: "Destination" }}
+        {...{ ...form, name: "where", label: "Destination" }}
         choices={[
           { value: "new", label: "A new cluster" },
           {
@@ -127,15 +133,15 @@ function Target({ filled, name }: { readonly filled: FormState; readonly name: s
           },
         ]}
       />
-      {filled.fields["where"] === "here" ? (
+      {form.fields["where"] === "here" ? (
         <>
           <TextField
-            {...{ ...filled, name: "databases", label: "Databases", hint: "Leave empty for all databases." }}
+            {...{ ...form, name: "databases", label: "Databases", hint: "Leave empty for all databases." }}
           />
-          <TextField {...{ ...filled, name: "confirm", label: `Type ${name} to confirm` }} />
+          <TextField {...{ ...form, name: "confirm", label: `Type ${name} to confirm` }} />
         </>
       ) : (
-        <TextField {...{ ...filled, name: "into", label: "Name of the new cluster" }} />
+        <TextField {...{ ...form, name: "into", label: "Name of the new cluster" }} />
       )}
     </>
   );

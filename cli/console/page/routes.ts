@@ -8,14 +8,16 @@ export interface ConsoleRoute {
   readonly name: string;
   /** The name of a form, or "act" for a progress page, in which case `more` holds the kind and name. */
   readonly task: string;
-  readonly more: readonly string[];
+  readonly extraSegments: readonly string[];
   readonly query: URLSearchParams;
 }
 
 export function parseRoute(hash: string): ConsoleRoute {
   const [path = "", query = ""] = hash.replace(/^#\/?/, "").split("?");
-  const [page = "", namespace = "", name = "", task = "", ...more] = path.split("/").map(decodeURIComponent);
-  return { page, namespace, name, task, more, query: new URLSearchParams(query) };
+  const [page = "", namespace = "", name = "", task = "", ...extraSegments] = path
+    .split("/")
+    .map(decodeURIComponent);
+  return { page, namespace, name, task, extraSegments, query: new URLSearchParams(query) };
 }
 
 export const buildRouteLink = (...segments: readonly string[]): string =>

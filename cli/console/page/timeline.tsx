@@ -17,7 +17,7 @@ export function ClusterTimeline({ facts }: { readonly facts: ClusterDetailsRespo
   const shown = isExpanded ? all : short.slice(0, MAX_COLLAPSED_ENTRIES);
   const ahead = shown.filter(({ atMs }) => atMs > nowMs);
   const past = shown.filter(({ atMs }) => atMs <= nowMs);
-  const isHidden = [facts.operations, facts.backups, facts.events].some((seen) => "hidden" in seen);
+  const isHidden = [facts.operations, facts.backups, facts.events].some((listing) => "hidden" in listing);
   if (all.length === 0)
     return (
       <p class="quiet">{isHidden ? "No activity that you have permission to see." : "No activity yet."}</p>
@@ -26,13 +26,13 @@ export function ClusterTimeline({ facts }: { readonly facts: ClusterDetailsRespo
     <>
       <ol class="timeline">
         {ahead.map((one) => (
-          <Entry key={one.key} one={one} facts={facts} />
+          <Entry key={one.key} entry={one} facts={facts} />
         ))}
         <li class="now" aria-hidden="true">
           <span>now</span>
         </li>
         {past.map((one) => (
-          <Entry key={one.key} one={one} facts={facts} />
+          <Entry key={one.key} entry={one} facts={facts} />
         ))}
       </ol>
       {all.length > Math.min(short.length, MAX_COLLAPSED_ENTRIES) && (
@@ -45,26 +45,30 @@ export function ClusterTimeline({ facts }: { readonly facts: ClusterDetailsRespo
 }
 
 function Entry({
-  one,
+  entry,
   facts,
 }: {
-  readonly one: TimelineEntry;
+  readonly entry: TimelineEntry;
   readonly facts: ClusterDetailsResponse;
 }): JSX.Element {
-  const { sort, atMs, when, tone, title, detail, act } = one;
+  const { category, atMs, timeLabel, tone, title, detail, linkedAction } = entry;
   const { nowMs, cluster } = facts;
   const distance =
     atMs > nowMs ? `in ${formatShortDuration(atMs - nowMs)}` : `${formatShortDuration(nowMs - atMs)} ago`;
   return (
-    <li class={sort}>
+    <li class={category}>
       <time dateTime={new Date(atMs).toISOString()} title={formatUtcTimestamp(atMs)}>
-        {when ?? distance}
+        {timeLabel ?? distance}
       </time>
       <StatusDot tone={tone} />
       <div>
         <p class="title">
-          {act ? <a href={buildClusterPageLink(cluster, "act", act.kind, act.name)}>{title}</a> : title}
-          <span class="sort">{sort}</span>
+          {linkedAction ? (
+            <a href={buildClusterPageLink(cluster, "act", linkedAction.kind, linkedAction.name)}>{title}</a>
+          ) : (
+            title
+          )}
+          <span class="sort">{category}</span>
         </p>
         <p class="detail">
           <MessageText text={detail} />

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { buildConsoleLoginUrl, authenticateConsoleRequest, type ConsoleHttpRequest } from "./auth";
 
-const secrets = { port: 4711, room: "r00m", key: "k3y", token: "t0ken", once: "0nce" };
+const secrets = { port: 4711, pathPrefix: "r00m", sessionKey: "k3y", token: "t0ken", singleUseToken: "0nce" };
 const HOST = "127.0.0.1:4711";
 const visit = (url: string, headers: ConsoleHttpRequest["headers"] = {}, method = "GET"): string => {
   const admission = authenticateConsoleRequest({ method, url, headers: { host: HOST, ...headers } }, secrets);
-  return admission.is === "out" ? admission.why : admission.is;
+  return admission.kind === "denied" ? admission.reason : admission.kind;
 };
 const cookie = "a=b; porpoise=k3y";
 
@@ -13,19 +13,21 @@ test("the printed URL logs in and sets a cookie scoped to the secret path", () =
   const url = buildConsoleLoginUrl(secrets, secrets.token).replace(`http://${HOST}`, "");
   const admission = authenticateConsoleRequest({ method: "GET", url, headers: { host: HOST } }, secrets);
   expect(admission).toEqual({
-    is: "entering",
+    kind: "login",
     cookie: "porpoise=k3y; Path=/r00m/; HttpOnly; SameSite=Strict",
     location: "/r00m/",
-    isSpent: false,
+    usedSingleUseToken: false,
   });
 });
 
 describe("with a session cookie", () => {
   test("allows the page and its API requests", () => {
-    expect(visit("/r00m/", { cookie })).toBe("in");
-    expect(visit("/r00m/api/overview?x=1", { cookie, "sec-fetch-site": "same-origin" })).toBe("in");
+    expect(visit("/r00m/", { cookie })).toBe("authenticated");
+    expect(visit("/r00m/api/overview?x=1", { cookie, "sec-fetch-site": "same-origin" })).toBe(
+      "authenticated",
+    );
     const own = { cookie, origin: `http://${HOST}`, "sec-fetch-site": "same-origin" };
-    expect(visit("/r00m/api/try", own, "POST")).toBe("in");
+    expect(visit("/r00m/api/try", own, "POST")).toBe("authenticated");
   });
 
   test.each([
@@ -45,8 +47,8 @@ describe("with a session cookie", () => {
       {},
       "not logged in: open the URL that kubectl porpoise console printed",
     ],
-  ])("denies a request from or to %s", (_, url, headers, why) =>
-    expect(visit(url, { cookie, ...headers })).toBe(why),
+  ])("denies a request from or to %s", (_, url, headers, reason) =>
+    expect(visit(url, { cookie, ...headers })).toBe(reason),
   );
 
   test("denies a POST without an Origin header", () =>
@@ -65,10 +67,10 @@ test("denies requests without a valid token or cookie", () => {
 test("the token passed to the browser command works only once", () => {
   const headers = { host: HOST };
   const first = authenticateConsoleRequest({ method: "GET", url: "/?token=0nce", headers }, secrets);
-  expect(first).toMatchObject({ is: "entering", isSpent: true });
+  expect(first).toMatchObject({ kind: "login", usedSingleUseToken: true });
   const again = authenticateConsoleRequest(
     { method: "GET", url: "/?token=0nce", headers },
-    { ...secrets, once: undefined },
+    { ...secrets, singleUseToken: undefined },
   );
-  expect(again.is).toBe("out");
+  expect(again.kind).toBe("denied");
 });

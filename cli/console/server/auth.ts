@@ -8,16 +8,16 @@ import { createHash, timingSafeEqual } from "node:crypto";
 export interface ConsoleAuthSecrets {
   readonly port: number;
   /** The secret first segment of every path except the login URL. */
-  readonly room: string;
+  readonly pathPrefix: string;
   /** The value of the session cookie. */
-  readonly key: string;
+  readonly sessionKey: string;
   /** The login token that is printed on the user's terminal. */
   readonly token: string;
   /**
    * The login token passed to the command that opens the browser. Other local users can read a process's
    * arguments, so this token works only once. It is absent after use.
    */
-  readonly once?: string;
+  readonly singleUseToken?: string;
 }
 
 export interface ConsoleHttpRequest {
@@ -28,15 +28,15 @@ export interface ConsoleHttpRequest {
 }
 
 export type ConsoleAuthResult =
-  | { readonly is: "in"; readonly path: string; readonly query: URLSearchParams }
+  | { readonly kind: "authenticated"; readonly path: string; readonly query: URLSearchParams }
   /** A login with a token in the URL. `isSpent` is true if it used the single-use token. */
   | {
-      readonly is: "entering";
+      readonly kind: "login";
       readonly cookie: string;
       readonly location: string;
-      readonly isSpent: boolean;
+      readonly usedSingleUseToken: boolean;
     }
-  | { readonly is: "out"; readonly why: string };
+  | { readonly kind: "denied"; readonly reason: string };
 
 const COOKIE = "porpoise";
 const UNAUTHENTICATED_MESSAGE = "not logged in: open the URL that kubectl porpoise console printed";
@@ -48,23 +48,24 @@ export function authenticateConsoleRequest(
   request: ConsoleHttpRequest,
   secrets: ConsoleAuthSecrets,
 ): ConsoleAuthResult {
-  const { port, room, key, token, once } = secrets;
+  const { port, pathPrefix, sessionKey, token, singleUseToken } = secrets;
   const host = getFirstValue(request.headers["host"]);
   // Any other host name could be a DNS rebinding attack.
   if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return deny("invalid Host header");
   if (!isAllowedOrigin(request, host)) return deny("cross-origin request denied");
   const url = new URL(request.url, `http://${host}`);
-  const root = `/${room}/`;
+  const root = `/${pathPrefix}/`;
   const presented = url.searchParams.get("token");
   if (request.method === "GET" && url.pathname === "/" && presented !== null) {
-    const isSpent = once !== undefined && isEqualInConstantTime(presented, once);
-    if (!isSpent && !isEqualInConstantTime(presented, token)) return deny(UNAUTHENTICATED_MESSAGE);
-    const cookie = `${COOKIE}=${key}; Path=${root}; HttpOnly; SameSite=Strict`;
-    return { is: "entering", cookie, location: root, isSpent };
+    const usedSingleUseToken =
+      singleUseToken !== undefined && isEqualInConstantTime(presented, singleUseToken);
+    if (!usedSingleUseToken && !isEqualInConstantTime(presented, token)) return deny(UNAUTHENTICATED_MESSAGE);
+    const cookie = `${COOKIE}=${sessionKey}; Path=${root}; HttpOnly; SameSite=Strict`;
+    return { kind: "login", cookie, location: root, usedSingleUseToken };
   }
-  if (!url.pathname.startsWith(root) || !isEqualInConstantTime(readSessionCookie(request), key))
+  if (!url.pathname.startsWith(root) || !isEqualInConstantTime(readSessionCookie(request), sessionKey))
     return deny(UNAUTHENTICATED_MESSAGE);
-  return { is: "in", path: url.pathname.slice(root.length), query: url.searchParams };
+  return { kind: "authenticated", path: url.pathname.slice(root.length), query: url.searchParams };
 }
 
 /**
@@ -86,7 +87,7 @@ function readSessionCookie({ headers }: ConsoleHttpRequest): string {
   return pairs.find((pair) => pair.startsWith(`${COOKIE}=`))?.slice(COOKIE.length + 1) ?? "";
 }
 
-const deny = (why: string): ConsoleAuthResult => ({ is: "out", why });
+const deny = (reason: string): ConsoleAuthResult => ({ kind: "denied", reason });
 
 const getFirstValue = (value: string | readonly string[] | undefined): string | undefined =>
   typeof value === "string" || value === undefined ? value : value[0];

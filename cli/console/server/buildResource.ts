@@ -24,7 +24,7 @@ import { getRequestedCluster, type ConsoleDependencies } from "./readHandlers";
 export type ResourceCreateOrPatch =
   | { readonly object: KubeObject }
   /** A merge patch for an existing object. */
-  | { readonly ref: KubeObjectRef; readonly change: object };
+  | { readonly ref: KubeObjectRef; readonly patch: object };
 
 /** @throws CliError if the body is not a valid request */
 export function parseActionRequest(body: unknown): ConsoleActionRequest {
@@ -51,13 +51,13 @@ export async function buildResourceChange(
         readField(fields, "storageClass"),
       ),
     };
-  if (task === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), change: { spec: { cancel: true } } };
+  if (task === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), patch: { spec: { cancel: true } } };
   if (task === "accept" || task === "revert")
-    return { ref: buildRef(MYSQLRESTORE_KIND), change: { spec: { conclude: task } } };
+    return { ref: buildRef(MYSQLRESTORE_KIND), patch: { spec: { conclude: task } } };
   if (task === "change") {
     const spec = buildSpecPatch(fields);
     if (!spec) throw createUsageError("No changes yet.");
-    return { ref: buildRef(MYSQLCLUSTER_KIND), change: { spec } };
+    return { ref: buildRef(MYSQLCLUSTER_KIND), patch: { spec } };
   }
   const cluster = await getRequestedCluster(dependencies, new URLSearchParams({ namespace, name }));
   const nowMs = dependencies.nowMs();

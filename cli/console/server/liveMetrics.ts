@@ -58,7 +58,7 @@ async function fetchAgentMetrics(
     AGENT_TIMEOUT_MS,
   )) as Partial<MemberStatus>;
   const metrics =
-    role === "primary" ? await api.text(`${agent}/metrics`, AGENT_TIMEOUT_MS).catch(() => "") : "";
+    role === "primary" ? await api.readText(`${agent}/metrics`, AGENT_TIMEOUT_MS).catch(() => "") : "";
   const metric = (name: string): number | undefined => {
     const [, value] = new RegExp(`^porpoise_${name} ([\\d.e+-]+)$`, "m").exec(metrics) ?? [];
     return value === undefined ? undefined : Number(value);

@@ -28,7 +28,7 @@ export interface ConsoleDependencies {
   /** Collects the admission warnings that `connection` receives. */
   readonly warnings: AdmissionWarningCollector;
   /** The namespace given with -n. If set, other namespaces are not listed. */
-  readonly only: string | undefined;
+  readonly onlyNamespace: string | undefined;
   nowMs(): number;
   /**
    * Reads the query statistics of a cluster's primary.
@@ -41,7 +41,7 @@ export interface ConsoleDependencies {
 
 export async function handleClusterList({
   connection,
-  only,
+  onlyNamespace,
   nowMs,
 }: ConsoleDependencies): Promise<ClusterListResponse> {
   const { api, namespace: home } = connection;
@@ -51,7 +51,8 @@ export async function handleClusterList({
   const toListing = (clusters: readonly MySQLCluster[]): ResourceListResult<MySQLCluster> => ({
     all: clusters.map(stripManagedFields),
   });
-  if (only !== undefined) return { ...common, namespace: only, clusters: toListing(await list(only)) };
+  if (onlyNamespace !== undefined)
+    return { ...common, namespace: onlyNamespace, clusters: toListing(await list(onlyNamespace)) };
   try {
     return { ...common, clusters: toListing(await list(undefined)) };
   } catch (error) {

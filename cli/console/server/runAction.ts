@@ -34,7 +34,7 @@ export async function handleActionDryRun(
     return await dryRunChange(dependencies, await buildResourceChange(dependencies, request));
   } catch (error) {
     // An incomplete form is not an error.
-    if (error instanceof CliError && INCOMPLETE_INPUT_CODES.includes(error.exit))
+    if (error instanceof CliError && INCOMPLETE_INPUT_CODES.includes(error.exitCode))
       return { lacks: error.message, yaml: "", says: [] };
     throw error;
   }
@@ -50,7 +50,7 @@ async function dryRunChange(
   const yaml = formatYamlDocuments(buildManifest(write));
   try {
     const says = await dependencies.warnings.collectDuring(() =>
-      "object" in write ? api.dryRunCreate(write.object) : api.dryRunPatch(write.ref, write.change),
+      "object" in write ? api.dryRunCreate(write.object) : api.dryRunPatch(write.ref, write.patch),
     );
     return { yaml, says };
   } catch (error) {
@@ -67,12 +67,12 @@ export async function handleActionSubmit(
   const { api } = dependencies.connection;
   const ref = "object" in write ? toObjectRef(write.object) : write.ref;
   try {
-    const made =
-      "object" in write ? await api.create(write.object) : await api.patch(write.ref, write.change);
-    if (!made) throw new CliError(`${describeObjectRef(ref)} already exists. Nothing was changed.`);
+    const written =
+      "object" in write ? await api.create(write.object) : await api.patch(write.ref, write.patch);
+    if (!written) throw new CliError(`${describeObjectRef(ref)} already exists. Nothing was changed.`);
   } catch (error) {
     if (!isRejection(error)) throw error;
-    throw new CliError(simplifyValidationError(error.reason), toCliError(error).exit);
+    throw new CliError(simplifyValidationError(error.reason), toCliError(error).exitCode);
   }
   return { kind: ref.kind, namespace: ref.namespace ?? "", name: ref.name };
 }
@@ -81,7 +81,7 @@ export async function handleActionSubmit(
 function buildManifest(write: ResourceCreateOrPatch): object {
   if ("object" in write) return write.object;
   const { apiVersion, kind, name, namespace } = write.ref;
-  return { apiVersion, kind, metadata: { name, namespace }, ...write.change };
+  return { apiVersion, kind, metadata: { name, namespace }, ...write.patch };
 }
 
 type FollowUpActions = ActionProgressResponse["can"];

@@ -83,19 +83,19 @@ beforeAll(async () => {
   const dependencies = {
     connection,
     warnings,
-    only: undefined,
+    onlyNamespace: undefined,
     nowMs: () => Date.parse("2026-11-21T12:00:00Z"),
     fetchSessions: async () => BLOCKED_ALTER,
     fetchStatements: async () => ({ since: "2026-11-21T11:00:00Z", seconds: 9, statements: STATEMENTS }),
   };
   serving = await startConsole(dependencies, { files: { "index.html": page } });
-  const { headers } = await sendRequest(serving.address);
-  origin = new URL(serving.address).origin;
+  const { headers } = await sendRequest(serving.loginUrl);
+  origin = new URL(serving.loginUrl).origin;
   path = headers.location ?? "";
   cookie = headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
   resetApi = () => {
     api = new FakeCliKubeApi();
-    api.warned = warnings.onWarning;
+    api.onWarning = warnings.onWarning;
     api.put(buildSampleCluster());
   };
 });
@@ -104,10 +104,11 @@ beforeEach(() => resetApi());
 afterAll(() => serving.close());
 
 test("the browser's login URL works once, and the printed URL works repeatedly", async () => {
-  expect([(await sendRequest(serving.opening)).status, (await sendRequest(serving.opening)).status]).toEqual([
-    303, 403,
-  ]);
-  expect((await sendRequest(serving.address)).status).toBe(303);
+  expect([
+    (await sendRequest(serving.browserUrl)).status,
+    (await sendRequest(serving.browserUrl)).status,
+  ]).toEqual([303, 403]);
+  expect((await sendRequest(serving.loginUrl)).status).toBe(303);
 });
 
 test("the page requires a login and has a restrictive content security policy", async () => {
@@ -120,10 +121,10 @@ test("the page requires a login and has a restrictive content security policy", 
 
 describe("a user who cannot list all namespaces", () => {
   test("sees the default namespace with an explanation", async () => {
-    api.mayDo = () => false;
+    api.isAllowed = () => false;
     expect((await get("api/overview")).status).toBe(403);
     let asked = 0;
-    api.mayDo = () => asked++ > 0;
+    api.isAllowed = () => asked++ > 0;
     const { narrowed, namespace, clusters } = JSON.parse(
       (await get("api/overview")).text,
     ) as ClusterListResponse;
@@ -161,7 +162,7 @@ describe("a console action", () => {
   });
 
   test("returns the admission error if it is rejected", async () => {
-    api.refusal = 'admission webhook "porpoise" denied the request: spec.instances: got 2. Use 3.';
+    api.admissionDenial = 'admission webhook "porpoise" denied the request: spec.instances: got 2. Use 3.';
     const { text } = await post("api/try", buildRequest("change", { instances: "2" }));
     expect(JSON.parse(text)).toMatchObject({ refused: "spec.instances: got 2. Use 3.", says: [] });
   });
@@ -211,7 +212,7 @@ describe("a console action", () => {
   });
 
   test("returns 403 with advice if a permission is missing", async () => {
-    api.mayDo = (verb) => verb !== "create";
+    api.isAllowed = (verb) => verb !== "create";
     const { status, text } = await post("api/do", buildRequest("switchover"));
     expect([status, JSON.parse(text)]).toEqual([
       403,
@@ -241,7 +242,7 @@ test("live metrics come from the agent if it responds, and otherwise from the cl
     executed: "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-40",
     keyring: { asked: "x" },
   };
-  api.pages.set("/api/v1/namespaces/retail/pods/shop-0-0:8080/proxy/status", status);
+  api.responsesByPath.set("/api/v1/namespaces/retail/pods/shop-0-0:8080/proxy/status", status);
   expect(JSON.parse((await get(asked)).text)).toMatchObject({
     members: [{ name: "shop-0", role: "primary", commits: 40 }],
   });

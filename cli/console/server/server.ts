@@ -32,21 +32,26 @@ export type ConsoleApiRouter = (
 
 export interface RunningConsoleServer {
   /** The login URL to print for the user. */
-  readonly address: string;
+  readonly loginUrl: string;
   /** The single-use login URL for the command that opens the browser. */
-  readonly opening: string;
+  readonly browserUrl: string;
   close(): Promise<void>;
 }
 
 /** @param port 0 selects a free port */
 export async function startConsoleServer(
   files: ConsolePageFiles,
-  answering: ConsoleApiRouter,
+  router: ConsoleApiRouter,
   port = 0,
 ): Promise<RunningConsoleServer> {
-  const [room, key, token, once] = [generateSecret(), generateSecret(), generateSecret(), generateSecret()];
-  const entrance = { port, room, key, token, once };
-  const state: ServerState = { entrance, files, answering };
+  const [pathPrefix, sessionKey, token, singleUseToken] = [
+    generateSecret(),
+    generateSecret(),
+    generateSecret(),
+    generateSecret(),
+  ];
+  const authSecrets = { port, pathPrefix, sessionKey, token, singleUseToken };
+  const state: ServerState = { authSecrets, files, router };
   const server = createServer((request, response) => {
     handleRequest({ request, response }, state).catch((error: unknown) =>
       sendJson(response, getHttpStatus(error), buildErrorResponse(error)),
@@ -55,10 +60,10 @@ export async function startConsoleServer(
   await new Promise<void>((listening, failed) => {
     server.once("error", failed).listen(port, "127.0.0.1", listening);
   });
-  entrance.port = (server.address() as AddressInfo).port;
+  authSecrets.port = (server.address() as AddressInfo).port;
   return {
-    address: buildConsoleLoginUrl(entrance, token),
-    opening: buildConsoleLoginUrl(entrance, once),
+    loginUrl: buildConsoleLoginUrl(authSecrets, token),
+    browserUrl: buildConsoleLoginUrl(authSecrets, singleUseToken),
     close: () =>
       new Promise((closed) => {
         server.close(() => closed());
@@ -75,17 +80,17 @@ interface HttpExchange {
 }
 
 interface ServerState {
-  readonly entrance: { -readonly [part in keyof ConsoleAuthSecrets]: ConsoleAuthSecrets[part] };
+  readonly authSecrets: { -readonly [part in keyof ConsoleAuthSecrets]: ConsoleAuthSecrets[part] };
   readonly files: ConsolePageFiles;
-  readonly answering: ConsoleApiRouter;
+  readonly router: ConsoleApiRouter;
 }
 
 async function handleRequest({ request, response }: HttpExchange, state: ServerState): Promise<void> {
   const { method = "GET", url = "/", headers } = request;
-  const auth = authenticateConsoleRequest({ method, url, headers }, state.entrance);
-  if (auth.is === "out") return send(response, 403, "text/plain", `${auth.why}\n`);
-  if (auth.is === "entering") {
-    if (auth.isSpent) delete state.entrance.once;
+  const auth = authenticateConsoleRequest({ method, url, headers }, state.authSecrets);
+  if (auth.kind === "denied") return send(response, 403, "text/plain", `${auth.reason}\n`);
+  if (auth.kind === "login") {
+    if (auth.usedSingleUseToken) delete state.authSecrets.singleUseToken;
     response.setHeader("set-cookie", auth.cookie);
     response.setHeader("location", auth.location);
     return send(response, 303, "text/plain", "");
@@ -94,7 +99,7 @@ async function handleRequest({ request, response }: HttpExchange, state: ServerS
   const file = method === "GET" ? state.files[path === "" ? "index.html" : path] : undefined;
   if (file) return send(response, 200, file.type, file.text);
   const body = method === "POST" ? await readJsonBody(request) : undefined;
-  const payload = await state.answering(path, query, body);
+  const payload = await state.router(path, query, body);
   if (payload === undefined) throw new CliError("page not found", CLI_EXIT_CODES.absent);
   sendJson(response, 200, payload);
 }
@@ -115,15 +120,15 @@ async function readJsonBody(request: IncomingMessage): Promise<unknown> {
 }
 
 function getHttpStatus(error: unknown): number {
-  const { exit } = toCliError(error);
-  if (exit === CLI_EXIT_CODES.forbidden) return 403;
-  if (exit === CLI_EXIT_CODES.absent) return 404;
-  return exit === CLI_EXIT_CODES.away ? 503 : 400;
+  const { exitCode } = toCliError(error);
+  if (exitCode === CLI_EXIT_CODES.forbidden) return 403;
+  if (exitCode === CLI_EXIT_CODES.absent) return 404;
+  return exitCode === CLI_EXIT_CODES.away ? 503 : 400;
 }
 
 const buildErrorResponse = (error: unknown): ConsoleErrorResponse => {
-  const { message, exit } = toCliError(error);
-  return { refused: appendPermissionHint(message), forbidden: exit === CLI_EXIT_CODES.forbidden };
+  const { message, exitCode } = toCliError(error);
+  return { refused: appendPermissionHint(message), forbidden: exitCode === CLI_EXIT_CODES.forbidden };
 };
 
 const sendJson = (response: ServerResponse, status: number, payload: object): void =>

@@ -3,7 +3,7 @@
  */
 export class AdmissionWarningCollector {
   private lines: string[] | undefined;
-  private last: Promise<unknown> = Promise.resolve();
+  private lastAction: Promise<unknown> = Promise.resolve();
 
   readonly onWarning = (line: string): void => void this.lines?.push(line);
 
@@ -11,7 +11,7 @@ export class AdmissionWarningCollector {
    * Runs an action and returns its warnings. Actions run one at a time, so that their warnings are not mixed.
    */
   collectDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
-    const mine = this.last.then(async () => {
+    const result = this.lastAction.then(async () => {
       const lines: string[] = [];
       this.lines = lines;
       try {
@@ -21,7 +21,7 @@ export class AdmissionWarningCollector {
       }
       return lines;
     });
-    this.last = mine.catch(() => undefined);
-    return mine;
+    this.lastAction = result.catch(() => undefined);
+    return result;
   }
 }

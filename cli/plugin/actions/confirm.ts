@@ -11,14 +11,14 @@ const announced = new WeakSet<CommandInvocation["output"]>();
 
 /** Names the Kubernetes context on standard error, once per command, before a change or a question. */
 export async function printKubeContextOnce({
-  common,
+  globalFlags,
   connect,
   output,
-}: Pick<CommandInvocation, "common" | "connect" | "output">): Promise<void> {
+}: Pick<CommandInvocation, "globalFlags" | "connect" | "output">): Promise<void> {
   if (announced.has(output)) return;
   announced.add(output);
   const { context } = await connect();
-  output.printNotice(`context ${context}${common.cluster ? `, cluster ${common.cluster}` : ""}`);
+  output.printNotice(`context ${context}${globalFlags.cluster ? `, cluster ${globalFlags.cluster}` : ""}`);
 }
 
 /** Commands that earlier releases ran without a question ask only here, so unattended scripts keep working. */
@@ -31,9 +31,9 @@ export async function confirmByTypingName(
   name: string,
 ): Promise<void> {
   await printKubeContextOnce(call);
-  if (call.switches.yes) return;
-  const answer = await call.world.prompt(`Type ${name} to confirm: `);
-  if (answer === undefined && !call.world.signal.aborted)
+  if (call.flags.yes) return;
+  const answer = await call.host.prompt(`Type ${name} to confirm: `);
+  if (answer === undefined && !call.host.signal.aborted)
     throw createUsageError("cannot ask for confirmation without a terminal; pass --yes to proceed");
   if (answer?.trim() !== name)
     throw new CliError("not confirmed; nothing was changed", CLI_EXIT_CODES.failed);

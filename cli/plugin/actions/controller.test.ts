@@ -31,33 +31,33 @@ function addServerMetadata<T extends KubeObject>(object: T, nowMs: number): T {
 }
 
 describe("operations", () => {
-  let world: OperationTestHarness;
-  let person: CliTestHarness;
+  let harness: OperationTestHarness;
+  let cli: CliTestHarness;
   /** Changes in the cluster, applied one per poll. */
   let steps: (() => void)[];
 
   beforeEach(async () => {
-    world = new OperationTestHarness();
-    await world.createReadyCluster();
-    person = new CliTestHarness(undefined, undefined, world.kube);
+    harness = new OperationTestHarness();
+    await harness.createReadyCluster();
+    cli = new CliTestHarness(undefined, undefined, harness.kube);
     steps = [];
-    person.meanwhile = async () => {
+    cli.onSleep = async () => {
       steps.shift()?.();
-      for (const one of world.kube.all("MySQLOperation") as MySQLOperation[]) {
-        const operation = addServerMetadata(one, world.nowMs);
-        world.kube.put(operation);
-        world.open.update(operation);
+      for (const one of harness.kube.all("MySQLOperation") as MySQLOperation[]) {
+        const operation = addServerMetadata(one, harness.nowMs);
+        harness.kube.put(operation);
+        harness.openOperations.update(operation);
       }
-      await world.run();
-      world.syncStatefulSets();
+      await harness.reconcile();
+      harness.syncStatefulSets();
     };
   });
 
   const nothing = (): void => undefined;
 
   test("switchover prints each step and the result", async () => {
-    steps = [nothing, nothing, () => world.electPrimary("shop-2", 2)];
-    const { out, err, code } = await person.runCommand("switchover", "shop", "--to=shop-2");
+    steps = [nothing, nothing, () => harness.electPrimary("shop-2", 2)];
+    const { out, err, code } = await cli.runCommand("switchover", "shop", "--to=shop-2");
     expect(err.trim().split("\n")).toEqual([
       "context test",
       "Queued",
@@ -70,100 +70,107 @@ describe("operations", () => {
   });
 
   test("restart names the instance that is being restarted", async () => {
-    steps = [nothing, nothing, nothing, () => world.electPrimary("shop-1", 2)];
-    const { out, err, code } = await person.runCommand("restart", "shop");
+    steps = [nothing, nothing, nothing, () => harness.electPrimary("shop-1", 2)];
+    const { out, err, code } = await cli.runCommand("restart", "shop");
     expect(err).toMatch(/^Running 0\/4: Restarting shop-2/m);
     expect(err).toMatch(/^Running 1\/4: Restarting shop-1/m);
     expect([out, code]).toEqual(["Restarted shop-2, shop-1, shop-0.\n", 0]);
   });
 
   test("stop fails with the controller's message if it is cancelled", async () => {
-    steps = [nothing, nothing, () => world.cancel(world.kube.all("MySQLOperation")[0]?.metadata.name ?? "")];
-    const { err, code } = await person.runCommand("stop", "shop");
+    steps = [
+      nothing,
+      nothing,
+      () => harness.cancel(harness.kube.all("MySQLOperation")[0]?.metadata.name ?? ""),
+    ];
+    const { err, code } = await cli.runCommand("stop", "shop");
     expect(err).toMatch(/^Running 1\/2: Stopping the instances: Waiting for shop-0/m);
     expect(err).toMatch(/^error: .*ancelled/m);
     expect(code).toBe(1);
-    expect(world.cluster().spec.stopped).toBe(false);
-    expect(world.agents.members.size).toBe(SAMPLE_VOTER_NAMES.length);
+    expect(harness.cluster().spec.stopped).toBe(false);
+    expect(harness.agents.members.size).toBe(SAMPLE_VOTER_NAMES.length);
   });
 });
 
 test("users create reports a ready account, or the error from MySQL", async () => {
-  const world = new AccountsTestHarness();
-  const person = new CliTestHarness(undefined, undefined, world.kube);
-  person.meanwhile = async () => {
-    for (const one of world.kube.all("MySQLUser"))
-      world.kube.put(addServerMetadata(one, world.now.getTime()));
-    await world.reconcile();
+  const harness = new AccountsTestHarness();
+  const cli = new CliTestHarness(undefined, undefined, harness.kube);
+  cli.onSleep = async () => {
+    for (const one of harness.kube.all("MySQLUser"))
+      harness.kube.put(addServerMetadata(one, harness.now.getTime()));
+    await harness.reconcile();
   };
-  const made = await person.runCommand("users", "create", "api", "--database=orders");
+  const made = await cli.runCommand("users", "create", "api", "--database=orders");
   expect(made.out).toMatch(
     /^MySQLUser api is ready\nSecret api-mysql contains the username, password and endpoints/,
   );
-  expect(world.readSecret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
-  expect((await person.runCommand("users")).out).toMatch(
+  expect(harness.readSecret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
+  expect((await cli.runCommand("users")).out).toMatch(
     /^api +api +shop +Ready +api-mysql +readWrite on orders/m,
   );
-  world.agents.refusedByMysql.set("retail/web", "MySQL has an account web already.");
-  const refused = await person.runCommand("users", "create", "web", "--database=orders");
+  harness.agents.mysqlErrorsByOwner.set("retail/web", "MySQL has an account web already.");
+  const refused = await cli.runCommand("users", "create", "web", "--database=orders");
   expect(refused.err).toContain("error: MySQL has an account web already.");
   expect(refused.code).toBe(1);
 });
 
 test("backup prints its progress, size and location", async () => {
-  const world = new BackupTestHarness();
-  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  const person = new CliTestHarness(undefined, undefined, world.kube);
+  const harness = new BackupTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const cli = new CliTestHarness(undefined, undefined, harness.kube);
   let polls = 0;
-  person.meanwhile = async () => {
+  cli.onSleep = async () => {
     polls += 1;
-    for (const one of world.kube.all("MySQLBackup") as MySQLBackup[]) {
-      const backup = addServerMetadata(one, world.nowMs);
-      world.kube.put(backup);
-      world.open.update(backup);
+    for (const one of harness.kube.all("MySQLBackup") as MySQLBackup[]) {
+      const backup = addServerMetadata(one, harness.nowMs);
+      harness.kube.put(backup);
+      harness.openBackups.update(backup);
     }
-    await world.run();
-    world.startJobs();
-    const [job] = world.jobs();
-    if (job && polls > 3) world.finishJob(job.metadata.name, SUCCESSFUL_BACKUP_RESULT);
+    await harness.reconcile();
+    harness.startJobs();
+    const [job] = harness.jobs();
+    if (job && polls > 3) harness.finishJob(job.metadata.name, SUCCESSFUL_BACKUP_RESULT);
   };
-  const { out, err, code } = await person.runCommand("backup", "shop");
+  const { out, err, code } = await cli.runCommand("backup", "shop");
   expect([err.split("\n")[1], code]).toEqual(["Pending", 0]);
   expect(out).toMatch(/^Backup shop-20261121120000 completed: 1Gi, stored in s3:\/\/shop-mysql\/prod\//);
 });
 
 test("an in-place restore prints each step once and reports the Job's error", async () => {
-  const world = new RestoreTestHarness();
-  await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-  const person = new CliTestHarness(undefined, undefined, world.kube);
+  const harness = new RestoreTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  const cli = new CliTestHarness(undefined, undefined, harness.kube);
   const backup = buildSucceededBackup("nightly", "2026-11-21T02:30:00Z");
   const store = SAMPLE_BACKUP_STORES.stores?.[0];
-  world.kube.put({ ...backup, status: { ...backup.status, path: "5e0c/base/x", store } } as MySQLBackup);
-  const nameOf = (): string => world.kube.all("MySQLRestore")[0]?.metadata.name ?? "";
+  harness.kube.put({ ...backup, status: { ...backup.status, path: "5e0c/base/x", store } } as MySQLBackup);
+  const nameOf = (): string => harness.kube.all("MySQLRestore")[0]?.metadata.name ?? "";
   const steps = [
     () => undefined,
     () => undefined,
-    () => world.startJobs(),
-    () => world.reportJobProgress(world.getRestoreJobName(nameOf()), FETCHING),
+    () => harness.startJobs(),
+    () => harness.reportJobProgress(harness.getRestoreJobName(nameOf()), FETCHING),
     () =>
-      world.reportJobProgress(world.getRestoreJobName(nameOf()), { ...FETCHING, bytes: 2 ** 30 + 2 ** 29 }),
+      harness.reportJobProgress(harness.getRestoreJobName(nameOf()), {
+        ...FETCHING,
+        bytes: 2 ** 30 + 2 ** 29,
+      }),
     () =>
-      world.finishJob(
-        world.getRestoreJobName(nameOf()),
+      harness.finishJob(
+        harness.getRestoreJobName(nameOf()),
         { error: "x needs 3 GiB, and the volume has 1 GiB free" },
         1,
       ),
   ];
-  person.meanwhile = async () => {
-    for (const one of world.kube.all("MySQLRestore") as MySQLRestore[]) {
-      const restore = addServerMetadata(one, world.nowMs);
-      world.kube.put(restore);
-      world.restores.update(restore);
+  cli.onSleep = async () => {
+    for (const one of harness.kube.all("MySQLRestore") as MySQLRestore[]) {
+      const restore = addServerMetadata(one, harness.nowMs);
+      harness.kube.put(restore);
+      harness.openRestores.update(restore);
     }
     steps.shift()?.();
-    await world.run();
+    await harness.reconcile();
   };
-  const { err, code } = await person.runCommand("restore", "shop", "--yes");
+  const { err, code } = await cli.runCommand("restore", "shop", "--yes");
   expect(err.match(/fetching/g)).toHaveLength(1);
   expect(err).toContain(
     "error: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free.",

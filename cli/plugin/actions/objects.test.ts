@@ -17,22 +17,22 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 const FILE = join(__dirname, "testdata", "objects.txt");
 
 test("each command's --dry-run output matches the golden file", async () => {
-  const person = new CliTestHarness();
-  person.environment["TZ"] = "Europe/Berlin";
-  person.api.put(buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC));
-  person.api.put(buildSucceededBackup("monday", "2026-11-16T02:30:00Z"));
-  person.api.put(buildSucceededBackup("friday", "2026-11-20T02:30:00Z"));
-  person.api.put(buildSucceededBackup("saturday", "2026-11-21T02:30:00Z"));
-  person.api.put(SAMPLE_WEB_USER);
+  const cli = new CliTestHarness();
+  cli.environment["TZ"] = "Europe/Berlin";
+  cli.api.put(buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC));
+  cli.api.put(buildSucceededBackup("monday", "2026-11-16T02:30:00Z"));
+  cli.api.put(buildSucceededBackup("friday", "2026-11-20T02:30:00Z"));
+  cli.api.put(buildSucceededBackup("saturday", "2026-11-21T02:30:00Z"));
+  cli.api.put(SAMPLE_WEB_USER);
   const pages: string[] = [];
   for (const line of PLUGIN_ACTION_COMMAND_LINES) {
-    const { out, err, code } = await person.runCommand(...line, "--dry-run");
+    const { out, err, code } = await cli.runCommand(...line, "--dry-run");
     const typed = line.map((word) => (word.includes(" ") ? JSON.stringify(word) : word)).join(" ");
     const stderr = err.replace(/^(?=.)/gm, "| ");
     pages.push(`$ kubectl porpoise ${typed} --dry-run\n${stderr}${out}`);
     expect([typed, code]).toEqual([typed, 0]);
   }
-  expect(person.api.all("MySQLOperation")).toEqual([]);
+  expect(cli.api.all("MySQLOperation")).toEqual([]);
   const text = pages.join("\n");
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(FILE, text);
   expect(text).toBe(readFileSync(FILE, "utf8"));

@@ -26,14 +26,14 @@ import { parseDurationFlagMs } from "../framework/commandLine";
 export const OPERATION_TIMING_FLAGS = {
   at: {
     type: "string",
-    value: "WHEN",
+    valueName: "WHEN",
     choices: ["now", "window"],
     defaultText: "now",
     help: "When to start: immediately, or in the next maintenance window.",
   },
   timeout: {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "Maximum duration of the operation, for example 12h. The default is 1h, which for a long operation counts from its last progress.",
   },
 } as const satisfies FlagDefinitions;
@@ -70,14 +70,14 @@ const WINDOW_WAIT_LIMIT_MS = 35 * 24 * 3_600_000;
 
 export function buildOperationAction(object: MySQLOperation): ResourceAction<MySQLOperation> {
   const { name, namespace } = object.metadata;
-  const cancel = `kubectl porpoise cancel ${name} -n ${namespace}`;
+  const cancelCommand = `kubectl porpoise cancel ${name} -n ${namespace}`;
   const longest = usesProgressTimeout(object.spec) ? MAX_OPERATION_TIMEOUT : getOperationTimeout({});
   const { at, timeout = longest } = object.spec;
   const queuedMs = at === "window" ? WINDOW_WAIT_LIMIT_MS : DEFAULT_WAIT_LIMIT_MS;
   return {
     object,
-    cancel,
-    limitMs: queuedMs + parseDurationFlagMs("timeout", String(timeout)),
+    cancelCommand,
+    timeoutMs: queuedMs + parseDurationFlagMs("timeout", String(timeout)),
     getProgress: getOperationProgress,
   };
 }

@@ -8,17 +8,17 @@ import {
 } from "../../../test/kit/plugin/sampleActions";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
-let person: CliTestHarness;
-const run = (line: string) => person.runCommand(...line.split(" "));
+let cli: CliTestHarness;
+const run = (line: string) => cli.runCommand(...line.split(" "));
 
 beforeEach(() => {
-  person = new CliTestHarness();
+  cli = new CliTestHarness();
   for (const object of [
     buildSampleCluster(PLUGIN_ACTION_CLUSTER_SPEC),
     SAMPLE_WEB_USER,
     buildSucceededBackup("monday", "2026-11-16T02:30:00Z"),
   ])
-    person.api.put(object);
+    cli.api.put(object);
 });
 
 describe("--dry-run", () => {
@@ -31,9 +31,9 @@ describe("--dry-run", () => {
     ["stop shop --dry-run=", false, 2],
     ["users drop web --dry-run=server", true, 3],
   ])("%s with read-only permissions: submits %s, exits with %i", async (line, submits, code) => {
-    person.api.mayDo = (verb) => verb === "get";
+    cli.api.isAllowed = (verb) => verb === "get";
     expect((await run(line)).code).toBe(code);
-    expect(person.api.asked.some((request) => !request.startsWith("get"))).toBe(submits);
+    expect(cli.api.requests.some((request) => !request.startsWith("get"))).toBe(submits);
   });
 
   test.each([
@@ -43,13 +43,13 @@ describe("--dry-run", () => {
     ["false", 1],
   ])("=%s creates %i operations", async (mode, count) => {
     expect((await run(`stop shop --no-wait --dry-run=${mode}`)).code).toBe(0);
-    expect(person.api.all("MySQLOperation")).toHaveLength(count);
+    expect(cli.api.all("MySQLOperation")).toHaveLength(count);
   });
 });
 
 test.each(["-v 6", "-v6", "-v=6", "--v=6"])("%s sets the log level", async (flag) => {
   await run(`users ${flag}`);
-  expect(person.common?.v).toBe("6");
+  expect(cli.globalFlags?.v).toBe("6");
 });
 
 test.each([
@@ -71,16 +71,16 @@ test.each([
     code: 0,
     err: "context live\n",
   });
-  expect(person.api.all("MySQLOperation")).toMatchObject([{ spec: { at: "window" } }]);
+  expect(cli.api.all("MySQLOperation")).toMatchObject([{ spec: { at: "window" } }]);
 });
 
 describe("confirmation", () => {
   test.each(["users drop web", "restore shop"])("%s names the context before it asks", async (line) => {
-    person.isAtTerminal = true;
-    person.answers = ["no"];
+    cli.isAtTerminal = true;
+    cli.promptReplies = ["no"];
     expect((await run(`${line} --context=live`)).code).toBe(1);
-    expect(person.prompts).toEqual([expect.stringMatching(/context live\n.*Type /s)]);
-    expect(person.api.asked.filter((request) => !/^(get|list) /.test(request))).toEqual([]);
+    expect(cli.prompts).toEqual([expect.stringMatching(/context live\n.*Type /s)]);
+    expect(cli.api.requests.filter((request) => !/^(get|list) /.test(request))).toEqual([]);
   });
 
   test.each([
@@ -89,11 +89,11 @@ describe("confirmation", () => {
     { when: "in a script without a terminal", terminal: false },
     { when: "in a CI job with a terminal", terminal: true, ci: "true" },
   ])("a user is dropped $when", async ({ terminal, answers = [], flag = "", ci = "" }) => {
-    person.isAtTerminal = terminal;
-    person.answers = answers;
-    person.environment["CI"] = ci;
+    cli.isAtTerminal = terminal;
+    cli.promptReplies = answers;
+    cli.environment["CI"] = ci;
     expect((await run(`users drop web${flag}`)).code).toBe(0);
-    expect(person.api.all("MySQLUser")).toEqual([]);
+    expect(cli.api.all("MySQLUser")).toEqual([]);
   });
 });
 
@@ -109,14 +109,14 @@ test.each([
   ["backup shop --snapshot --database=a", PLUGIN_ACTION_CLUSTER_SPEC, "excludes --dump and --database", 2],
   ["users drop web --at=window", PLUGIN_ACTION_CLUSTER_SPEC, "--at applies only to users rotate", 2],
 ])("%s fails without changing anything", async (line, spec, message, code) => {
-  person.api.put(buildSampleCluster(spec));
-  person.meanwhile = () => person.stop();
+  cli.api.put(buildSampleCluster(spec));
+  cli.onSleep = () => cli.stop();
   expect(await run(line)).toMatchObject({ code, err: expect.stringContaining(message) });
-  expect(person.api.asked.filter((request) => !request.startsWith("get"))).toEqual([]);
+  expect(cli.api.requests.filter((request) => !request.startsWith("get"))).toEqual([]);
 });
 
 test("backup --no-wait queues a backup without a store, with a warning", async () => {
-  person.api.put(buildSampleCluster());
+  cli.api.put(buildSampleCluster());
   expect(await run("backup shop --no-wait")).toMatchObject({
     code: 0,
     err: expect.stringContaining("warning: shop has no backup store"),
@@ -125,8 +125,8 @@ test("backup --no-wait queues a backup without a store, with a warning", async (
 
 describe("cancel", () => {
   let name: string;
-  const operation = () => person.api.all("MySQLOperation")[0];
-  const finish = (phase: string) => void person.api.put({ ...operation(), status: { phase } } as never);
+  const operation = () => cli.api.all("MySQLOperation")[0];
+  const finish = (phase: string) => void cli.api.put({ ...operation(), status: { phase } } as never);
   beforeEach(async () => {
     name = (await run("restart shop --no-wait -o name")).out.trim();
   });
@@ -136,7 +136,7 @@ describe("cancel", () => {
     ["Succeeded", 1],
     ["Failed", 1],
   ])("waits until the operation is %s, and exits with %i", async (phase, code) => {
-    person.meanwhile = () => finish(phase);
+    cli.onSleep = () => finish(phase);
     expect((await run(`cancel ${name}`)).code).toBe(code);
     expect(operation()).toMatchObject({ spec: { cancel: true }, status: { phase } });
   });

@@ -11,7 +11,7 @@ import { waitForCompletion, type CompletionWaitOptions } from "./waitForCompleti
 export const DRY_RUN_FLAG = {
   "dry-run": {
     type: "string",
-    value: "MODE",
+    valueName: "MODE",
     optionalValue: true,
     choices: ["client", "server", "none"],
     defaultText: "none",
@@ -24,7 +24,7 @@ export const ACTION_FLAGS = {
   "no-wait": { type: "boolean", help: "Return immediately instead of waiting for the action to finish." },
   "wait-timeout": {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "Stop waiting after this long, for example 10m. The action itself continues.",
   },
 } as const satisfies FlagDefinitions;
@@ -33,9 +33,9 @@ export interface ResourceAction<T extends KubeObject> extends CompletionWaitOpti
   readonly object: T;
   /** Objects that are created after `object`. The action does not wait for them. */
   readonly dependents?: readonly KubeObject[];
-  readonly cancel: string;
+  readonly cancelCommand: string;
   /** Returns the next steps to print after success. */
-  readonly next?: (object: T) => readonly string[];
+  readonly listNextSteps?: (object: T) => readonly string[];
 }
 
 /** @throws CliError if the resource is rejected or the action fails */
@@ -43,16 +43,16 @@ export async function createResourceAndWait<T extends KubeObject>(
   call: CommandInvocation<typeof ACTION_FLAGS>,
   action: ResourceAction<T>,
 ): Promise<CliExitCode> {
-  const { switches, output } = call;
-  if (switches["dry-run"]) return printDryRun(call, action.object, action.dependents);
+  const { flags, output } = call;
+  if (flags["dry-run"]) return printDryRun(call, action.object, action.dependents);
   const { api } = await call.connect();
   await printKubeContextOnce(call);
   const created = await api.create(action.object);
   const name = describeObjectRef(toObjectRef(action.object));
   if (!created) throw new CliError(`${name} already exists; nothing was changed`);
   for (const dependent of action.dependents ?? []) await createDependent(call, dependent, name);
-  if (switches["no-wait"]) {
-    output.show(created, () => [`${name} created. To cancel it, run: ${action.cancel}`]);
+  if (flags["no-wait"]) {
+    output.show(created, () => [`${name} created. To cancel it, run: ${action.cancelCommand}`]);
     return CLI_EXIT_CODES.done;
   }
   const ended = await waitForCompletion(call, action.object, action).catch((error: unknown) => {
@@ -63,8 +63,8 @@ export async function createResourceAndWait<T extends KubeObject>(
     );
   });
   if (!ended) return CLI_EXIT_CODES.interrupted;
-  const last = ended.last ?? action.object;
-  output.show(last, () => [ended.result, ...(action.next?.(last) ?? [])]);
+  const last = ended.finalObject ?? action.object;
+  output.show(last, () => [ended.result, ...(action.listNextSteps?.(last) ?? [])]);
   return CLI_EXIT_CODES.done;
 }
 
@@ -75,10 +75,10 @@ async function createDependent(
 ): Promise<void> {
   const name = describeObjectRef(toObjectRef(object));
   const created = await (await call.connect()).api.create(object).catch((error: unknown) => {
-    const { message, exit } = toCliError(error);
+    const { message, exitCode } = toCliError(error);
     throw new CliError(
       `${owner} was created, but ${name} was not: ${message}. To print all objects, repeat the command with --dry-run=client.`,
-      exit,
+      exitCode,
     );
   });
   call.output.printNotice(
@@ -95,7 +95,7 @@ export async function printDryRun(
   object: KubeObject,
   dependents: readonly KubeObject[] = [],
 ): Promise<CliExitCode> {
-  const mode = call.switches["dry-run"];
+  const mode = call.flags["dry-run"];
   const submit = async (): Promise<object[]> => {
     const { api } = await call.connect();
     const accepted: object[] = [];
@@ -124,4 +124,4 @@ const withoutManagedFields = (object: KubeObject): object => ({
 
 /** Returns true if there is no usable kubeconfig. */
 const isUnconfigured = (error: unknown): boolean =>
-  error instanceof CliError && error.exit === CLI_EXIT_CODES.failed;
+  error instanceof CliError && error.exitCode === CLI_EXIT_CODES.failed;

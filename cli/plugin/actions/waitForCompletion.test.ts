@@ -5,10 +5,10 @@ import { KubeError } from "../../../lib/kube/port";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  person.api.put(buildSampleCluster());
+  cli = new CliTestHarness();
+  cli.api.put(buildSampleCluster());
 });
 
 const step = (name: string, message?: string) => ({
@@ -20,10 +20,10 @@ const step = (name: string, message?: string) => ({
 /** Sets the operation's status to the next of these values at each poll. */
 function scheduleStatuses(...all: readonly MySQLOperationStatus[]): void {
   const left = [...all];
-  person.meanwhile = () => {
-    const [operation] = person.api.all("MySQLOperation") as MySQLOperation[];
+  cli.onSleep = () => {
+    const [operation] = cli.api.all("MySQLOperation") as MySQLOperation[];
     const status = left.shift();
-    if (operation && status) person.api.put({ ...operation, status });
+    if (operation && status) cli.api.put({ ...operation, status });
   };
 }
 
@@ -36,7 +36,7 @@ test("without a terminal, the result goes to stdout and each step once to stderr
     { phase: "Running", progress: "1/2", steps: [step("await writes")] },
     { phase: "Succeeded", result: RESULT },
   );
-  const { out, err, code } = await person.runCommand("switchover", "shop");
+  const { out, err, code } = await cli.runCommand("switchover", "shop");
   expect(out).toBe(`${RESULT}\n`);
   expect(err.split("\n")).toEqual([
     "context test",
@@ -49,12 +49,12 @@ test("without a terminal, the result goes to stdout and each step once to stderr
 });
 
 test("in a terminal, progress is one line that is erased at the end", async () => {
-  person.isAtTerminal = true;
+  cli.isAtTerminal = true;
   scheduleStatuses(
     { phase: "Running", steps: [step("x".repeat(300))] },
     { phase: "Succeeded", result: RESULT },
   );
-  const { err } = await person.runCommand("switchover");
+  const { err } = await cli.runCommand("switchover");
   const lines = err.split("\r\u001b[K");
   expect(lines.slice(0, 2)).toEqual(["context test\n", "0:00  Queued"]);
   expect(lines[2]).toHaveLength(119);
@@ -65,81 +65,80 @@ test("in a terminal, progress is one line that is erased at the end", async () =
 describe("waiting for an operation", () => {
   test("fails with the controller's message if the operation fails", async () => {
     scheduleStatuses({ phase: "Failed", result: "shop-2 lags by 12.3 s." });
-    const { out, err, code } = await person.runCommand("switchover", "--to=shop-2");
+    const { out, err, code } = await cli.runCommand("switchover", "--to=shop-2");
     expect([out, code]).toEqual(["", 1]);
     expect(err).toContain("error: shop-2 lags by 12.3 s.");
   });
 
   test("stops on Ctrl-C and prints the command that cancels the operation", async () => {
-    person.meanwhile = () => person.stop();
-    const { err, code } = await person.runCommand("restart");
+    cli.onSleep = () => cli.stop();
+    const { err, code } = await cli.runCommand("restart");
     expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 is still in progress.");
     expect(err).toContain("kubectl porpoise cancel shop-restart-20261121120000 -n retail");
     expect(code).toBe(130);
   });
 
   test("is skipped with --no-wait", async () => {
-    const { out, code } = await person.runCommand("stop", "shop", "--no-wait");
+    const { out, code } = await cli.runCommand("stop", "shop", "--no-wait");
     expect(out).toMatch(/^MySQLOperation retail\/shop-stop-20261121120000 created/);
     expect(code).toBe(0);
-    expect((await person.runCommand("start", "--no-wait", "-o", "name")).out).toBe(
+    expect((await cli.runCommand("start", "--no-wait", "-o", "name")).out).toBe(
       "mysqloperation.porpoise.dev/shop-start-20261121120000\n",
     );
   });
 
   test("fails if the operation is deleted", async () => {
-    person.meanwhile = () =>
-      void person.api.objects.delete("MySQLOperation retail/shop-start-20261121120000");
-    const { err, code } = await person.runCommand("start");
+    cli.onSleep = () => void cli.api.objects.delete("MySQLOperation retail/shop-start-20261121120000");
+    const { err, code } = await cli.runCommand("start");
     expect(err).toContain("MySQLOperation retail/shop-start-20261121120000 was deleted");
     expect(code).toBe(1);
   });
 });
 
 test("waiting survives a short API server outage and fails after a long one", async () => {
-  const { get } = person.api;
+  const { get } = cli.api;
   const away = new KubeError(0, "get MySQLOperation", "no answer");
-  person.meanwhile = () => void (person.api.get = () => Promise.reject(away));
-  const { err, code } = await person.runCommand("restart");
+  cli.onSleep = () => void (cli.api.get = () => Promise.reject(away));
+  const { err, code } = await cli.runCommand("restart");
   expect(err).toContain("the API server is not responding; retrying\n");
   expect(code).toBe(5);
   let polls = 0;
-  person.api.get = get;
-  person.api.objects.clear();
-  person.api.put(buildSampleCluster());
-  person.meanwhile = () => {
+  cli.api.get = get;
+  cli.api.objects.clear();
+  cli.api.put(buildSampleCluster());
+  cli.onSleep = () => {
     polls += 1;
-    person.api.get = polls === 1 ? () => Promise.reject(away) : get;
-    const [operation] = person.api.all("MySQLOperation") as MySQLOperation[];
+    cli.api.get = polls === 1 ? () => Promise.reject(away) : get;
+    const [operation] = cli.api.all("MySQLOperation") as MySQLOperation[];
     if (polls > 2 && operation)
-      person.api.put({ ...operation, status: { phase: "Succeeded", result: "done" } } as MySQLOperation);
+      cli.api.put({ ...operation, status: { phase: "Succeeded", result: "done" } } as MySQLOperation);
   };
-  expect((await person.runCommand("restart")).code).toBe(0);
+  expect((await cli.runCommand("restart")).code).toBe(0);
 });
 
 test("admission warnings and errors are printed unchanged", async () => {
-  person.api.warnings = ["plan: restart shop-0, shop-2, then shop-1 after a switchover"];
-  const { err } = await person.runCommand("restart", "--no-wait");
+  cli.api.warnings = ["plan: restart shop-0, shop-2, then shop-1 after a switchover"];
+  const { err } = await cli.runCommand("restart", "--no-wait");
   expect(err).toBe("context test\nplan: restart shop-0, shop-2, then shop-1 after a switchover\n");
   const message =
     'admission webhook "porpoise" denied the request: spec.switchover.to: is a witness; got shop-witness.';
-  person.api.create = () => Promise.reject(new KubeError(400, "create MySQLOperation", message));
-  const refused = await person.runCommand("switchover", "--to=shop-witness");
+  cli.api.create = () => Promise.reject(new KubeError(400, "create MySQLOperation", message));
+  const refused = await cli.runCommand("switchover", "--to=shop-witness");
   expect(refused.err).toContain(message);
   expect(refused.code).toBe(1);
 });
 
 test("a missing permission is reported on one line with the verb and resource", async () => {
-  person.api.mayDo = (verb) => verb !== "create";
-  const { err, code } = await person.runCommand("switchover", "shop");
+  cli.api.isAllowed = (verb) => verb !== "create";
+  const { err, code } = await cli.runCommand("switchover", "shop");
   expect(err.trim().split("\n")).toEqual(["context test", expect.stringMatching(/^error: /)]);
   expect(err).toContain('cannot create resource "mysqloperations" in API group "porpoise.dev"');
   expect(code).toBe(3);
 });
 
 test("a user who can create but not read an operation learns that it was created", async () => {
-  person.api.mayDo = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
-  const { err, code } = await person.runCommand("switchover", "shop");
+  cli.api.isAllowed = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
+  const { err, code } = await cli.runCommand("switchover", "shop");
   expect(err).toMatch(
     /^context test\nerror: MySQLOperation .* was created and continues to run, but its progress cannot be shown: cannot get MySQLOperation.*forbidden/,
   );
@@ -147,8 +146,8 @@ test("a user who can create but not read an operation learns that it was created
 });
 
 test("--dry-run prints the manifest without write permissions", async () => {
-  person.api.mayDo = (verb) => verb !== "create";
-  const { out, err, code } = await person.runCommand("restart", "--dry-run");
+  cli.api.isAllowed = (verb) => verb !== "create";
+  const { out, err, code } = await cli.runCommand("restart", "--dry-run");
   expect(out).toContain("type: restart");
   expect(err).toMatch(/^warning: not validated by the API server: cannot create MySQLOperation/);
   expect(code).toBe(0);
@@ -169,7 +168,7 @@ test.each([
   [["users", "burn", "api"], "must be one of list, create, rotate, drop, secret", 2],
   [["users", "drop", "api"], "MySQLUser api not found in namespace retail", 4],
 ])("rejects the command line %j", async (line, message, exit) => {
-  const { err, code } = await person.runCommand(...line);
+  const { err, code } = await cli.runCommand(...line);
   expect(err).toContain(message);
   expect(code).toBe(exit);
 });

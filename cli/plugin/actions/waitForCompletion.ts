@@ -9,11 +9,11 @@ import { ProgressLine } from "./progressLine";
 export interface CompletionWaitOptions<T extends KubeObject> {
   readonly getProgress: (object: T) => ActionProgress;
   /** The result to report if the resource disappears. By default, that is a failure. */
-  readonly gone?: ActionProgress;
+  readonly progressIfDeleted?: ActionProgress;
   /** The maximum time to wait, unless --wait-timeout overrides it. */
-  readonly limitMs?: number;
+  readonly timeoutMs?: number;
   /** The command line that cancels the action. Absent if it cannot be cancelled. */
-  readonly cancel?: string;
+  readonly cancelCommand?: string;
 }
 
 /** Long enough for actions that copy a large database. */
@@ -27,7 +27,7 @@ const API_UNAVAILABLE = buildRunningProgress("the API server is not responding; 
 
 export interface CompletedAction<T> {
   /** The final state of the resource. */
-  readonly last: T | undefined;
+  readonly finalObject: T | undefined;
   readonly result: string;
 }
 
@@ -36,36 +36,41 @@ export interface CompletedAction<T> {
  * @throws CliError if the action fails or the wait times out
  */
 export async function waitForCompletion<T extends KubeObject>(
-  { world, connect, waitLimitMs }: Pick<CommandInvocation, "world" | "connect" | "waitLimitMs">,
+  { host, connect, waitLimitMs }: Pick<CommandInvocation, "host" | "connect" | "waitLimitMs">,
   object: T,
-  { getProgress: progressOf, gone, limitMs = DEFAULT_WAIT_LIMIT_MS, cancel }: CompletionWaitOptions<T>,
+  {
+    getProgress: progressOf,
+    progressIfDeleted,
+    timeoutMs = DEFAULT_WAIT_LIMIT_MS,
+    cancelCommand,
+  }: CompletionWaitOptions<T>,
 ): Promise<CompletedAction<T> | undefined> {
   const { api } = await connect();
   const ref = toObjectRef(object);
-  const line = new ProgressLine(world.err);
-  const cancelHint = cancel === undefined ? "" : ` To cancel it, run: ${cancel}`;
-  const since = world.nowMs();
+  const line = new ProgressLine(host.err);
+  const cancelHint = cancelCommand === undefined ? "" : ` To cancel it, run: ${cancelCommand}`;
+  const since = host.nowMs();
   let lastResponseMs = since;
-  const poll = async (): Promise<ActionProgress & { readonly last?: T }> => {
+  const poll = async (): Promise<ActionProgress & { readonly finalObject?: T }> => {
     try {
-      const last = await api.get<T>(ref);
-      lastResponseMs = world.nowMs();
-      return last
-        ? { last, ...progressOf(last) }
-        : (gone ?? buildFailedProgress(`${describeObjectRef(ref)} was deleted`));
+      const finalObject = await api.get<T>(ref);
+      lastResponseMs = host.nowMs();
+      return finalObject
+        ? { finalObject, ...progressOf(finalObject) }
+        : (progressIfDeleted ?? buildFailedProgress(`${describeObjectRef(ref)} was deleted`));
     } catch (error) {
-      if (isApiServerUnavailable(error) && world.nowMs() - lastResponseMs < MAX_API_OUTAGE_MS)
+      if (isApiServerUnavailable(error) && host.nowMs() - lastResponseMs < MAX_API_OUTAGE_MS)
         return API_UNAVAILABLE;
       throw error;
     }
   };
   try {
-    for (; !world.signal.aborted; await world.pause(POLL_INTERVAL_MS)) {
-      const { last, step, detail, end } = await poll();
-      if (end?.isGood) return { last, result: end.result };
+    for (; !host.signal.aborted; await host.pause(POLL_INTERVAL_MS)) {
+      const { finalObject, step, detail, end } = await poll();
+      if (end?.isGood) return { finalObject, result: end.result };
       if (end) throw new CliError(end.result);
-      const elapsedMs = world.nowMs() - since;
-      if (elapsedMs > (waitLimitMs ?? limitMs))
+      const elapsedMs = host.nowMs() - since;
+      if (elapsedMs > (waitLimitMs ?? timeoutMs))
         throw new CliError(
           `timed out waiting for ${describeObjectRef(ref)} (${step}). It is still in progress.${cancelHint}`,
           CLI_EXIT_CODES.timedOut,

@@ -44,19 +44,19 @@ export const listAuditWarnings = (subjects: readonly AuditSubject[]): string[] =
   ),
 ];
 
-export const formatAuditReport = ({ clusters }: AuditReport, paint: TextColouriser): string[] =>
+export const formatAuditReport = ({ clusters }: AuditReport, colourise: TextColouriser): string[] =>
   clusters.flatMap(({ namespace, name, mode, passed, violations, exempted }) => {
     const result = passed
-      ? paint("good", "passed")
-      : paint("bad", formatCount(violations.length, "violation"));
+      ? colourise("good", "passed")
+      : colourise("bad", formatCount(violations.length, "violation"));
     return [
       `${namespace}/${name}: ${result} (policy at admission: ${mode})`,
       ...violations.flatMap(({ rule, field, problem, remedy }) => [
-        `  ${paint("strong", rule)}: ${field}: ${problem}.`,
+        `  ${colourise("strong", rule)}: ${field}: ${problem}.`,
         `    ${remedy}`,
       ]),
       ...exempted.map(({ rule, field, problem }) =>
-        paint("dim", `  ${rule} (exempted): ${field}: ${problem}.`),
+        colourise("dim", `  ${rule} (exempted): ${field}: ${problem}.`),
       ),
     ];
   });

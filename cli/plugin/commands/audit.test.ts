@@ -5,10 +5,10 @@ import { buildAuditedState, buildProductionCluster } from "../../../test/samples
 import type { AuditReport } from "../audit/report";
 
 const { cluster, schedules, users, nodeZones = [] } = buildAuditedState();
-let person: CliTestHarness;
+let cli: CliTestHarness;
 
 const putNamespace = (exemptions: string) =>
-  person.api.put({
+  cli.api.put({
     apiVersion: "v1",
     kind: "Namespace",
     metadata: {
@@ -17,19 +17,19 @@ const putNamespace = (exemptions: string) =>
       annotations: { "porpoise.dev/policy-exemptions": exemptions },
     },
   });
-const deleteUser = () => person.api.objects.delete("MySQLUser retail/shop-api");
+const deleteUser = () => cli.api.objects.delete("MySQLUser retail/shop-api");
 
 beforeEach(() => {
-  person = new CliTestHarness();
-  for (const object of [cluster, ...schedules, ...users]) person.api.put(object);
+  cli = new CliTestHarness();
+  for (const object of [cluster, ...schedules, ...users]) cli.api.put(object);
   putNamespace("");
   for (const [name, zone = ""] of nodeZones)
-    person.api.put({
+    cli.api.put({
       apiVersion: "v1",
       kind: "Node",
       metadata: { name, labels: { "topology.kubernetes.io/zone": zone } },
     });
-  person.api.put({
+  cli.api.put({
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",
     metadata: { name: "disks", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
@@ -38,13 +38,13 @@ beforeEach(() => {
 });
 
 test("audit passes the production example, and names the rule when an object is missing", async () => {
-  expect(await person.runCommand("audit", "shop")).toEqual({
+  expect(await cli.runCommand("audit", "shop")).toEqual({
     out: "retail/shop: passed (policy at admission: enforce)\n",
     err: "",
     code: 0,
   });
   deleteUser();
-  const { out, code } = await person.runCommand("audit");
+  const { out, code } = await cli.runCommand("audit");
   expect(out.split("\n")).toEqual([
     "retail/shop: 1 violation (policy at admission: enforce)",
     "  application-account: MySQLUser: no application has its own account.",
@@ -57,15 +57,15 @@ test("audit passes the production example, and names the rule when an object is 
 test("audit shows exempted violations without failing, and warns about a misspelt exemption", async () => {
   deleteUser();
   putNamespace("shop/application-account, tsl");
-  const { out, err, code } = await person.runCommand("audit");
+  const { out, err, code } = await cli.runCommand("audit");
   expect(out).toContain("application-account (exempted)");
   expect(err).toContain("names no rule; got tsl");
   expect(code).toBe(0);
 });
 
 test("audit -A -o json reports each cluster with only its own schedules", async () => {
-  person.api.put(buildProductionCluster({ tls: {}, allowedNamespaces: ["*"] }, "lab"));
-  const { out, code } = await person.runCommand("audit", "-A", "-o", "json");
+  cli.api.put(buildProductionCluster({ tls: {}, allowedNamespaces: ["*"] }, "lab"));
+  const { out, code } = await cli.runCommand("audit", "-A", "-o", "json");
   const { passed, clusters } = JSON.parse(out) as AuditReport;
   expect([passed, code]).toEqual([false, 1]);
   expect(clusters.find(({ namespace }) => namespace === "retail")).toMatchObject({
@@ -86,27 +86,27 @@ test("audit -A -o json reports each cluster with only its own schedules", async 
 test("audit counts an account in another namespace only if the cluster allows that namespace", async () => {
   deleteUser();
   for (const { metadata, spec, ...user } of users)
-    person.api.put({
+    cli.api.put({
       ...user,
       metadata: { ...metadata, namespace: "web" },
       spec: { ...spec, clusterNamespace: "retail" },
     } as KubeObject);
-  expect((await person.runCommand("audit")).code).toBe(1);
-  person.api.put({ ...cluster, spec: { ...cluster.spec, allowedNamespaces: ["web"] } } as KubeObject);
-  expect((await person.runCommand("audit")).code).toBe(0);
+  expect((await cli.runCommand("audit")).code).toBe(1);
+  cli.api.put({ ...cluster, spec: { ...cluster.spec, allowedNamespaces: ["web"] } } as KubeObject);
+  expect((await cli.runCommand("audit")).code).toBe(0);
 });
 
 test("audit never passes a rule that it lacks the permission to check", async () => {
-  person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
-  const { out, err, code } = await person.runCommand("audit");
+  cli.api.isAllowed = (_, resource) => resource.startsWith("porpoise.dev/");
+  const { out, err, code } = await cli.runCommand("audit");
   expect(out).toMatch(/admission: unknown.*zones: .*permission to list nodes.*volume-expansion: /s);
   expect(err).toContain("you may not read namespace retail, so its exemptions were not applied");
   expect(code).toBe(1);
-  person.api.mayDo = (_, resource) => resource !== "porpoise.dev/mysqlbackupschedules";
-  expect((await person.runCommand("audit")).code).toBe(3);
+  cli.api.isAllowed = (_, resource) => resource !== "porpoise.dev/mysqlbackupschedules";
+  expect((await cli.runCommand("audit")).code).toBe(3);
 });
 
 test("audit fails if there is no cluster to check", async () => {
-  expect((await person.runCommand("audit", "-n", "retial")).code).toBe(4);
-  expect((await person.runCommand("audit", "shpo")).code).toBe(4);
+  expect((await cli.runCommand("audit", "-n", "retial")).code).toBe(4);
+  expect((await cli.runCommand("audit", "shpo")).code).toBe(4);
 });

@@ -8,11 +8,11 @@ import { defineCommand } from "../framework/command";
 export const backupCommand = defineCommand({
   name: "backup",
   help: "Take a backup of a cluster",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: {
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: {
     store: {
       type: "string",
-      value: "NAME",
+      valueName: "NAME",
       help: "Backup store to use. Defaults to the first in spec.backup.stores.",
     },
     differential: {
@@ -23,13 +23,13 @@ export const backupCommand = defineCommand({
     snapshot: { type: "boolean", help: "Take a VolumeSnapshot instead of copying the data files." },
     database: {
       type: "string",
-      value: "NAME",
+      valueName: "NAME",
       multiple: true,
       help: "Back up only this database. Implies --dump.",
     },
     expires: {
       type: "string",
-      value: "DURATION",
+      valueName: "DURATION",
       help: "Delete the backup this long after it completes, for example 30d. By default it never expires.",
     },
     wait: {
@@ -48,14 +48,14 @@ kubectl porpoise backup shop --snapshot
 # Dump one database and keep the dump for 30 days
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
-    const { store, expires, wait, "no-wait": noWait } = call.switches;
+    const { store, expires, wait, "no-wait": noWait } = call.flags;
     if (wait && noWait) throw createUsageError("--wait and --no-wait cannot be used together");
-    const method = selectMethod(call.switches);
-    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const method = selectMethod(call.flags);
+    const cluster = await resolveClusterArgument(call, call.args[0]);
     const problem = checkBackupStoreExists(cluster, store);
     if (problem !== undefined) {
       // A script may generate a manifest, or queue a backup with --no-wait, before it configures the store.
-      const dryRun = call.switches["dry-run"];
+      const dryRun = call.flags["dry-run"];
       if (dryRun ? dryRun === "server" : !noWait) throw new CliError(problem);
       call.output.printNotice(`warning: ${problem}`);
     }
@@ -64,9 +64,9 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
       ...method,
       ...(expires !== undefined && { expires }),
     };
-    const object = buildBackupResource(cluster, details, call.world.nowMs());
-    const cancel = formatKubectlDelete(object.kind, object.metadata);
-    return createResourceAndWait(call, { object, getProgress: getBackupProgress, cancel });
+    const object = buildBackupResource(cluster, details, call.host.nowMs());
+    const cancelCommand = formatKubectlDelete(object.kind, object.metadata);
+    return createResourceAndWait(call, { object, getProgress: getBackupProgress, cancelCommand });
   },
 });
 

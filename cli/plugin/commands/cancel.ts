@@ -14,8 +14,8 @@ const CHANGE = { spec: { cancel: true } };
 export const cancelCommand = defineCommand({
   name: "cancel",
   help: "Cancel a queued or running operation",
-  words: [{ name: "OPERATION" }],
-  switches: ACTION_FLAGS,
+  args: [{ name: "OPERATION" }],
+  flags: ACTION_FLAGS,
   description: ["A running operation stops at the next point at which no step is left incomplete."],
   examples: `
 # List the operations in progress
@@ -23,10 +23,10 @@ kubectl porpoise status shop
 # Cancel one of them
 kubectl porpoise cancel shop-restart-20261121120000`,
   async run(call) {
-    const { output, switches } = call;
+    const { output, flags } = call;
     const { api, namespace } = await call.connect();
     // Accepts what `-o name` prints.
-    const name = (call.words[0] ?? "").replace(/^mysqloperations?(\.porpoise\.dev)?\//, "");
+    const name = (call.args[0] ?? "").replace(/^mysqloperations?(\.porpoise\.dev)?\//, "");
     const operation = await api.get<MySQLOperation>({
       apiVersion: API_VERSION,
       kind: MYSQLOPERATION_KIND,
@@ -43,16 +43,16 @@ kubectl porpoise cancel shop-restart-20261121120000`,
     const { end } = getCancellationProgress(operation);
     if (end?.isGood) return output.show(operation, () => [end.result]);
     if (end) throw new CliError(end.result);
-    if (switches["dry-run"]) {
-      if (switches["dry-run"] === "server") await api.dryRunPatch(toObjectRef(operation), CHANGE);
+    if (flags["dry-run"]) {
+      if (flags["dry-run"] === "server") await api.dryRunPatch(toObjectRef(operation), CHANGE);
       const changed = { ...operation, spec: { ...operation.spec, ...CHANGE.spec } };
       return output.show(changed, () => [`would cancel MySQLOperation ${name}`]);
     }
     await printKubeContextOnce(call);
     const patched = await api.patch<MySQLOperation>(toObjectRef(operation), CHANGE);
-    if (switches["no-wait"]) return output.show(patched, () => [`Requested the cancellation of ${name}.`]);
+    if (flags["no-wait"]) return output.show(patched, () => [`Requested the cancellation of ${name}.`]);
     const ended = await waitForCompletion(call, patched, { getProgress: getCancellationProgress });
-    if (ended) output.show(ended.last ?? patched, () => [ended.result]);
+    if (ended) output.show(ended.finalObject ?? patched, () => [ended.result]);
   },
 });
 

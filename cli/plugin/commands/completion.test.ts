@@ -4,16 +4,16 @@ import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 import { COMPLETION_SCRIPTS, COMPLETION_SHELLS } from "../completion/scripts";
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  person.api.put(buildSampleCluster());
-  person.api.put({ ...buildSampleCluster(), metadata: { name: "web", namespace: "sales" } });
+  cli = new CliTestHarness();
+  cli.api.put(buildSampleCluster());
+  cli.api.put({ ...buildSampleCluster(), metadata: { name: "web", namespace: "sales" } });
 });
 
 /** Returns the completion candidates without their descriptions. */
 async function getCandidates(...line: readonly string[]): Promise<string[]> {
-  const { out, err } = await person.runCommand("__complete", "--", ...line);
+  const { out, err } = await cli.runCommand("__complete", "--", ...line);
   expect(err).toBe("");
   const lines = out.trim().split("\n");
   expect(lines.pop()).toBe(":4");
@@ -48,18 +48,18 @@ describe("shell completion", () => {
   ])("for %j offers %j", async (line, words) => expect(await getCandidates(...line)).toEqual(words));
 
   test("offers nothing if the lookup is denied", async () => {
-    person.api.mayDo = () => false;
+    cli.api.isAllowed = () => false;
     expect(await getCandidates("status", "")).toEqual([]);
   });
 });
 
 test("__complete is hidden from the help and from completion", async () => {
-  expect((await person.runCommand("help")).out).not.toContain("__complete");
+  expect((await cli.runCommand("help")).out).not.toContain("__complete");
   expect(await getCandidates("__")).toEqual([]);
 });
 
 test.each(COMPLETION_SHELLS)("completion prints the script for %s", async (shell) => {
-  expect((await person.runCommand("completion", shell)).out).toBe(COMPLETION_SCRIPTS[shell]);
+  expect((await cli.runCommand("completion", shell)).out).toBe(COMPLETION_SCRIPTS[shell]);
 });
 
 test("the bash script passes the command line to the plugin and reads its candidates", () => {

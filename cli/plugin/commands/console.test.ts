@@ -4,14 +4,14 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 const ADDRESS = /^http:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}\n$/;
 
 test("console prints its URL, opens a browser and stops on Ctrl-C", async () => {
-  const person = new CliTestHarness();
+  const cli = new CliTestHarness();
   let address = "";
-  person.written = ([, opened = ""]) => {
+  cli.onCapture = ([, opened = ""]) => {
     address = opened;
     return { code: 0, out: "", err: "" };
   };
-  person.meanwhile = () => person.stop();
-  const { out, err, code } = await person.runCommand("console");
+  cli.onSleep = () => cli.stop();
+  const { out, err, code } = await cli.runCommand("console");
   expect(out).toMatch(ADDRESS);
   expect([err, code]).toEqual(["Press Ctrl-C to stop the console.\n", 130]);
   // The browser gets a different token, because other local users can read its arguments.
@@ -25,16 +25,16 @@ test("console prints its URL, opens a browser and stops on Ctrl-C", async () => 
 });
 
 test("console --no-open only prints the URL", async () => {
-  const person = new CliTestHarness();
-  person.meanwhile = () => person.stop();
-  expect((await person.runCommand("console", "--no-open")).out).toMatch(ADDRESS);
-  expect(person.programs).toEqual([]);
+  const cli = new CliTestHarness();
+  cli.onSleep = () => cli.stop();
+  expect((await cli.runCommand("console", "--no-open")).out).toMatch(ADDRESS);
+  expect(cli.executedCommands).toEqual([]);
 });
 
 test("console with a cluster name links to that cluster's page", async () => {
-  const person = new CliTestHarness();
-  person.meanwhile = () => person.stop();
-  const { out } = await person.runCommand("console", "shop", "--no-open", "-n", "sales");
+  const cli = new CliTestHarness();
+  cli.onSleep = () => cli.stop();
+  const { out } = await cli.runCommand("console", "shop", "--no-open", "-n", "sales");
   expect(out).toMatch(/\/\?token=[\w-]{32}#\/cluster\/sales\/shop\n$/);
 });
 

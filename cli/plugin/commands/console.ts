@@ -7,15 +7,15 @@ import { fetchSessions, selectMember } from "../sessions/agent";
 import { fetchQueryStatistics } from "../top/fetchStatistics";
 
 const FLAGS = {
-  port: { type: "string", value: "PORT", help: "Local port to listen on. Defaults to a free port." },
+  port: { type: "string", valueName: "PORT", help: "Local port to listen on. Defaults to a free port." },
   "no-open": { type: "boolean", help: "Print the URL without opening a browser." },
 } as const satisfies FlagDefinitions;
 
 export const consoleCommand = defineCommand({
   name: "console",
   help: "Open the web console",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "The console listens on 127.0.0.1 until you press Ctrl-C. It uses your kubeconfig and has no permissions of its own.",
   ],
@@ -27,40 +27,40 @@ kubectl porpoise console shop
 # Run the console on a remote machine and forward its port
 ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --no-open --port=8090`,
   async run(call) {
-    const { world, output, common, switches } = call;
-    const port = Number(switches.port ?? 0);
+    const { host, output, globalFlags, flags } = call;
+    const port = Number(flags.port ?? 0);
     if (!Number.isInteger(port) || port < 0 || port > 65_535)
-      throw createUsageError(`--port must be an integer from 0 to 65535; got ${switches.port}`);
+      throw createUsageError(`--port must be an integer from 0 to 65535; got ${flags.port}`);
     const warnings = new AdmissionWarningCollector();
-    const connection = await world.connect(common, warnings.onWarning);
+    const connection = await host.connect(globalFlags, warnings.onWarning);
     // Loaded on demand, because no other command needs it.
     const { startConsole } = await import("../../console/server/app");
     const dependencies = {
       connection,
       warnings,
-      only: common.namespace,
-      nowMs: () => world.nowMs(),
+      onlyNamespace: globalFlags.namespace,
+      nowMs: () => host.nowMs(),
       fetchStatements: (cluster: MySQLCluster) => fetchQueryStatistics(call, selectMember(cluster)),
       fetchSessions: (cluster: MySQLCluster) => fetchSessions(call, selectMember(cluster)),
     };
     const server = await startConsole(dependencies, { port });
-    const [name] = call.words;
+    const [name] = call.args;
     const fragment =
       name === undefined ? "" : `#/cluster/${connection.namespace}/${encodeURIComponent(name)}`;
-    output.printLines([`${server.address}${fragment}`]);
+    output.printLines([`${server.loginUrl}${fragment}`]);
     output.printNotice("Press Ctrl-C to stop the console.");
-    if (!switches["no-open"]) await openBrowser(world, `${server.opening}${fragment}`);
-    while (!world.signal.aborted) await world.pause(60_000);
+    if (!flags["no-open"]) await openBrowser(host, `${server.browserUrl}${fragment}`);
+    while (!host.signal.aborted) await host.pause(60_000);
     await server.close();
   },
 });
 
 /** Opens the default browser. Errors are ignored, because the user can open the printed URL instead. */
-async function openBrowser(world: CliHost, address: string): Promise<void> {
+async function openBrowser(host: CliHost, address: string): Promise<void> {
   const programs: Readonly<Record<string, readonly [string, ...string[]]>> = {
     darwin: ["open"],
     win32: ["rundll32", "url.dll,FileProtocolHandler"],
   };
-  const [program, ...words] = programs[process.platform] ?? ["xdg-open"];
-  await world.capture(program, [...words, address], "").catch(() => undefined);
+  const [program, ...args] = programs[process.platform] ?? ["xdg-open"];
+  await host.capture(program, [...args, address], "").catch(() => undefined);
 }

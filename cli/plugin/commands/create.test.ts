@@ -3,15 +3,15 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
 test("create prompts for omitted flags and uses the default for an empty answer", async () => {
-  const person = new CliTestHarness();
-  person.isAtTerminal = true;
-  person.answers = ["5", "4Gi", "", ""];
-  person.meanwhile = () => {
-    const cluster = person.api.find<MySQLCluster>("MySQLCluster retail/shop");
-    if (cluster) person.api.put({ ...cluster, status: { phase: "Ready", ready: "5/5" } } as MySQLCluster);
+  const cli = new CliTestHarness();
+  cli.isAtTerminal = true;
+  cli.promptReplies = ["5", "4Gi", "", ""];
+  cli.onSleep = () => {
+    const cluster = cli.api.find<MySQLCluster>("MySQLCluster retail/shop");
+    if (cluster) cli.api.put({ ...cluster, status: { phase: "Ready", ready: "5/5" } } as MySQLCluster);
   };
-  const { out, code } = await person.runCommand("create", "shop", "--storage=20Gi");
-  expect(person.api.find("MySQLCluster retail/shop")).toMatchObject({
+  const { out, code } = await cli.runCommand("create", "shop", "--storage=20Gi");
+  expect(cli.api.find("MySQLCluster retail/shop")).toMatchObject({
     spec: { instances: 5, storage: { size: "20Gi" }, resources: { requests: { memory: "4Gi" } } },
   });
   expect(out.split("\n").slice(0, 3)).toEqual([
@@ -23,28 +23,28 @@ test("create prompts for omitted flags and uses the default for an empty answer"
 });
 
 test("create does not prompt without a terminal or with --yes, and rejects an existing name", async () => {
-  const person = new CliTestHarness();
-  expect((await person.runCommand("create", "shop", "--no-wait")).code).toBe(0);
-  person.isAtTerminal = true;
-  expect((await person.runCommand("create", "till", "--yes", "--no-wait")).code).toBe(0);
-  expect(person.api.all("MySQLCluster").map(({ metadata }) => metadata.name)).toEqual(["shop", "till"]);
-  const { err, code } = await person.runCommand("create", "till", "--yes");
+  const cli = new CliTestHarness();
+  expect((await cli.runCommand("create", "shop", "--no-wait")).code).toBe(0);
+  cli.isAtTerminal = true;
+  expect((await cli.runCommand("create", "till", "--yes", "--no-wait")).code).toBe(0);
+  expect(cli.api.all("MySQLCluster").map(({ metadata }) => metadata.name)).toEqual(["shop", "till"]);
+  const { err, code } = await cli.runCommand("create", "till", "--yes");
   expect(err).toContain("MySQLCluster retail/till already exists; nothing was changed");
   expect(code).toBe(1);
 });
 
 test("create --dry-run rejects invalid flags without contacting the API server", async () => {
-  const person = new CliTestHarness();
-  person.api.dryRunCreate = () => Promise.reject(new Error("unexpected request"));
-  const { err, code } = await person.runCommand("create", "--instances=none", "--dry-run");
+  const cli = new CliTestHarness();
+  cli.api.dryRunCreate = () => Promise.reject(new Error("unexpected request"));
+  const { err, code } = await cli.runCommand("create", "--instances=none", "--dry-run");
   expect(err).toContain("--instances must be a positive integer; got none");
   expect(code).toBe(2);
-  expect((await person.runCommand("create", "--memory=much", "--dry-run")).code).toBe(2);
+  expect((await cli.runCommand("create", "--memory=much", "--dry-run")).code).toBe(2);
 });
 
 test("create --timeout stops waiting and exits with 6", async () => {
-  const person = new CliTestHarness();
-  const { err, code } = await person.runCommand("create", "shop", "--timeout=1m");
+  const cli = new CliTestHarness();
+  const { err, code } = await cli.runCommand("create", "shop", "--timeout=1m");
   expect(err).toContain(
     "timed out waiting for MySQLCluster retail/shop (Pending). It is still in progress. To cancel it, run: kubectl delete mysqlcluster shop -n retail",
   );
@@ -52,9 +52,9 @@ test("create --timeout stops waiting and exits with 6", async () => {
 });
 
 test("create keeps waiting while pods are unschedulable, and fails if the spec is rejected", async () => {
-  const person = new CliTestHarness();
+  const cli = new CliTestHarness();
   const stalled = (reason: string) => () => {
-    const cluster = person.api.find<MySQLCluster>("MySQLCluster retail/shop")!;
+    const cluster = cli.api.find<MySQLCluster>("MySQLCluster retail/shop")!;
     const condition = {
       type: "Stalled",
       status: "True",
@@ -62,13 +62,13 @@ test("create keeps waiting while pods are unschedulable, and fails if the spec i
       message: "No node has room.",
       lastTransitionTime: "",
     };
-    person.api.put({ ...cluster, status: { phase: "Creating", conditions: [condition] } } as never);
+    cli.api.put({ ...cluster, status: { phase: "Creating", conditions: [condition] } } as never);
   };
-  person.meanwhile = stalled("Unschedulable");
-  expect((await person.runCommand("create", "shop", "--timeout=1m")).err).toContain(
+  cli.onSleep = stalled("Unschedulable");
+  expect((await cli.runCommand("create", "shop", "--timeout=1m")).err).toContain(
     "Creating: No node has room.",
   );
-  person.api.objects.clear();
-  person.meanwhile = stalled("Refused");
-  expect((await person.runCommand("create", "shop")).code).toBe(1);
+  cli.api.objects.clear();
+  cli.onSleep = stalled("Refused");
+  expect((await cli.runCommand("create", "shop")).code).toBe(1);
 });

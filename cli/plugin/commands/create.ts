@@ -17,43 +17,43 @@ import { defineCommand, type CommandInvocation } from "../framework/command";
 const FLAGS = {
   instances: {
     type: "string",
-    value: "NUMBER",
+    valueName: "NUMBER",
     defaultText: CREATE_CLUSTER_PROMPTS.instances.defaultValue,
     help: "Number of MySQL instances. Three tolerate the loss of one.",
   },
   storage: {
     type: "string",
-    value: "SIZE",
+    valueName: "SIZE",
     defaultText: CREATE_CLUSTER_PROMPTS.storage.defaultValue,
     help: "Volume size per instance.",
   },
   "storage-class": {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     help: "StorageClass of the volumes. If omitted, the default StorageClass is used.",
   },
   memory: {
     type: "string",
-    value: "SIZE",
+    valueName: "SIZE",
     defaultText: CREATE_CLUSTER_PROMPTS.memory.defaultValue,
     help: "Memory per instance.",
   },
   cpu: {
     type: "string",
-    value: "NUMBER",
+    valueName: "NUMBER",
     defaultText: CREATE_CLUSTER_PROMPTS.cpu.defaultValue,
     help: "CPU request per instance.",
   },
   database: {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     defaultText: CREATE_CLUSTER_PROMPTS.database.defaultValue,
     help: "Name of the initial database.",
   },
   ...PRODUCTION_FLAGS,
   timeout: {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "How long to wait for the cluster to accept writes.",
     defaultText: "24h",
   },
@@ -66,8 +66,8 @@ type CreateCall = CommandInvocation<typeof FLAGS>;
 export const createClusterCommand = defineCommand({
   name: "create",
   help: "Create a MySQL cluster",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "Prompts for the settings that are not on the command line. With --yes, with --dry-run or without a terminal, omitted flags use their defaults.",
   ],
@@ -81,13 +81,13 @@ kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
 # Write a manifest that meets the production checklist
 kubectl porpoise create shop --production --store=s3://shop-mysql --store-region=eu-west-1 --dry-run > shop.yaml`,
   async run(call) {
-    const production = parseProductionFlags(call.switches);
+    const production = parseProductionFlags(call.flags);
     // Report a missing kubeconfig before the user has answered all the prompts.
     const where = await resolveNamespace(call);
     const answers = await collectAnswers(call);
     if (!answers) return CLI_EXIT_CODES.interrupted;
-    const { timeout, "storage-class": storageClass } = call.switches;
-    const limitMs = timeout === undefined ? undefined : parseDurationFlagMs("timeout", timeout);
+    const { timeout, "storage-class": storageClass } = call.flags;
+    const timeoutMs = timeout === undefined ? undefined : parseDurationFlagMs("timeout", timeout);
     const basic = buildClusterFromAnswers(answers, where, storageClass);
     const [object, ...dependents] = production ? buildProductionObjects(basic, answers, production) : [basic];
     const { name, namespace } = object.metadata;
@@ -96,9 +96,9 @@ kubectl porpoise create shop --production --store=s3://shop-mysql --store-region
       object,
       dependents,
       getProgress: getClusterCreationProgress,
-      limitMs,
-      cancel: formatKubectlDelete(object.kind, object.metadata),
-      next: () => [
+      timeoutMs,
+      cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+      listNextSteps: () => [
         `Applications connect to ${resourceNames.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${secret}`,
         `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,
         ...(production
@@ -114,14 +114,13 @@ kubectl porpoise create shop --production --store=s3://shop-mysql --store-region
 
 /** Returns undefined if the user aborts. */
 async function collectAnswers(call: CreateCall): Promise<CreateClusterAnswers | undefined> {
-  const { switches, world } = call;
-  const shouldPrompt = world.inputIsTerminal && !switches.yes && !switches["dry-run"];
-  const given: Partial<CreateClusterAnswers> = { ...switches, name: call.words[0] };
+  const { flags, host } = call;
+  const shouldPrompt = host.inputIsTerminal && !flags.yes && !flags["dry-run"];
+  const given: Partial<CreateClusterAnswers> = { ...flags, name: call.args[0] };
   const answers: Partial<Record<CreateClusterField, string>> = {};
   for (const question of Object.keys(CREATE_CLUSTER_PROMPTS) as CreateClusterField[]) {
     const { label, defaultValue } = CREATE_CLUSTER_PROMPTS[question];
-    const answer =
-      given[question] ?? (shouldPrompt ? await world.prompt(`${label} [${defaultValue}]: `) : "");
+    const answer = given[question] ?? (shouldPrompt ? await host.prompt(`${label} [${defaultValue}]: `) : "");
     if (answer === undefined) return undefined;
     answers[question] = answer.trim() || defaultValue;
   }
@@ -130,8 +129,8 @@ async function collectAnswers(call: CreateCall): Promise<CreateClusterAnswers | 
 
 /** A dry run must work without a kubeconfig. */
 async function resolveNamespace(call: CreateCall): Promise<string> {
-  if (call.common.namespace !== undefined) return call.common.namespace;
-  if (!call.switches["dry-run"]) return (await call.connect()).namespace;
+  if (call.globalFlags.namespace !== undefined) return call.globalFlags.namespace;
+  if (!call.flags["dry-run"]) return (await call.connect()).namespace;
   return call.connect().then(
     ({ namespace }) => namespace,
     () => "default",

@@ -15,8 +15,8 @@ const FLAGS = {
 export const explainCommand = defineCommand({
   name: "explain",
   help: "Describe a MySQL option",
-  words: [{ name: "OPTION" }, { name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "OPTION" }, { name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "Shows what the option does, whether changing it requires a restart, and its value on the cluster.",
   ],
@@ -26,16 +26,16 @@ kubectl porpoise explain max_connections
 # Preview the effect of a change on the cluster shop without applying it
 kubectl porpoise explain max_connections=800 shop`,
   async run(call) {
-    const [word = "", name] = call.words;
+    const [word = "", name] = call.args;
     const [option = "", value] = splitOnce(word);
     const cluster = await findOptionalCluster(call, name);
-    const about = explainMysqlOption(option, cluster);
+    const explanation = explainMysqlOption(option, cluster);
     const answer =
       value === undefined || !cluster
         ? []
         : await dryRunConfigChange(call, cluster, { [option]: parseOptionInput(value) });
-    call.output.show({ ...about, ...(answer.length > 0 && { answer }) }, () =>
-      formatOptionExplanation(about, answer),
+    call.output.show({ ...explanation, ...(answer.length > 0 && { answer }) }, () =>
+      formatOptionExplanation(explanation, answer),
     );
   },
 });
@@ -53,7 +53,7 @@ async function findOptionalCluster(
   name: string | undefined,
 ): Promise<MySQLCluster | undefined> {
   if (name !== undefined) return resolveClusterArgument(call, name);
-  if (call.switches.offline) return undefined;
+  if (call.flags.offline) return undefined;
   try {
     return await resolveClusterArgument(call, undefined);
   } catch (error) {
@@ -69,7 +69,7 @@ async function dryRunConfigChange(
   config: Readonly<Record<string, MysqlOptionValue>>,
 ): Promise<string[]> {
   const plan: string[] = [];
-  const { api } = await call.world.connect(call.common, (text) => void plan.push(text));
+  const { api } = await call.host.connect(call.globalFlags, (text) => void plan.push(text));
   const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name };
   try {
     await api.dryRunPatch(ref, { spec: { config } });

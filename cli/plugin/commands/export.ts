@@ -7,7 +7,7 @@ import { ACCOUNT_FLAG } from "../sql/account";
 const FLAGS = {
   database: {
     type: "string",
-    value: "DATABASE",
+    valueName: "DATABASE",
     help: "Database to dump. Defaults to the application's database.",
   },
   ...ACCOUNT_FLAG,
@@ -16,8 +16,8 @@ const FLAGS = {
 export const exportCommand = defineCommand({
   name: "export",
   help: "Dump a database to a local SQL file",
-  words: [{ name: "CLUSTER" }, { name: "FILE" }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER" }, { name: "FILE" }],
+  flags: FLAGS,
   description: [
     "Dumps the tables, views, triggers, routines and events of one database from a snapshot on the primary, without blocking writes. The import command and the mysql client both load the file. A name that ends in .gz selects gzip. The file appears only when it is complete.",
   ],
@@ -27,15 +27,15 @@ kubectl porpoise export shop shop.sql.gz
 # Dump another database
 kubectl porpoise export shop orders.sql --database=orders --account=root`,
   async run(call) {
-    const [cluster = "", file = ""] = call.words;
+    const [cluster = "", file = ""] = call.args;
     const { runUntilStopped } = await import("../framework/kubectlProcess");
     const { assertExportPath, exportDump } = await import("../dumps/exportDump");
     const { connectToPrimary } = await import("../dumps/podClient");
     assertExportPath(file);
-    const progress = new TransferProgress(call.world);
-    const result = await runUntilStopped(call.world.signal, async (signal) => {
+    const progress = new TransferProgress(call.host);
+    const result = await runUntilStopped(call.host.signal, async (signal) => {
       const startClient = await connectToPrimary(call, signal);
-      return exportDump({ file, database: call.switches.database, startClient, progress, signal });
+      return exportDump({ file, database: call.flags.database, startClient, progress, signal });
     }).finally(() => progress.clear());
     call.output.show({ file, ...result }, () => [
       `Exported ${result.database} from ${cluster} to ${file}: ${formatCount(result.tables, "table")}, ${formatBytes(result.bytes)} of SQL`,

@@ -11,8 +11,8 @@ import { defineCommand } from "../framework/command";
 export const failoverCommand = defineCommand({
   name: "failover",
   help: "Fail over manually when no primary is elected",
-  words: [{ name: "INSTANCE" }],
-  switches: {
+  args: [{ name: "INSTANCE" }],
+  flags: {
     "accept-data-loss": {
       type: "boolean",
       help: "Proceed even if commits that exist only on unreachable members are lost.",
@@ -29,14 +29,14 @@ kubectl porpoise failover shop-1
 # Make shop-1 the primary even if commits are lost
 kubectl porpoise failover shop-1 --accept-data-loss`,
   async run(call) {
-    const [to = ""] = call.words;
+    const [to = ""] = call.args;
     const cluster = await findClusterByInstances(call, [to]);
-    const { "accept-data-loss": acceptDataLoss } = call.switches;
-    const how = { to, ...(acceptDataLoss && { acceptDataLoss }) };
-    const details = { type: "failover", failover: how, ...readTimingFlags(call.switches) } as const;
+    const { "accept-data-loss": acceptDataLoss } = call.flags;
+    const options = { to, ...(acceptDataLoss && { acceptDataLoss }) };
+    const details = { type: "failover", failover: options, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -8,13 +8,13 @@ import {
 } from "../actions/operations";
 import { defineCommand } from "../framework/command";
 
-const INSTANCES = [{ name: "INSTANCE", many: true }] as const;
+const INSTANCES = [{ name: "INSTANCE", repeatable: true }] as const;
 
 export const fenceCommand = defineCommand({
   name: "fence",
   help: "Stop mysqld on instances while keeping their pods running",
-  words: INSTANCES,
-  switches: {
+  args: INSTANCES,
+  flags: {
     force: { type: "boolean", help: "Proceed even if the cluster loses quorum and stops accepting writes." },
     ...OPERATION_TIMING_FLAGS,
     ...ACTION_FLAGS,
@@ -27,18 +27,18 @@ kubectl exec -it shop-2-0 -c mysql -- sh
 # Start mysqld again
 kubectl porpoise unfence shop-2`,
   async run(call) {
-    const instances = [...call.words];
+    const instances = [...call.args];
     const cluster = await findClusterByInstances(call, instances);
-    const { force } = call.switches;
+    const { force } = call.flags;
     const details = {
       type: "fence",
       fence: { instances },
       force,
-      ...readTimingFlags(call.switches),
+      ...readTimingFlags(call.flags),
     } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });
@@ -46,18 +46,18 @@ kubectl porpoise unfence shop-2`,
 export const unfenceCommand = defineCommand({
   name: "unfence",
   help: "Start mysqld on fenced instances",
-  words: INSTANCES,
-  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  args: INSTANCES,
+  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   examples: `
 # Return shop-2 to service
 kubectl porpoise unfence shop-2`,
   async run(call) {
-    const instances = [...call.words];
+    const instances = [...call.args];
     const cluster = await findClusterByInstances(call, instances);
-    const details = { type: "unfence", unfence: { instances }, ...readTimingFlags(call.switches) } as const;
+    const details = { type: "unfence", unfence: { instances }, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -5,16 +5,16 @@ import { defineCommand } from "../framework/command";
 export const helpCommand = defineCommand({
   name: "help",
   help: "List the commands or show help for one",
-  words: [{ name: "COMMAND", optional: true }],
-  switches: {},
+  args: [{ name: "COMMAND", optional: true }],
+  flags: {},
   examples: `
 # Show help for the upgrade command
 kubectl porpoise help upgrade`,
-  async run({ words: [name], output, world }) {
+  async run({ args: [name], output, host }) {
     output.printLines(
       name === undefined
-        ? formatProgramHelp(world.program, world.verbs)
-        : formatCommandHelp(world.program, findCommandByName(name, world)),
+        ? formatProgramHelp(host.program, host.commands)
+        : formatCommandHelp(host.program, findCommandByName(name, host)),
     );
   },
 });

@@ -7,7 +7,7 @@ import { ACCOUNT_FLAG } from "../sql/account";
 const FLAGS = {
   database: {
     type: "string",
-    value: "DATABASE",
+    valueName: "DATABASE",
     help: "Load the dump into this database, whichever one it names. With --account=root, the database is created if necessary.",
   },
   ...ACCOUNT_FLAG,
@@ -16,8 +16,8 @@ const FLAGS = {
 export const importCommand = defineCommand({
   name: "import",
   help: "Load a local SQL dump into a cluster",
-  words: [{ name: "CLUSTER" }, { name: "FILE" }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER" }, { name: "FILE" }],
+  flags: FLAGS,
   description: [
     "Loads a plain or compressed dump from mysqldump, mariadb-dump, phpMyAdmin, Workbench, Navicat, HeidiSQL or DBeaver. Definers, storage engines and other settings of the original server are converted, and row data is never changed. Most dumps replace existing tables of the same name.",
     "The dump goes into the application's database, unless it names databases that the account can use. The account root can use and create any database.",
@@ -28,16 +28,16 @@ kubectl porpoise import shop shop.sql.gz
 # Load a dump of several databases
 kubectl porpoise import shop all.sql --account=root`,
   async run(call) {
-    const [cluster = "", file = ""] = call.words;
+    const [cluster = "", file = ""] = call.args;
     const { runUntilStopped } = await import("../framework/kubectlProcess");
     const { assertRegularFile } = await import("../dumps/file");
     const { importDump } = await import("../dumps/importDump");
     const { connectToPrimary } = await import("../dumps/podClient");
     await assertRegularFile(file);
-    const progress = new TransferProgress(call.world);
-    const result = await runUntilStopped(call.world.signal, async (signal) => {
+    const progress = new TransferProgress(call.host);
+    const result = await runUntilStopped(call.host.signal, async (signal) => {
       const startClient = await connectToPrimary(call, signal);
-      return importDump({ file, database: call.switches.database, startClient, progress, signal });
+      return importDump({ file, database: call.flags.database, startClient, progress, signal });
     }).finally(() => progress.clear());
     call.output.show({ file, ...result }, () => [
       `Imported ${file} into ${result.databases.join(", ")} on ${cluster}: ${formatCount(result.statements, "statement")}, ${formatBytes(result.bytes)}`,

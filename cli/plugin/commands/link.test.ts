@@ -7,21 +7,21 @@ import { OperationTestHarness } from "../../../test/kit/controller/operationHarn
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
 test("link --restricted prints the link account's password instead of the members', if the account exists", async () => {
-  const world = new OperationTestHarness();
-  await world.createReadyCluster();
-  const user = new CliTestHarness(undefined, undefined, world.kube);
+  const harness = new OperationTestHarness();
+  await harness.createReadyCluster();
+  const user = new CliTestHarness(undefined, undefined, harness.kube);
   const print = async (...flags: string[]) =>
     (load((await user.runCommand("link", "shop", ...flags)).out) as Secret).data;
   const { password = "", ...others } = (await print()) ?? {};
-  expect(password).toBe(world.kube.find<Secret>("Secret retail/shop-system")?.data?.["repl-password"]);
+  expect(password).toBe(harness.kube.find<Secret>("Secret retail/shop-system")?.data?.["repl-password"]);
   expect(await print("--restricted")).toEqual({
     ...others,
     "link-password": btoa(deriveLinkLogin(atob(password)).password),
     "login-key": btoa(deriveLoginKey(atob(password))!),
   });
 
-  const withEarlierAgents: MySQLCluster = { ...world.cluster(), status: { term: 1 } };
-  world.kube.put(withEarlierAgents);
+  const withEarlierAgents: MySQLCluster = { ...harness.cluster(), status: { term: 1 } };
+  harness.kube.put(withEarlierAgents);
   expect((await user.runCommand("link", "shop", "--restricted")).err).toContain(
     "shop has no link account yet",
   );

@@ -28,9 +28,9 @@ const SECRETS = {
 export const linkCommand = defineCommand({
   name: "link",
   help: "Print the Secret that a replica cluster in another Kubernetes cluster needs",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: {
-    name: { type: "string", value: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: {
+    name: { type: "string", valueName: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
     restricted: {
       type: "boolean",
       help: "Use the restricted link account instead of the members' replication account. Both sites need Porpoise 0.4.0 or later.",
@@ -40,9 +40,9 @@ export const linkCommand = defineCommand({
 # Copy the replication credentials of shop from the context east to the context west
 kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
   async run(call) {
-    const { metadata, status } = await resolveClusterArgument(call, call.words[0]);
+    const { metadata, status } = await resolveClusterArgument(call, call.args[0]);
     const { name: clusterName, namespace } = metadata;
-    const { restricted = false } = call.switches;
+    const { restricted = false } = call.flags;
     if (restricted && status?.linkAccount === undefined)
       throw new CliError(
         `${clusterName} has no link account yet. Update its agents with spec.update.agent: now.`,
@@ -75,7 +75,7 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
         ["login-key", btoa(deriveLoginKey(password) ?? "")],
       ];
     });
-    const { name = `${clusterName}-site` } = call.switches;
+    const { name = `${clusterName}-site` } = call.flags;
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };
     call.output.show(secret, () => [
       `# replicaOf: { clusterId: ${status?.clusterId ?? "…"}, secretName: ${name}, endpoints: [{ host: … }] }`,

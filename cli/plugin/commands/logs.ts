@@ -16,22 +16,22 @@ import { followMemberLogs, listKnownMemberNames, readMemberLogs } from "../logs/
 const FLAGS = {
   follow: { type: "boolean", short: "f", help: "Stream new log lines, across pod restarts." },
   previous: { type: "boolean", short: "p", help: "Show the logs from before each container's last restart." },
-  since: { type: "string", value: "DURATION", help: "Show only lines newer than this, for example 10m." },
+  since: { type: "string", valueName: "DURATION", help: "Show only lines newer than this, for example 10m." },
   tail: {
     type: "string",
-    value: "LINES",
+    valueName: "LINES",
     help: "Number of recent lines to read per member. By default all lines are read.",
   },
   component: {
     type: "string",
-    value: "LOG",
+    valueName: "LOG",
     choices: LOG_COMPONENTS,
     defaultText: "all",
     help: "Log to show.",
   },
   instance: {
     type: "string",
-    value: "INSTANCE",
+    valueName: "INSTANCE",
     multiple: true,
     help: "Show only this instance, for example shop-2.",
   },
@@ -40,8 +40,8 @@ const FLAGS = {
 export const logsCommand = defineCommand({
   name: "logs",
   help: "Print the merged logs of a cluster's members",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   examples: `
 # Follow the logs of the cluster shop
 kubectl porpoise logs shop -f
@@ -52,35 +52,35 @@ kubectl porpoise logs shop --component=slow
 # Show the log of shop-2 from before its last restart
 kubectl porpoise logs shop --previous --instance=shop-2`,
   async run(call) {
-    const { switches, output, world } = call;
-    if (switches.follow && switches.previous)
+    const { flags, output, host } = call;
+    if (flags.follow && flags.previous)
       throw createUsageError("--follow and --previous cannot be used together");
     const { api } = await call.connect();
-    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.args[0]);
     const known = listKnownMemberNames(cluster);
-    const unknown = switches.instance.find((one) => !known.includes(one));
+    const unknown = flags.instance.find((one) => !known.includes(one));
     if (unknown !== undefined)
       throw createUsageError(`--instance must be one of ${known.join(", ")}; got ${unknown}`);
-    const instances = switches.instance.length > 0 ? switches.instance : known;
+    const instances = flags.instance.length > 0 ? flags.instance : known;
     const width = Math.max(...instances.map(({ length }) => length));
-    const component = (switches.component ?? "all") as LogComponent;
+    const component = (flags.component ?? "all") as LogComponent;
     if (isStatementLog(component) && !deriveLogOutputSettings(cluster.spec)?.[component])
       output.printNotice(
         `The ${component} log of ${cluster.metadata.name} is off. Enable it with spec.logs.${component}.`,
       );
-    const source = { api, namespace: cluster.metadata.namespace, query: buildLogQuery(switches) };
+    const source = { api, namespace: cluster.metadata.namespace, query: buildLogQuery(flags) };
 
-    const { lines, missing } = await readMemberLogs(source, instances);
-    for (const line of missing) output.printNotice(line);
+    const { lines, readErrors } = await readMemberLogs(source, instances);
+    for (const line of readErrors) output.printNotice(line);
     const matching = lines.filter((line) => matchesLogComponent(line, component));
     const show = (line: MemberLogLine): void => output.stream(line, formatMemberLogLine(line, width));
     for (const line of matching) show(line);
-    if (!switches.follow) return;
-    const last = new Map(instances.map((instance) => [instance, ""]));
-    for (const { instance, time } of lines) last.set(instance, time);
+    if (!flags.follow) return;
+    const lastTimestamps = new Map(instances.map((instance) => [instance, ""]));
+    for (const { instance, time } of lines) lastTimestamps.set(instance, time);
     await followMemberLogs(source, {
-      world,
-      last,
+      host,
+      lastTimestamps,
       onLine: (line) => matchesLogComponent(line, component) && show(line),
       onNotice: (text) => output.printNotice(text),
     });

@@ -20,7 +20,7 @@ const CONNECTION_WAIT_MS = 30_000;
 const FLAGS = {
   port: {
     type: "string",
-    value: "PORT",
+    valueName: "PORT",
     help: `Local port to listen on, or 0 for any. Defaults to ${DEFAULT_PORT}, or to a free port if that is in use.`,
   },
   replica: { type: "boolean", help: "Forward to the ready replicas instead of the primary." },
@@ -31,8 +31,8 @@ type Invocation = CommandInvocation<typeof FLAGS>;
 export const portForwardCommand = defineCommand({
   name: "port-forward",
   help: "Forward a local port to the primary or the replicas",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     `Listens on ${LOOPBACK} until you press Ctrl-C, and prints how to connect. After a failover or switchover, it closes the connections to the former primary and sends new ones to the new primary.`,
   ],
@@ -42,10 +42,10 @@ kubectl porpoise port-forward shop
 # Connect them to the replicas, on port 3307
 kubectl porpoise port-forward shop --replica --port=3307`,
   async run(call) {
-    const { port: requested, replica } = call.switches;
+    const { port: requested, replica } = call.flags;
     if (requested !== undefined && (!/^\d+$/.test(requested) || Number(requested) > 65_535))
       throw createUsageError(`--port must be an integer from 0 to 65535; got ${requested}`);
-    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.args[0]);
     const { name, namespace } = cluster.metadata;
     const [first] = selectInstances(cluster, replica);
     if (first === undefined)
@@ -53,7 +53,7 @@ kubectl porpoise port-forward shop --replica --port=3307`,
         `cluster ${name} has no ${replica ? "ready replica; omit --replica to use the primary" : 'primary; run "kubectl porpoise status" to see why'}`,
       );
     const flags = [...(await buildKubectlConnectionFlags(call)), `--namespace=${namespace}`];
-    await runUntilStopped(call.world.signal, async (signal) => {
+    await runUntilStopped(call.host.signal, async (signal) => {
       const forwarder = new PortForwarder({
         toReplicas: replica,
         openTunnel: (instance) => openKubectlTunnel(resourceNames.pod(instance), flags, signal),

@@ -43,7 +43,7 @@ function finishCheck(report?: MigrationReport): void {
 }
 
 test("preflight checks a manifest with a temporary cluster, which it deletes", async () => {
-  cli.meanwhile = () =>
+  cli.onSleep = () =>
     finishCheck({ ...CLEAN, problems: ["A view is broken."], exclude: { views: ["shop.new"] } });
   const { out, code } = await cli.runCommand("preflight", "-f", file);
   expect(checked.spec).toEqual({
@@ -57,20 +57,20 @@ test("preflight checks a manifest with a temporary cluster, which it deletes", a
 
 test("preflight succeeds with warnings, and prints JSON on request", async () => {
   const report = { ...CLEAN, warnings: ["The time zones differ."] };
-  cli.meanwhile = () => finishCheck(report);
+  cli.onSleep = () => finishCheck(report);
   const { out, code } = await cli.runCommand("preflight", "-f", file, "-o", "json");
   expect([code, JSON.parse(out)]).toEqual([0, report]);
 });
 
 test("preflight shows the error of a Job that wrote no report", async () => {
-  cli.meanwhile = () => finishCheck();
+  cli.onSleep = () => finishCheck();
   const { err, code } = await cli.runCommand("preflight", "-f", file);
   expect(err).toContain("error: cannot connect");
   expect([code, cli.api.all("MySQLCluster")]).toEqual([1, []]);
 });
 
 test("preflight deletes the temporary cluster after Ctrl-C", async () => {
-  cli.meanwhile = () => cli.stop();
+  cli.onSleep = () => cli.stop();
   expect([(await cli.runCommand("preflight", "-f", file)).code, cli.api.all("MySQLCluster")]).toEqual([
     130,
     [],
@@ -80,7 +80,7 @@ test("preflight deletes the temporary cluster after Ctrl-C", async () => {
 test("preflight creates nothing if the API server would drop checkOnly", async () => {
   cli.api.dryRunCreate = async (object) => ({ ...object, spec: { replicaOf } });
   expect((await cli.runCommand("preflight", "-f", file)).err).toContain("upgrade it");
-  expect(cli.api.asked).toEqual([]);
+  expect(cli.api.requests).toEqual([]);
 });
 
 test("preflight prints an existing cluster's report and keeps the cluster", async () => {

@@ -15,12 +15,12 @@ const FLAGS = {
   filename: {
     type: "string",
     short: "f",
-    value: "FILE",
+    valueName: "FILE",
     help: "Manifest of the MySQLCluster to check, or - for standard input.",
   },
   "wait-timeout": {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     defaultText: "30m",
     help: "Abandon the check after this long.",
   },
@@ -31,8 +31,8 @@ type PreflightCall = CommandInvocation<typeof FLAGS>;
 export const preflightCommand = defineCommand({
   name: "preflight",
   help: "Check whether an external database can be migrated",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "With -f, a temporary cluster without instances or volumes checks the source that the manifest names. It creates the source's schema on the target MySQL version, without any rows, and reports all problems with their fixes. The source is not changed.",
     "With the name of a cluster, the command prints the report of that cluster's own check. The exit code is 1 if the report lists a problem.",
@@ -43,8 +43,8 @@ kubectl porpoise preflight -f shop.yaml
 # Show why the migration of the cluster shop has not started
 kubectl porpoise preflight shop`,
   async run(call) {
-    const { filename } = call.switches;
-    const [name] = call.words;
+    const { filename } = call.flags;
+    const [name] = call.args;
     if ((filename === undefined) === (name === undefined))
       throw createUsageError("specify either a manifest with -f or the name of a cluster");
     return filename === undefined
@@ -56,7 +56,7 @@ kubectl porpoise preflight shop`,
 async function checkManifest(call: PreflightCall, manifest: MySQLCluster): Promise<number> {
   const { api, namespace: current } = await call.connect();
   const { namespace = current } = manifest.metadata;
-  if (namespace !== (call.common.namespace ?? namespace))
+  if (namespace !== (call.globalFlags.namespace ?? namespace))
     throw createUsageError(`the manifest's namespace is ${namespace}, but -n specifies ${current}`);
   const cluster = buildCheckCluster(manifest, { namespace, suffix: randomBytes(3).toString("hex") });
   // An older CRD drops the field, and the temporary cluster would then copy all the data.
@@ -70,9 +70,9 @@ async function checkManifest(call: PreflightCall, manifest: MySQLCluster): Promi
   try {
     const ended = await waitForCompletion(call, cluster, {
       getProgress: getCheckProgress,
-      limitMs: SHORT_WAIT_LIMIT_MS,
+      timeoutMs: SHORT_WAIT_LIMIT_MS,
     });
-    return ended ? await printReport(call, ended.last ?? cluster) : CLI_EXIT_CODES.interrupted;
+    return ended ? await printReport(call, ended.finalObject ?? cluster) : CLI_EXIT_CODES.interrupted;
   } finally {
     await api
       .delete(toObjectRef(cluster))

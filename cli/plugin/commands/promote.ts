@@ -11,8 +11,8 @@ import { defineCommand } from "../framework/command";
 export const promoteCommand = defineCommand({
   name: "promote",
   help: "Promote a replica cluster so that it accepts writes",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: {
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: {
     forced: { type: "boolean", help: "Promote even though the source is unreachable." },
     "accept-data-loss": {
       type: "boolean",
@@ -37,18 +37,18 @@ kubectl porpoise promote shop --forced
 # Promote shop and accept that loss
 kubectl porpoise promote shop --forced --accept-data-loss`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
-    const how = {
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { forced, check, "accept-data-loss": acceptDataLoss } = call.flags;
+    const options = {
       mode: forced ? "forced" : "planned",
       ...(acceptDataLoss && { acceptDataLoss }),
-      ...(call.switches["accept-source-writes"] && { acceptSourceWrites: true }),
+      ...(call.flags["accept-source-writes"] && { acceptSourceWrites: true }),
       ...(check && { checkOnly: true }),
     } as const;
-    const details = { type: "promote", promote: how, ...readTimingFlags(call.switches) } as const;
+    const details = { type: "promote", promote: options, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

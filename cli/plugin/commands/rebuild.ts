@@ -11,11 +11,11 @@ import { defineCommand } from "../framework/command";
 export const rebuildCommand = defineCommand({
   name: "rebuild",
   help: "Delete an instance's volume and restore its data onto a new one",
-  words: [{ name: "INSTANCE" }],
-  switches: {
+  args: [{ name: "INSTANCE" }],
+  flags: {
     from: {
       type: "string",
-      value: "SOURCE",
+      valueName: "SOURCE",
       choices: ["clone", "backup"],
       defaultText: "clone",
       help: "Whether to clone another instance or restore the latest backup.",
@@ -37,19 +37,19 @@ kubectl porpoise rebuild shop-2
 # Rebuild it from the latest backup, to avoid load on the other instances
 kubectl porpoise rebuild shop-2 --from=backup`,
   async run(call) {
-    const instances = [...call.words];
+    const instances = [...call.args];
     const cluster = await findClusterByInstances(call, instances);
-    const { from, force, "accept-loss": acceptLoss } = call.switches;
-    const how = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
+    const { from, force, "accept-loss": acceptLoss } = call.flags;
+    const options = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
     const details = {
       type: "rebuild",
-      rebuild: { instances, ...how },
+      rebuild: { instances, ...options },
       force,
-      ...readTimingFlags(call.switches),
+      ...readTimingFlags(call.flags),
     } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -14,8 +14,8 @@ import { parseOptionInput } from "../options/parseValue";
 export const reconfigureCommand = defineCommand({
   name: "reconfigure",
   help: "Change MySQL options",
-  words: [{ name: "CLUSTER" }, { name: "OPTION", many: true }],
-  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  args: [{ name: "CLUSTER" }, { name: "OPTION", repeatable: true }],
+  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   description: ["Each OPTION has the form name=value. If an instance rejects the change, it is rolled back."],
   examples: `
 # Raise the connection limit of the cluster shop
@@ -23,17 +23,17 @@ kubectl porpoise reconfigure shop max_connections=800
 # Preview the effect of changing two options
 kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --dry-run`,
   async run(call) {
-    const [name, ...options] = call.words;
+    const [name, ...options] = call.args;
     const config = Object.fromEntries(options.map(parseOptionAssignment));
     const cluster = await resolveClusterArgument(call, name);
     const details = {
       type: "reconfigure",
       reconfigure: { config },
-      ...readTimingFlags(call.switches),
+      ...readTimingFlags(call.flags),
     } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

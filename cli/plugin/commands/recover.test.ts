@@ -17,16 +17,16 @@ const plan = (lastTerm: number, received: string) => ({
   mayBeLost: "Commits that only shop-0 holds.",
 });
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 let answers: Record<string, object | undefined>;
 let requests: string[];
 
 beforeEach(() => {
-  person = new CliTestHarness();
+  cli = new CliTestHarness();
   requests = [];
-  person.api.put(buildSampleCluster());
+  cli.api.put(buildSampleCluster());
   answers = { "shop-1-0": plan(6, "40"), "shop-2-0": plan(7, "30") };
-  person.written = (program, input) => {
+  cli.onCapture = (program, input) => {
     requests.push(input);
     const pod = Object.keys(answers).find((name) => program.includes(name));
     const answer = pod === undefined ? undefined : answers[pod];
@@ -38,14 +38,14 @@ beforeEach(() => {
 });
 
 test("recover shows the possible data loss, then promotes the member with the highest term", async () => {
-  person.answers = ["shop"];
+  cli.promptReplies = ["shop"];
   const available = { type: "Available", status: "True" };
-  person.meanwhile = () =>
-    person.api.put({
-      ...person.api.find<MySQLCluster>("MySQLCluster retail/shop")!,
+  cli.onSleep = () =>
+    cli.api.put({
+      ...cli.api.find<MySQLCluster>("MySQLCluster retail/shop")!,
       status: { clusterId: "new-id", primary: "shop-2", conditions: [available] },
     } as never);
-  const { out, code } = await person.runCommand("recover", "shop");
+  const { out, code } = await cli.runCommand("recover", "shop");
   expect(out.split("\n")).toEqual([
     "Members of shop:",
     '  shop-0   unreachable: Error from server (NotFound): pods "shop-0-0" not found',
@@ -57,21 +57,21 @@ test("recover shows the possible data loss, then promotes the member with the hi
     "",
   ]);
   expect(requests.at(-1)).toBe('{"step":"execute","token":"token-30","acceptDataLoss":true}');
-  expect(person.programs.flat().join(" ")).not.toContain("token-30");
+  expect(cli.executedCommands.flat().join(" ")).not.toContain("token-30");
   expect(code).toBe(0);
 });
 
 test("recover changes nothing in a dry run or without confirmation", async () => {
-  expect((await person.runCommand("recover", "shop", "--dry-run")).code).toBe(0);
-  person.answers = ["y"];
-  expect((await person.runCommand("recover", "shop")).code).toBe(1);
+  expect((await cli.runCommand("recover", "shop", "--dry-run")).code).toBe(0);
+  cli.promptReplies = ["y"];
+  expect((await cli.runCommand("recover", "shop")).code).toBe(1);
   expect(requests.filter((input) => input.includes("execute"))).toEqual([]);
 });
 
 test("recover fails if the cluster still has quorum", async () => {
   const reason = "a majority answers (shop-1, shop-2): nothing is lost";
   answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
-  const { out, err, code } = await person.runCommand("recover", "shop", "--yes");
+  const { out, err, code } = await cli.runCommand("recover", "shop", "--yes");
   expect(out).toContain(`shop-1   not a candidate: ${reason}`);
   expect(err).toContain("cluster shop has quorum and does not need recovery");
   expect(code).toBe(1);
@@ -83,8 +83,8 @@ test.each([
   "mysqld of shop-0 does not run (rewinding)",
 ])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
   answers["shop-0-0"] = { reason };
-  person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
-  const { out } = await person.runCommand("recover", "shop", "--dry-run");
+  cli.onSleep = () => void (answers["shop-0-0"] = plan(8, "50"));
+  const { out } = await cli.runCommand("recover", "shop", "--dry-run");
   expect(out).toContain("shop-0 would become the primary");
 });
 
@@ -92,8 +92,8 @@ test.each(["shop-1 leads: nothing is lost", "shop-1 hears a leader: nothing is l
   "recover retries a survivor that has not yet detected the loss of quorum: %s",
   async (reason) => {
     answers = { "shop-1-0": { reason } };
-    person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
-    const { out, err } = await person.runCommand("recover", "shop", "--dry-run");
+    cli.onSleep = () => void (answers["shop-1-0"] = plan(7, "30"));
+    const { out, err } = await cli.runCommand("recover", "shop", "--dry-run");
     expect(err).toContain("to detect the loss of quorum");
     expect(out).toContain("shop-1 would become the primary");
   },
@@ -107,7 +107,7 @@ test.each([
   "recover follows the code $code instead of the text, and stops waiting",
   async ({ code, reason, waits }) => {
     answers = { "shop-1-0": { code, reason } };
-    const { err } = await person.runCommand("recover", "shop", "--dry-run");
+    const { err } = await cli.runCommand("recover", "shop", "--dry-run");
     expect(err.includes("Waiting for")).toBe(waits);
     expect(err).toContain("cannot be recovered");
   },
@@ -116,15 +116,15 @@ test.each([
 test("recover does not wait for a starting member if the others have quorum", async () => {
   const healthy = { reason: "nothing is lost" };
   answers = { "shop-0-0": healthy, "shop-1-0": healthy, "shop-2-0": { reason: "does not run (starting)" } };
-  const { err } = await person.runCommand("recover", "shop", "--dry-run");
+  const { err } = await cli.runCommand("recover", "shop", "--dry-run");
   expect(requests).toHaveLength(3);
   expect(err).toContain("Requesting recovery plans from shop-0, shop-1, shop-2");
 });
 
 test("recover contacts no agent while a certificate mismatch hides a running majority", async () => {
   const conditions = [{ type: "Available", status: "Unknown", reason: "CertificateMismatch" }];
-  person.api.put({ ...buildSampleCluster(), status: { conditions } } as never);
-  const { err, code } = await person.runCommand("recover", "shop", "--yes", "--no-wait");
+  cli.api.put({ ...buildSampleCluster(), status: { conditions } } as never);
+  const { err, code } = await cli.runCommand("recover", "shop", "--yes", "--no-wait");
   expect(requests).toEqual([]);
   expect(err).toContain("Restore Secret shop-ca");
   expect(code).toBe(1);

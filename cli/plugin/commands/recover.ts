@@ -36,8 +36,8 @@ const POLL_INTERVAL_MS = 3_000;
 export const recoverCommand = defineCommand({
   name: "recover",
   help: "Recover a cluster from quorum loss",
-  words: [{ name: "CLUSTER" }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER" }],
+  flags: FLAGS,
   description: [
     "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation.",
     "It contacts the agents directly, so it requires permission to create pods/exec.",
@@ -48,7 +48,7 @@ kubectl porpoise recover shop --dry-run
 # Recover the cluster shop
 kubectl porpoise recover shop`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const cluster = await resolveClusterArgument(call, call.args[0]);
     rejectCertificateMismatch(cluster);
     const { name, namespace } = cluster.metadata;
     const members = listDeclaredMembers(cluster)
@@ -64,19 +64,19 @@ kubectl porpoise recover shop`,
           : `cluster ${name} cannot be recovered from any member; see their responses above and docs/recover.md`,
       );
     call.output.printLines(formatRecoveryProposal(best));
-    if (call.switches["dry-run"]) return CLI_EXIT_CODES.done;
+    if (call.flags["dry-run"]) return CLI_EXIT_CODES.done;
     await confirmByTypingName(call, name);
     const done = await executeRecoveryPlan(
       call,
       { cluster: name, namespace, instance: best.instance },
       best.plan.token,
     );
-    if ("refused" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refused}`);
-    if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+    if ("refusal" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refusal}`);
+    if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
     const progressOf = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
     const ended = await waitForCompletion(call, cluster, {
       getProgress: progressOf,
-      limitMs: SHORT_WAIT_LIMIT_MS,
+      timeoutMs: SHORT_WAIT_LIMIT_MS,
     });
     if (ended) call.output.printLines([ended.result]);
     return CLI_EXIT_CODES.done;
@@ -97,19 +97,19 @@ async function collectRecoveryPlans(
   call: RecoverCall,
   members: readonly ClusterMemberRef[],
 ): Promise<readonly RecoveryPlanResponse[]> {
-  const startedAt = call.world.nowMs();
+  const startedAt = call.host.nowMs();
   call.output.printNotice(
     `Requesting recovery plans from ${members.map(({ instance }) => instance).join(", ")}`,
   );
   for (;;) {
     const answers = await Promise.all(members.map((member) => fetchRecoveryPlan(call, member)));
     const wait = decideRecoveryPlanRetry(answers);
-    const waitedMs = call.world.nowMs() - startedAt;
-    if (wait === undefined || waitedMs > wait.limitMs || call.world.signal.aborted) return answers;
+    const waitedMs = call.host.nowMs() - startedAt;
+    if (wait === undefined || waitedMs > wait.limitMs || call.host.signal.aborted) return answers;
     call.output.printNotice(
       `${wait.reason} (at most ${Math.ceil((wait.limitMs - waitedMs) / 1_000)} s more)`,
     );
-    await call.world.pause(POLL_INTERVAL_MS);
+    await call.host.pause(POLL_INTERVAL_MS);
   }
 }
 

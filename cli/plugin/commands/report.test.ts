@@ -38,7 +38,7 @@ const OBJECTS: readonly object[] = [
       conditions: [
         { type: "Ready", status: "False", reason: "Broken", message: mysqlError, lastTransitionTime: "" },
       ],
-      later: { password: PLANTED, apiToken: PLANTED },
+      advanceSeconds: { password: PLANTED, apiToken: PLANTED },
     },
   },
   {
@@ -98,18 +98,18 @@ const OTHERS = [
   `supervisor | MYSQL_PWD=${PLANTED} exited`,
 ];
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  for (const object of OBJECTS) person.api.put(object as KubeObject);
+  cli = new CliTestHarness();
+  for (const object of OBJECTS) cli.api.put(object as KubeObject);
   for (const log of ["shop-0-0/mysql", "shop-1-0/mysql", "shop-2-0/mysql"])
-    person.api.logs.set(log, [...LINES, ...OTHERS]);
+    cli.api.logs.set(log, [...LINES, ...OTHERS]);
 });
 
 async function runReport(): Promise<{ readonly text: string; readonly out: string }> {
-  const { out, err } = await person.runCommand("report", "shop");
+  const { out, err } = await cli.runCommand("report", "shop");
   expect(err).toBe("");
-  const [archive] = [...person.files.values()];
+  const [archive] = [...cli.files.values()];
   return { text: gunzipSync(archive ?? Buffer.alloc(0)).toString(), out };
 }
 
@@ -155,9 +155,9 @@ test.each(["text", "json"])(
       { log: "agent", msg: "failed", error: `UPDATE people p SET p.card =\n${PLANTED}` },
     ].map((line) => `${format === "text" ? `${line.log} | ` : ""}${JSON.stringify(line)}`);
     const truncated = `{"log":"slow","statement":"${PLANTED.toLowerCase()}`;
-    person.api.logs.set("shop-0-0/mysql", [...lines, truncated]);
-    for (const pod of ["shop-1-0", "shop-2-0"]) person.api.logs.set(`${pod}/mysql`, []);
-    person.api.mayDo = (_, resource) => resource !== "secrets";
+    cli.api.logs.set("shop-0-0/mysql", [...lines, truncated]);
+    for (const pod of ["shop-1-0", "shop-2-0"]) cli.api.logs.set(`${pod}/mysql`, []);
+    cli.api.isAllowed = (_, resource) => resource !== "secrets";
     const { text } = await runReport();
     expect(text.split("\n").filter((line) => new RegExp(PLANTED, "i").test(line))).toEqual([]);
     expect(text).toContain('"digest":"ab12"');
@@ -166,7 +166,7 @@ test.each(["text", "json"])(
 );
 
 test("without access to Secrets, report misses only passwords that are not labelled as such", async () => {
-  person.api.mayDo = (_, resource) => resource !== "secrets";
+  cli.api.isAllowed = (_, resource) => resource !== "secrets";
   const { text, out } = await runReport();
   const slipped = text.split("\n").filter((line) => line.includes(PLANTED));
   expect(slipped.filter((line) => !line.includes("cannot log in with unmarked-"))).toEqual([]);
@@ -174,7 +174,7 @@ test("without access to Secrets, report misses only passwords that are not label
 });
 
 test("with a tenant's permissions, report lists what it could not read", async () => {
-  person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
+  cli.api.isAllowed = (_, resource) => resource.startsWith("porpoise.dev/");
   const { text, out } = await runReport();
   expect(text).toContain("objects/MySQLCluster.yaml");
   expect(text).toMatch(/logs of shop-0: permission denied/);
@@ -182,8 +182,8 @@ test("with a tenant's permissions, report lists what it could not read", async (
 });
 
 test("report does not overwrite an existing file", async () => {
-  expect((await person.runCommand("report", "--file=a.tar.gz")).code).toBe(0);
-  const { err, code } = await person.runCommand("report", "--file=a.tar.gz");
+  expect((await cli.runCommand("report", "--file=a.tar.gz")).code).toBe(0);
+  const { err, code } = await cli.runCommand("report", "--file=a.tar.gz");
   expect(err).toContain("a.tar.gz already exists");
   expect(code).toBe(2);
 });

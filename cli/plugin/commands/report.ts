@@ -8,13 +8,13 @@ import { defineCommand } from "../framework/command";
 const FLAGS = {
   file: {
     type: "string",
-    value: "FILE",
+    valueName: "FILE",
     defaultText: "porpoise-CLUSTER-TIMESTAMP.tar.gz",
     help: "Path of the archive to write.",
   },
   since: {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "Include only log lines newer than this, for example 2h.",
   },
 } as const satisfies FlagDefinitions;
@@ -25,8 +25,8 @@ const MAX_LINES_PER_LOG = "20000";
 export const reportCommand = defineCommand({
   name: "report",
   help: "Collect diagnostics for a bug report",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "Writes an archive with the cluster's objects, events, logs and versions. Passwords, keys, hashes, SQL statements and text quoted by MySQL are redacted. Host, database and account names are not, so review the archive before you share it.",
   ],
@@ -37,9 +37,9 @@ kubectl porpoise report shop
 kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
   async run(call) {
     const { api } = await call.connect();
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { since, file } = call.switches;
-    const nowMs = call.world.nowMs();
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { since, file } = call.flags;
+    const nowMs = call.host.nowMs();
     const seconds =
       since === undefined ? undefined : Math.max(1, Math.ceil(parseDurationFlagMs("since", since) / 1_000));
     const logs = {
@@ -55,7 +55,7 @@ kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
     const all = missing.length === 0 ? files : [...files, gaps];
     const path = file ?? `${name}.tar.gz`;
     const archive = await buildReportArchive(name, all, nowMs);
-    if (!(await call.world.save(path, archive)))
+    if (!(await call.host.save(path, archive)))
       throw createUsageError(`${path} already exists; choose another path with --file`);
     const data = { file: path, files: all.map((one) => one.name), missing };
     call.output.show(data, () => [

@@ -22,11 +22,11 @@ const FLAGS = {
 export const restartCommand = defineCommand({
   name: "restart",
   help: "Perform a rolling restart of a cluster or selected instances",
-  words: [
+  args: [
     { name: "CLUSTER", optional: true },
-    { name: "INSTANCE", optional: true, many: true },
+    { name: "INSTANCE", optional: true, repeatable: true },
   ],
-  switches: FLAGS,
+  flags: FLAGS,
   description: ["Instances restart one at a time. The primary restarts last, after a switchover."],
   examples: `
 # Restart all instances of the cluster shop
@@ -37,12 +37,12 @@ kubectl porpoise restart shop-1 shop-2
 kubectl porpoise restart shop --at=window --no-wait`,
   async run(call) {
     const { cluster, instances } = await resolveRestartTargets(call);
-    const { force } = call.switches;
+    const { force } = call.flags;
     const some = instances.length > 0 && { restart: { instances } };
-    const details = { type: "restart", ...some, force, ...readTimingFlags(call.switches) } as const;
+    const details = { type: "restart", ...some, force, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });
@@ -51,9 +51,9 @@ kubectl porpoise restart shop --at=window --no-wait`,
 async function resolveRestartTargets(
   call: CommandInvocation<typeof FLAGS>,
 ): Promise<{ readonly cluster: MySQLCluster; readonly instances: readonly string[] }> {
-  const [first, ...others] = call.words;
+  const [first, ...others] = call.args;
   if (first === undefined) return { cluster: await resolveClusterArgument(call, undefined), instances: [] };
   const isCluster = (await listClustersInScope(call)).some(({ metadata }) => metadata.name === first);
   if (isCluster) return { cluster: await resolveClusterArgument(call, first), instances: others };
-  return { cluster: await findClusterByInstances(call, call.words), instances: call.words };
+  return { cluster: await findClusterByInstances(call, call.args), instances: call.args };
 }

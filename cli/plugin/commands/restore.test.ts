@@ -7,11 +7,11 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  person.environment["TZ"] = "Europe/Berlin";
-  person.api.put(buildSampleCluster());
+  cli = new CliTestHarness();
+  cli.environment["TZ"] = "Europe/Berlin";
+  cli.api.put(buildSampleCluster());
   const backup: MySQLBackup = {
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackup",
@@ -19,20 +19,20 @@ beforeEach(() => {
     spec: { cluster: "shop" },
     status: { phase: "Succeeded", endTime: "2026-11-21T02:30:00Z" },
   };
-  person.api.put(backup);
+  cli.api.put(backup);
 });
 
-const restores = (): MySQLRestore[] => person.api.all("MySQLRestore") as MySQLRestore[];
+const restores = (): MySQLRestore[] => cli.api.all("MySQLRestore") as MySQLRestore[];
 const becomes = (status: MySQLRestoreStatus) => (): void => {
   const [one] = restores();
-  if (one) person.api.put({ ...one, status });
+  if (one) cli.api.put({ ...one, status });
 };
 
 describe("an in-place restore", () => {
   test("prints the resolved target time and asks for the cluster name", async () => {
-    person.answers = ["shop"];
-    person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
-    const { out, err, code } = await person.runCommand("restore", "shop", "--to=9:41");
+    cli.promptReplies = ["shop"];
+    cli.onSleep = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
+    const { out, err, code } = await cli.runCommand("restore", "shop", "--to=9:41");
     expect(err).toContain(
       "Recovery target: Saturday, 21 November 2026, 09:41:00 in Europe/Berlin (+01:00); 2026-11-21T08:41:00Z",
     );
@@ -46,22 +46,22 @@ describe("an in-place restore", () => {
     [["yes"], "not confirmed; nothing was changed", 1],
     [[], "cannot ask for confirmation without a terminal; pass --yes to proceed", 2],
   ])("changes nothing after the answer %j", async (answers, message, exit) => {
-    person.answers = answers;
-    const { err, code } = await person.runCommand("restore", "shop");
+    cli.promptReplies = answers;
+    const { err, code } = await cli.runCommand("restore", "shop");
     expect(err).toContain(message);
     expect([code, restores()]).toEqual([exit, []]);
   });
 
   test("skips the confirmation with --yes", async () => {
-    await person.runCommand("restore", "shop", "--yes", "--no-wait");
+    await cli.runCommand("restore", "shop", "--yes", "--no-wait");
     expect(restores()).toHaveLength(1);
   });
 });
 
 test("restore --into creates a new cluster without asking for confirmation", async () => {
-  const { code } = await person.runCommand("restore", "shop", "--into=again", "--no-wait");
+  const { code } = await cli.runCommand("restore", "shop", "--into=again", "--no-wait");
   expect(code).toBe(0);
-  expect(person.api.find("MySQLCluster retail/again")).toMatchObject({
+  expect(cli.api.find("MySQLCluster retail/again")).toMatchObject({
     spec: { bootstrap: { restore: { backup: "nightly" } } },
   });
 });
@@ -70,23 +70,23 @@ describe("restore --table", () => {
   const tables = [{ database: "app", name: "orders" }];
 
   test("replaces only the named tables, after confirmation", async () => {
-    person.answers = ["shop"];
-    const { err } = await person.runCommand("restore", "shop", "--table=app.orders", "--no-wait");
+    cli.promptReplies = ["shop"];
+    const { err } = await cli.runCommand("restore", "shop", "--table=app.orders", "--no-wait");
     expect(err).toContain("This replaces app.orders of cluster shop");
     expect(restores()[0]?.spec).toEqual({ cluster: "shop", confirm: "shop", backup: "nightly", tables });
   });
 
   test("with --into makes copies in a database instead of a cluster, and asks for no confirmation", async () => {
-    person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
-    const { out, code } = await person.runCommand("restore", "shop", "--table=app.orders", "--into=copy");
+    cli.onSleep = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
+    const { out, code } = await cli.runCommand("restore", "shop", "--table=app.orders", "--into=copy");
     expect(out).toContain(
       "Restored app.orders of cluster shop as of 2026-11-21T08:41:00Z into database copy",
     );
     expect(restores()[0]?.spec).toEqual({ cluster: "shop", backup: "nightly", tables, into: "copy" });
-    expect([code, person.api.all("MySQLCluster").length]).toEqual([0, 1]);
+    expect([code, cli.api.all("MySQLCluster").length]).toEqual([0, 1]);
 
-    person.meanwhile = becomes({ phase: "Reverted" });
-    const reverted = await person.runCommand("restore", "shop", "--conclude=revert", "--yes");
+    cli.onSleep = becomes({ phase: "Reverted" });
+    const reverted = await cli.runCommand("restore", "shop", "--conclude=revert", "--yes");
     expect(reverted.err).toContain("This drops the copy of table app.orders in database copy.");
     expect(reverted.out).toBe("Restore reverted: dropped the copy of table app.orders in database copy\n");
   });
@@ -94,7 +94,7 @@ describe("restore --table", () => {
 
 describe("restore --skip", () => {
   const putBackup = (name: string, endTime: string, gtid: string): void =>
-    void person.api.put({
+    void cli.api.put({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLBackup",
       metadata: { name, namespace: "retail" },
@@ -102,7 +102,7 @@ describe("restore --skip", () => {
       status: { phase: "Succeeded", endTime, gtid },
     } as MySQLBackup);
   const restoreLatest = (...flags: string[]) =>
-    person.runCommand("restore", "shop", "--to=latest", "--yes", "--no-wait", ...flags);
+    cli.runCommand("restore", "shop", "--to=latest", "--yes", "--no-wait", ...flags);
   beforeEach(() => {
     putBackup("nightly", "2026-11-21T02:30:00Z", `${UUID}:1-10`);
     putBackup("morning", "2026-11-21T06:30:00Z", `${UUID}:1-20`);
@@ -121,7 +121,7 @@ describe("restore --skip", () => {
 
   test("also applies to a new cluster", async () => {
     await restoreLatest(`--skip=${UUID}:25`, "--into=again");
-    expect(person.api.find("MySQLCluster retail/again")).toMatchObject({
+    expect(cli.api.find("MySQLCluster retail/again")).toMatchObject({
       spec: { bootstrap: { restore: { backup: "morning", skipGtids: `${UUID}:25` } } },
     });
   });
@@ -129,14 +129,14 @@ describe("restore --skip", () => {
 
 describe("restore --conclude", () => {
   beforeEach(async () => {
-    await person.runCommand("restore", "shop", "--yes", "--no-wait");
+    await cli.runCommand("restore", "shop", "--yes", "--no-wait");
     becomes({ phase: "AwaitingConclusion" })();
   });
 
   test("asks for confirmation and waits for the result", async () => {
-    person.answers = ["shop"];
-    person.meanwhile = becomes({ phase: "Reverted" });
-    const { out, err, code } = await person.runCommand("restore", "shop", "--conclude=revert");
+    cli.promptReplies = ["shop"];
+    cli.onSleep = becomes({ phase: "Reverted" });
+    const { out, err, code } = await cli.runCommand("restore", "shop", "--conclude=revert");
     expect(err).toContain("Everything written since the restore is lost");
     expect(restores()[0]?.spec.conclude).toBe("revert");
     expect([out, code]).toEqual(["Restore reverted: the previous data is in use again\n", 0]);
@@ -144,7 +144,7 @@ describe("restore --conclude", () => {
 
   test("fails if no restore is waiting", async () => {
     becomes({ phase: "Accepted" })();
-    const { err, code } = await person.runCommand("restore", "shop", "--conclude=accept", "--yes");
+    const { err, code } = await cli.runCommand("restore", "shop", "--conclude=accept", "--yes");
     expect(err).toContain("cluster shop has no restore that is waiting to be accepted or reverted");
     expect(code).toBe(4);
   });
@@ -164,7 +164,7 @@ test.each([
   [[`--skip=${UUID}:5`], "add --to", 2],
   [["--to=latest", "--skip=5"], '--skip must be a GTID or a GTID set; got "5"', 2],
 ])("restore rejects %j", async (flags, message, exit) => {
-  const { err, code } = await person.runCommand("restore", "shop", ...flags);
+  const { err, code } = await cli.runCommand("restore", "shop", ...flags);
   expect(err).toContain(message);
   expect(code).toBe(exit);
 });

@@ -28,40 +28,40 @@ import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
 const FLAGS = {
   to: {
     type: "string",
-    value: "TARGET",
+    valueName: "TARGET",
     help: "Point in time to restore to. By default only the backup is restored, without replaying binary logs.",
   },
   skip: {
     type: "string",
-    value: "GTID",
+    valueName: "GTID",
     multiple: true,
     help: "Do not replay this transaction or GTID set. Requires --to.",
   },
   backup: {
     type: "string",
-    value: "BACKUP",
+    valueName: "BACKUP",
     help: "MySQLBackup to start from. Defaults to the newest one that can reach the target.",
   },
   into: {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     help: "Restore into a new cluster with this name or, with --table, into this database. The current data stays unchanged.",
   },
   database: {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     multiple: true,
     help: "Restore only this database, while the others stay available.",
   },
   table: {
     type: "string",
-    value: "DATABASE.TABLE",
+    valueName: "DATABASE.TABLE",
     multiple: true,
     help: "Restore only this table, while the others stay available.",
   },
   conclude: {
     type: "string",
-    value: "ACTION",
+    valueName: "ACTION",
     choices: ["accept", "revert"],
     help: "Finish an in-place restore by keeping the restored data or returning to the previous data.",
   },
@@ -74,8 +74,8 @@ type RestoreCall = CommandInvocation<typeof FLAGS>;
 export const restoreCommand = defineCommand({
   name: "restore",
   help: "Restore a backup or recover to a point in time",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "Without --into, the restore replaces the cluster's data after asking for confirmation. You can revert it until you accept it with --conclude.",
     'The target is a time, "latest", a GTID such as uuid:23, or "before uuid:23". Times are in your local time zone unless you specify one, as in "2026-11-21 09:41 +01:00" or "9:41 Europe/Berlin".',
@@ -92,13 +92,13 @@ kubectl porpoise restore shop --to=14:05 --table=app.orders --into=app_recovered
 # Accept an in-place restore after checking the data
 kubectl porpoise restore shop --conclude=accept`,
   async run(call) {
-    const { conclude: how, into, to, skip } = call.switches;
-    const selection = parseRestoreSelection(call.switches);
+    const { conclude: conclusion, into, to, skip } = call.flags;
+    const selection = parseRestoreSelection(call.flags);
     const skipGtids = parseSkippedGtids(skip, to);
-    const nowMs = call.world.nowMs();
-    const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.world.environment) });
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    if (how !== undefined) return concludeRestore(call, cluster, how as Conclusion);
+    const nowMs = call.host.nowMs();
+    const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.host.environment) });
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    if (conclusion !== undefined) return concludeRestore(call, cluster, conclusion as Conclusion);
     const backup = await resolveBaseBackup(call, cluster, { to: target.to, skipGtids });
     call.output.printNotice(`Recovery target: ${target.description}`);
     call.output.printNotice(
@@ -123,7 +123,7 @@ async function resolveBaseBackup(
   const { api } = await call.connect();
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
-  const { backup: name } = call.switches;
+  const { backup: name } = call.flags;
   if (name === undefined) {
     const backups = await api.list<MySQLBackup>(kind);
     const newest = selectBaseBackup(to, cluster, backups);
@@ -149,11 +149,16 @@ async function resolveBaseBackup(
 
 async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): Promise<number> {
   const { name } = object.metadata;
-  const cancel = formatKubectlDelete(object.kind, object.metadata);
-  const next = (): string[] => [
+  const cancelCommand = formatKubectlDelete(object.kind, object.metadata);
+  const listNextSteps = (): string[] => [
     `To check the data, run: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
   ];
-  return createResourceAndWait(call, { object, getProgress: getClusterCreationProgress, cancel, next });
+  return createResourceAndWait(call, {
+    object,
+    getProgress: getClusterCreationProgress,
+    cancelCommand,
+    listNextSteps,
+  });
 }
 
 async function restoreInPlace(
@@ -163,10 +168,10 @@ async function restoreInPlace(
 ): Promise<number> {
   const { name, namespace } = cluster.metadata;
   const { into } = object.spec;
-  if (!call.switches["dry-run"] && into === undefined) {
-    const what = listRestoredNames(object.spec)?.join(", ") ?? "all data";
+  if (!call.flags["dry-run"] && into === undefined) {
+    const scope = listRestoredNames(object.spec)?.join(", ") ?? "all data";
     call.output.printNotice(
-      `This replaces ${what} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
+      `This replaces ${scope} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
     );
     await confirmByTypingName(call, name);
   }
@@ -174,8 +179,8 @@ async function restoreInPlace(
   return createResourceAndWait(call, {
     object,
     getProgress: getRestoreProgress,
-    cancel: formatKubectlDelete(object.kind, object.metadata),
-    next: ({ spec, status = {} }) =>
+    cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+    listNextSteps: ({ spec, status = {} }) =>
       into === undefined
         ? [
             // The message lists any triggers and foreign keys that MySQL could not recreate.
@@ -195,17 +200,21 @@ async function restoreInPlace(
 
 type Conclusion = NonNullable<MySQLRestore["spec"]["conclude"]>;
 
-function describeConclusion({ spec }: MySQLRestore, how: Conclusion): string {
+function describeConclusion({ spec }: MySQLRestore, conclusion: Conclusion): string {
   if (spec.into !== undefined)
-    return `This ${how === "accept" ? "keeps" : "drops"} ${describeRestoredCopies(spec)}. Rows that you copied back are not affected.`;
+    return `This ${conclusion === "accept" ? "keeps" : "drops"} ${describeRestoredCopies(spec)}. Rows that you copied back are not affected.`;
   const names = listRestoredNames(spec)?.join(", ");
   const subject = `${names === undefined ? "" : `${names} of `}cluster ${spec.cluster}`;
-  return how === "accept"
+  return conclusion === "accept"
     ? `This permanently deletes the data that ${subject} had before the restore.`
     : `This returns ${subject} to the data from before the restore. Everything written ${names === undefined ? "" : "there "}since the restore is lost.`;
 }
 
-async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Conclusion): Promise<number> {
+async function concludeRestore(
+  call: RestoreCall,
+  cluster: MySQLCluster,
+  conclusion: Conclusion,
+): Promise<number> {
   const { api } = await call.connect();
   const { name, namespace } = cluster.metadata;
   const all = await api.list<MySQLRestore>({ apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND, namespace });
@@ -217,19 +226,19 @@ async function concludeRestore(call: RestoreCall, cluster: MySQLCluster, how: Co
       `cluster ${name} has no restore that is waiting to be accepted or reverted`,
       CLI_EXIT_CODES.absent,
     );
-  const change = { spec: { conclude: how } };
-  if (call.switches["dry-run"]) {
-    if (call.switches["dry-run"] === "server") await api.dryRunPatch(toObjectRef(waiting), change);
+  const change = { spec: { conclude: conclusion } };
+  if (call.flags["dry-run"]) {
+    if (call.flags["dry-run"] === "server") await api.dryRunPatch(toObjectRef(waiting), change);
     call.output.show({ ...waiting, spec: { ...waiting.spec, ...change.spec } }, () => [
-      `would set spec.conclude to ${how} on MySQLRestore ${waiting.metadata.name}`,
+      `would set spec.conclude to ${conclusion} on MySQLRestore ${waiting.metadata.name}`,
     ]);
     return CLI_EXIT_CODES.done;
   }
-  call.output.printNotice(describeConclusion(waiting, how));
+  call.output.printNotice(describeConclusion(waiting, conclusion));
   await confirmByTypingName(call, name);
   const patched = await api.patch<MySQLRestore>(toObjectRef(waiting), change);
-  if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+  if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
   const ended = await waitForCompletion(call, patched, { getProgress: getRestoreConclusionProgress });
-  if (ended) call.output.show(ended.last ?? patched, () => [ended.result]);
+  if (ended) call.output.show(ended.finalObject ?? patched, () => [ended.result]);
   return CLI_EXIT_CODES.done;
 }

@@ -14,7 +14,7 @@ beforeEach(() => {
   cli.api.put({ ...buildSampleCluster(), status: { phase: "Ready", primary: "shop-0" } } as never);
   list = BLOCKED_ALTER;
   requests = [];
-  cli.written = (_, input) => {
+  cli.onCapture = (_, input) => {
     if (input !== "") requests.push(JSON.parse(input) as KillRequest);
     const response = input === "" ? list : { killed: requests[0]?.ids.slice(0, 1) };
     return { code: 0, out: JSON.stringify(response), err: "" };
@@ -52,7 +52,7 @@ test.each([
 });
 
 test("kill shows the preview before it asks, and reports the sessions that it skipped", async () => {
-  cli.answers = ["shop-0"];
+  cli.promptReplies = ["shop-0"];
   const { out } = await cli.runCommand("kill", "shop", "--digest=8a2d3739");
   expect(cli.prompts).toEqual([expect.stringMatching(/Selected 7 sessions on shop-0:.*\n56 .*Type shop-0/s)]);
   expect(requests[0]?.filter).toEqual({ digestPrefix: "8a2d3739" });

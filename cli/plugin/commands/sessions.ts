@@ -13,19 +13,19 @@ import { DIGEST_PREFIX_LENGTH, formatSessionList, formatSessionTable } from "../
 const INSTANCE_FLAG = {
   instance: {
     type: "string",
-    value: "INSTANCE",
+    valueName: "INSTANCE",
     help: "Use this instance instead of the primary, for example shop-2.",
   },
 } as const satisfies FlagDefinitions;
 
-const fitToTerminal = ({ world, output }: Pick<CommandInvocation, "world" | "output">, lines: string[]) =>
-  output.format === "wide" ? lines : lines.map((line) => truncateLine(line, world.out.columns));
+const fitToTerminal = ({ host, output }: Pick<CommandInvocation, "host" | "output">, lines: string[]) =>
+  output.format === "wide" ? lines : lines.map((line) => truncateLine(line, host.out.columns));
 
 export const sessionsCommand = defineCommand({
   name: "sessions",
   help: "List the running sessions, with lock waits as a tree",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: INSTANCE_FLAG,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: INSTANCE_FLAG,
   description: [
     "A session that waits for a metadata lock or a row lock is shown below the session that blocks it. The command works even when all connections are in use.",
   ],
@@ -35,7 +35,7 @@ kubectl porpoise sessions shop
 # List the sessions on shop-2 without shortening queues or lines
 kubectl porpoise sessions shop --instance=shop-2 -o wide`,
   async run(call) {
-    const member = selectMember(await resolveClusterArgument(call, call.words[0]), call.switches.instance);
+    const member = selectMember(await resolveClusterArgument(call, call.args[0]), call.flags.instance);
     const list = await fetchSessions(call, member);
     call.output.show({ instance: member.instance, ...list }, () => [
       `Sessions on ${member.instance}`,
@@ -47,19 +47,19 @@ kubectl porpoise sessions shop --instance=shop-2 -o wide`,
 const KILL_FLAGS = {
   id: {
     type: "string",
-    value: "ID",
+    valueName: "ID",
     multiple: true,
     help: "Select the session with this ID. Can be repeated.",
   },
-  account: { type: "string", value: "NAME", help: "Select the sessions of this MySQL user name." },
+  account: { type: "string", valueName: "NAME", help: "Select the sessions of this MySQL user name." },
   digest: {
     type: "string",
-    value: "DIGEST",
+    valueName: "DIGEST",
     help: "Select the sessions that are running a statement whose digest has this prefix.",
   },
   "older-than": {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "Select the sessions whose statement or transaction is at least this old, for example 5m.",
   },
   ...INSTANCE_FLAG,
@@ -70,8 +70,8 @@ const KILL_FLAGS = {
 export const killCommand = defineCommand({
   name: "kill",
   help: "Kill sessions by ID, account, digest or age, after a preview",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: KILL_FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: KILL_FLAGS,
   description: [
     "A session must match all of the given flags. Its connection is closed and its transaction is rolled back. Porpoise's own sessions and replication are never killed.",
   ],
@@ -83,9 +83,9 @@ kubectl porpoise kill shop --account=reports --older-than=5m
 # Preview the sessions that are running one query
 kubectl porpoise kill shop --digest=8a2d3739 --dry-run`,
   async run(call) {
-    const { switches, output } = call;
-    const { ids, filter } = parseSelection(switches);
-    const member = selectMember(await resolveClusterArgument(call, call.words[0]), switches.instance);
+    const { flags, output } = call;
+    const { ids, filter } = parseSelection(flags);
+    const member = selectMember(await resolveClusterArgument(call, call.args[0]), flags.instance);
     const { instance } = member;
     const { serverStartedAt, sessions: all } = await fetchSessions(call, member);
     const sessions = selectSessions(all, ids, filter);
@@ -98,7 +98,7 @@ kubectl porpoise kill shop --digest=8a2d3739 --dry-run`,
       `Selected ${formatCount(sessions.length, "session")} on ${instance}:`,
       ...fitToTerminal(call, formatSessionTable(sessions)),
     ];
-    if (switches["dry-run"]) return output.show({ instance, sessions, killed: [] }, () => preview);
+    if (flags["dry-run"]) return output.show({ instance, sessions, killed: [] }, () => preview);
     for (const line of preview) output.printNotice(line);
     await confirmByTypingName(call, instance);
     const { killed } = await killSessions(call, member, {
@@ -117,8 +117,11 @@ kubectl porpoise kill shop --digest=8a2d3739 --dry-run`,
 /** @throws CliError if one of `ids` is protected */
 function selectSessions(all: readonly Session[], ids: readonly number[], filter: SessionFilter): Session[] {
   const named = all.filter(({ id }) => ids.length === 0 || ids.includes(id));
-  const own = ids.length === 0 ? undefined : named.find(({ isProtected }) => isProtected);
-  if (own) throw new CliError(`session ${own.id} belongs to Porpoise or to replication; nothing was killed`);
+  const protectedSession = ids.length === 0 ? undefined : named.find(({ isProtected }) => isProtected);
+  if (protectedSession)
+    throw new CliError(
+      `session ${protectedSession.id} belongs to Porpoise or to replication; nothing was killed`,
+    );
   return named.filter((session) => !session.isProtected && matchesSessionFilter(session, filter));
 }
 

@@ -11,11 +11,11 @@ import { defineCommand } from "../framework/command";
 export const skipTransactionCommand = defineCommand({
   name: "skip",
   help: "Skip or replace the transaction that has stopped a migration",
-  words: [{ name: "CLUSTER" }, { name: "GTID" }],
-  switches: {
+  args: [{ name: "CLUSTER" }, { name: "GTID" }],
+  flags: {
     "replace-with": {
       type: "string",
-      value: "SQL",
+      valueName: "SQL",
       multiple: true,
       help: "Run this statement instead of the transaction.",
     },
@@ -29,14 +29,14 @@ kubectl porpoise skip shop 3e11fa47-71ca-11e1-9e33-c80aa9429562:23
 # Run another statement in its place
 kubectl porpoise skip shop 3e11fa47-71ca-11e1-9e33-c80aa9429562:23 --replace-with='DROP TABLE a.b'`,
   async run(call) {
-    const [name, gtid = ""] = call.words;
+    const [name, gtid = ""] = call.args;
     const cluster = await resolveClusterArgument(call, name);
-    const { "replace-with": replaceWith } = call.switches;
+    const { "replace-with": replaceWith } = call.flags;
     const skip = { gtid, ...(replaceWith.length > 0 && { replaceWith }) };
-    const details = { type: "skip", skip, ...readTimingFlags(call.switches) } as const;
+    const details = { type: "skip", skip, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -8,15 +8,15 @@ import { buildMysqlClientCommand, selectSqlSessionTarget } from "../sql/session"
 const FLAGS = {
   ...ACCOUNT_FLAG,
   replica: { type: "boolean", help: "Connect to a replica instead of the primary." },
-  instance: { type: "string", value: "INSTANCE", help: "Connect to this instance, for example shop-2." },
+  instance: { type: "string", valueName: "INSTANCE", help: "Connect to this instance, for example shop-2." },
 } as const satisfies FlagDefinitions;
 
 export const sqlCommand = defineCommand({
   name: "sql",
   help: "Open a mysql client in the cluster",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
-  rest: "MYSQL_ARGS...",
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
+  trailingArgsName: "MYSQL_ARGS...",
   description: [
     "Arguments after -- are passed to mysql. With -o, the command prints the selected pod instead of connecting.",
     "Unless --account is given, --as=root and --as=app select the MySQL account. Any other --as value impersonates a Kubernetes user.",
@@ -31,9 +31,9 @@ kubectl porpoise sql shop --replica -- -e 'SELECT count(*) FROM orders'
 # Run a script
 kubectl porpoise sql shop < changes.sql`,
   async run(call) {
-    const { account, connected } = await connectWithAccount(call);
-    const cluster = await resolveClusterArgument(connected, call.words[0]);
-    const { replica, instance } = call.switches;
+    const { account, connectedCall } = await connectWithAccount(call);
+    const cluster = await resolveClusterArgument(connectedCall, call.args[0]);
+    const { replica, instance } = call.flags;
     const session = selectSqlSessionTarget(cluster, { account, replica, instance });
     const { namespace } = cluster.metadata;
     if (call.output.format !== undefined) {
@@ -41,16 +41,16 @@ kubectl porpoise sql shop < changes.sql`,
       return call.output.show(pod, () => [`${session.pod}   ${session.instance}   ${session.role}`]);
     }
     const terminal =
-      call.world.inputIsTerminal && call.world.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
+      call.host.inputIsTerminal && call.host.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
     const exec = [
       "exec",
-      ...(await buildKubectlConnectionFlags(connected)),
+      ...(await buildKubectlConnectionFlags(connectedCall)),
       `--namespace=${namespace}`,
       ...terminal,
     ];
-    return runKubectl(call.world, [
+    return runKubectl(call.host, [
       ...[...exec, session.pod, "--container=mysql", "--"],
-      ...buildMysqlClientCommand(session, call.rest),
+      ...buildMysqlClientCommand(session, call.trailingArgs),
     ]);
   },
 });

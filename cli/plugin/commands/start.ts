@@ -11,17 +11,17 @@ import { defineCommand } from "../framework/command";
 export const startClusterCommand = defineCommand({
   name: "start",
   help: "Start a stopped cluster",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   examples: `
 # Start the cluster shop
 kubectl porpoise start shop`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const details = { type: "start", ...readTimingFlags(call.switches) } as const;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const details = { type: "start", ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

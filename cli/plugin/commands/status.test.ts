@@ -30,16 +30,16 @@ function isAllowedForTenant(verb: string, resource: string): boolean {
   );
 }
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  for (const seen of [healthy.backups, healthy.schedules, healthy.users, healthy.events])
-    for (const object of "all" in seen ? seen.all : []) person.api.put(object);
-  person.api.put(cluster);
+  cli = new CliTestHarness();
+  for (const listing of [healthy.backups, healthy.schedules, healthy.users, healthy.events])
+    for (const object of "all" in listing ? listing.all : []) cli.api.put(object);
+  cli.api.put(cluster);
 });
 
 test("status shows the named cluster with its backups and events", async () => {
-  const { out, code } = await person.runCommand("status", "shop");
+  const { out, code } = await cli.runCommand("status", "shop");
   expect(out).toMatch(/Status +Ready, 3\/3 instances ready/);
   expect(out).toMatch(/Last backup .* nightly-20261121, 1.2Gi/);
   expect(out).toMatch(/FailedOver +shop-1 took over/);
@@ -48,48 +48,48 @@ test("status shows the named cluster with its backups and events", async () => {
 });
 
 test("status with a tenant's permissions omits only the events, and says so", async () => {
-  const { out: all } = await person.runCommand("status", "shop");
-  person.api.mayDo = isAllowedForTenant;
-  const { out, err, code } = await person.runCommand("status", "shop");
+  const { out: all } = await cli.runCommand("status", "shop");
+  cli.api.isAllowed = isAllowedForTenant;
+  const { out, err, code } = await cli.runCommand("status", "shop");
   expect([err, code]).toEqual(["", 0]);
   const [page] = all.split("\nEvents\n");
   expect(out).toBe(`${page}\nNot shown\n  events: you do not have permission to list Events\n`);
 });
 
 test("status works with only get permission on the cluster", async () => {
-  person.api.mayDo = (verb, resource) => verb === "get" && resource === "porpoise.dev/mysqlclusters";
-  const { out, code } = await person.runCommand("status", "shop");
+  cli.api.isAllowed = (verb, resource) => verb === "get" && resource === "porpoise.dev/mysqlclusters";
+  const { out, code } = await cli.runCommand("status", "shop");
   expect(out).toContain("shop-1, at shop-primary.retail.svc:3306");
   expect(out.match(/you do not have permission/g)).toHaveLength(6);
   expect(code).toBe(0);
 });
 
 test("status exits with 3 if the cluster cannot be read", async () => {
-  person.api.mayDo = () => false;
-  const { err, code } = await person.runCommand("status", "shop");
+  cli.api.isAllowed = () => false;
+  const { err, code } = await cli.runCommand("status", "shop");
   expect(err).toMatch(/^error: cannot get MySQLCluster.*forbidden/);
   expect(code).toBe(3);
 });
 
 describe("cluster selection", () => {
   test("exits with 4 if the cluster does not exist", async () => {
-    const { err, code } = await person.runCommand("status", "web");
+    const { err, code } = await cli.runCommand("status", "web");
     expect(err).toContain("MySQLCluster web not found in namespace retail; use -n to choose another");
     expect(code).toBe(4);
   });
 
   test("searches all namespaces with -A", async () => {
-    expect((await person.runCommand("status", "shop", "-n", "sales")).code).toBe(4);
-    expect((await person.runCommand("status", "shop", "-A")).out).toContain("retail/shop");
-    person.api.put({ ...cluster, metadata: { ...cluster.metadata, namespace: "sales" } });
-    const { err, code } = await person.runCommand("status", "shop", "-A");
+    expect((await cli.runCommand("status", "shop", "-n", "sales")).code).toBe(4);
+    expect((await cli.runCommand("status", "shop", "-A")).out).toContain("retail/shop");
+    cli.api.put({ ...cluster, metadata: { ...cluster.metadata, namespace: "sales" } });
+    const { err, code } = await cli.runCommand("status", "shop", "-A");
     expect(err).toContain("found more than one MySQLCluster: retail/shop, sales/shop");
     expect(code).toBe(2);
-    expect((await person.runCommand("status", "-A")).out).toMatch(/^NAMESPACE .*\nretail .*\nsales .*\n$/);
+    expect((await cli.runCommand("status", "-A")).out).toMatch(/^NAMESPACE .*\nretail .*\nsales .*\n$/);
   });
 
   test("reports a namespace without clusters", async () => {
-    expect((await person.runCommand("status", "-n", "empty")).out).toBe(
+    expect((await cli.runCommand("status", "-n", "empty")).out).toBe(
       "No MySQLClusters found in namespace empty.\n",
     );
   });
@@ -97,13 +97,13 @@ describe("cluster selection", () => {
 
 test("status -w prints each change once to a pipe, until Ctrl-C", async () => {
   let polls = 0;
-  person.meanwhile = () => {
+  cli.onSleep = () => {
     polls += 1;
     if (polls === 3)
-      person.api.put({ ...cluster, status: { ...cluster.status, phase: "FailingOver" } } as KubeObject);
-    if (polls === 5) person.stop();
+      cli.api.put({ ...cluster, status: { ...cluster.status, phase: "FailingOver" } } as KubeObject);
+    if (polls === 5) cli.stop();
   };
-  const { out, code } = await person.runCommand("status", "shop", "-w");
+  const { out, code } = await cli.runCommand("status", "shop", "-w");
   expect(out.match(/^Status .*$/gm)).toEqual([
     "Status            Ready, 3/3 instances ready, 3 of 3 voters reachable",
     "Status            FailingOver, 3/3 instances ready, 3 of 3 voters reachable",

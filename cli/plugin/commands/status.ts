@@ -11,8 +11,8 @@ const CLEAR = "\u001b[H\u001b[2J\u001b[3J";
 export const statusCommand = defineCommand({
   name: "status",
   help: "Show the status of one cluster, or list all clusters",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: { watch: { type: "boolean", short: "w", help: "Keep running and show changes." } },
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: { watch: { type: "boolean", short: "w", help: "Keep running and show changes." } },
   examples: `
 # List the clusters in the current namespace
 kubectl porpoise status
@@ -25,43 +25,44 @@ kubectl porpoise status shop -w`,
     do {
       const shown = await fetchStatus(call);
       // Piped output is printed only on a change. A terminal is always refreshed, so that the ages advance.
-      if (call.world.out.isTerminal && call.switches.watch) call.world.out.write(CLEAR);
-      if (call.world.out.isTerminal || shown.state !== before) call.output.show(shown.data, shown.page);
-      before = shown.state;
-      if (call.switches.watch) await call.world.pause(WATCH_INTERVAL_MS);
-    } while (call.switches.watch && !call.world.signal.aborted);
+      if (call.host.out.isTerminal && call.flags.watch) call.host.out.write(CLEAR);
+      if (call.host.out.isTerminal || shown.fingerprint !== before)
+        call.output.show(shown.data, shown.render);
+      before = shown.fingerprint;
+      if (call.flags.watch) await call.host.pause(WATCH_INTERVAL_MS);
+    } while (call.flags.watch && !call.host.signal.aborted);
   },
 });
 
 interface StatusSnapshot {
   readonly data: object;
-  readonly state: string;
-  readonly page: () => readonly string[];
+  readonly fingerprint: string;
+  readonly render: () => readonly string[];
 }
 
-async function fetchStatus(call: CommandInvocation<typeof statusCommand.switches>): Promise<StatusSnapshot> {
-  const { world, output, common } = call;
-  const [name] = call.words;
-  const nowMs = world.nowMs();
+async function fetchStatus(call: CommandInvocation<typeof statusCommand.flags>): Promise<StatusSnapshot> {
+  const { host, output, globalFlags } = call;
+  const [name] = call.args;
+  const nowMs = host.nowMs();
   if (name !== undefined) {
     const { api } = await call.connect();
     const cluster = await resolveClusterArgument(call, name);
     const facts = await fetchRelatedResources(api, cluster, nowMs);
-    const state = JSON.stringify({ ...facts, nowMs: 0 });
-    return { data: cluster, state, page: () => formatClusterStatus(facts, output.paint) };
+    const fingerprint = JSON.stringify({ ...facts, nowMs: 0 });
+    return { data: cluster, fingerprint, render: () => formatClusterStatus(facts, output.colourise) };
   }
   const clusters = await listClustersInScope(call);
   const shape = {
     nowMs,
-    paint: output.paint,
-    withNamespace: common["all-namespaces"],
+    colourise: output.colourise,
+    withNamespace: globalFlags["all-namespaces"],
     isWide: output.format === "wide",
   };
   const { namespace } = await call.connect();
-  const none = common["all-namespaces"]
+  const none = globalFlags["all-namespaces"]
     ? "No MySQLClusters found."
     : `No MySQLClusters found in namespace ${namespace}.`;
-  const page = (): readonly string[] =>
+  const render = (): readonly string[] =>
     clusters.length === 0 ? [none] : formatClusterTable(clusters, shape);
-  return { data: clusters, state: JSON.stringify(clusters), page };
+  return { data: clusters, fingerprint: JSON.stringify(clusters), render };
 }

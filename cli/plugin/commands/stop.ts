@@ -11,17 +11,17 @@ import { defineCommand } from "../framework/command";
 export const stopClusterCommand = defineCommand({
   name: "stop",
   help: "Stop a cluster, keeping its volumes, Secrets and Services",
-  words: [{ name: "CLUSTER" }],
-  switches: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  args: [{ name: "CLUSTER" }],
+  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
   examples: `
 # Stop all pods of the cluster shop
 kubectl porpoise stop shop`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const details = { type: "stop", ...readTimingFlags(call.switches) } as const;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const details = { type: "stop", ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -11,11 +11,11 @@ import { defineCommand } from "../framework/command";
 export const switchoverCommand = defineCommand({
   name: "switchover",
   help: "Make another instance the primary without losing commits",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: {
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: {
     to: {
       type: "string",
-      value: "INSTANCE",
+      valueName: "INSTANCE",
       help: "Instance to promote. Defaults to the most up-to-date replica.",
     },
     ...OPERATION_TIMING_FLAGS,
@@ -27,16 +27,16 @@ kubectl porpoise switchover shop
 # Make shop-2 the primary
 kubectl porpoise switchover shop --to=shop-2`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { to } = call.switches;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { to } = call.flags;
     const details = {
       type: "switchover",
       ...(to !== undefined && { switchover: { to } }),
-      ...readTimingFlags(call.switches),
+      ...readTimingFlags(call.flags),
     } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -13,12 +13,12 @@ import { getToolboxProgress } from "../toolbox/progress";
 const FLAGS = {
   account: {
     type: "string",
-    value: "USER",
+    valueName: "USER",
     help: "MySQLUser to log in as. Defaults to the application account.",
   },
   image: {
     type: "string",
-    value: "IMAGE",
+    valueName: "IMAGE",
     help: `Image that already contains the tools. By default they are installed into ${DEFAULT_TOOLBOX_IMAGE} at startup.`,
   },
   ...DRY_RUN_FLAG,
@@ -27,9 +27,9 @@ const FLAGS = {
 export const toolboxCommand = defineCommand({
   name: "toolbox",
   help: "Open a shell with mysqldump, mydumper, sysbench and Percona Toolkit",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
-  rest: "COMMAND [ARGS...]",
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
+  trailingArgsName: "COMMAND [ARGS...]",
   description: [
     "Starts a pod and deletes it when you exit. The tools are configured to log in to the primary. To connect to the replicas, use -h $REPLICAS.",
   ],
@@ -42,23 +42,23 @@ kubectl porpoise toolbox shop -- mysqldump app > app.sql
 kubectl porpoise toolbox shop --account=admin -- \\
   pt-online-schema-change --alter "ADD COLUMN note text" D=app,t=orders --execute`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { account, image } = call.switches;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { account, image } = call.flags;
     const secret =
       account === undefined ? resourceNames.appSecret(cluster.metadata.name) : `${account}-mysql`;
-    const pod = buildToolboxPod({ cluster, secret, image }, call.world.nowMs());
-    if (call.switches["dry-run"]) return printDryRun(call, pod);
+    const pod = buildToolboxPod({ cluster, secret, image }, call.host.nowMs());
+    if (call.flags["dry-run"]) return printDryRun(call, pod);
     const { api } = await call.connect();
     await api.create(pod);
     try {
-      const cancel = formatKubectlDelete("pod", {
+      const cancelCommand = formatKubectlDelete("pod", {
         name: pod.metadata.name,
         namespace: cluster.metadata.namespace,
       });
       const isReady = await waitForCompletion(call, pod, {
         getProgress: getToolboxProgress,
-        cancel,
-        limitMs: SHORT_WAIT_LIMIT_MS,
+        cancelCommand,
+        timeoutMs: SHORT_WAIT_LIMIT_MS,
       });
       return isReady ? await execInToolbox(call, pod) : CLI_EXIT_CODES.interrupted;
     } finally {
@@ -70,16 +70,16 @@ kubectl porpoise toolbox shop --account=admin -- \\
 });
 
 async function execInToolbox(
-  { world, common, connect, rest }: CommandInvocation<typeof FLAGS>,
+  { host, globalFlags, connect, trailingArgs }: CommandInvocation<typeof FLAGS>,
   { metadata }: Pod,
 ): Promise<number> {
-  const isTerminal = world.inputIsTerminal && world.out.isTerminal;
+  const isTerminal = host.inputIsTerminal && host.out.isTerminal;
   const terminal = isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
   const into = [`--namespace=${metadata.namespace}`, ...terminal, metadata.name, "--container=toolbox", "--"];
-  const command = rest.length > 0 ? rest : ["sh", "-c", "exec $(command -v bash || echo sh)"];
-  return runKubectl(world, [
+  const command = trailingArgs.length > 0 ? trailingArgs : ["sh", "-c", "exec $(command -v bash || echo sh)"];
+  return runKubectl(host, [
     "exec",
-    ...(await buildKubectlConnectionFlags({ common, connect })),
+    ...(await buildKubectlConnectionFlags({ globalFlags, connect })),
     ...into,
     ...command,
   ]);

@@ -16,15 +16,15 @@ const cost = (digest: string, more: Partial<StatementCost>): StatementCost => ({
   ...more,
 });
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 let answer: TopStatementsReport | { readonly reason: string };
 beforeEach(() => {
-  person = new CliTestHarness();
+  cli = new CliTestHarness();
   const members = [
     { name: "shop-0", role: "primary", ready: true },
     { name: "shop-1", role: "replica", ready: true },
   ];
-  person.api.put({
+  cli.api.put({
     ...buildSampleCluster(),
     status: { phase: "Ready", primary: "shop-0", members },
   } as never);
@@ -33,7 +33,7 @@ beforeEach(() => {
     cost("abcdefab", { rowsExamined: 5_000_000, errors: 3 }),
   ];
   answer = { since: "2026-11-21T11:01:00Z", seconds: 40, statements };
-  person.written = (program) => {
+  cli.onCapture = (program) => {
     const isOne = /\/v1\/statements\/./.test(program.at(-1) ?? "");
     const example = { example: "SELECT * FROM orders WHERE id = 7", plan: "-> Rows fetched" };
     return { code: 0, out: JSON.stringify(isOne ? example : answer), err: "" };
@@ -41,9 +41,9 @@ beforeEach(() => {
 });
 
 test("top prints one line per query, most expensive first", async () => {
-  person.isAtTerminal = true;
-  person.environment["NO_COLOR"] = "1";
-  const { out, code } = await person.runCommand("top", "shop");
+  cli.isAtTerminal = true;
+  cli.environment["NO_COLOR"] = "1";
+  const { out, code } = await cli.runCommand("top", "shop");
   const [title, head, first = "", second] = out.split("\n");
   expect([title, code]).toEqual(["Top queries on shop-0 (primary) in the last 59 min", 0]);
   expect(head).toBe("SHARE   TIME    CALLS   AVG      ROWS/CALL   ERRORS   DIGEST     STATEMENT");
@@ -55,14 +55,14 @@ test("top prints one line per query, most expensive first", async () => {
 });
 
 test("top supports another sort key, a replica and JSON output", async () => {
-  const { out } = await person.runCommand("top", "shop", "--by=errors", "--replica", "-o", "json");
+  const { out } = await cli.runCommand("top", "shop", "--by=errors", "--replica", "-o", "json");
   const statistics = JSON.parse(out) as TopStatementsReport;
   expect(statistics.statements.map(({ errors }) => errors)).toEqual([3]);
-  expect(person.programs.flat()).toContain("shop-1-0");
+  expect(cli.executedCommands.flat()).toContain("shop-1-0");
 });
 
 test("top --digest prints a sample and its execution plan", async () => {
-  const { out } = await person.runCommand("top", "shop", "--digest=abcd");
+  const { out } = await cli.runCommand("top", "shop", "--digest=abcd");
   expect(out).toContain("Rows       5,000,000 examined, 10 sent\n");
   expect(out).toContain("  SELECT * FROM orders WHERE id = 7\n\nPlan\n  -> Rows fetched\n");
 });
@@ -71,12 +71,12 @@ test.each([
   [["--digest=99"], "no query of the last hour has a digest that starts with 99"],
   [["--limit=0"], "--limit must be an integer from 1 to 50; got 0"],
 ])("top rejects %j", async (flags, message) => {
-  expect((await person.runCommand("top", "shop", ...flags)).err).toContain(message);
+  expect((await cli.runCommand("top", "shop", ...flags)).err).toContain(message);
 });
 
 test("top reports an outdated agent or a disabled performance_schema", async () => {
   answer = { reason: "no GET /v1/statements here" };
-  expect((await person.runCommand("top", "shop")).err).toContain("the agent of shop-0 is too old");
+  expect((await cli.runCommand("top", "shop")).err).toContain("the agent of shop-0 is too old");
   answer = { since: "2026-11-21T11:01:00Z", seconds: 0, statements: [], isOff: true };
-  expect((await person.runCommand("top", "shop")).err).toContain("performance_schema is off");
+  expect((await cli.runCommand("top", "shop")).err).toContain("performance_schema is off");
 });

@@ -16,22 +16,22 @@ import {
 import { formatQueryDetails, formatQueryTable } from "../top/page";
 
 const FLAGS = {
-  by: { type: "string", value: "KEY", choices: QUERY_SORT_KEYS, defaultText: "time", help: "Sort key." },
+  by: { type: "string", valueName: "KEY", choices: QUERY_SORT_KEYS, defaultText: "time", help: "Sort key." },
   limit: {
     type: "string",
-    value: "NUMBER",
+    valueName: "NUMBER",
     defaultText: "10",
     help: "Number of queries to show, from 1 to 50.",
   },
   digest: {
     type: "string",
-    value: "DIGEST",
+    valueName: "DIGEST",
     help: "Show the details of the query whose digest has this prefix.",
   },
   replica: { type: "boolean", help: "Read the statistics of a replica instead of the primary." },
   instance: {
     type: "string",
-    value: "INSTANCE",
+    valueName: "INSTANCE",
     help: "Read the statistics of this instance, for example shop-2.",
   },
 } as const satisfies FlagDefinitions;
@@ -39,8 +39,8 @@ const FLAGS = {
 export const topCommand = defineCommand({
   name: "top",
   help: "Show the most expensive queries of the last hour",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   examples: `
 # Show the queries with the highest total time on the primary
 kubectl porpoise top shop
@@ -49,8 +49,8 @@ kubectl porpoise top shop --by=rows --replica
 # Show one query with sample values and its execution plan
 kubectl porpoise top shop --digest=8a2d3739`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { by = "time", digest, replica, instance: requested } = call.switches;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { by = "time", digest, replica, instance: requested } = call.flags;
     const { instance, role } = selectSqlSessionTarget(cluster, {
       account: "app",
       replica,
@@ -58,18 +58,18 @@ kubectl porpoise top shop --digest=8a2d3739`,
     });
     const { name, namespace = "default" } = cluster.metadata;
     const member = { cluster: name, namespace, instance };
-    const limit = parseLimit(call.switches.limit);
+    const limit = parseLimit(call.flags.limit);
     const statistics = await fetchQueryStatistics(call, member);
     if (digest !== undefined) return showQueryDetails(call, member, { statistics, digest });
     const statements = sortQueriesByCost(statistics.statements, by as QuerySortKey).slice(0, limit);
-    const { paint } = call.output;
+    const { colourise } = call.output;
     call.output.show({ instance, ...statistics, statements }, () => [
-      `Top queries on ${instance} (${role}) in the last ${formatStatisticsPeriod(statistics.since, call.world.nowMs())}`,
+      `Top queries on ${instance} (${role}) in the last ${formatStatisticsPeriod(statistics.since, call.host.nowMs())}`,
       ...formatQueryTable({
         statements,
-        seconds: statistics.seconds,
-        columns: call.world.out.columns,
-        paint,
+        totalSeconds: statistics.seconds,
+        columns: call.host.out.columns,
+        colourise,
       }),
     ]);
   },

@@ -80,7 +80,7 @@ beforeEach(() => {
     "shop-0-0": holding(5_500, 6_000),
     archiver: holding(1, 5_900),
   };
-  user.written = (program, input) => {
+  user.onCapture = (program, input) => {
     const pod = program[program.indexOf("--stdin") + 1] ?? "";
     requests[pod] = JSON.parse(input) as SearchRequest;
     const out = outputs[pod];
@@ -118,13 +118,13 @@ test("each pod skips what the previous ones have, and the results are merged in 
     ":100-6000",
   ]);
   expect(err).toContain("The available binary logs start at 2026-11-21 08:05:05Z.");
-  expect(user.programs[2]?.join(" ")).toMatch(
+  expect(user.executedCommands[2]?.join(" ")).toMatch(
     /archiver --container=backup -- node .* \/bin\/backup.js transactions \/job.json$/,
   );
 });
 
 test("a period that the primary covers needs neither the archive nor permission to list pods", async () => {
-  user.api.mayDo = (verb) => verb === "get";
+  user.api.isAllowed = (verb) => verb === "get";
   const { code } = await run("--since=10:40", "--until=1h ago", "--kind=insert,DELETE", "--table=`a.b`.c");
   expect([code, Object.keys(requests)]).toEqual([0, ["shop-2-0", "shop-0-0"]]);
   expect(requests["shop-0-0"]?.filter).toEqual({
@@ -219,19 +219,19 @@ describe("when a pod cannot be searched", () => {
   });
 
   test("a user who may not run commands in pods gets no list", async () => {
-    user.written = () => ({
+    user.onCapture = () => ({
       code: 1,
       out: "",
       err: 'Error from server (Forbidden): pods "shop-2-0" is forbidden\n',
     });
     expect(await run()).toMatchObject({ code: 3, out: "" });
-    expect(user.programs).toHaveLength(1);
+    expect(user.executedCommands).toHaveLength(1);
   });
 });
 
 test("an agent is started with the flag that keeps an older release from starting a second agent", async () => {
   await run();
-  expect(user.programs[0]?.slice(-3)).toEqual(["/porpoise/agent.js", "transactions", "--check"]);
+  expect(user.executedCommands[0]?.slice(-3)).toEqual(["/porpoise/agent.js", "transactions", "--check"]);
 });
 
 test("Ctrl-C stops the search in the pod without a warning", async () => {

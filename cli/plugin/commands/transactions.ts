@@ -16,23 +16,31 @@ import {
 import { ClusterSearch } from "../transactions/search";
 
 const FLAGS = {
-  since: { type: "string", value: "TIME", help: "List only transactions committed at or after this time." },
-  until: { type: "string", value: "TIME", help: "List only transactions committed at or before this time." },
+  since: {
+    type: "string",
+    valueName: "TIME",
+    help: "List only transactions committed at or after this time.",
+  },
+  until: {
+    type: "string",
+    valueName: "TIME",
+    help: "List only transactions committed at or before this time.",
+  },
   table: {
     type: "string",
-    value: "DATABASE.TABLE",
+    valueName: "DATABASE.TABLE",
     multiple: true,
     help: "List only transactions that change this table, including DDL.",
   },
   kind: {
     type: "string",
-    value: "KINDS",
+    valueName: "KINDS",
     multiple: true,
     help: `List only these kinds of change, separated by commas: ${CHANGE_KINDS.join(", ")}.`,
   },
   "min-rows": {
     type: "string",
-    value: "NUMBER",
+    valueName: "NUMBER",
     help: "List only transactions whose matching changes have at least this many rows.",
   },
 } as const satisfies FlagDefinitions;
@@ -40,8 +48,8 @@ const FLAGS = {
 export const transactionsCommand = defineCommand({
   name: "transactions",
   help: "Find transactions in the binary logs and the archive",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   description: [
     "Lists the matching transactions, oldest first, and prints the command that recovers the data from before the last one. -o json prints one object per line, each with its own restore command.",
     'Times have the same forms as in "restore --to", and are in your local time zone unless you specify one. The output is in UTC.',
@@ -54,14 +62,18 @@ kubectl porpoise transactions shop --table=shop.orders --kind=ddl
 # List everything in a period
 kubectl porpoise transactions shop --since="yesterday 23:00" --until="yesterday 23:10"`,
   async run(call) {
-    const { output, world, common } = call;
+    const { output, host, globalFlags } = call;
     if (output.format === "name")
       throw createUsageError("transactions have no names; use -o json or -o yaml");
-    const zone = getLocalTimeZone(world.environment);
-    const filter = parseTransactionFilter(call.switches, { nowMs: world.nowMs(), zone });
-    const cluster = await resolveClusterArgument(call, call.words[0]);
+    const zone = getLocalTimeZone(host.environment);
+    const filter = parseTransactionFilter(call.flags, { nowMs: host.nowMs(), zone });
+    const cluster = await resolveClusterArgument(call, call.args[0]);
     const { name, namespace } = cluster.metadata;
-    const connection = { kubeconfig: common.kubeconfig, context: common.context, cluster: common.cluster };
+    const connection = {
+      kubeconfig: globalFlags.kubeconfig,
+      context: globalFlags.context,
+      cluster: globalFlags.cluster,
+    };
     const formatRestore = (transaction: FoundTransaction): string =>
       formatRestoreCommand(transaction, { name, namespace, connection });
     const isText = output.format !== "json" && output.format !== "yaml";
@@ -75,9 +87,9 @@ kubectl porpoise transactions shop --since="yesterday 23:00" --until="yesterday 
         output.printLines([...(count === 0 ? [TRANSACTION_HEADER] : []), formatTransactionLine(transaction)]);
       count += 1;
       last = transaction;
-      await world.out.drain?.();
+      await host.out.drain?.();
     }
-    if (world.signal.aborted) return;
+    if (host.signal.aborted) return;
 
     const summary = `Found ${formatCount(count, "transaction")} after reading ${formatQuantity(search.bytes)} of binary logs.`;
     for (const line of [summary, ...search.coverage.describeLimits()]) output.printNotice(line);

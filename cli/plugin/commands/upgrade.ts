@@ -11,15 +11,15 @@ import { defineCommand } from "../framework/command";
 export const upgradeMysqlCommand = defineCommand({
   name: "upgrade",
   help: "Upgrade a cluster to another MySQL version",
-  words: [{ name: "CLUSTER" }, { name: "VERSION" }],
-  switches: {
+  args: [{ name: "CLUSTER" }, { name: "VERSION" }],
+  flags: {
     check: {
       type: "boolean",
       help: "Only check whether the cluster uses features that the new version has removed.",
     },
     image: {
       type: "string",
-      value: "IMAGE",
+      valueName: "IMAGE",
       help: "Image of the new version, for a cluster that uses a custom image.",
     },
     ...OPERATION_TIMING_FLAGS,
@@ -34,14 +34,14 @@ kubectl porpoise upgrade shop 9.7
 # Upgrade with a custom image
 kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
   async run(call) {
-    const [name, version = ""] = call.words;
-    const { check, image } = call.switches;
+    const [name, version = ""] = call.args;
+    const { check, image } = call.flags;
     const cluster = await resolveClusterArgument(call, name);
-    const how = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
-    const details = { type: "upgrade", upgrade: how, ...readTimingFlags(call.switches) } as const;
+    const options = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
+    const details = { type: "upgrade", upgrade: options, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

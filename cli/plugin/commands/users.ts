@@ -27,18 +27,18 @@ import {
 const FLAGS = {
   on: {
     type: "string",
-    value: "CLUSTER",
+    valueName: "CLUSTER",
     help: "Cluster to create the user on, or to filter the list by. Optional if the namespace has only one.",
   },
   database: {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     multiple: true,
     help: 'For create: database to grant privileges on, or "*" for all.',
   },
   preset: {
     type: "string",
-    value: "PRESET",
+    valueName: "PRESET",
     choices: PRIVILEGE_PRESET_NAMES,
     multiple: true,
     defaultText: "readWrite",
@@ -46,7 +46,7 @@ const FLAGS = {
   },
   host: {
     type: "string",
-    value: "HOST",
+    valueName: "HOST",
     multiple: true,
     help: "For create: host that the user may connect from.",
   },
@@ -62,19 +62,24 @@ type UsersCall = CommandInvocation<typeof FLAGS>;
 
 const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promise<number>>> = {
   create: async (call, name) => {
-    const { database: databases, preset, host: hosts, on } = call.switches;
+    const { database: databases, preset, host: hosts, on } = call.flags;
     const presets = preset.length > 0 ? (preset as PrivilegePreset[]) : (["readWrite"] as const);
     const account = { name, databases, presets, hosts };
     const object = buildUserResource(await resolveClusterArgument(call, on), account);
-    const next = (user: MySQLUser): string[] => {
+    const listNextSteps = (user: MySQLUser): string[] => {
       const read = `kubectl get secret ${getUserSecretName(user)} -n ${user.metadata.namespace}`;
       return [
         `Secret ${getUserSecretName(user)} contains the username, password and endpoints. To print the connection URI, run:`,
         `  ${read} -o jsonpath='{.data.uri}' | base64 -d`,
       ];
     };
-    const cancel = formatKubectlDelete(object.kind, object.metadata);
-    return createResourceAndWait(call, { object, getProgress: getUserCreationProgress, cancel, next });
+    const cancelCommand = formatKubectlDelete(object.kind, object.metadata);
+    return createResourceAndWait(call, {
+      object,
+      getProgress: getUserCreationProgress,
+      cancelCommand,
+      listNextSteps,
+    });
   },
   rotate: async (call, name) => {
     const user = await getUser(call, name);
@@ -84,32 +89,32 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
       ...(namespace !== user.metadata.namespace && { clusterNamespace: namespace }),
       type: "rotate",
       rotate,
-      ...(call.switches.at === "window" && { at: "window" as const }),
+      ...(call.flags.at === "window" && { at: "window" as const }),
     } as const;
     const metadata = { name: cluster, namespace: user.metadata.namespace };
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource({ metadata }, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource({ metadata }, details, call.host.nowMs())),
     );
   },
   drop: async (call, name) => {
     const user = await getUser(call, name);
     const { api } = await call.connect();
-    if (call.switches["dry-run"]) {
-      if (call.switches["dry-run"] === "server") await api.dryRunDelete(buildUserRef(user.metadata));
+    if (call.flags["dry-run"]) {
+      if (call.flags["dry-run"] === "server") await api.dryRunDelete(buildUserRef(user.metadata));
       call.output.printLines([`would delete ${describeDeletedObjects(user)}`]);
       return CLI_EXIT_CODES.done;
     }
     await printKubeContextOnce(call);
-    if (isInteractiveTerminal(call.world)) {
+    if (isInteractiveTerminal(call.host)) {
       call.output.printNotice(`This deletes ${describeDeletedObjects(user)}.`);
       await confirmByTypingName(call, name);
     }
     await api.delete(buildUserRef(user.metadata), user.metadata.uid);
-    if (call.switches["no-wait"]) return CLI_EXIT_CODES.done;
+    if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
     const ended = await waitForCompletion<MySQLUser>(call, user, {
       getProgress: getUserDeletionProgress,
-      gone: buildSucceededProgress(`Deleted ${describeDeletedObjects(user)}`),
+      progressIfDeleted: buildSucceededProgress(`Deleted ${describeDeletedObjects(user)}`),
     });
     if (ended) call.output.printLines([ended.result]);
     return CLI_EXIT_CODES.done;
@@ -126,11 +131,11 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
 export const usersCommand = defineCommand({
   name: "users",
   help: "Manage MySQL accounts and their passwords",
-  words: [
+  args: [
     { name: "ACTION", optional: true, choices: ["list", ...Object.keys(ACTIONS)] },
     { name: "USER", optional: true },
   ],
-  switches: FLAGS,
+  flags: FLAGS,
   examples: `
 # List the MySQLUsers in the current namespace
 kubectl porpoise users
@@ -145,8 +150,8 @@ kubectl porpoise users secret orders-api
 # Delete a user
 kubectl porpoise users drop orders-api`,
   async run(call) {
-    const [action = "list", name] = call.words;
-    if (call.switches.at !== undefined && action !== "rotate")
+    const [action = "list", name] = call.args;
+    if (call.flags.at !== undefined && action !== "rotate")
       throw createUsageError("--at applies only to users rotate");
     if (action === "list") return listUsers(call);
     const act = ACTIONS[action];
@@ -161,16 +166,16 @@ kubectl porpoise users drop orders-api`,
 
 async function listUsers(call: UsersCall): Promise<number> {
   const { api, namespace } = await call.connect();
-  const where = call.common["all-namespaces"] ? {} : { namespace };
+  const where = call.globalFlags["all-namespaces"] ? {} : { namespace };
   const all = await api.list<MySQLUser>({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, ...where });
-  const { on } = call.switches;
+  const { on } = call.flags;
   const found = all.filter(({ spec }) => on === undefined || spec.cluster === on);
-  const own = `The credentials of the built-in application account are in Secret ${resourceNames.appSecret(on ?? "<cluster>")}.`;
+  const builtInNote = `The credentials of the built-in application account are in Secret ${resourceNames.appSecret(on ?? "<cluster>")}.`;
   const page =
     found.length === 0
       ? [`No MySQLUsers found${on === undefined ? "" : ` for cluster ${on}`}.`]
       : formatUserTable(found);
-  call.output.show(found, () => [...page, own]);
+  call.output.show(found, () => [...page, builtInNote]);
   return CLI_EXIT_CODES.done;
 }
 

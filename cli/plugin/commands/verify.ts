@@ -11,9 +11,9 @@ import { defineCommand } from "../framework/command";
 export const verifyCommand = defineCommand({
   name: "verify",
   help: "Check that all instances have the same data",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: {
-    database: { type: "string", value: "NAME", multiple: true, help: "Compare only this database." },
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: {
+    database: { type: "string", valueName: "NAME", multiple: true, help: "Compare only this database." },
     ...OPERATION_TIMING_FLAGS,
     ...ACTION_FLAGS,
   },
@@ -24,13 +24,13 @@ kubectl porpoise verify shop --timeout=12h
 # Compare one database
 kubectl porpoise verify shop --database=orders`,
   async run(call) {
-    const cluster = await resolveClusterArgument(call, call.words[0]);
-    const { database } = call.switches;
+    const cluster = await resolveClusterArgument(call, call.args[0]);
+    const { database } = call.flags;
     const some = database.length > 0 && { verify: { databases: [...database] } };
-    const details = { type: "verify", ...some, ...readTimingFlags(call.switches) } as const;
+    const details = { type: "verify", ...some, ...readTimingFlags(call.flags) } as const;
     return createResourceAndWait(
       call,
-      buildOperationAction(buildOperationResource(cluster, details, call.world.nowMs())),
+      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
     );
   },
 });

@@ -5,13 +5,13 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
 const AGENT = "/api/v1/namespaces/retail/pods/shop-0-0:8080/proxy/status";
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  const { api } = person;
+  cli = new CliTestHarness();
+  const { api } = cli;
   api.put({ ...buildSampleCluster({ instances: 2 }), status: { version: "9.7.4" } } as never);
-  api.pages.set("/version", { gitVersion: "v1.34.2" });
-  api.pages.set(AGENT, { agentVersion: "0.2.0" });
+  api.responsesByPath.set("/version", { gitVersion: "v1.34.2" });
+  api.responsesByPath.set(AGENT, { agentVersion: "0.2.0" });
   const deployment = { namespace: "pepr-system", name: "pepr-porpoise-watcher" };
   const spec = { template: { spec: { containers: [{ image: "porpoise:0.1.0" }] } } };
   api.put({ apiVersion: "apps/v1", kind: "Deployment", metadata: deployment, spec } as never);
@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 
 test("version lists each component with its version", async () => {
-  expect((await person.runCommand("version")).out).toBe(`kubectl porpoise    ${version}
+  expect((await cli.runCommand("version")).out).toBe(`kubectl porpoise    ${version}
 Kubernetes          v1.34.2
 controller          porpoise:0.1.0
 retail/shop
@@ -36,9 +36,9 @@ retail/shop
 });
 
 test("version shows unreadable components as unknown, with the reason", async () => {
-  person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
-  person.api.pages.clear();
-  const { out, code } = await person.runCommand("version", "shop");
+  cli.api.isAllowed = (_, resource) => resource.startsWith("porpoise.dev/");
+  cli.api.responsesByPath.clear();
+  const { out, code } = await cli.runCommand("version", "shop");
   expect(out).toMatch(/controller +unknown: cannot get Deployment: .* is forbidden/);
   expect(out).toMatch(/MySQL +9.7.4/);
   expect(out).toMatch(/agent of shop-0 +unknown: .* is forbidden/);
@@ -46,6 +46,6 @@ test("version shows unreadable components as unknown, with the reason", async ()
 });
 
 test("version --client does not contact the API server", async () => {
-  expect((await person.runCommand("version", "--client")).out).toBe(`kubectl porpoise   ${version}\n`);
-  expect([person.common, person.api.asked]).toEqual([undefined, []]);
+  expect((await cli.runCommand("version", "--client")).out).toBe(`kubectl porpoise   ${version}\n`);
+  expect([cli.globalFlags, cli.api.requests]).toEqual([undefined, []]);
 });

@@ -19,8 +19,8 @@ const FLAGS = {
 export const versionCommand = defineCommand({
   name: "version",
   help: "Show the plugin, controller, agent and MySQL versions",
-  words: [{ name: "CLUSTER", optional: true }],
-  switches: FLAGS,
+  args: [{ name: "CLUSTER", optional: true }],
+  flags: FLAGS,
   examples: `
 # Show the versions for all clusters in the current namespace
 kubectl porpoise version
@@ -28,30 +28,32 @@ kubectl porpoise version
 kubectl porpoise version --client`,
   async run(call) {
     const plugin: ComponentVersion = { of: "kubectl porpoise", version: OWN };
-    const { general, clusters } = call.switches.client
-      ? { general: [], clusters: [] }
+    const { components, clusters } = call.flags.client
+      ? { components: [], clusters: [] }
       : await fetchServerVersions(call);
-    const all = [plugin, ...general];
-    call.output.show({ versions: all, clusters }, () => formatVersionTable(all, clusters, call.output.paint));
+    const all = [plugin, ...components];
+    call.output.show({ versions: all, clusters }, () =>
+      formatVersionTable(all, clusters, call.output.colourise),
+    );
   },
 });
 
 interface ServerVersions {
-  readonly general: readonly ComponentVersion[];
+  readonly components: readonly ComponentVersion[];
   readonly clusters: readonly ClusterVersions[];
 }
 
 /** A connection error is part of the result, so that the plugin's own version is always printed. */
 async function fetchServerVersions(call: CommandInvocation<typeof FLAGS>): Promise<ServerVersions> {
-  const { words } = call;
+  const { args } = call;
   let connection: KubeconfigConnection;
   try {
     connection = await call.connect();
   } catch (error) {
-    return { general: [{ of: "Kubernetes", why: toCliError(error).message }], clusters: [] };
+    return { components: [{ of: "Kubernetes", why: toCliError(error).message }], clusters: [] };
   }
   const { api } = connection;
-  const [name] = words;
+  const [name] = args;
   const clusters =
     name === undefined
       ? listClustersInScope(call).catch(() => [])
@@ -62,5 +64,5 @@ async function fetchServerVersions(call: CommandInvocation<typeof FLAGS>): Promi
     clusters,
   ]);
   const each = await Promise.all(found.map((cluster) => fetchClusterVersions(api, cluster)));
-  return { general: [kubernetes, controller], clusters: each };
+  return { components: [kubernetes, controller], clusters: each };
 }

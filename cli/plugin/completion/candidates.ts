@@ -8,47 +8,47 @@ export type CompletionLookupKind = PositionalArgument["name"] | "NAMESPACE" | "C
 
 export interface CompletionCandidates {
   /** The candidates, each with an optional description. */
-  readonly words: readonly (readonly [word: string, help?: string])[];
-  readonly ask?: CompletionLookupKind;
+  readonly suggestions: readonly (readonly [word: string, help?: string])[];
+  readonly lookup?: CompletionLookupKind;
 }
 
 /** @param line the arguments after `kubectl porpoise`, ending with the one being typed */
 export function computeCompletions(
   line: readonly string[],
-  verbs: readonly CliCommand[],
+  commands: readonly CliCommand[],
 ): CompletionCandidates {
   const [name = "", ...others] = line;
-  if (others.length === 0) return { words: listVisibleCommands(verbs) };
-  const verb = verbs.find((one) => one.name === name);
-  return !verb || others.slice(0, -1).includes("--")
-    ? { words: [] }
-    : completeAfterCommand(verb, others, verbs);
+  if (others.length === 0) return { suggestions: listVisibleCommands(commands) };
+  const command = commands.find((one) => one.name === name);
+  return !command || others.slice(0, -1).includes("--")
+    ? { suggestions: [] }
+    : completeAfterCommand(command, others, commands);
 }
 
 function completeAfterCommand(
-  verb: CliCommand,
+  command: CliCommand,
   others: readonly string[],
-  verbs: readonly CliCommand[],
+  commands: readonly CliCommand[],
 ): CompletionCandidates {
-  const switches: FlagDefinitions = { ...GLOBAL_FLAGS, ...verb.switches };
+  const flags: FlagDefinitions = { ...GLOBAL_FLAGS, ...command.flags };
   const last = others.at(-1) ?? "";
   const [, inline] = /^--([\w-]+)=/.exec(last) ?? [];
-  if (inline !== undefined) return completeFlagValue(inline, switches[inline], `--${inline}=`);
-  const before = findFlag(others.at(-2) ?? "", switches);
+  if (inline !== undefined) return completeFlagValue(inline, flags[inline], `--${inline}=`);
+  const before = findFlag(others.at(-2) ?? "", flags);
   if (before && takesNextWord(before[1])) return completeFlagValue(...before, "");
   if (last.startsWith("-"))
-    return { words: Object.entries(switches).map(([one, { help }]) => [`--${one}`, help] as const) };
-  return completeArgument(getArgumentAt(verb, countPositionals(others, switches)), verbs);
+    return { suggestions: Object.entries(flags).map(([one, { help }]) => [`--${one}`, help] as const) };
+  return completeArgument(getArgumentAt(command, countPositionals(others, flags)), commands);
 }
 
 const takesNextWord = ({ type, optionalValue }: FlagDefinition): boolean =>
   type === "string" && !optionalValue;
 
-const listVisibleCommands = (verbs: readonly CliCommand[]): CompletionCandidates["words"] =>
-  verbs.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help] as const);
+const listVisibleCommands = (commands: readonly CliCommand[]): CompletionCandidates["suggestions"] =>
+  commands.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help] as const);
 
-function findFlag(word: string, switches: FlagDefinitions): readonly [string, FlagDefinition] | undefined {
-  return Object.entries(switches).find(
+function findFlag(word: string, flags: FlagDefinitions): readonly [string, FlagDefinition] | undefined {
+  return Object.entries(flags).find(
     ([name, { short }]) => word === `--${name}` || (short !== undefined && word === `-${short}`),
   );
 }
@@ -67,32 +67,35 @@ function completeFlagValue(
   flag: FlagDefinition | undefined,
   prefix: string,
 ): CompletionCandidates {
-  if (flag?.choices) return { words: flag.choices.map((choice) => [`${prefix}${choice}`] as const) };
-  if (name === "context") return { words: [], ask: "CONTEXT" };
-  const needsLookup = flag?.value !== undefined && LOOKUP_PLACEHOLDERS.includes(flag.value) && name !== "as";
-  return needsLookup ? { words: [], ask: flag.value as CompletionLookupKind } : { words: [] };
+  if (flag?.choices) return { suggestions: flag.choices.map((choice) => [`${prefix}${choice}`] as const) };
+  if (name === "context") return { suggestions: [], lookup: "CONTEXT" };
+  const needsLookup =
+    flag?.valueName !== undefined && LOOKUP_PLACEHOLDERS.includes(flag.valueName) && name !== "as";
+  return needsLookup
+    ? { suggestions: [], lookup: flag.valueName as CompletionLookupKind }
+    : { suggestions: [] };
 }
 
-function getArgumentAt({ words = [] }: CliCommand, position: number): PositionalArgument | undefined {
-  const last = words.at(-1);
-  return words[position] ?? (last?.many ? last : undefined);
+function getArgumentAt({ args = [] }: CliCommand, position: number): PositionalArgument | undefined {
+  const last = args.at(-1);
+  return args[position] ?? (last?.repeatable ? last : undefined);
 }
 
 /** Counts the positional arguments before the cursor. */
-function countPositionals(words: readonly string[], switches: FlagDefinitions): number {
+function countPositionals(words: readonly string[], flags: FlagDefinitions): number {
   const finished = words.slice(0, -1);
   return finished.filter((word, at) => {
-    const before = findFlag(finished[at - 1] ?? "", switches);
+    const before = findFlag(finished[at - 1] ?? "", flags);
     return !word.startsWith("-") && !(before && takesNextWord(before[1]));
   }).length;
 }
 
 function completeArgument(
   word: PositionalArgument | undefined,
-  verbs: readonly CliCommand[],
+  commands: readonly CliCommand[],
 ): CompletionCandidates {
-  if (word?.choices) return { words: word.choices.map((choice) => [choice] as const) };
-  if (word?.name === "COMMAND") return { words: listVisibleCommands(verbs) };
-  if (word?.name === "OPTION") return { words: MYSQL_OPTION_NAMES.map((name) => [name] as const) };
-  return word ? { words: [], ask: word.name } : { words: [] };
+  if (word?.choices) return { suggestions: word.choices.map((choice) => [choice] as const) };
+  if (word?.name === "COMMAND") return { suggestions: listVisibleCommands(commands) };
+  if (word?.name === "OPTION") return { suggestions: MYSQL_OPTION_NAMES.map((name) => [name] as const) };
+  return word ? { suggestions: [], lookup: word.name } : { suggestions: [] };
 }

@@ -52,6 +52,6 @@ export async function lookUpCompletionNames(
   }
   const kind = KINDS[lookup];
   if (kind === undefined) return [];
-  const where = call.common["all-namespaces"] ? {} : { namespace };
+  const where = call.globalFlags["all-namespaces"] ? {} : { namespace };
   return (await api.list({ apiVersion: API_VERSION, kind, ...where })).map(({ metadata }) => metadata.name);
 }

@@ -35,33 +35,33 @@ test.each([
   ["--production --store=gs://mysql --store-endpoint=https://x", "--store-endpoint does not apply"],
   ["--production --store=s3://mysql --instances=1", "requires at least 3 instances; got 1"],
 ])("create %s is a usage error", async (flags, message) => {
-  const person = new CliTestHarness();
-  const { err, code } = await person.runCommand("create", "shop", ...flags.split(" "));
+  const cli = new CliTestHarness();
+  const { err, code } = await cli.runCommand("create", "shop", ...flags.split(" "));
   expect(err).toContain(message);
   expect(err).not.toContain("key:secret");
-  expect([code, person.api.objects.size]).toEqual([2, 0]);
+  expect([code, cli.api.objects.size]).toEqual([2, 0]);
 });
 
 test("create --production creates all objects, and leaves an existing one unchanged", async () => {
-  const person = new CliTestHarness();
+  const cli = new CliTestHarness();
   const [, schedule] = loadProductionExample();
-  person.api.put({ ...schedule, spec: { cluster: "shop", schedule: "0 0 * * *" } } as typeof schedule);
-  const { err, code } = await person.runCommand(
+  cli.api.put({ ...schedule, spec: { cluster: "shop", schedule: "0 0 * * *" } } as typeof schedule);
+  const { err, code } = await cli.runCommand(
     ...CREATE,
     "--store=s3://mysql",
     "--database=orders",
     "--no-wait",
   );
   expect(err).toContain("MySQLBackupSchedule retail/shop-nightly already exists and was not changed");
-  expect(person.api.all("MySQLBackupSchedule")).toMatchObject([{ spec: { schedule: "0 0 * * *" } }]);
-  expect(person.api.all("MySQLUser")).toMatchObject([{ spec: { grants: [{ scope: "orders.*" }] } }]);
+  expect(cli.api.all("MySQLBackupSchedule")).toMatchObject([{ spec: { schedule: "0 0 * * *" } }]);
+  expect(cli.api.all("MySQLUser")).toMatchObject([{ spec: { grants: [{ scope: "orders.*" }] } }]);
   expect(code).toBe(0);
 });
 
 test("create --production says which object it could not create", async () => {
-  const person = new CliTestHarness();
-  person.api.mayDo = (_, resource) => resource === "porpoise.dev/mysqlclusters";
-  const { err, code } = await person.runCommand(...CREATE, "--store=s3://mysql");
+  const cli = new CliTestHarness();
+  cli.api.isAllowed = (_, resource) => resource === "porpoise.dev/mysqlclusters";
+  const { err, code } = await cli.runCommand(...CREATE, "--store=s3://mysql");
   expect(err).toContain(
     "MySQLCluster retail/shop was created, but MySQLBackupSchedule retail/shop-nightly was not",
   );

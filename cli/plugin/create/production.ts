@@ -18,24 +18,24 @@ export const PRODUCTION_FLAGS = {
   },
   store: {
     type: "string",
-    value: "URL",
+    valueName: "URL",
     help: "With --production, the backup store: s3://BUCKET, gs://BUCKET or azure://CONTAINER, optionally followed by /PREFIX.",
   },
   "store-secret": {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     defaultText: "CLUSTER-backups",
     help: "Secret with the store's credentials, which you must create.",
   },
-  "store-region": { type: "string", value: "NAME", help: "Region of an S3 bucket." },
+  "store-region": { type: "string", valueName: "NAME", help: "Region of an S3 bucket." },
   "store-endpoint": {
     type: "string",
-    value: "URL",
+    valueName: "URL",
     help: "Endpoint of an S3-compatible service or an Azure storage account.",
   },
   image: {
     type: "string",
-    value: "IMAGE",
+    valueName: "IMAGE",
     help: "With --production, the MySQL image. If omitted, the official image of the tested patch version is used.",
   },
 } as const satisfies FlagDefinitions;
@@ -117,7 +117,7 @@ export function buildProductionObjects(
     metadata: buildMetadata(""),
     spec: {
       version,
-      image: image ?? `${COMPONENT_IMAGES.engine.standard}:${getShippedPatchVersion(String(version))}`,
+      image: image ?? `${COMPONENT_IMAGES.engine.defaultImage}:${getShippedPatchVersion(String(version))}`,
       instances,
       ...basic.spec,
       resources: { requests: { cpu, memory }, limits: { memory } },

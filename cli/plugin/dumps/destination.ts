@@ -8,42 +8,45 @@ import { createUsageError } from "../framework/errors";
 
 export interface DestinationRequest {
   /** The databases that the dump names. */
-  readonly named: readonly string[];
+  readonly dumpDatabases: readonly string[];
   /** The value of --database. */
-  readonly requested: string | undefined;
+  readonly requestedDatabase: string | undefined;
   /** The application's database. Undefined for root, which may use and create any database. */
-  readonly own: string | undefined;
+  readonly applicationDatabase: string | undefined;
   /** The existing databases that the account can use. */
-  readonly accessible: readonly string[];
+  readonly accessibleDatabases: readonly string[];
 }
 
 export interface ImportDestination {
   /** The session's default database. */
   readonly database: string | undefined;
   /** The database in the dump that `database` replaces. */
-  readonly replaces?: string;
+  readonly replacedDatabase?: string;
 }
 
 /** @throws CliError if the dump's databases have no place in the cluster */
 export function selectDestination({
-  named,
-  requested,
-  own,
-  accessible,
+  dumpDatabases,
+  requestedDatabase,
+  applicationDatabase,
+  accessibleDatabases,
 }: DestinationRequest): ImportDestination {
-  const [first, second] = named;
-  if (requested !== undefined && isReservedDatabase(requested))
-    throw createUsageError(`--database must not be ${requested}, which belongs to MySQL or Porpoise`);
-  if (requested === undefined && own === undefined && first === undefined)
+  const [first, second] = dumpDatabases;
+  if (requestedDatabase !== undefined && isReservedDatabase(requestedDatabase))
+    throw createUsageError(`--database must not be ${requestedDatabase}, which belongs to MySQL or Porpoise`);
+  if (requestedDatabase === undefined && applicationDatabase === undefined && first === undefined)
     throw createUsageError("the dump does not name a database; choose one with --database");
-  if (requested === undefined && (own === undefined || named.every((name) => accessible.includes(name))))
-    return { database: own };
+  if (
+    requestedDatabase === undefined &&
+    (applicationDatabase === undefined || dumpDatabases.every((name) => accessibleDatabases.includes(name)))
+  )
+    return { database: applicationDatabase };
   if (second !== undefined)
     throw createUsageError(
-      `the dump contains several databases (${named.join(", ")}); import it with --account=root and without --database`,
+      `the dump contains several databases (${dumpDatabases.join(", ")}); import it with --account=root and without --database`,
     );
-  const database = requested ?? own;
-  return first === undefined || first === database ? { database } : { database, replaces: first };
+  const database = requestedDatabase ?? applicationDatabase;
+  return first === undefined || first === database ? { database } : { database, replacedDatabase: first };
 }
 
 export interface DatabaseRename {
@@ -58,7 +61,7 @@ export interface DatabaseRename {
 export function renameDatabase(statement: SqlStatement, rename: DatabaseRename): string | undefined {
   const { from, to } = rename;
   const { text, target } = statement;
-  if (isRowStatement(statement) || !statement.isWhole) {
+  if (isRowStatement(statement) || !statement.isComplete) {
     if (target?.db !== from) return text;
     const length = tokeniseSql(text.slice(target.start)).next().value?.end ?? 0;
     return text.slice(0, target.start) + quoteIdentifier(to) + text.slice(target.start + length);

@@ -25,23 +25,34 @@ async function read(sql: string): Promise<{ pieces: SqlPiece[]; survey: DumpSurv
 }
 
 describe("the destination of a dump", () => {
-  const app = { requested: undefined, own: "app", accessible: ["app", "wiki"] };
-  const root = { ...app, own: undefined };
+  const app = {
+    requestedDatabase: undefined,
+    applicationDatabase: "app",
+    accessibleDatabases: ["app", "wiki"],
+  };
+  const root = { ...app, applicationDatabase: undefined };
 
   test.each([
-    ["no database", { ...app, named: [] }, { database: "app" }],
-    ["accessible databases", { ...app, named: ["wiki", "app"] }, { database: "app" }],
-    ["another database", { ...app, named: ["old"] }, { database: "app", replaces: "old" }],
-    ["several databases, as root", { ...root, named: ["a", "b"] }, { database: undefined }],
-    ["--database", { ...root, named: ["wiki"], requested: "copy" }, { database: "copy", replaces: "wiki" }],
+    ["no database", { ...app, dumpDatabases: [] }, { database: "app" }],
+    ["accessible databases", { ...app, dumpDatabases: ["wiki", "app"] }, { database: "app" }],
+    ["another database", { ...app, dumpDatabases: ["old"] }, { database: "app", replacedDatabase: "old" }],
+    ["several databases, as root", { ...root, dumpDatabases: ["a", "b"] }, { database: undefined }],
+    [
+      "--database",
+      { ...root, dumpDatabases: ["wiki"], requestedDatabase: "copy" },
+      { database: "copy", replacedDatabase: "wiki" },
+    ],
   ])("is chosen for %s", (_, request, expected) => {
     expect(selectDestination(request)).toEqual(expected);
   });
 
   test.each([
-    [{ ...app, named: ["wiki", "old"] }, "several databases (wiki, old); import it with --account=root"],
-    [{ ...root, named: [] }, "choose one with --database"],
-    [{ ...root, named: [], requested: "mysql" }, "--database must not be mysql"],
+    [
+      { ...app, dumpDatabases: ["wiki", "old"] },
+      "several databases (wiki, old); import it with --account=root",
+    ],
+    [{ ...root, dumpDatabases: [] }, "choose one with --database"],
+    [{ ...root, dumpDatabases: [], requestedDatabase: "mysql" }, "--database must not be mysql"],
   ])("is refused with a remedy (%#)", (request, message) => {
     expect(() => selectDestination(request)).toThrow(message);
   });
@@ -115,5 +126,5 @@ test.each([
     out: "",
     err: expect.stringContaining(message),
   });
-  expect(harness.api.asked).toEqual([]);
+  expect(harness.api.requests).toEqual([]);
 });

@@ -75,8 +75,8 @@ export async function exportDump(request: ExportRequest): Promise<ExportResult> 
     // Windows cannot remove an open file.
     await closed;
     await rm(partial, { force: true });
-    const { message, exit } = toCliError(error);
-    throw new CliError(`${message.replace(/\.?$/, ".")} ${file} was not written.`, exit);
+    const { message, exitCode } = toCliError(error);
+    throw new CliError(`${message.replace(/\.?$/, ".")} ${file} was not written.`, exitCode);
   }
 }
 
@@ -140,7 +140,8 @@ async function readSkeleton(client: PodClient): Promise<Buffer> {
   let sql = HEADER;
   for await (const pieces of filterDump(Readable.from([dumped]), { isMinimal: true }))
     for (const piece of pieces) {
-      if (piece.kind === "statement" && !piece.isWhole) throw new Error("a definition is too long to export");
+      if (piece.kind === "statement" && !piece.isComplete)
+        throw new Error("a definition is too long to export");
       if (piece.kind === "command" || (piece.kind === "statement" && piece.target?.kind !== "DATABASE"))
         sql += `${formatSqlPiece(piece)}\n`;
     }

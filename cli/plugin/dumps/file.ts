@@ -32,9 +32,9 @@ export async function assertRegularFile(path: string): Promise<void> {
 export async function* readDumpFile(path: string): AsyncGenerator<Buffer> {
   const file = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   try {
-    const { start, all } = await peekStreamStart(file);
-    const command = selectDecompressor(start.toString("hex", 0, 8), resolve(path));
-    yield* decodeSqlFile(command ? runDecompressor(command) : all, { keepsCrlf: true });
+    const { firstBytes, stream } = await peekStreamStart(file);
+    const command = selectDecompressor(firstBytes.toString("hex", 0, 8), resolve(path));
+    yield* decodeSqlFile(command ? runDecompressor(command) : stream, { keepsCrlf: true });
   } finally {
     file.destroy();
   }

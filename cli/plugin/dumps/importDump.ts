@@ -42,29 +42,35 @@ export async function importDump(request: ImportRequest): Promise<ImportResult> 
   const [server = {}] = await session.query(
     "SELECT DATABASE() own, @@max_allowed_packet packet, @@sql_mode mode",
   );
-  const accessible = (await session.query("SHOW DATABASES")).map((row) => row["Database"] ?? "");
+  const accessibleDatabases = (await session.query("SHOW DATABASES")).map((row) => row["Database"] ?? "");
   // The client would buffer the statement in the primary's container, only for MySQL to reject it.
-  if (survey.longest.bytes > Number(server["packet"]))
+  if (survey.longestStatement.bytes > Number(server["packet"]))
     throw new CliError(
-      `${file}, line ${survey.longest.line}: the statement has ${formatBytes(survey.longest.bytes)}, but max_allowed_packet is ${formatBytes(Number(server["packet"]))}. Raise it in spec.config, or dump with smaller statements. Nothing was loaded.`,
+      `${file}, line ${survey.longestStatement.line}: the statement has ${formatBytes(survey.longestStatement.bytes)}, but max_allowed_packet is ${formatBytes(Number(server["packet"]))}. Raise it in spec.config, or dump with smaller statements. Nothing was loaded.`,
     );
-  const named = [...survey.databases];
-  const own = server["own"] ?? undefined;
-  const { database, replaces } = selectDestination({ named, requested: request.database, own, accessible });
+  const dumpDatabases = [...survey.databases];
+  const applicationDatabase = server["own"] ?? undefined;
+  const { database, replacedDatabase } = selectDestination({
+    dumpDatabases,
+    requestedDatabase: request.database,
+    applicationDatabase,
+    accessibleDatabases,
+  });
   await session
-    .query(buildSessionSetup(database, accessible.includes(database ?? ""), server["mode"] ?? ""))
+    .query(buildSessionSetup(database, accessibleDatabases.includes(database ?? ""), server["mode"] ?? ""))
     .catch((error: unknown) => {
-      const { message, exit } = toCliError(error);
-      throw new CliError(`${explainImportError(message)}. Nothing was loaded.`, exit);
+      const { message, exitCode } = toCliError(error);
+      throw new CliError(`${explainImportError(message)}. Nothing was loaded.`, exitCode);
     });
   let rename: DatabaseRename | undefined;
-  if (database !== undefined && replaces !== undefined) {
-    progress.printLine(`The dump's database ${replaces} is loaded into the database ${database}.`);
+  if (database !== undefined && replacedDatabase !== undefined) {
+    progress.printLine(`The dump's database ${replacedDatabase} is loaded into the database ${database}.`);
     const toBytes = (name: string): string => Buffer.from(name).toString("latin1");
-    rename = { from: toBytes(replaces), to: toBytes(database), objects: survey.objects };
+    rename = { from: toBytes(replacedDatabase), to: toBytes(database), objects: survey.objects };
   }
   await load(request, session, new ImportScript(rename), survey.bytes);
-  const databases = database !== undefined && (rename || named.length === 0) ? [database] : named;
+  const databases =
+    database !== undefined && (rename || dumpDatabases.length === 0) ? [database] : dumpDatabases;
   return { databases, statements: survey.statements, bytes: survey.bytes };
 }
 
@@ -95,7 +101,7 @@ async function load(
   totalBytes: number,
 ): Promise<void> {
   const { file, progress } = request;
-  const seen = { line: 1, isComplete: false, changedValues: 0, firstWarning: "" };
+  const loadState = { line: 1, isComplete: false, changedValues: 0, firstWarning: "" };
   progress.show(`Importing ${file}`);
   const sending = async (): Promise<void> => {
     for await (const pieces of filterDump(readDumpFile(file))) {
@@ -109,21 +115,21 @@ async function load(
   const receiving = async (): Promise<void> => {
     for await (const bytes of session.lines) {
       const line = bytes.toString("utf8", 0, Math.min(500, bytes.length - 1));
-      if (line.startsWith(LINE_MARKER)) seen.line = Number(line.slice(LINE_MARKER.length));
-      seen.isComplete ||= line === END_MARKER;
-      if (CHANGED_VALUE_WARNING.test(line) && ++seen.changedValues === 1) seen.firstWarning = line;
+      if (line.startsWith(LINE_MARKER)) loadState.line = Number(line.slice(LINE_MARKER.length));
+      loadState.isComplete ||= line === END_MARKER;
+      if (CHANGED_VALUE_WARNING.test(line) && ++loadState.changedValues === 1) loadState.firstWarning = line;
     }
-    if (!seen.isComplete) throw new Error("the connection ended before the end of the file");
+    if (!loadState.isComplete) throw new Error("the connection ended before the end of the file");
   };
   try {
     await Promise.all([sending(), receiving()]);
   } catch (error) {
     session.client.end();
-    throw await explainFailure(request, error, seen.line);
+    throw await explainFailure(request, error, loadState.line);
   }
-  if (seen.changedValues > 0)
+  if (loadState.changedValues > 0)
     progress.printLine(
-      `Warning: MySQL changed at least ${formatCount(seen.changedValues, "value")} to fit the columns. Check the data and the file's character set. The first was: ${seen.firstWarning}`,
+      `Warning: MySQL changed at least ${formatCount(loadState.changedValues, "value")} to fit the columns. Check the data and the file's character set. The first was: ${loadState.firstWarning}`,
     );
 }
 
@@ -144,9 +150,9 @@ async function explainFailure(
     "To repeat it, first drop any new tables that the dump does not drop itself.",
   ].join(" ");
   if (signal.aborted) progress.printLine(`The import was interrupted. ${report}`);
-  const { message, exit } = toCliError(error);
-  const place = failedLine === undefined ? file : `${file}, line ${failedLine}`;
-  return new CliError(`${place}: ${explainImportError(message).replace(/\.?$/, ".")} ${report}`, exit);
+  const { message, exitCode } = toCliError(error);
+  const position = failedLine === undefined ? file : `${file}, line ${failedLine}`;
+  return new CliError(`${position}: ${explainImportError(message).replace(/\.?$/, ".")} ${report}`, exitCode);
 }
 
 function explainImportError(message: string): string {

@@ -31,8 +31,8 @@ export async function connectToPrimary(
   call: CommandInvocation<typeof ACCOUNT_FLAG>,
   signal: AbortSignal,
 ): Promise<PodClientStarter> {
-  const { account, connected } = await connectWithAccount(call);
-  const cluster = await resolveClusterArgument(connected, call.words[0]);
+  const { account, connectedCall } = await connectWithAccount(call);
+  const cluster = await resolveClusterArgument(connectedCall, call.args[0]);
   if (cluster.status?.primary === undefined)
     throw new Error(
       `cluster ${cluster.metadata.name} has no primary; run "kubectl porpoise status" to see why`,
@@ -41,7 +41,7 @@ export async function connectToPrimary(
   const exec = [
     ...[
       "exec",
-      ...(await buildKubectlConnectionFlags(connected)),
+      ...(await buildKubectlConnectionFlags(connectedCall)),
       `--namespace=${cluster.metadata.namespace}`,
     ],
     ...["--stdin", target.pod, "--container=mysql", "--", "sh", "-c", WRAPPER, "sh"],

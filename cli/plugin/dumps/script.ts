@@ -40,7 +40,7 @@ const AFTER_PROGRAM = "SET sql_mode=@porpoise_mode ";
 export class ImportScript {
   /** The size of the statements so far, as DumpSurvey counts it. */
   bytes = 0;
-  private markedBytes = 0;
+  private lastMarkerBytes = 0;
 
   constructor(private readonly rename: DatabaseRename | undefined) {}
 
@@ -55,7 +55,7 @@ export class ImportScript {
     const { delimiter, line, verb } = statement;
     const renamed = this.rename ? renameDatabase(statement, this.rename) : statement.text;
     if (renamed === undefined) return keepOnlyNewlines(statement.text);
-    const isProgram = createsStoredProgram(statement) && statement.isWhole;
+    const isProgram = createsStoredProgram(statement) && statement.isComplete;
     // In a stored program, CRLF is a line ending. Elsewhere it may be part of a value.
     const sql = formatSqlPiece({
       ...statement,
@@ -63,10 +63,10 @@ export class ImportScript {
     });
     if (isProgram) return BEFORE_PROGRAM + delimiter + sql + AFTER_PROGRAM + delimiter;
     const isMarked = isRowStatement(statement)
-      ? this.bytes - this.markedBytes >= MARKER_INTERVAL_BYTES
+      ? this.bytes - this.lastMarkerBytes >= MARKER_INTERVAL_BYTES
       : verb === "CREATE";
     if (!isMarked) return sql;
-    this.markedBytes = this.bytes;
+    this.lastMarkerBytes = this.bytes;
     return `SELECT '${LINE_MARKER}${line}' ${delimiter}${sql}`;
   }
 }

@@ -16,14 +16,14 @@ export class DumpSurvey {
   readonly objects = new Set<string>();
   statements = 0;
   bytes = 0;
-  longest = { bytes: 0, line: 0 };
+  longestStatement = { bytes: 0, line: 0 };
   /** `truncated` is certain. With `suspect`, somebody may have removed the last line on purpose. */
   ending: "complete" | "suspect" | "truncated" = "complete";
   private isOwnExport = false;
-  private current = { bytes: 0, line: 0 };
-  private readonly created = new Set<string>();
-  private readonly filled = new Set<string>();
-  private readonly uncommitted = new Set<string>();
+  private currentStatement = { bytes: 0, line: 0 };
+  private readonly createdTables = new Set<string>();
+  private readonly loadedTables = new Set<string>();
+  private readonly uncommittedTables = new Set<string>();
   private transactionLine = 0;
   private isInTransaction = false;
   private isAutocommitOff = false;
@@ -35,8 +35,9 @@ export class DumpSurvey {
     if (piece.kind === "statement") this.addStatement(piece);
     else if (piece.kind !== "rest") return;
     this.bytes += piece.text.length;
-    this.current.bytes += piece.text.length;
-    if (this.current.bytes > this.longest.bytes) this.longest = this.current;
+    this.currentStatement.bytes += piece.text.length;
+    if (this.currentStatement.bytes > this.longestStatement.bytes)
+      this.longestStatement = this.currentStatement;
   }
 
   private addComment(text: string): void {
@@ -49,7 +50,7 @@ export class DumpSurvey {
   private addStatement(statement: SqlStatement): void {
     const { verb, target, line } = statement;
     this.statements += 1;
-    this.current = { bytes: 0, line };
+    this.currentStatement = { bytes: 0, line };
     this.followTransaction(statement);
     if (target === undefined) return;
     if (target.db !== undefined && !isReservedDatabase(target.db)) this.databases.add(decodeName(target.db));
@@ -57,10 +58,10 @@ export class DumpSurvey {
     const name = Buffer.from(target.name, "latin1").toString("latin1");
     this.objects.add(name);
     if (target.kind !== "TABLE") return;
-    if (verb === "CREATE") this.created.add(name);
+    if (verb === "CREATE") this.createdTables.add(name);
     if (!isRowStatement(statement)) return;
-    if (this.uncommitted.size === 0) this.transactionLine = line;
-    (this.isInTransaction || this.isAutocommitOff ? this.uncommitted : this.filled).add(name);
+    if (this.uncommittedTables.size === 0) this.transactionLine = line;
+    (this.isInTransaction || this.isAutocommitOff ? this.uncommittedTables : this.loadedTables).add(name);
   }
 
   private followTransaction({ verb, text }: SqlStatement): void {
@@ -68,8 +69,8 @@ export class DumpSurvey {
     if (autocommit !== undefined) this.isAutocommitOff = /^(0|off|false)\b/i.test(autocommit);
     const isCommit = COMMITTING_VERBS.test(verb) || (autocommit !== undefined && !this.isAutocommitOff);
     if (!isCommit && verb !== "ROLLBACK") return;
-    if (isCommit) for (const name of this.uncommitted) this.filled.add(name);
-    this.uncommitted.clear();
+    if (isCommit) for (const name of this.uncommittedTables) this.loadedTables.add(name);
+    this.uncommittedTables.clear();
     this.isInTransaction = verb === "START" || verb === "BEGIN";
   }
 
@@ -77,9 +78,9 @@ export class DumpSurvey {
   describeLoaded(next?: SqlStatement): string {
     // MySQL commits before it runs a definition, even one that then fails.
     if (next !== undefined && /^(CREATE|ALTER|DROP)$/.test(next.verb)) this.followTransaction(next);
-    const loaded = `created ${listTables(this.created)} and loaded rows into ${listTables(this.filled)}`;
-    if (this.uncommitted.size === 0) return loaded;
-    return `${loaded}. The rows from line ${this.transactionLine} on, for ${listTables(this.uncommitted)}, were not yet committed`;
+    const loaded = `created ${listTables(this.createdTables)} and loaded rows into ${listTables(this.loadedTables)}`;
+    if (this.uncommittedTables.size === 0) return loaded;
+    return `${loaded}. The rows from line ${this.transactionLine} on, for ${listTables(this.uncommittedTables)}, were not yet committed`;
   }
 }
 

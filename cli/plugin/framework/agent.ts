@@ -40,7 +40,7 @@ export interface ClusterMemberRef {
  * @throws if the agent cannot be reached
  */
 export async function callAgentViaExec(
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   member: ClusterMemberRef,
   { path, body }: { readonly path: string; readonly body?: object },
 ): Promise<unknown> {
@@ -60,7 +60,7 @@ export async function callAgentViaExec(
     buildInstanceHostname(cluster, instance, namespace),
     path,
   ];
-  const words = [
+  const args = [
     "exec",
     ...(await buildKubectlConnectionFlags(call)),
     "--request-timeout=30s",
@@ -68,8 +68,8 @@ export async function callAgentViaExec(
     ...program,
   ];
   const { code, out, err } = await captureKubectlOutput(
-    call.world,
-    words,
+    call.host,
+    args,
     body === undefined ? "" : JSON.stringify(body),
   );
   if (code !== 0 || out === "")

@@ -12,7 +12,7 @@ export async function listClustersInScope<S extends FlagDefinitions>(
   call: CommandInvocation<S>,
 ): Promise<MySQLCluster[]> {
   const { api, namespace } = await call.connect();
-  return api.list<MySQLCluster>({ ...KIND, ...(!call.common["all-namespaces"] && { namespace }) });
+  return api.list<MySQLCluster>({ ...KIND, ...(!call.globalFlags["all-namespaces"] && { namespace }) });
 }
 
 /**
@@ -24,7 +24,7 @@ export async function resolveClusterArgument<S extends FlagDefinitions>(
   name: string | undefined,
 ): Promise<MySQLCluster> {
   const { api, namespace } = await call.connect();
-  const allNamespaces = call.common["all-namespaces"];
+  const allNamespaces = call.globalFlags["all-namespaces"];
   if (name !== undefined && !allNamespaces) {
     const found = await api.get<MySQLCluster>({ ...KIND, namespace, name });
     if (found) return found;

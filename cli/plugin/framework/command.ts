@@ -23,7 +23,7 @@ export interface PositionalArgument {
     | "ACTION";
   readonly optional?: true;
   /** The argument can be repeated. Only the last argument can have this. */
-  readonly many?: true;
+  readonly repeatable?: true;
   readonly choices?: readonly string[];
 }
 
@@ -32,11 +32,11 @@ export interface CliCommand<S extends FlagDefinitions = FlagDefinitions> {
   /** A one-line summary, without a final full stop. */
   readonly help: string;
   /** The positional arguments. */
-  readonly words?: readonly PositionalArgument[];
+  readonly args?: readonly PositionalArgument[];
   /** The command's own flags. */
-  readonly switches: S;
+  readonly flags: S;
   /** The placeholder for the arguments after `--`. If absent, none are accepted. */
-  readonly rest?: string;
+  readonly trailingArgsName?: string;
   /** The paragraphs that follow the summary in the help. They are wrapped when printed. */
   readonly description?: readonly string[];
   /** Example command lines, each preceded by a `#` comment. */
@@ -59,11 +59,15 @@ export interface CliKubeClient extends KubeClient, Pick<KubeWatchSource, "page" 
   dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T>;
   /** A server-side dry run of `delete`. */
   dryRunDelete(ref: KubeObjectRef): Promise<void>;
-  log(pod: KubeObjectRef, query: Readonly<Record<string, string>>, listener: TextLineListener): Promise<void>;
+  streamPodLog(
+    pod: KubeObjectRef,
+    query: Readonly<Record<string, string>>,
+    listener: TextLineListener,
+  ): Promise<void>;
   /** Reads JSON from a path that is not a resource, such as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown>;
   /** Reads plain text, such as a pod's metrics. */
-  text(path: string, timeoutMs?: number): Promise<string>;
+  readText(path: string, timeoutMs?: number): Promise<string>;
 }
 
 /** A Kubernetes client with the selected namespace and context. */
@@ -78,15 +82,15 @@ export interface KubeconfigConnection {
 
 export interface CommandInvocation<S extends FlagDefinitions = FlagDefinitions> {
   /** The positional arguments. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The arguments after `--`. */
-  readonly rest: readonly string[];
-  readonly switches: FlagValues<S>;
-  readonly common: GlobalFlagValues;
+  readonly trailingArgs: readonly string[];
+  readonly flags: FlagValues<S>;
+  readonly globalFlags: GlobalFlagValues;
   /** The value of --wait-timeout, which is parsed before the command changes anything. */
   readonly waitLimitMs?: number;
   readonly output: CommandOutput;
-  readonly world: CliHost;
+  readonly host: CliHost;
   /**
    * Connects on first use, so that commands that work offline need no kubeconfig.
    * @throws CliError
@@ -124,21 +128,21 @@ export interface CliHost {
   /** Reads one line from the user. Returns undefined if there is no terminal. */
   prompt(question: string): Promise<string | undefined>;
   /** Runs a program on the user's terminal and returns its exit code. */
-  run(program: string, words: readonly string[]): Promise<number>;
+  run(program: string, args: readonly string[]): Promise<number>;
   /** Runs a program with `input` as its standard input, and captures its output. */
   capture(
     program: string,
-    words: readonly string[],
+    args: readonly string[],
     input: string,
     limitMs?: number,
   ): Promise<CapturedProcessOutput>;
   /** Starts a program, and writes `input` to its standard input. */
-  start(program: string, words: readonly string[], input: string): Promise<StreamingProcess>;
+  start(program: string, args: readonly string[], input: string): Promise<StreamingProcess>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
   /** @param warned receives admission warnings */
-  connect(common: GlobalFlagValues, warned: (text: string) => void): Promise<KubeconfigConnection>;
+  connect(globalFlags: GlobalFlagValues, onWarning: (text: string) => void): Promise<KubeconfigConnection>;
   readonly program: CliProgram;
   /** The available commands, for help and completion. */
-  readonly verbs: readonly CliCommand[];
+  readonly commands: readonly CliCommand[];
 }

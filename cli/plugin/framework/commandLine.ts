@@ -13,10 +13,10 @@ import {
 import type { CliCommand } from "./command";
 
 export interface ParsedCommandLine {
-  readonly words: readonly string[];
-  readonly rest: readonly string[];
-  readonly common: GlobalFlagValues;
-  readonly own: FlagValues<FlagDefinitions>;
+  readonly args: readonly string[];
+  readonly trailingArgs: readonly string[];
+  readonly globalFlags: GlobalFlagValues;
+  readonly flags: FlagValues<FlagDefinitions>;
 }
 
 /** Global flags may precede the command name, as in kubectl. Any other line is returned unchanged. */
@@ -32,18 +32,18 @@ export function moveCommandNameFirst(line: readonly string[]): readonly string[]
  * @throws CliError that names the invalid argument or flag
  */
 export function parseCommandLine(command: CliCommand, line: readonly string[]): ParsedCommandLine {
-  const { values, words, rest } = splitArguments({ ...GLOBAL_FLAGS, ...command.switches }, line);
-  const read = <S extends FlagDefinitions>(switches: S): FlagValues<S> =>
+  const { values, args, trailingArgs } = splitArguments({ ...GLOBAL_FLAGS, ...command.flags }, line);
+  const read = <S extends FlagDefinitions>(definitions: S): FlagValues<S> =>
     Object.fromEntries(
-      Object.entries(switches).map(([name, flag]) => [name, readFlagValue(name, flag, values[name])]),
+      Object.entries(definitions).map(([name, flag]) => [name, readFlagValue(name, flag, values[name])]),
     ) as FlagValues<S>;
-  const common = read(GLOBAL_FLAGS);
-  if (!common.help) {
-    validatePositionals(command, words);
-    if (rest.length > 0 && command.rest === undefined)
+  const globalFlags = read(GLOBAL_FLAGS);
+  if (!globalFlags.help) {
+    validatePositionals(command, args);
+    if (trailingArgs.length > 0 && command.trailingArgsName === undefined)
       throw createUsageError(`${command.name} does not accept arguments after --`);
   }
-  return { words, rest, common, own: read(command.switches) };
+  return { args, trailingArgs, globalFlags, flags: read(command.flags) };
 }
 
 type Values = Readonly<Record<string, undefined | string | boolean | readonly (string | boolean)[]>>;
@@ -51,7 +51,7 @@ type Values = Readonly<Record<string, undefined | string | boolean | readonly (s
 function splitArguments(
   flags: FlagDefinitions,
   line: readonly string[],
-): { readonly values: Values; readonly words: readonly string[]; readonly rest: readonly string[] } {
+): { readonly values: Values; readonly args: readonly string[]; readonly trailingArgs: readonly string[] } {
   const options: NonNullable<ParseArgsConfig["options"]> = Object.fromEntries(
     Object.entries(flags).map(([name, { type, short, multiple }]) => [
       name,
@@ -59,14 +59,14 @@ function splitArguments(
     ]),
   );
   const end = line.indexOf("--");
-  const [before, rest] = end < 0 ? [line, []] : [line.slice(0, end), line.slice(end + 1)];
+  const [before, trailingArgs] = end < 0 ? [line, []] : [line.slice(0, end), line.slice(end + 1)];
   try {
     const { values, positionals } = parseArgs({
       args: normaliseFlags(flags, before),
       options,
       allowPositionals: true,
     });
-    return { values, words: positionals, rest };
+    return { values, args: positionals, trailingArgs };
   } catch (error) {
     const [sentence = ""] = getErrorMessage(error).split(/\. |\n/);
     throw createUsageError(sentence.replace(/^Unknown option/, "unknown flag").replace(/^Option/, "flag"));
@@ -101,10 +101,10 @@ function readFlagValue(name: string, flag: FlagDefinition, value: Values[string]
   return flag.multiple ? each : value;
 }
 
-function validatePositionals({ name, words: known = [] }: CliCommand, words: readonly string[]): void {
-  const missing = known.find((word, at) => !word.optional && words[at] === undefined);
+function validatePositionals({ name, args: declared = [] }: CliCommand, words: readonly string[]): void {
+  const missing = declared.find((word, at) => !word.optional && words[at] === undefined);
   if (missing) throw createUsageError(`${name} requires the argument ${missing.name}`);
-  const extra = known.at(-1)?.many ? undefined : words[known.length];
+  const extra = declared.at(-1)?.repeatable ? undefined : words[declared.length];
   if (extra !== undefined) throw createUsageError(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
 }
 

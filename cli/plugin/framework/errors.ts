@@ -26,7 +26,7 @@ export type CliExitCode = (typeof CLI_EXIT_CODES)[keyof typeof CLI_EXIT_CODES];
 export class CliError extends Error {
   constructor(
     message: string,
-    readonly exit: CliExitCode = CLI_EXIT_CODES.failed,
+    readonly exitCode: CliExitCode = CLI_EXIT_CODES.failed,
   ) {
     super(message);
     this.name = "CliError";
@@ -47,11 +47,11 @@ function getExitCode({ status }: KubeError): CliExitCode {
   return status === 0 || status === 429 || status >= 500 ? CLI_EXIT_CODES.away : CLI_EXIT_CODES.failed;
 }
 
-function formatKubeError({ status, what, reason }: KubeError): string {
+function formatKubeError({ status, action, reason }: KubeError): string {
   if (status === 401)
-    return `cannot ${what}: the API server rejected your credentials (401 Unauthorized). Log in again as you would for kubectl.`;
+    return `cannot ${action}: the API server rejected your credentials (401 Unauthorized). Log in again as you would for kubectl.`;
   // The API server responds like this if the CRD is not installed.
   if (status === 404 && /^(the server could not find|404 page)/.test(reason))
-    return `cannot ${what}: the API server does not have this resource type. Check that Porpoise is installed and up to date.`;
-  return `cannot ${what}: ${reason}`;
+    return `cannot ${action}: the API server does not have this resource type. Check that Porpoise is installed and up to date.`;
+  return `cannot ${action}: ${reason}`;
 }

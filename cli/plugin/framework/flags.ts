@@ -9,7 +9,7 @@ export interface FlagDefinition {
   /** The default to show in the help. The command or the API server applies it, not the parser. */
   readonly defaultText?: string;
   /** The placeholder for the value in the help, such as INSTANCE. */
-  readonly value?: string;
+  readonly valueName?: string;
   /** The allowed values, which shell completion also offers. */
   readonly choices?: readonly string[];
   /** The value is optional and follows `=`. The bare flag means "true"; "false" and "none" mean absent. */
@@ -36,26 +36,37 @@ export const GLOBAL_FLAGS = {
   namespace: {
     type: "string",
     short: "n",
-    value: "NAMESPACE",
+    valueName: "NAMESPACE",
     help: "Namespace to use. Defaults to the namespace of the context.",
   },
   "all-namespaces": { type: "boolean", short: "A", help: "Search all namespaces." },
-  output: { type: "string", short: "o", value: "FORMAT", choices: OUTPUT_FORMATS, help: "Output format." },
-  context: { type: "string", value: "NAME", help: "Name of the kubeconfig context to use." },
-  cluster: { type: "string", value: "NAME", help: "Name of the kubeconfig cluster to use." },
-  user: { type: "string", value: "NAME", help: "Name of the kubeconfig user to use." },
-  kubeconfig: { type: "string", value: "FILE", help: "Path to the kubeconfig file." },
-  as: { type: "string", value: "USER", help: "Kubernetes user to impersonate." },
-  "as-group": { type: "string", value: "GROUP", multiple: true, help: "Kubernetes group to impersonate." },
+  output: {
+    type: "string",
+    short: "o",
+    valueName: "FORMAT",
+    choices: OUTPUT_FORMATS,
+    help: "Output format.",
+  },
+  context: { type: "string", valueName: "NAME", help: "Name of the kubeconfig context to use." },
+  cluster: { type: "string", valueName: "NAME", help: "Name of the kubeconfig cluster to use." },
+  user: { type: "string", valueName: "NAME", help: "Name of the kubeconfig user to use." },
+  kubeconfig: { type: "string", valueName: "FILE", help: "Path to the kubeconfig file." },
+  as: { type: "string", valueName: "USER", help: "Kubernetes user to impersonate." },
+  "as-group": {
+    type: "string",
+    valueName: "GROUP",
+    multiple: true,
+    help: "Kubernetes group to impersonate.",
+  },
   "request-timeout": {
     type: "string",
-    value: "DURATION",
+    valueName: "DURATION",
     help: "Timeout for each API request, for example 30s. 0 disables it.",
   },
   v: {
     type: "string",
     short: "v",
-    value: "LEVEL",
+    valueName: "LEVEL",
     help: "Log level: 1 logs the context, and 6 also logs each request.",
   },
   help: { type: "boolean", short: "h", help: "Show help for the command." },

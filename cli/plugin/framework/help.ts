@@ -7,31 +7,31 @@ import type { CliCommand } from "./command";
 const MAX_LINE_LENGTH = 100;
 
 export function formatProgramHelp(
-  { name: program, about, common }: CliProgram,
+  { name: program, summary, globalFlags }: CliProgram,
   commands: readonly CliCommand[],
 ): string[] {
   const rows = commands.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help]);
   return [
-    about,
+    summary,
     ...formatSection("Commands", formatTextTable(rows)),
-    ...formatSection("Global flags", formatFlags(common)),
+    ...formatSection("Global flags", formatFlags(globalFlags)),
     ...formatSection("Usage", [`${program} COMMAND [flags]`]),
     "",
     `Run "${program} COMMAND --help" for a command's examples and flags.`,
   ];
 }
 
-export function formatCommandHelp({ name: program, common }: CliProgram, command: CliCommand): string[] {
-  const { help, description = [], examples, switches, words = [] } = command;
-  const argumentChoices = words.flatMap(({ name, choices }) =>
+export function formatCommandHelp({ name: program, globalFlags }: CliProgram, command: CliCommand): string[] {
+  const { help, description = [], examples, flags, args = [] } = command;
+  const argumentChoices = args.flatMap(({ name, choices }) =>
     choices ? [`${name} is one of: ${choices.join(", ")}.`] : [],
   );
   return [
     `${help}.`,
     ...[...description, ...argumentChoices].flatMap((text) => ["", ...wrapText(text, MAX_LINE_LENGTH)]),
     ...formatSection("Examples", examples?.trim().replaceAll("\n#", "\n\n#").split("\n") ?? []),
-    ...formatSection("Flags", formatFlags(switches)),
-    ...formatSection("Global flags", formatFlags(common)),
+    ...formatSection("Flags", formatFlags(flags)),
+    ...formatSection("Global flags", formatFlags(globalFlags)),
     ...formatSection("Usage", [`${program} ${formatUsage(command)}`]),
   ];
 }
@@ -40,12 +40,17 @@ const formatSection = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : ["", `${title}:`, ...lines.map((line) => `  ${line}`.trimEnd())];
 
 /** Returns, for example, "status [CLUSTER] [flags]". */
-function formatUsage({ name, words = [], rest }: CliCommand): string {
-  const positionals = words.map(({ name: placeholder, many, optional }) => {
-    const text = many ? `${placeholder}...` : placeholder;
+function formatUsage({ name, args = [], trailingArgsName }: CliCommand): string {
+  const positionals = args.map(({ name: placeholder, repeatable, optional }) => {
+    const text = repeatable ? `${placeholder}...` : placeholder;
     return optional ? `[${text}]` : text;
   });
-  return [name, ...positionals, "[flags]", ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
+  return [
+    name,
+    ...positionals,
+    "[flags]",
+    ...(trailingArgsName === undefined ? [] : [`[-- ${trailingArgsName}]`]),
+  ].join(" ");
 }
 
 function formatFlags(flags: FlagDefinitions): string[] {
@@ -62,10 +67,10 @@ function formatFlags(flags: FlagDefinitions): string[] {
   );
 }
 
-function formatFlagSyntax(name: string, { short, value, optionalValue }: FlagDefinition): string {
+function formatFlagSyntax(name: string, { short, valueName, optionalValue }: FlagDefinition): string {
   const flag = `${short === undefined ? "    " : `-${short}, `}--${name}`;
-  if (value === undefined) return flag;
-  return optionalValue ? `${flag}[=${value}]` : `${flag}=${value}`;
+  if (valueName === undefined) return flag;
+  return optionalValue ? `${flag}[=${valueName}]` : `${flag}=${valueName}`;
 }
 
 const describeFlag = ({ help, choices, multiple, defaultText }: FlagDefinition): string =>

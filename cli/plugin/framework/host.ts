@@ -20,7 +20,7 @@ const wrapStream = (stream: NodeJS.WriteStream): CliOutputStream => ({
   },
 });
 
-export function createCliHost(program: CliProgram, verbs: readonly CliCommand[]): CliHost {
+export function createCliHost(program: CliProgram, commands: readonly CliCommand[]): CliHost {
   const interrupt = new AbortController();
   // A second Ctrl-C gets the default handler, which terminates the process.
   process.once("SIGINT", () => interrupt.abort());
@@ -41,18 +41,18 @@ export function createCliHost(program: CliProgram, verbs: readonly CliCommand[])
     signal,
     pause: (ms) => wait(ms, undefined, { signal }).catch(() => undefined),
     prompt: async (question) => (await import("./prompt")).promptOnTerminal(question, signal),
-    run: async (command, words) => (await import("./processes")).runInteractiveProcess(command, words),
-    capture: async (command, words, input, limitMs) =>
-      (await import("./processes")).captureProcessOutput(command, words, input, limitMs),
-    start: async (command, words, input) =>
-      (await import("./processes")).startStreamingProcess(command, words, input),
+    run: async (command, args) => (await import("./processes")).runInteractiveProcess(command, args),
+    capture: async (command, args, input, limitMs) =>
+      (await import("./processes")).captureProcessOutput(command, args, input, limitMs),
+    start: async (command, args, input) =>
+      (await import("./processes")).startStreamingProcess(command, args, input),
     save,
-    connect: async (common, warned) => {
+    connect: async (common, onWarning) => {
       const { connectWithKubeconfig } = await import("./kubeconfig");
-      return connectWithKubeconfig(common, process.env, { warned, ...program });
+      return connectWithKubeconfig(common, process.env, { onWarning, ...program });
     },
     program,
-    verbs,
+    commands,
   };
 }
 

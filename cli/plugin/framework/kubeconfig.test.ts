@@ -52,11 +52,11 @@ afterEach(() => {
 
 const connect = (...line: readonly string[]) =>
   connectWithKubeconfig(
-    parseCommandLine(helpCommand, [`--kubeconfig=${file}`, ...line]).common,
+    parseCommandLine(helpCommand, [`--kubeconfig=${file}`, ...line]).globalFlags,
     {},
     {
       ...KUBECTL_PLUGIN_PROGRAM,
-      warned: (text) => void warnings.push(text),
+      onWarning: (text) => void warnings.push(text),
     },
   );
 

@@ -10,7 +10,7 @@ import type { GlobalFlagValues } from "./flags";
 import type { KubeconfigConnection } from "./command";
 
 /** `warned` receives admission warnings and the output of -v. */
-type Caller = Pick<CliProgram, "fieldManager"> & { readonly warned: (text: string) => void };
+type Caller = Pick<CliProgram, "fieldManager"> & { readonly onWarning: (text: string) => void };
 
 /** The level from which kubectl logs requests, too. Headers and bodies are never logged here. */
 const REQUEST_LEVEL = 6;
@@ -21,12 +21,12 @@ const UNAUTHORIZED = 401;
 export function connectWithKubeconfig(
   common: GlobalFlagValues,
   environment: EnvironmentVariables,
-  { fieldManager, warned }: Caller,
+  { fieldManager, onWarning }: Caller,
 ): KubeconfigConnection {
   const { v: verbosity = "0", "request-timeout": timeout } = common;
   if (!/^\d+$/.test(verbosity)) throw createUsageError(`-v must be a number, such as 6; got ${verbosity}`);
   const log = (level: number, text: string): void => {
-    if (Number(verbosity) >= level) warned(text);
+    if (Number(verbosity) >= level) onWarning(text);
   };
   const target = resolveKubeconfig(common, environment);
   const { namespace, contexts, files } = target;
@@ -39,11 +39,11 @@ export function connectWithKubeconfig(
   const notice = `Waiting for ${credentials.plugin ? "the credential plugin and " : ""}the API server at ${origin}`;
   let firstResponseTimer: NodeJS.Timeout | undefined;
   const options: KubeClientOptions = {
-    warned,
+    onWarning,
     ...(timeout !== undefined && { timeoutMs: parseDurationFlagMs("request-timeout", timeout) }),
     onRequest: (request) => {
       log(REQUEST_LEVEL, request);
-      firstResponseTimer ??= setTimeout(() => warned(notice), SLOW_NOTICE_MS).unref();
+      firstResponseTimer ??= setTimeout(() => onWarning(notice), SLOW_NOTICE_MS).unref();
     },
     onResponse: (request, status, elapsedMs) => {
       clearTimeout(firstResponseTimer);

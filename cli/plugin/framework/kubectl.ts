@@ -17,11 +17,11 @@ function formatConnectionFlags(common: GlobalFlagValues): string[] {
  * context has changed since. A pod's service account has no context to pass on.
  */
 export async function buildKubectlConnectionFlags({
-  common,
+  globalFlags,
   connect,
-}: Pick<CommandInvocation, "common" | "connect">): Promise<string[]> {
+}: Pick<CommandInvocation, "globalFlags" | "connect">): Promise<string[]> {
   const { context, contexts } = await connect();
-  return formatConnectionFlags(contexts.includes(context) ? { ...common, context } : common);
+  return formatConnectionFlags(contexts.includes(context) ? { ...globalFlags, context } : globalFlags);
 }
 
 /**

@@ -77,7 +77,7 @@ export class CommandOutput {
     private readonly err: CliOutputStream,
     /** The value of -o. Undefined selects human-readable text. */
     readonly format: OutputFormat | undefined,
-    readonly paint: TextColouriser,
+    readonly colourise: TextColouriser,
   ) {}
 
   /** Prints a result: `data` for a machine-readable format, and otherwise the lines from `page`. */

@@ -5,16 +5,16 @@ export interface CliProgram {
   /** The name as the user types it. */
   readonly name: string;
   /** The first line of the help. */
-  readonly about: string;
+  readonly summary: string;
   /** The field manager and user agent for API requests. */
   readonly fieldManager: string;
   /** The kubectl flags that apply to this program. */
-  readonly common: FlagDefinitions;
+  readonly globalFlags: FlagDefinitions;
 }
 
 export const KUBECTL_PLUGIN_PROGRAM: CliProgram = {
   name: "kubectl porpoise",
-  about: "Manage the MySQL clusters that the Porpoise operator runs.",
+  summary: "Manage the MySQL clusters that the Porpoise operator runs.",
   fieldManager: "kubectl-porpoise",
-  common: GLOBAL_FLAGS,
+  globalFlags: GLOBAL_FLAGS,
 };

@@ -25,16 +25,16 @@ const KUBECTL_FLAGS: readonly (readonly [name: keyof typeof GLOBAL_FLAGS, ...wor
 ];
 
 describe.each(PLUGIN_COMMANDS)("the $name command", (command) => {
-  const words = (command.words ?? []).filter(({ optional }) => !optional).map(({ name }) => name);
+  const words = (command.args ?? []).filter(({ optional }) => !optional).map(({ name }) => name);
 
   test.each(KUBECTL_FLAGS)("accepts the kubectl flag %s as %s", (name, ...flags) => {
-    const { common } = parseCommandLine(command, [...words, ...flags]);
-    expect(common[name]).toBeTruthy();
-    expect(parseCommandLine(command, [...flags, ...words]).common).toEqual(common);
+    const { globalFlags } = parseCommandLine(command, [...words, ...flags]);
+    expect(globalFlags[name]).toBeTruthy();
+    expect(parseCommandLine(command, [...flags, ...words]).globalFlags).toEqual(globalFlags);
   });
 
   test("has no flag that conflicts with a kubectl flag", () => {
-    const own = Object.entries<{ readonly short?: string }>(command.switches);
+    const own = Object.entries<{ readonly short?: string }>(command.flags);
     const names = own.flatMap(([name, { short }]) => [name, ...(short === undefined ? [] : [short])]);
     const taken = Object.entries<{ readonly short?: string }>(GLOBAL_FLAGS).flatMap(([name, { short }]) => [
       name,
@@ -74,19 +74,19 @@ describe("prints a one-line error and sets the exit code", () => {
     [503, 5],
     [422, 1],
   ])("if the API server responds with %i", async (status, exit) => {
-    const person = new CliTestHarness();
-    person.api.list = () => Promise.reject(new KubeError(status, "list MySQLCluster", "first\n  second"));
-    const { err, code } = await person.runCommand("status");
+    const cli = new CliTestHarness();
+    cli.api.list = () => Promise.reject(new KubeError(status, "list MySQLCluster", "first\n  second"));
+    const { err, code } = await cli.runCommand("status");
     expect([err, code]).toEqual(["error: cannot list MySQLCluster: first; second\n", exit]);
   });
 });
 
 test("output is coloured in a terminal unless NO_COLOR is set", async () => {
-  const person = new CliTestHarness();
-  person.isAtTerminal = true;
-  expect((await person.runCommand("nonsense")).err).toContain("\u001b[31m");
-  person.environment["NO_COLOR"] = "1";
-  expect((await person.runCommand("nonsense")).err).not.toContain("\u001b");
+  const cli = new CliTestHarness();
+  cli.isAtTerminal = true;
+  expect((await cli.runCommand("nonsense")).err).toContain("\u001b[31m");
+  cli.environment["NO_COLOR"] = "1";
+  expect((await cli.runCommand("nonsense")).err).not.toContain("\u001b");
 });
 
 test("terminal control sequences other than colours are replaced", () => {
@@ -105,10 +105,10 @@ test("table column widths ignore colour codes", () => {
 });
 
 test("-o json and -o name print machine-readable output", async () => {
-  const person = new CliTestHarness();
-  person.api.put(buildSampleCluster());
-  expect(JSON.parse((await person.runCommand("status", "-o", "json")).out)).toMatchObject({ kind: "List" });
-  expect((await person.runCommand("status", "-o", "name")).out).toBe("mysqlcluster.porpoise.dev/shop\n");
+  const cli = new CliTestHarness();
+  cli.api.put(buildSampleCluster());
+  expect(JSON.parse((await cli.runCommand("status", "-o", "json")).out)).toMatchObject({ kind: "List" });
+  expect((await cli.runCommand("status", "-o", "name")).out).toBe("mysqlcluster.porpoise.dev/shop\n");
 });
 
 test.each([[["-n", "retail"]], [["--namespace=retail", "-A"]], [["-v=6", "--context", "status"]]])(

@@ -7,71 +7,75 @@ import type { OutputFormat } from "./flags";
 import type { CommandInvocation, KubeconfigConnection, CliCommand, CliHost } from "./command";
 
 /** @returns the exit code; never throws */
-export async function runCommandLine(line: readonly string[], world: CliHost): Promise<number> {
+export async function runCommandLine(line: readonly string[], host: CliHost): Promise<number> {
   const [name, ...others] = moveCommandNameFirst(line);
   try {
     if (name === undefined || name === "--help" || name === "-h")
-      return printHelp(formatProgramHelp(world.program, world.verbs), world);
-    const verb = findCommandByName(name, world);
-    const { words, rest, common, own } = parseCommandLine(verb, others);
-    if (common.help) return printHelp(formatCommandHelp(world.program, verb), world);
-    const paint = selectColouriser(world.out, world.environment);
-    const output = new CommandOutput(world.out, world.err, common.output as OutputFormat | undefined, paint);
+      return printHelp(formatProgramHelp(host.program, host.commands), host);
+    const command = findCommandByName(name, host);
+    const { args, trailingArgs, globalFlags, flags } = parseCommandLine(command, others);
+    if (globalFlags.help) return printHelp(formatCommandHelp(host.program, command), host);
+    const colourise = selectColouriser(host.out, host.environment);
+    const output = new CommandOutput(
+      host.out,
+      host.err,
+      globalFlags.output as OutputFormat | undefined,
+      colourise,
+    );
     let connection: Promise<KubeconfigConnection> | undefined;
     const connect = (): Promise<KubeconfigConnection> =>
-      (connection ??= world.connect(common, (text) => output.printNotice(text)));
-    const waitTimeout: unknown = own["wait-timeout"];
+      (connection ??= host.connect(globalFlags, (text) => output.printNotice(text)));
+    const waitTimeout: unknown = flags["wait-timeout"];
     const waitLimitMs =
       typeof waitTimeout === "string" ? parseDurationFlagMs("wait-timeout", waitTimeout) : undefined;
     const call: CommandInvocation = {
-      words,
-      rest,
-      switches: own,
-      common,
+      args,
+      trailingArgs,
+      flags,
+      globalFlags,
       output,
-      world,
+      host,
       connect,
       waitLimitMs,
     };
-    const code = (await verb.run(call)) ?? CLI_EXIT_CODES.done;
-    return world.signal.aborted ? CLI_EXIT_CODES.interrupted : code;
+    const code = (await command.run(call)) ?? CLI_EXIT_CODES.done;
+    return host.signal.aborted ? CLI_EXIT_CODES.interrupted : code;
   } catch (error) {
-    return reportError(error, world);
+    return reportError(error, host);
   }
 }
 
-function reportError(error: unknown, world: CliHost): number {
-  if (world.signal.aborted) return CLI_EXIT_CODES.interrupted;
-  const { message, exit } = toCliError(error);
-  const paint = selectColouriser(world.err, world.environment);
-  new CommandOutput(world.out, world.err, undefined, paint).printNotice(
-    `${paint("bad", "error:")} ${message.replace(/\s*\n\s*/g, "; ")}`,
+function reportError(error: unknown, host: CliHost): number {
+  if (host.signal.aborted) return CLI_EXIT_CODES.interrupted;
+  const { message, exitCode } = toCliError(error);
+  const colourise = selectColouriser(host.err, host.environment);
+  new CommandOutput(host.out, host.err, undefined, colourise).printNotice(
+    `${colourise("bad", "error:")} ${message.replace(/\s*\n\s*/g, "; ")}`,
   );
-  return exit;
+  return exitCode;
 }
 
 /** @throws CliError that suggests a similar name */
 export function findCommandByName(
   name: string,
-  { program, verbs }: Pick<CliHost, "program" | "verbs">,
+  { program, commands }: Pick<CliHost, "program" | "commands">,
 ): CliCommand {
-  const found = verbs.find((one) => one.name === name);
+  const found = commands.find((one) => one.name === name);
   if (found) return found;
   if (name.startsWith("-"))
     throw createUsageError(
-      `flags must follow the command name, for example: ${program.name} ${verbs[0]?.name ?? ""} ${name}`,
+      `flags must follow the command name, for example: ${program.name} ${commands[0]?.name ?? ""} ${name}`,
     );
-  const near = verbs.find((one) => !one.hidden && (one.name.startsWith(name) || name.startsWith(one.name)));
-  const hint = near ? `did you mean ${near.name}?` : `run "${program.name} help" to list the commands`;
+  const similar = commands.find(
+    (one) => !one.hidden && (one.name.startsWith(name) || name.startsWith(one.name)),
+  );
+  const hint = similar ? `did you mean ${similar.name}?` : `run "${program.name} help" to list the commands`;
   throw createUsageError(`unknown command ${JSON.stringify(name)}; ${hint}`);
 }
 
-function printHelp(lines: readonly string[], world: CliHost): number {
-  new CommandOutput(
-    world.out,
-    world.err,
-    undefined,
-    selectColouriser(world.out, world.environment),
-  ).printLines(lines);
+function printHelp(lines: readonly string[], host: CliHost): number {
+  new CommandOutput(host.out, host.err, undefined, selectColouriser(host.out, host.environment)).printLines(
+    lines,
+  );
   return CLI_EXIT_CODES.done;
 }

@@ -11,7 +11,7 @@ import { resolveKubeconfig } from "./resolve";
 const folder = mkdtempSync(join(tmpdir(), "service-account-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const { common } = parseCommandLine(helpCommand, []);
+const { globalFlags } = parseCommandLine(helpCommand, []);
 const CONTEXT = "current-context: dev\ncontexts: [{name: dev, context: {cluster: dev}}]\n";
 
 function resolveInPod(config: string) {
@@ -22,7 +22,7 @@ function resolveInPod(config: string) {
     KUBERNETES_SERVICE_HOST: "::1",
     KUBERNETES_SERVICE_PORT: "443",
   };
-  return resolveKubeconfig(common, environment, folder);
+  return resolveKubeconfig(globalFlags, environment, folder);
 }
 
 test("without a context, a pod uses its service account and passes no --context to kubectl", async () => {
@@ -32,7 +32,9 @@ test("without a context, a pod uses its service account and passes no --context 
     cluster: { server: "https://[::1]:443" },
     user: { tokenFile: join(folder, "token") },
   });
-  expect(await buildKubectlConnectionFlags({ common, connect: async () => target as never })).toEqual([]);
+  expect(await buildKubectlConnectionFlags({ globalFlags, connect: async () => target as never })).toEqual(
+    [],
+  );
 });
 
 test("a kubeconfig takes precedence, and only the default namespace comes from the pod", () => {

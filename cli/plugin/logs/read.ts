@@ -8,7 +8,7 @@ import type { CliKubeClient, CliHost } from "../framework/command";
 import { isLaterTimestamp, parsePodLogLine, mergeLogsByTime, type MemberLogLine } from "./lines";
 
 export interface PodLogSource {
-  readonly api: Pick<CliKubeClient, "log">;
+  readonly api: Pick<CliKubeClient, "streamPodLog">;
   readonly namespace: string;
   /** Kubernetes log parameters: previous, sinceSeconds and tailLines. */
   readonly query: Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export interface PodLogSource {
 export interface MergedMemberLogs {
   readonly lines: readonly MemberLogLine[];
   /** An error message for each member whose log could not be read. */
-  readonly missing: readonly string[];
+  readonly readErrors: readonly string[];
 }
 
 /** Returns the members in the spec, plus any others that the status still lists. */
@@ -38,7 +38,7 @@ export async function readMemberLogs(
   const lines = each.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
   const errors = each.flatMap((one) => (one.status === "rejected" ? [one.reason as unknown] : []));
   if (lines.length === 0 && errors.length > 0) throw errors[0];
-  return { lines: mergeLogsByTime(lines), missing: errors.map((error) => toCliError(error).message) };
+  return { lines: mergeLogsByTime(lines), readErrors: errors.map((error) => toCliError(error).message) };
 }
 
 async function readInstanceLog(
@@ -46,8 +46,8 @@ async function readInstanceLog(
   instance: string,
 ): Promise<MemberLogLine[]> {
   const lines: MemberLogLine[] = [];
-  await api.log(buildPodRef(instance, namespace), buildLogQuery(query), {
-    line: (text) => void lines.push(parsePodLogLine(instance, text)),
+  await api.streamPodLog(buildPodRef(instance, namespace), buildLogQuery(query), {
+    onLine: (text) => void lines.push(parsePodLogLine(instance, text)),
   });
   return lines;
 }
@@ -65,9 +65,9 @@ const buildLogQuery = (query: PodLogSource["query"]): Record<string, string> => 
 const RECONNECT_DELAY_MS = 2_000;
 
 interface FollowOptions {
-  readonly world: CliHost;
+  readonly host: CliHost;
   /** The timestamp of the last line already printed, by instance. */
-  readonly last: Map<string, string>;
+  readonly lastTimestamps: Map<string, string>;
   readonly onLine: (line: MemberLogLine) => void;
   readonly onNotice: (text: string) => void;
 }
@@ -75,31 +75,34 @@ interface FollowOptions {
 /** Streams new log lines until Ctrl-C, across pod restarts. */
 export async function followMemberLogs(
   { api, namespace }: PodLogSource,
-  { world, last, onLine, onNotice }: FollowOptions,
+  { host, lastTimestamps, onLine, onNotice }: FollowOptions,
 ): Promise<void> {
-  const { signal } = world;
+  const { signal } = host;
   const follow = async (instance: string): Promise<void> => {
     let isInterrupted = false;
     while (!signal.aborted) {
-      const since = last.get(instance);
+      const since = lastTimestamps.get(instance);
       const query = buildLogQuery({ follow: "true", ...(since && { sinceTime: since }) });
       const line = (text: string): void => {
         if (isInterrupted) onNotice(`Reconnected to the log of ${instance}`);
         isInterrupted = false;
         const one = parsePodLogLine(instance, text);
         // sinceTime has a resolution of one second, so some lines arrive again.
-        if (!isLaterTimestamp(one.time, last.get(instance))) return;
-        last.set(instance, one.time);
+        if (!isLaterTimestamp(one.time, lastTimestamps.get(instance))) return;
+        lastTimestamps.set(instance, one.time);
         onLine(one);
       };
       // A missing or starting pod returns 404 or 400, which is retried. Permission errors are permanent.
-      await api.log(buildPodRef(instance, namespace), query, { line, signal }).catch((error: unknown) => {
-        if (error instanceof KubeError && [401, 403].includes(error.status)) throw error;
-        if (!isInterrupted) onNotice(`Reconnecting to the log of ${instance}: ${toCliError(error).message}`);
-        isInterrupted = true;
-      });
-      await world.pause(RECONNECT_DELAY_MS);
+      await api
+        .streamPodLog(buildPodRef(instance, namespace), query, { onLine: line, signal })
+        .catch((error: unknown) => {
+          if (error instanceof KubeError && [401, 403].includes(error.status)) throw error;
+          if (!isInterrupted)
+            onNotice(`Reconnecting to the log of ${instance}: ${toCliError(error).message}`);
+          isInterrupted = true;
+        });
+      await host.pause(RECONNECT_DELAY_MS);
     }
   };
-  await Promise.all([...last.keys()].map(follow));
+  await Promise.all([...lastTimestamps.keys()].map(follow));
 }

@@ -68,9 +68,9 @@ const TYPE_DESCRIPTIONS: Readonly<Record<MysqlOptionInfo["type"], string>> = {
   text: "string",
 };
 
-function describeAllowedValues({ type, range, words }: MysqlOptionInfo): string {
-  const among = words === undefined ? "" : ` ${words.join(", ")}`;
-  return `${TYPE_DESCRIPTIONS[type]}${among}${range === undefined ? "" : `, ${range.least} to ${range.most}`}`;
+function describeAllowedValues({ type, range, allowedValues }: MysqlOptionInfo): string {
+  const among = allowedValues === undefined ? "" : ` ${allowedValues.join(", ")}`;
+  return `${TYPE_DESCRIPTIONS[type]}${among}${range === undefined ? "" : `, ${range.min} to ${range.max}`}`;
 }
 
 function readClusterValue(option: string, cluster: MySQLCluster): ClusterOptionValue {
@@ -85,7 +85,7 @@ function readClusterValue(option: string, cluster: MySQLCluster): ClusterOptionV
     name: `${metadata.namespace}/${metadata.name}`,
     value: enforced?.value ?? value,
     ...(own !== undefined && { written: String(own) }),
-    ...(enforced && { why: enforced.why }),
+    ...(enforced && { why: enforced.reason }),
   };
 }
 

@@ -45,7 +45,7 @@ export class PortForwarder {
   private readonly tunnels = new Map<string, Promise<Tunnel>>();
   /** The clients, each with its instance once it has one. */
   private readonly clients = new Map<Socket, string | undefined>();
-  private turn = 0;
+  private roundRobinIndex = 0;
   private readonly server = createServer({ noDelay: true }, (client) => void this.serve(client));
 
   constructor(private readonly options: ForwarderOptions) {}
@@ -105,7 +105,7 @@ export class PortForwarder {
     const deadlineMs = Date.now() + this.options.waitMs;
     let problem = "no instance has the role";
     do {
-      const instance = this.instances[this.turn++ % this.instances.length];
+      const instance = this.instances[this.roundRobinIndex++ % this.instances.length];
       try {
         if (instance !== undefined) return this.join(client, instance, await this.connectTo(instance));
       } catch (error) {

@@ -18,10 +18,10 @@ export async function readMigrationReport(
   const [newest] = pods.sort((a, b) => createdAt(b).localeCompare(createdAt(a)));
   if (!newest || newest.status?.phase === "Pending") return undefined;
   let report: MigrationReport | undefined;
-  await api.log(
+  await api.streamPodLog(
     toObjectRef(newest),
     { container: "backup" },
-    { line: (text) => void (report ??= parseMigrationReportLine(text)) },
+    { onLine: (text) => void (report ??= parseMigrationReportLine(text)) },
   );
   return report;
 }

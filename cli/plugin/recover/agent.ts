@@ -16,14 +16,14 @@ type RecoverResponse = Partial<
 
 /** @throws if the agent cannot be reached */
 const postRecoverRequest = (
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   member: ClusterMemberRef,
   body: QuorumRecoveryRequest,
 ): Promise<RecoverResponse> =>
   callAgentViaExec(call, member, { path: "/v1/recover", body }) as Promise<RecoverResponse>;
 
 export async function fetchRecoveryPlan(
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   member: ClusterMemberRef,
 ): Promise<RecoveryPlanResponse> {
   const { instance } = member;
@@ -32,12 +32,12 @@ export async function fetchRecoveryPlan(
     return answer.token === undefined
       ? {
           instance,
-          refused: answer.reason ?? "no reason given",
+          refusal: answer.reason ?? "no reason given",
           code: answer.code ?? inferLegacyCode(answer.reason),
         }
       : { instance, plan: answer as QuorumRecoveryPlan };
   } catch (error) {
-    return { instance, silent: (error as Error).message };
+    return { instance, connectionError: (error as Error).message };
   }
 }
 
@@ -50,14 +50,14 @@ function inferLegacyCode(reason = ""): RecoveryRejectionCode {
 
 /** @returns the new cluster ID, or the reason why the agent rejected the request */
 export async function executeRecoveryPlan(
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   member: ClusterMemberRef,
   token: string,
-): Promise<{ readonly clusterId: string } | { readonly refused: string }> {
+): Promise<{ readonly clusterId: string } | { readonly refusal: string }> {
   const { clusterId, reason } = await postRecoverRequest(call, member, {
     step: "execute",
     token,
     acceptDataLoss: true,
   });
-  return clusterId === undefined ? { refused: reason ?? "no reason given" } : { clusterId };
+  return clusterId === undefined ? { refusal: reason ?? "no reason given" } : { clusterId };
 }

@@ -10,9 +10,9 @@ import { formatTextTable } from "../framework/output";
 export interface RecoveryPlanResponse {
   readonly instance: string;
   readonly plan?: QuorumRecoveryPlan;
-  readonly refused?: string;
+  readonly refusal?: string;
   readonly code?: RecoveryRejectionCode;
-  readonly silent?: string;
+  readonly connectionError?: string;
 }
 
 /** Selects the member with the highest term and, among those, the most transactions. */
@@ -55,10 +55,13 @@ export function decideRecoveryPlanRetry(
 }
 
 export function formatRecoveryResponses(responses: readonly RecoveryPlanResponse[]): string[] {
-  const rows = responses.map(({ instance, plan, refused, silent }) => {
+  const rows = responses.map(({ instance, plan, refusal, connectionError }) => {
     if (plan)
       return [instance, `candidate: last term ${plan.lastTerm}, GTID set ${plan.received || "empty"}`];
-    return [instance, refused === undefined ? `unreachable: ${silent}` : `not a candidate: ${refused}`];
+    return [
+      instance,
+      refusal === undefined ? `unreachable: ${connectionError}` : `not a candidate: ${refusal}`,
+    ];
   });
   return formatTextTable(rows, "  ");
 }

@@ -67,15 +67,17 @@ export async function collectDiagnostics(request: DiagnosticReportRequest): Prom
   const { namespace, name } = cluster.metadata;
   const missing: string[] = [];
   /** On failure, records the error in `missing` and returns undefined. */
-  const attempt = async <T>(what: string, act: () => Promise<T>): Promise<T | undefined> => {
+  const attempt = async <T>(description: string, act: () => Promise<T>): Promise<T | undefined> => {
     try {
       return await act();
     } catch (error) {
-      missing.push(`${what}: ${isForbiddenError(error) ? "permission denied" : toCliError(error).message}`);
+      missing.push(
+        `${description}: ${isForbiddenError(error) ? "permission denied" : toCliError(error).message}`,
+      );
       return undefined;
     }
   };
-  const secrecy = await buildSecretRedactor(api, namespace, attempt);
+  const redactor = await buildSecretRedactor(api, namespace, attempt);
   const objects = async (query: KubeListQuery): Promise<DiagnosticFile[]> => {
     const list = (await attempt(pluraliseKind(query.kind), () => api.list(query))) ?? [];
     if (list.length === 0) return [];
@@ -92,14 +94,14 @@ export async function collectDiagnostics(request: DiagnosticReportRequest): Prom
   const own = { name: "objects/MySQLCluster.yaml", text: formatYamlDocuments(redactKubeObject(cluster)) };
   const files = [own, ...each.flat()].map(({ name: file, text }) => ({
     name: file,
-    text: secrecy.redact(text),
+    text: redactor.redact(text),
   }));
-  return { files, missing: missing.sort().map((line) => secrecy.redact(redactSensitiveText(line))) };
+  return { files, missing: missing.sort().map((line) => redactor.redact(redactSensitiveText(line))) };
 }
 
 const pluraliseKind = (kind: string): string => `${kind.replace(/y$/, "ie")}s`;
 
-type Attempt = <T>(what: string, act: () => Promise<T>) => Promise<T | undefined>;
+type Attempt = <T>(description: string, act: () => Promise<T>) => Promise<T | undefined>;
 
 /** Reads the Secrets only to redact their values from the other files. */
 async function buildSecretRedactor(
@@ -107,11 +109,11 @@ async function buildSecretRedactor(
   namespace: string,
   attempt: Attempt,
 ): Promise<SecretRedactor> {
-  const secrecy = new SecretRedactor();
+  const redactor = new SecretRedactor();
   const query = { apiVersion: "v1", kind: "Secret", namespace };
   const secrets = await attempt("Secrets (read only to redact their values)", () => api.list<Secret>(query));
-  for (const secret of secrets ?? []) secrecy.addSecret(secret);
-  return secrecy;
+  for (const secret of secrets ?? []) redactor.addSecret(secret);
+  return redactor;
 }
 
 async function collectSummary({ api, cluster, nowMs }: DiagnosticReportRequest): Promise<DiagnosticFile[]> {
@@ -137,8 +139,8 @@ async function collectEvents(
   const query = { apiVersion: "v1", kind: "Event", namespace };
   const all = (await attempt("Events", () => api.list<StoredKubeEvent>(query))) ?? [];
   const related = all.filter(({ involvedObject }) => {
-    const about = involvedObject?.name ?? "";
-    return about === name || about.startsWith(`${name}-`) || about.startsWith(`data-${name}-`);
+    const objectName = involvedObject?.name ?? "";
+    return objectName === name || objectName.startsWith(`${name}-`) || objectName.startsWith(`data-${name}-`);
   });
   return related.length === 0
     ? []
@@ -158,7 +160,11 @@ async function collectMemberLogs(
   };
   const read = async (query: Readonly<Record<string, string>>): Promise<string> => {
     const lines: string[] = [];
-    await api.log(pod, { container: "mysql", ...logs, ...query }, { line: (line) => void lines.push(line) });
+    await api.streamPodLog(
+      pod,
+      { container: "mysql", ...logs, ...query },
+      { onLine: (line) => void lines.push(line) },
+    );
     return `${lines.map(redactPodLogLine).join("\n")}\n`;
   };
   const now = await attempt(`logs of ${instance}`, () => read({}));
@@ -183,12 +189,12 @@ async function collectControllerLogs(
     const { name } = pod.metadata;
     const container = pod.spec?.containers[0]?.name ?? "";
     const lines: string[] = [];
-    const line = (text: string): void => {
+    const onLine = (text: string): void => {
       if (isRelevantLogEntry(text, own)) lines.push(redactPodLogLine(text));
     };
     const ref = { apiVersion: "v1", kind: "Pod", namespace, name };
     const read = await attempt(`logs of ${name}`, () =>
-      api.log(ref, { ...logs, container }, { line }).then(() => true),
+      api.streamPodLog(ref, { ...logs, container }, { onLine }).then(() => true),
     );
     return read ? [{ name: `controller/${name}.log`, text: `${lines.join("\n")}\n` }] : [];
   });

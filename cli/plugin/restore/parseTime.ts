@@ -33,12 +33,12 @@ const EXAMPLES = '"14:05", "yesterday 23:10", "10 min ago" or "2026-11-21 09:41 
 /** @throws CliError if the time is invalid, ambiguous or in the future */
 export function parsePointInTime(input: string, context: TimeParsingContext): ParsedPointInTime {
   const text = input.trim().replace(/\s+/g, " ");
-  const moment = parseRelativeTime(text, context) ?? parseAbsoluteTime(text, context);
-  if (moment.ms > context.nowMs)
+  const pointInTime = parseRelativeTime(text, context) ?? parseAbsoluteTime(text, context);
+  if (pointInTime.ms > context.nowMs)
     throw createUsageError(
-      `${JSON.stringify(input)} is in the future: ${describePointInTime(moment, context.nowMs)}`,
+      `${JSON.stringify(input)} is in the future: ${describePointInTime(pointInTime, context.nowMs)}`,
     );
-  return moment;
+  return pointInTime;
 }
 
 const createInvalidTimeError = (text: string): Error =>
@@ -87,11 +87,11 @@ function parseAbsoluteTime(
     );
   const clock = extractTimeOfDay(written ? text.slice(0, written.index) : text);
   if (!clock) throw createInvalidTimeError(text);
-  const { others, micros, ...time } = clock;
-  const days = parseCandidateDates(others, toWallClockTime(nowMs, zone));
+  const { remainingText, micros, ...time } = clock;
+  const days = parseCandidateDates(remainingText, toWallClockTime(nowMs, zone));
   if (days.length === 0)
     throw createUsageError(
-      `${JSON.stringify(others)} is not a valid date; use a form such as 2026-11-21, "21 Nov", yesterday or monday`,
+      `${JSON.stringify(remainingText)} is not a valid date; use a form such as 2026-11-21, "21 Nov", yesterday or monday`,
     );
   // "23:10", entered in the morning, means yesterday.
   const pastDay = days.find((day) => (findInstantsForWallClock({ ...day, ...time }, zone)[0] ?? 0) <= nowMs);
@@ -102,7 +102,7 @@ function parseAbsoluteTime(
 interface TimeOfDay extends Pick<WallClockTime, "hour" | "minute" | "second" | "ms"> {
   readonly micros: string;
   /** The rest of the input. */
-  readonly others: string;
+  readonly remainingText: string;
 }
 
 const CLOCK = /(?:^|[ T])(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,6}))?)?(?: ?([ap])\.?m\.?)?(?= |$)/i;
@@ -118,8 +118,8 @@ function extractTimeOfDay(text: string): TimeOfDay | undefined {
   if (hour === undefined || minute > 59 || second > 59) return undefined;
   const digits = fraction.padEnd(6, "0");
   const micros = digits.endsWith("000") ? "" : digits.slice(3);
-  const others = `${text.slice(0, found.index)} ${text.slice(found.index + whole.length)}`.trim();
-  return { hour, minute, second, ms: Number(digits.slice(0, 3)), micros, others };
+  const remainingText = `${text.slice(0, found.index)} ${text.slice(found.index + whole.length)}`.trim();
+  return { hour, minute, second, ms: Number(digits.slice(0, 3)), micros, remainingText };
 }
 
 function to24Hour(hour: number, half: string | undefined): number | undefined {
@@ -150,8 +150,8 @@ export const formatRfc3339Time = ({ ms, micros }: ParsedPointInTime): string =>
     .replace(/\.000Z$/, "Z");
 
 /** "Saturday, 21 November 2026, 14:05:00 in Europe/Berlin (+01:00); 2026-11-21T13:05:00Z, 22m ago" */
-export function describePointInTime(moment: ParsedPointInTime, nowMs: number): string {
-  const { ms, zone } = moment;
+export function describePointInTime(pointInTime: ParsedPointInTime, nowMs: number): string {
+  const { ms, zone } = pointInTime;
   const day = new Intl.DateTimeFormat("en-GB", {
     timeZone: zone,
     weekday: "long",
@@ -161,11 +161,11 @@ export function describePointInTime(moment: ParsedPointInTime, nowMs: number): s
   }).format(ms);
   const wall = toWallClockTime(ms, zone);
   const clock = [wall.hour, wall.minute, wall.second].map((one) => String(one).padStart(2, "0")).join(":");
-  const place =
+  const zoneLabel =
     zone === "UTC" || /^[+-]/.test(zone) ? zone : `${zone} (${formatUtcOffset(getUtcOffsetMs(ms, zone))})`;
   const distance =
     ms > nowMs ? `in ${formatShortDuration(ms - nowMs)}` : `${formatShortDuration(nowMs - ms)} ago`;
-  return `${day.replace(/^(\w+) /, "$1, ")}, ${clock} in ${place}; ${formatRfc3339Time(moment)}, ${distance}`;
+  return `${day.replace(/^(\w+) /, "$1, ")}, ${clock} in ${zoneLabel}; ${formatRfc3339Time(pointInTime)}, ${distance}`;
 }
 
 function formatUtcOffset(ms: number): string {

@@ -30,8 +30,11 @@ export function parseRecoveryTarget(
     return before === undefined
       ? { to: { gtid }, description: `everything up to and including transaction ${gtid}` }
       : { to: { beforeGtid: gtid }, description: `everything before transaction ${gtid}` };
-  const moment = parsePointInTime(text, context);
-  return { to: { time: formatRfc3339Time(moment) }, description: describePointInTime(moment, context.nowMs) };
+  const pointInTime = parsePointInTime(text, context);
+  return {
+    to: { time: formatRfc3339Time(pointInTime) },
+    description: describePointInTime(pointInTime, context.nowMs),
+  };
 }
 
 /** Returns the time zone in TZ, falling back to the system's. */

@@ -15,7 +15,7 @@ import { CliError } from "../framework/errors";
 import { selectSqlSessionTarget } from "../sql/session";
 import { extractAgentErrorReason } from "../top/page";
 
-type Caller = Pick<CommandInvocation, "world" | "common" | "connect">;
+type Caller = Pick<CommandInvocation, "host" | "globalFlags" | "connect">;
 
 /** Selects the primary unless an instance is named. @throws CliError */
 export function selectMember(cluster: MySQLCluster, requested?: string): ClusterMemberRef {

@@ -7,7 +7,7 @@ export const ACCOUNT_FLAG = {
   account: {
     type: "string",
     short: "u",
-    value: "ACCOUNT",
+    valueName: "ACCOUNT",
     choices: SQL_SESSION_ACCOUNTS,
     defaultText: "app",
     help: "MySQL account to log in as.",
@@ -20,13 +20,13 @@ const isAccount = (name: string | undefined): name is SqlSessionAccount =>
 /** Connects with adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes. */
 export async function connectWithAccount<Call extends CommandInvocation<typeof ACCOUNT_FLAG>>(
   call: Call,
-): Promise<{ readonly account: SqlSessionAccount; readonly connected: Call }> {
-  const name = call.switches.account ?? call.common.as;
-  const isInAsFlag = call.switches.account === undefined && isAccount(name);
-  const common = isInAsFlag ? { ...call.common, as: undefined } : call.common;
-  const connection = await call.world.connect(common, (text) => call.output.printNotice(text));
+): Promise<{ readonly account: SqlSessionAccount; readonly connectedCall: Call }> {
+  const name = call.flags.account ?? call.globalFlags.as;
+  const isInAsFlag = call.flags.account === undefined && isAccount(name);
+  const globalFlags = isInAsFlag ? { ...call.globalFlags, as: undefined } : call.globalFlags;
+  const connection = await call.host.connect(globalFlags, (text) => call.output.printNotice(text));
   return {
     account: isAccount(name) ? name : "app",
-    connected: { ...call, common, connect: async () => connection },
+    connectedCall: { ...call, globalFlags, connect: async () => connection },
   };
 }

@@ -15,10 +15,10 @@ const members: MySQLClusterStatus["members"] = [
   { name: "shop-witness", role: "witness", ready: true },
 ];
 
-let person: CliTestHarness;
+let cli: CliTestHarness;
 beforeEach(() => {
-  person = new CliTestHarness();
-  person.api.put({
+  cli = new CliTestHarness();
+  cli.api.put({
     ...buildSampleCluster(),
     status: { phase: "Ready", primary: "shop-0", members },
   } as never);
@@ -26,7 +26,7 @@ beforeEach(() => {
 
 /** Splits the recorded kubectl call into its own arguments and those of the client script. */
 function getKubectlCall(): { readonly exec: string; readonly client: readonly string[] } {
-  const [words = []] = person.programs;
+  const [words = []] = cli.executedCommands;
   const end = words.indexOf("--");
   return { exec: words.slice(0, end).join(" "), client: words.slice(end + 5) };
 }
@@ -41,14 +41,14 @@ describe("the sql command", () => {
     [["--as", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
     [["-u", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
   ])("with %j connects to pod %s", async (flags, pod, secret, prompt) => {
-    expect((await person.runCommand("sql", "shop", ...flags)).err).toBe("");
+    expect((await cli.runCommand("sql", "shop", ...flags)).err).toBe("");
     const { exec, client } = getKubectlCall();
     expect(exec).toBe(`kubectl exec --context=test --namespace=retail --stdin ${pod} --container=mysql`);
     expect(client).toEqual([secret, prompt]);
   });
 
   test("passes the global flags to kubectl, including --as unless it names a MySQL account", async () => {
-    await person.runCommand(
+    await cli.runCommand(
       "sql",
       "--context=test",
       "--as=ann",
@@ -61,35 +61,35 @@ describe("the sql command", () => {
     const { exec, client } = getKubectlCall();
     expect(exec).toContain("exec --context=test --as=ann --as-group=staff --namespace=retail");
     expect(client.slice(2)).toEqual(["-e", "SELECT 1"]);
-    expect(person.common?.as).toBe("ann");
-    await person.runCommand("sql", "--as=root");
-    expect(person.common?.as).toBeUndefined();
+    expect(cli.globalFlags?.as).toBe("ann");
+    await cli.runCommand("sql", "--as=root");
+    expect(cli.globalFlags?.as).toBeUndefined();
   });
 
   test("allocates a TTY when run in a terminal", async () => {
-    person.isAtTerminal = true;
-    await person.runCommand("sql");
+    cli.isAtTerminal = true;
+    await cli.runCommand("sql");
     expect(getKubectlCall().exec).toContain("--stdin --tty");
   });
 
   test("prints the pod without connecting if -o is given", async () => {
-    expect((await person.runCommand("sql", "-o", "name")).out).toBe("pod/shop-0-0\n");
-    expect(person.programs).toEqual([]);
+    expect((await cli.runCommand("sql", "-o", "name")).out).toBe("pod/shop-0-0\n");
+    expect(cli.executedCommands).toEqual([]);
   });
 
   test.each([
     [["--instance=shop-7"], "--instance must be one of shop-0, shop-1, shop-2; got shop-7"],
     [["--account=admin"], "--account must be one of app, root"],
   ])("rejects %j", async (flags, message) => {
-    const { err, code } = await person.runCommand("sql", ...flags);
+    const { err, code } = await cli.runCommand("sql", ...flags);
     expect(err).toContain(message);
     expect(code).toBe(2);
   });
 
   test("fails if there is no primary or no ready replica", async () => {
-    person.api.put({ ...buildSampleCluster(), status: { phase: "NoQuorum", members: [] } } as never);
-    expect((await person.runCommand("sql")).err).toContain("cluster shop has no primary (phase NoQuorum)");
-    expect((await person.runCommand("sql", "--replica")).err).toContain("cluster shop has no ready replica");
+    cli.api.put({ ...buildSampleCluster(), status: { phase: "NoQuorum", members: [] } } as never);
+    expect((await cli.runCommand("sql")).err).toContain("cluster shop has no primary (phase NoQuorum)");
+    expect((await cli.runCommand("sql", "--replica")).err).toContain("cluster shop has no ready replica");
   });
 });
 

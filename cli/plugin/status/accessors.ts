@@ -4,8 +4,8 @@ import type { ResourceListResult } from "./clusterResources";
 import { formatShortDuration } from "../framework/times";
 
 /** Returns no items if the list could not be read. */
-export const getVisibleItems = <T>(seen: ResourceListResult<T>): readonly T[] =>
-  "all" in seen ? seen.all : [];
+export const getVisibleItems = <T>(listing: ResourceListResult<T>): readonly T[] =>
+  "all" in listing ? listing.all : [];
 
 /** Returns the time of an event's last occurrence. The field depends on the API that created the event. */
 export const getEventTimestamp = ({ lastTimestamp, eventTime, series, metadata }: StoredKubeEvent): string =>

@@ -52,8 +52,8 @@ export function formatRunningActions({
   );
 }
 
-const listActions = (seen: ResourceListResult<ActionResource>): readonly ActionResource[] =>
-  "all" in seen ? seen.all : [];
+const listActions = (listing: ResourceListResult<ActionResource>): readonly ActionResource[] =>
+  "all" in listing ? listing.all : [];
 
 function formatProgress({ progress }: ActionStatus): string {
   if (progress === undefined || typeof progress === "string") return progress ?? "";

@@ -43,16 +43,16 @@ export async function fetchRelatedResources(
   const listForCluster = async <T extends PorpoiseResource<string, ClusterRef>>(
     kind: string,
   ): Promise<ResourceListResult<T>> => {
-    const seen = await tryList<T>(api, {
+    const listing = await tryList<T>(api, {
       apiVersion: API_VERSION,
       kind,
       namespace,
-      most: MAX_LISTED_OBJECTS,
+      maxItems: MAX_LISTED_OBJECTS,
     });
-    if ("hidden" in seen) return seen;
+    if ("hidden" in listing) return listing;
     const isOfCluster = (one: T): boolean =>
       one.spec.cluster === name && getClusterNamespace(one) === namespace;
-    return { all: seen.all.filter(isOfCluster) };
+    return { all: listing.all.filter(isOfCluster) };
   };
   const eventQuery = { apiVersion: "v1", kind: "Event", namespace, fields: { "involvedObject.uid": uid } };
   const [operations, restores, backups, schedules, users, events] = await Promise.all([

@@ -26,22 +26,26 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> 
   lastEnd: true,
 };
 
-export function formatMemberTable({ status }: MySQLCluster, nowMs: number, paint: TextColouriser): string[] {
+export function formatMemberTable(
+  { status }: MySQLCluster,
+  nowMs: number,
+  colourise: TextColouriser,
+): string[] {
   const { members = [], rollout } = status ?? {};
   if (members.length === 0) return ["No instances have reported their status yet."];
   const head = ["INSTANCE", "ROLE", "READY", "LAG", "VOLUME", "NODE", "STATE"].map((one) =>
-    paint("dim", one),
+    colourise("dim", one),
   );
   return formatTextTable([
     head,
     ...members.map((member) => [
       member.name,
-      member.role === "primary" ? paint("strong", "primary") : member.role,
-      member.ready ? paint("good", "yes") : paint("bad", "no"),
+      member.role === "primary" ? colourise("strong", "primary") : member.role,
+      member.ready ? colourise("good", "yes") : colourise("bad", "no"),
       member.role === "primary" ? "-" : (member.lag ?? UNKNOWN_PLACEHOLDER),
       formatVolumeUsage(member),
       [member.node, member.zone].filter(Boolean).join(" in ") || UNKNOWN_PLACEHOLDER,
-      describeMemberState(member, { nowMs, wanted: rollout?.revision }),
+      describeMemberState(member, { nowMs, desiredRevision: rollout?.revision }),
     ]),
   ]);
 }
@@ -70,7 +74,7 @@ function describeRecentExit(lastEnd: MySQLClusterStatusMembersItem["lastEnd"], n
 
 function describeMemberState(
   member: MySQLClusterStatusMembersItem,
-  { nowMs, wanted }: { readonly nowMs: number; readonly wanted: string | undefined },
+  { nowMs, desiredRevision }: { readonly nowMs: number; readonly desiredRevision: string | undefined },
 ): string {
   const { phase, silentSince, restartingSince, errant, revision, lastEnd } = member;
   const others = Object.entries(member).filter(([name]) => !(name in KNOWN_FIELDS));
@@ -81,7 +85,9 @@ function describeMemberState(
     ...(phase === undefined ? [] : [phase]),
     ...describeRecentExit(lastEnd, nowMs),
     ...(errant ? [`errant transactions: ${errant}`] : []),
-    ...(wanted !== undefined && revision !== undefined && revision !== wanted ? ["restart pending"] : []),
+    ...(desiredRevision !== undefined && revision !== undefined && revision !== desiredRevision
+      ? ["restart pending"]
+      : []),
     ...others.map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ];
   return parts.join(", ") || UNKNOWN_PLACEHOLDER;

@@ -11,12 +11,12 @@ export interface ClusterTableOptions {
   readonly withNamespace: boolean;
   /** Set by -o wide. */
   readonly isWide: boolean;
-  readonly paint: TextColouriser;
+  readonly colourise: TextColouriser;
 }
 
 export function formatClusterTable(
   clusters: readonly MySQLCluster[],
-  { nowMs, withNamespace, isWide, paint }: ClusterTableOptions,
+  { nowMs, withNamespace, isWide, colourise }: ClusterTableOptions,
 ): string[] {
   const head = [
     ...(withNamespace ? ["NAMESPACE"] : []),
@@ -26,25 +26,25 @@ export function formatClusterTable(
   ];
   const row = (cluster: MySQLCluster): string[] => [
     ...(withNamespace ? [cluster.metadata.namespace] : []),
-    ...buildDefaultColumns(cluster, nowMs, paint),
+    ...buildDefaultColumns(cluster, nowMs, colourise),
     ...(isWide ? buildWideColumns(cluster) : []),
     listClusterProblems(cluster)
       .map(({ conditionType, reason }) => `${conditionType}: ${reason}`)
       .join(", ") || "-",
   ];
-  return formatTextTable([head.map((one) => paint("dim", one)), ...clusters.map(row)]);
+  return formatTextTable([head.map((one) => colourise("dim", one)), ...clusters.map(row)]);
 }
 
 function buildDefaultColumns(
   { metadata, status = {} }: MySQLCluster,
   nowMs: number,
-  paint: TextColouriser,
+  colourise: TextColouriser,
 ): string[] {
   const { phase, ready, primary, lag, version, backup } = status;
   const backupAge = formatAge(backup?.last, nowMs);
   return [
     metadata.name,
-    paint(getClusterPhaseTone(phase), phase ?? UNKNOWN_PLACEHOLDER),
+    colourise(getClusterPhaseTone(phase), phase ?? UNKNOWN_PLACEHOLDER),
     ready ?? UNKNOWN_PLACEHOLDER,
     primary ?? "none",
     lag ?? "-",

@@ -38,7 +38,7 @@ test.each([
   ["overview-wide", { withNamespace: true, isWide: true }],
 ])("the cluster table matches the golden file %s", (name, shape) => {
   const clusters = names.map((one) => loadFixture(one).cluster);
-  expectPage(formatClusterTable(clusters, { nowMs, paint: noOpColouriser, ...shape }), name);
+  expectPage(formatClusterTable(clusters, { nowMs, colourise: noOpColouriser, ...shape }), name);
 });
 
 test.each([

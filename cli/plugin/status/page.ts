@@ -62,34 +62,38 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   effective: true,
 };
 
-export function formatClusterStatus(facts: ClusterWithRelatedResources, paint: TextColouriser): string[] {
+export function formatClusterStatus(facts: ClusterWithRelatedResources, colourise: TextColouriser): string[] {
   const { cluster } = facts;
   return [
-    ...formatTextTable(buildSummaryRows(facts, paint), ""),
+    ...formatTextTable(buildSummaryRows(facts, colourise), ""),
     "",
-    ...formatMemberTable(cluster, facts.nowMs, paint),
-    ...formatSection("Problems", formatProblems(facts, paint), paint),
-    ...formatSection("Pending changes", cluster.status?.pending ?? [], paint),
-    ...formatSection("In progress", [...listClusterProgress(cluster), ...formatRunningActions(facts)], paint),
-    ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster), paint),
-    ...formatSection("Events", formatRecentEvents(facts), paint),
-    ...formatSection("Not shown", formatHiddenResources(facts), paint),
+    ...formatMemberTable(cluster, facts.nowMs, colourise),
+    ...formatSection("Problems", formatProblems(facts, colourise), colourise),
+    ...formatSection("Pending changes", cluster.status?.pending ?? [], colourise),
+    ...formatSection(
+      "In progress",
+      [...listClusterProgress(cluster), ...formatRunningActions(facts)],
+      colourise,
+    ),
+    ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster), colourise),
+    ...formatSection("Events", formatRecentEvents(facts), colourise),
+    ...formatSection("Not shown", formatHiddenResources(facts), colourise),
   ];
 }
 
-function formatSection(title: string, lines: readonly string[], paint: TextColouriser): string[] {
-  return lines.length === 0 ? [] : ["", paint("strong", title), ...lines.map((line) => `  ${line}`)];
+function formatSection(title: string, lines: readonly string[], colourise: TextColouriser): string[] {
+  return lines.length === 0 ? [] : ["", colourise("strong", title), ...lines.map((line) => `  ${line}`)];
 }
 
 type Row = readonly [label: string, value: string];
 
-function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouriser): Row[] {
+function buildSummaryRows(facts: ClusterWithRelatedResources, colourise: TextColouriser): Row[] {
   const { cluster, nowMs } = facts;
   const { metadata, status = {} } = cluster;
   const ifReported = (line: string): string | undefined => (status.phase ? line : undefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ["Cluster", `${metadata.namespace}/${metadata.name}`],
-    ["Status", formatPhase(cluster, paint)],
+    ["Status", formatPhase(cluster, colourise)],
     ["MySQL", formatMysqlVersion(status)],
     ["Primary", ifReported(formatPrimary(status, nowMs))],
     ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
@@ -104,16 +108,16 @@ function buildSummaryRows(facts: ClusterWithRelatedResources, paint: TextColouri
     ["Passwords", formatPasswordRotation(facts)],
     ["Created", formatTimestampWithAge(metadata.creationTimestamp, nowMs)],
   ];
-  return rows.map(([label, value]) => [paint("dim", label), value ?? UNKNOWN_PLACEHOLDER]);
+  return rows.map(([label, value]) => [colourise("dim", label), value ?? UNKNOWN_PLACEHOLDER]);
 }
 
-function formatPhase({ metadata, status, spec }: MySQLCluster, paint: TextColouriser): string {
+function formatPhase({ metadata, status, spec }: MySQLCluster, colourise: TextColouriser): string {
   if (!status?.phase)
     return `${UNKNOWN_PLACEHOLDER}: not reconciled yet. Check that the controller is running and watches this namespace.`;
   const { phase, ready, quorum, observedGeneration: seen } = status;
   const votes = quorum && `${quorum.alive ?? "?"} of ${quorum.voters ?? "?"} voters reachable`;
   const parts = [
-    paint(getClusterPhaseTone(phase), phase),
+    colourise(getClusterPhaseTone(phase), phase),
     ...(ready === undefined ? [] : [`${ready} instances ready`]),
     ...(votes === undefined ? [] : [votes]),
     ...(spec.paused ? ["reconciliation paused"] : []),
@@ -216,9 +220,12 @@ function formatPasswordRotation({ cluster, users, nowMs }: ClusterWithRelatedRes
   return `${own}, next due: ${first.name} ${due}`;
 }
 
-function formatProblems({ cluster, nowMs }: ClusterWithRelatedResources, paint: TextColouriser): string[] {
+function formatProblems(
+  { cluster, nowMs }: ClusterWithRelatedResources,
+  colourise: TextColouriser,
+): string[] {
   return listClusterProblems(cluster).flatMap(({ conditionType, reason, message, since, action }) => [
-    `${paint("bad", conditionType)} ${reason}, for ${formatAge(since, nowMs) ?? UNKNOWN_PLACEHOLDER}: ${message}`,
+    `${colourise("bad", conditionType)} ${reason}, for ${formatAge(since, nowMs) ?? UNKNOWN_PLACEHOLDER}: ${message}`,
     `  Action: ${action}`,
   ]);
 }

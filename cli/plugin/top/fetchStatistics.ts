@@ -8,7 +8,7 @@ import { extractAgentErrorReason } from "./page";
 
 /** @throws CliError if no statistics are available */
 export async function fetchQueryStatistics(
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   member: ClusterMemberRef,
 ): Promise<TopStatementsReport> {
   const answer = await callAgentViaExec(call, member, { path: "/v1/statements" });

@@ -10,16 +10,21 @@ const HEAD = ["SHARE", "TIME", "CALLS", "AVG", "ROWS/CALL", "ERRORS", "DIGEST", 
 export interface QueryTableOptions {
   readonly statements: readonly StatementCost[];
   /** The total time of all statements. */
-  readonly seconds: number;
+  readonly totalSeconds: number;
   /** The terminal's width. If undefined, lines are not truncated. */
   readonly columns: number | undefined;
-  readonly paint: TextColouriser;
+  readonly colourise: TextColouriser;
 }
 
-export function formatQueryTable({ statements, seconds, columns, paint }: QueryTableOptions): string[] {
+export function formatQueryTable({
+  statements,
+  totalSeconds,
+  columns,
+  colourise,
+}: QueryTableOptions): string[] {
   if (statements.length === 0) return ["No queries found."];
   const rows = statements.map((one) => [
-    `${Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))} %`,
+    `${Math.round((100 * one.seconds) / Math.max(totalSeconds, one.seconds, 1e-9))} %`,
     formatQueryTime(one.seconds),
     formatInteger(one.count),
     formatQueryTime(one.seconds / one.count),
@@ -29,7 +34,7 @@ export function formatQueryTable({ statements, seconds, columns, paint }: QueryT
     sanitiseForTerminal(one.text.replace(/\s+/g, " ")),
   ]);
   const [head = "", ...lines] = formatTextTable([HEAD, ...rows]);
-  return [paint("dim", head), ...lines.map((line) => truncateLine(line, columns))];
+  return [colourise("dim", head), ...lines.map((line) => truncateLine(line, columns))];
 }
 
 export function formatQueryDetails(

@@ -12,10 +12,13 @@ const VALUE_BY_SORT_KEY: Readonly<Record<QuerySortKey, (cost: StatementCost) => 
 };
 
 /** Sorts in descending order, and omits queries whose value for the sort key is zero. */
-export const sortQueriesByCost = (statements: readonly StatementCost[], by: QuerySortKey): StatementCost[] =>
+export const sortQueriesByCost = (
+  statements: readonly StatementCost[],
+  sortKey: QuerySortKey,
+): StatementCost[] =>
   statements
-    .filter((one) => VALUE_BY_SORT_KEY[by](one) > 0)
-    .sort((a, b) => VALUE_BY_SORT_KEY[by](b) - VALUE_BY_SORT_KEY[by](a));
+    .filter((one) => VALUE_BY_SORT_KEY[sortKey](one) > 0)
+    .sort((a, b) => VALUE_BY_SORT_KEY[sortKey](b) - VALUE_BY_SORT_KEY[sortKey](a));
 
 export const formatInteger = (value: number): string => Math.round(value).toLocaleString("en");
 

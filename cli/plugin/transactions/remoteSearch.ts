@@ -29,7 +29,7 @@ export function parseSearchMessage(line: string): SearchMessage {
 
 export class RemoteSearch {
   bytes = 0;
-  fraction = 0;
+  fractionRead = 0;
   private readonly lines: AsyncIterator<string>;
 
   constructor(
@@ -54,7 +54,7 @@ export class RemoteSearch {
       if (message.type === "transaction") return message.transaction;
       if (message.type === "error") this.listener.onError(message.message);
       if (message.type !== "progress") continue;
-      [this.bytes, this.fraction] = [message.bytes, message.fraction];
+      [this.bytes, this.fractionRead] = [message.bytes, message.fraction];
       this.listener.onProgress();
     }
   }

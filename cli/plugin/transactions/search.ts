@@ -17,7 +17,7 @@ import { findArchiveSource, listMemberSources, type SearchSource } from "./sourc
 /** Covers kubectl's connection and the listing of a large archive. */
 const START_LIMIT_MS = 120_000;
 
-type SearchCall = Pick<CommandInvocation, "world" | "common" | "connect">;
+type SearchCall = Pick<CommandInvocation, "host" | "globalFlags" | "connect">;
 
 export class ClusterSearch {
   readonly coverage: CombinedCoverage;
@@ -35,8 +35,8 @@ export class ClusterSearch {
     private readonly filter: TransactionFilter,
   ) {
     this.coverage = new CombinedCoverage(filter);
-    this.progress = new ProgressLine(call.world.err);
-    this.startedAtMs = call.world.nowMs();
+    this.progress = new ProgressLine(call.host.err);
+    this.startedAtMs = call.host.nowMs();
   }
 
   /** The bytes of binary log that have been read. */
@@ -49,7 +49,7 @@ export class ClusterSearch {
    * @throws CliError if no pod can be searched, or if the user may not run commands in the pods
    */
   async *run(): AsyncGenerator<FoundTransaction> {
-    const { signal } = this.call.world;
+    const { signal } = this.call.host;
     const stop = (): void => this.processes.forEach((process) => process.stop());
     signal.addEventListener("abort", stop);
     try {
@@ -93,8 +93,8 @@ export class ClusterSearch {
   }
 
   private async start(source: SearchSource): Promise<void> {
-    const { world } = this.call;
-    world.signal.throwIfAborted();
+    const { host } = this.call;
+    host.signal.throwIfAborted();
     const request: SearchRequest = { filter: this.filter, skip: formatGtidSet(this.coverage.gtids) };
     const args = [
       "exec",
@@ -107,7 +107,7 @@ export class ClusterSearch {
       ...source.command,
     ];
     this.showProgress(`Opening ${source.description}`);
-    const process = await startKubectl(world, args, `${JSON.stringify(request)}\n`);
+    const process = await startKubectl(host, args, `${JSON.stringify(request)}\n`);
     this.processes.push(process);
     const onError = (message: string): void => {
       this.hasFailures = true;
@@ -124,10 +124,10 @@ export class ClusterSearch {
       this.searches.push({ source, search });
     } catch (cause) {
       process.stop();
-      const { message, exit } = toCliError(cause);
+      const { message, exitCode } = toCliError(cause);
       const reason = isLate ? `no answer within ${START_LIMIT_MS / 1_000} s` : message;
-      if (exit === CLI_EXIT_CODES.forbidden)
-        throw new CliError(`cannot search ${source.description}: ${reason}`, exit);
+      if (exitCode === CLI_EXIT_CODES.forbidden)
+        throw new CliError(`cannot search ${source.description}: ${reason}`, exitCode);
       // The primary and the archive normally have everything that a replica has.
       this.hasFailures ||= source.role !== "replica";
       this.warn(`cannot search ${source.description}: ${reason}`);
@@ -137,9 +137,9 @@ export class ClusterSearch {
   }
 
   private showSearchProgress(): void {
-    const running = this.searches.filter(({ search }) => search.fraction > 0 && search.fraction < 1);
+    const running = this.searches.filter(({ search }) => search.fractionRead > 0 && search.fractionRead < 1);
     if (running.length === 0) return;
-    const shares = running.map(({ search }) => `${Math.floor(100 * search.fraction)}%`);
+    const shares = running.map(({ search }) => `${Math.floor(100 * search.fractionRead)}%`);
     this.showProgress(
       `Searching ${running.map(({ source }) => source.description).join(" and ")}`,
       `${shares.join(" and ")}, ${formatQuantity(this.bytes)} read`,
@@ -147,7 +147,7 @@ export class ClusterSearch {
   }
 
   private showProgress(step: string, detail?: string): void {
-    this.progress.show(step, this.call.world.nowMs() - this.startedAtMs, detail);
+    this.progress.show(step, this.call.host.nowMs() - this.startedAtMs, detail);
     this.isProgressShown = true;
   }
 
@@ -158,7 +158,7 @@ export class ClusterSearch {
 
   private warn(message: string): void {
     // Ctrl-C also ends kubectl, which is not a problem to report.
-    if (this.call.world.signal.aborted) return;
+    if (this.call.host.signal.aborted) return;
     this.clearProgress();
     this.progress.printLine(`warning: ${message}`);
   }

@@ -68,10 +68,10 @@ export function getUserCreationProgress({ metadata, status = {} }: MySQLUser): A
   const { phase, observedGeneration = 0 } = status;
   if (observedGeneration < (metadata.generation ?? 1)) return buildRunningProgress("Pending");
   if (phase === "Ready") return buildSucceededProgress(`MySQLUser ${metadata.name} is ready`);
-  const why = getConditionMessage(status, "Ready");
+  const reason = getConditionMessage(status, "Ready");
   return phase === "Failed"
-    ? buildFailedProgress(why ?? `MySQL rejected the account of MySQLUser ${metadata.name}`)
-    : buildRunningProgress(phase, why);
+    ? buildFailedProgress(reason ?? `MySQL rejected the account of MySQLUser ${metadata.name}`)
+    : buildRunningProgress(phase, reason);
 }
 
 /** Includes the Ready message only if it reports a problem. Otherwise it predates the deletion. */

@@ -96,7 +96,7 @@ async function fetchAgentVersion(
 export function formatVersionTable(
   general: readonly ComponentVersion[],
   clusters: readonly ClusterVersions[],
-  paint: TextColouriser,
+  colourise: TextColouriser,
 ): string[] {
   const row = ({ of, version, why }: ComponentVersion, indent = ""): string[] => [
     `${indent}${of}`,
@@ -105,7 +105,7 @@ export function formatVersionTable(
   return formatTextTable([
     ...general.map((one) => row(one)),
     ...clusters.flatMap(({ cluster, versions }) => [
-      [paint("strong", cluster)],
+      [colourise("strong", cluster)],
       ...versions.map((one) => row(one, "  ")),
     ]),
   ]);

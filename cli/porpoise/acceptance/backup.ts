@@ -42,7 +42,7 @@ export async function checkBackup(run: AcceptanceRun): Promise<string> {
     getPrimary(cluster),
     "CREATE TABLE recovery (id INT PRIMARY KEY); INSERT INTO recovery VALUES (1)",
   );
-  const backup = buildBackupResource(cluster, {}, run.call.world.nowMs());
+  const backup = buildBackupResource(cluster, {}, run.call.host.nowMs());
   await run.api.create(backup);
   run.state.backup = backup.metadata.name;
   return waitForObject(run, backup, getBackupProgress);

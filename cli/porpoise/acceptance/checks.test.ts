@@ -45,7 +45,7 @@ class Platform extends CliTestHarness {
 
   constructor(env: readonly object[] = []) {
     super(INSTALLER_PROGRAM, buildInstallerCommands({ version: "0.6.0", buildManifests: () => [] }));
-    this.api.pages.set("/apis", {}).set("/version", { gitVersion: "v1.34.0" });
+    this.api.responsesByPath.set("/apis", {}).set("/version", { gitVersion: "v1.34.0" });
     this.api.logs.set("image-check/clients", listImage("8.4.6-6"));
     this.put("apps/v1", "Deployment", "pepr-system/pepr-porpoise-watcher", {
       spec: { template: { metadata: {}, spec: { containers: [{ env }] } } },
@@ -86,7 +86,7 @@ test.each([
 ])("doctor rejects %j before it contacts Kubernetes", async (flags, message) => {
   const platform = new Platform();
   const { err, code } = await platform.runCommand("doctor", ...flags);
-  expect([code, err, platform.api.asked]).toEqual([2, expect.stringContaining(message), []]);
+  expect([code, err, platform.api.requests]).toEqual([2, expect.stringContaining(message), []]);
 });
 
 test.each([
@@ -103,7 +103,7 @@ test.each([
   platform.put("v1", "PersistentVolumeClaim", "retail/share", { spec: { storageClassName: "local" } });
   const { code, failures } = await platform.runTest(flag);
   expect([code, failures]).toEqual([1, [expect.stringContaining(failure)]]);
-  expect(platform.api.asked).not.toContain("create porpoise.dev/mysqlclusters");
+  expect(platform.api.requests).not.toContain("create porpoise.dev/mysqlclusters");
   expect(platform.api.find("Namespace trial")).toBeUndefined();
 });
 
@@ -111,7 +111,7 @@ test("the acceptance test neither uses nor deletes an existing namespace", async
   const platform = new Platform();
   platform.put("v1", "Namespace", "trial");
   expect((await platform.runTest()).failures).toEqual(["namespace: Namespace trial already exists"]);
-  expect(platform.api.asked.filter((request) => /^(create|patch|delete)/.test(request))).toEqual([
+  expect(platform.api.requests.filter((request) => /^(create|patch|delete)/.test(request))).toEqual([
     "create namespaces",
   ]);
 });
@@ -149,7 +149,7 @@ test("after Ctrl-C, the cleanup deletes only the volumes that were provisioned f
     if (JSON.stringify(patched).includes('"Delete"')) await api.delete(ref);
     return patched as never;
   };
-  platform.meanwhile = () => platform.stop();
+  platform.onSleep = () => platform.stop();
   const { code, checks, failures } = await platform.runTest();
   expect([code, failures]).toEqual([130, []]);
   expect(checks.find(({ name }) => name === "cluster")?.message).toBe("The test was interrupted");
@@ -233,7 +233,7 @@ test("the pod of the controller's store check can be turned into one that delete
   const settings = { images: readInstallationImages({}), clusterDomain: "cluster.local", packages: [] };
   const buildPod = (command: "list" | "delete", config: object) => {
     const owner = { apiVersion: "v1", kind: "Store", name: "s", uid: "1" };
-    const store = { place: { secretName: "keys", s3: { bucket: "b" } } };
+    const store = { location: { secretName: "keys", s3: { bucket: "b" } } };
     const input = {
       name: "s",
       namespace: "trial",

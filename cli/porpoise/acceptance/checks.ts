@@ -14,7 +14,7 @@ import type { AcceptanceRun } from "./testRun";
 interface Check {
   readonly name: string;
   /** The check is skipped if one of these has failed, or depends on one that has. */
-  readonly needs: readonly string[];
+  readonly prerequisites: readonly string[];
   /** Returns what it observed. Any error is a failure. */
   readonly run: (run: AcceptanceRun) => Promise<string>;
   /** Applies unless the error has its own. */
@@ -28,92 +28,92 @@ const SERVICE_REMEDY =
 export const ACCEPTANCE_CHECKS: readonly Check[] = [
   {
     name: "operator",
-    needs: [],
+    prerequisites: [],
     run: checkOperator,
     remedy:
       "Run the test as a cluster administrator with kubectl, and check kubectl -n pepr-system get pods.",
   },
   {
     name: "storage-class",
-    needs: ["operator"],
+    prerequisites: ["operator"],
     run: checkStorageClass,
     remedy: "Check kubectl get storageclasses.",
   },
   {
     name: "namespace",
-    needs: ["operator"],
+    prerequisites: ["operator"],
     run: createNamespace,
     remedy: "Check that your permissions and admission policies allow a new namespace.",
   },
   {
     name: "image",
-    needs: ["namespace"],
+    prerequisites: ["namespace"],
     run: checkImage,
     remedy:
       "Check that the image exists and has sh, and that a node can run the pod. For a private registry, pass --image-pull-secret.",
   },
   {
     name: "store",
-    needs: ["namespace"],
+    prerequisites: ["namespace"],
     run: checkStore,
     remedy:
       "Correct the MySQLBackupStore or its Secret. A workload identity must trust the namespace that --test-namespace names.",
   },
   {
     name: "cluster",
-    needs: ["storage-class", "image", "store"],
+    prerequisites: ["storage-class", "image", "store"],
     run: checkCluster,
     remedy:
       "Check that the nodes have room for three instances, and that the StorageClass provisions volumes of --volume-size.",
   },
   {
     name: "primary-service",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: (run) => checkService(run, "primary"),
     remedy: SERVICE_REMEDY,
   },
   {
     name: "replicas-service",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: (run) => checkService(run, "replicas"),
     remedy: SERVICE_REMEDY,
   },
   {
     name: "network",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: checkNetwork,
     remedy: "Keep the instances in one region, because each commit waits for a round trip between them.",
   },
   {
     name: "fsync",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: checkFsync,
     remedy: "Choose a faster StorageClass or provision more IOPS, because each commit waits for the disk.",
   },
   {
     name: "failover",
-    needs: ["primary-service"],
+    prerequisites: ["primary-service"],
     run: checkFailover,
     remedy:
       "Check that the pods can reach the API server, and that a new pod can mount its volume. Report lost rows as a bug.",
   },
   {
     name: "expansion",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: checkExpansion,
     remedy:
       "Use a CSI driver that expands mounted volumes, and check its limits. To accept volumes of a fixed size, pass --skip=expansion.",
   },
   {
     name: "backup",
-    needs: ["cluster"],
+    prerequisites: ["cluster"],
     run: checkBackup,
     remedy:
       "Check that the credentials can write to the store, and that there is room for the Job and its temporary volume.",
   },
   {
     name: "restore",
-    needs: ["backup"],
+    prerequisites: ["backup"],
     run: checkRestore,
     remedy:
       "Check that the credentials can read from the store, and that there is room for a fourth instance.",
@@ -122,7 +122,7 @@ export const ACCEPTANCE_CHECKS: readonly Check[] = [
 
 const CLEANUP: Check = {
   name: "cleanup",
-  needs: [],
+  prerequisites: [],
   run: cleanUp,
   remedy: "Delete the remaining objects yourself.",
 };
@@ -146,8 +146,8 @@ export async function runAcceptanceChecks(run: AcceptanceRun): Promise<CheckResu
   /** Maps each check that failed, or could not run, to the failed check that is the cause. */
   const causes = new Map<string, string>();
   for (const check of ACCEPTANCE_CHECKS) {
-    const { name, needs } = check;
-    const cause = needs.map((need) => causes.get(need)).find(Boolean);
+    const { name, prerequisites } = check;
+    const cause = prerequisites.map((need) => causes.get(need)).find(Boolean);
     const reason =
       explainExclusion(name, run) ??
       (cause && {
@@ -163,15 +163,15 @@ export async function runAcceptanceChecks(run: AcceptanceRun): Promise<CheckResu
 
 async function runCheck(check: Check, run: AcceptanceRun): Promise<CheckResult> {
   const { name } = check;
-  const { output, world } = run.call;
+  const { output, host } = run.call;
   try {
-    world.signal.throwIfAborted();
-    output.printNotice(output.paint("strong", `Running: ${name}`));
+    host.signal.throwIfAborted();
+    output.printNotice(output.colourise("strong", `Running: ${name}`));
     return { name, result: "pass", message: await check.run(run) };
   } catch (error) {
-    if (world.signal.aborted) return { name, result: "skipped", ...INTERRUPTED };
+    if (host.signal.aborted) return { name, result: "skipped", ...INTERRUPTED };
     const { message } = toCliError(error);
-    output.printNotice(`${output.paint("bad", "Failed:")} ${message}`);
+    output.printNotice(`${output.colourise("bad", "Failed:")} ${message}`);
     return { name, result: "fail", message, remedy: (error instanceof CheckFailure ? error : check).remedy };
   }
 }

@@ -16,9 +16,9 @@ type Volume = TypedKubeObject<V1PersistentVolume>;
 
 /** Returns a run whose waits Ctrl-C does not end. A second Ctrl-C terminates the process. */
 export function ignoreInterrupt(run: AcceptanceRun): AcceptanceRun {
-  const { world } = run.call;
-  const pause = (ms: number): Promise<void> => (world.signal.aborted ? sleep(ms) : world.pause(ms));
-  return { ...run, call: { ...run.call, world: { ...world, signal: new AbortController().signal, pause } } };
+  const { host } = run.call;
+  const pause = (ms: number): Promise<void> => (host.signal.aborted ? sleep(ms) : host.pause(ms));
+  return { ...run, call: { ...run.call, host: { ...host, signal: new AbortController().signal, pause } } };
 }
 
 /** A failed step does not prevent the next. @throws CliError that names what is left */

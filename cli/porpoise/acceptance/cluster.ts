@@ -44,15 +44,15 @@ export async function checkCluster(run: AcceptanceRun): Promise<string> {
 
 /** Gives up on a stalled cluster early, unless an autoscaler could still add a node for it. */
 export async function createClusterAndWait(run: AcceptanceRun, cluster: MySQLCluster): Promise<string> {
-  const { world } = run.call;
+  const { host } = run.call;
   await run.api.create(cluster);
-  let progressedAtMs = world.nowMs();
+  let progressedAtMs = host.nowMs();
   return waitForObject(run, cluster, (current) => {
     const stalled = current.status?.conditions?.find(
       ({ type, status }) => type === "Stalled" && status === "True",
     );
-    if (!stalled || stalled.reason === "Unschedulable") progressedAtMs = world.nowMs();
-    else if (world.nowMs() - progressedAtMs > MAX_STALL_MS) return buildFailedProgress(stalled.message);
+    if (!stalled || stalled.reason === "Unschedulable") progressedAtMs = host.nowMs();
+    else if (host.nowMs() - progressedAtMs > MAX_STALL_MS) return buildFailedProgress(stalled.message);
     return getClusterCreationProgress(current);
   });
 }

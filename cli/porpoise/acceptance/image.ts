@@ -19,7 +19,7 @@ interface ImageFile {
   /** The cluster and this test work without the file. */
   readonly isOptional?: true;
   /** The first series that needs the file. */
-  readonly since?: string;
+  readonly firstSeries?: string;
 }
 
 export const IMAGE_FILES: readonly ImageFile[] = [
@@ -36,7 +36,7 @@ export const IMAGE_FILES: readonly ImageFile[] = [
   { name: "group_replication.so", purpose: "topology: group", isOptional: true },
   { name: "component_keyring_file.so", purpose: "encryption at rest", isOptional: true },
   { name: "component_validate_password.so", purpose: "password policies", isOptional: true },
-  { name: "component_classic_hashing.so", purpose: "MD5() and SHA1()", isOptional: true, since: "9.6" },
+  { name: "component_classic_hashing.so", purpose: "MD5() and SHA1()", isOptional: true, firstSeries: "9.6" },
 ];
 
 /** Prints the version, and the name of each file that exists. It needs no programs except sh and mysqld. */
@@ -72,7 +72,7 @@ export function evaluateImage(image: string, output: readonly string[]): { serie
       `Use MySQL ${MIN_MYSQL_VERSION} or later, from one of the series ${SUPPORTED_MYSQL_SERIES.join(", ")}.`,
     );
   const missing = IMAGE_FILES.filter(
-    ({ name, since = series }) => !output.includes(name) && compareSeries(series, since) >= 0,
+    ({ name, firstSeries = series }) => !output.includes(name) && compareSeries(series, firstSeries) >= 0,
   );
   const names = missing.map(({ name, purpose }) => `${name} (${purpose})`).join(", ");
   if (missing.some(({ isOptional }) => !isOptional))

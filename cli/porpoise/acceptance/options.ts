@@ -8,40 +8,40 @@ const DEFAULT_VOLUME_SIZE = "10Gi";
 export const ACCEPTANCE_FLAGS = {
   "storage-class": {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     help: "StorageClass to test. Defaults to the default StorageClass.",
   },
   "volume-size": {
     type: "string",
-    value: "SIZE",
+    valueName: "SIZE",
     defaultText: DEFAULT_VOLUME_SIZE,
     help: "Size of each volume.",
   },
   "mysql-image": {
     type: "string",
-    value: "IMAGE",
+    valueName: "IMAGE",
     help: "MySQL image to test, with its tag. Defaults to the installation's image.",
   },
   "image-pull-secret": {
     type: "string",
-    value: "NAMESPACE/NAME",
+    valueName: "NAMESPACE/NAME",
     help: "Secret with the credentials for a private registry.",
   },
   store: {
     type: "string",
-    value: "NAMESPACE/NAME",
+    valueName: "NAMESPACE/NAME",
     help: "MySQLBackupStore to test. Without one, backup and restore are skipped.",
   },
   skip: {
     type: "string",
-    value: "CHECK",
+    valueName: "CHECK",
     multiple: true,
     choices: ["fsync", "network", "failover", "expansion", "backup", "restore"],
     help: "Check to skip. Can be repeated.",
   },
   "test-namespace": {
     type: "string",
-    value: "NAME",
+    valueName: "NAME",
     help: "Name of the temporary namespace, which must not exist. Defaults to a random name.",
   },
 } as const satisfies FlagDefinitions;

@@ -25,7 +25,7 @@ export const POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce";
 
 export async function checkOperator({ api, call, state }: AcceptanceRun): Promise<string> {
   // Later checks need kubectl, so its absence is reported before anything is created.
-  await captureKubectlOutput(call.world, ["version", "--client"], "");
+  await captureKubectlOutput(call.host, ["version", "--client"], "");
   const controller = await api.get<TypedKubeObject<V1Deployment>>({
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -41,8 +41,8 @@ export async function checkOperator({ api, call, state }: AcceptanceRun): Promis
       `Porpoise watches only ${environment["PORPOISE_NAMESPACES"]}, so it would ignore a temporary namespace`,
       "Run the test with an installation that watches all namespaces.",
     );
-  const obstacle = await diagnoseWebhooks(api, (line) => call.output.printNotice(line));
-  if (obstacle) throw new CliError(obstacle.what);
+  const diagnosis = await diagnoseWebhooks(api, (line) => call.output.printNotice(line));
+  if (diagnosis) throw new CliError(diagnosis.problem);
   const images = readInstallationImages(environment);
   state.defaultImage = resolveComponentImage("engine", applyClusterDefaults({}), images);
   const release = formatOperatorRelease(getReleaseFromDeployment(controller as KubernetesManifest));

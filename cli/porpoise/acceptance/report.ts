@@ -24,11 +24,11 @@ export class CheckFailure extends Error {
 const STYLES = { pass: "good", fail: "bad", skipped: "dim" } as const;
 
 /** A remedy that applies to consecutive checks is printed once, after the last of them. */
-export function formatAcceptanceReport(checks: readonly CheckResult[], paint: TextColouriser): string[] {
+export function formatAcceptanceReport(checks: readonly CheckResult[], colourise: TextColouriser): string[] {
   const rows = checks.flatMap(({ name, result, message, remedy }, index) => {
     const showsRemedy = remedy !== undefined && remedy !== checks[index + 1]?.remedy;
     const [first = "", ...more] = [...message.split("\n"), ...(showsRemedy ? [`Remedy: ${remedy}`] : [])];
-    return [[name, paint(STYLES[result], result), first], ...more.map((line) => ["", "", line])];
+    return [[name, colourise(STYLES[result], result), first], ...more.map((line) => ["", "", line])];
   });
   const count = (wanted: CheckResult["result"]) => checks.filter(({ result }) => result === wanted).length;
   return [

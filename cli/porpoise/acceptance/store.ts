@@ -75,22 +75,29 @@ export async function checkStore(run: AcceptanceRun): Promise<string> {
   return result;
 }
 
-async function copyDependencies(run: AcceptanceRun, spec: MySQLBackupStoreSpec, home: string): Promise<void> {
+async function copyDependencies(
+  run: AcceptanceRun,
+  spec: MySQLBackupStoreSpec,
+  storeNamespace: string,
+): Promise<void> {
   const { api, namespace } = run;
   const { secretName, s3, httpsProxy, pod, serviceAccountName, pvc, nfs } = spec;
   const secrets = [secretName, s3?.caSecretName, httpsProxy?.secretName, httpsProxy?.caSecretName];
   for (const name of [...secrets, ...(pod?.imagePullSecrets ?? []).map((secret) => secret.name)])
-    if (name !== undefined) await copySecret(run, { namespace: home, name });
+    if (name !== undefined) await copySecret(run, { namespace: storeNamespace, name });
   if (serviceAccountName !== undefined) {
     const type = { apiVersion: "v1", kind: "ServiceAccount" };
-    const { metadata } = await readRequiredObject(run, type, { namespace: home, name: serviceAccountName });
+    const { metadata } = await readRequiredObject(run, type, {
+      namespace: storeNamespace,
+      name: serviceAccountName,
+    });
     // The annotations name the cloud identity.
     await api.apply({
       ...type,
       metadata: { name: metadata.name, namespace, annotations: metadata.annotations },
     });
   }
-  if (pvc) await createClaimLike(run, { namespace: home, name: pvc.claimName });
+  if (pvc) await createClaimLike(run, { namespace: storeNamespace, name: pvc.claimName });
   // The restricted level forbids NFS volumes.
   if (nfs)
     await api.patch(

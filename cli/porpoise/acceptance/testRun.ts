@@ -41,22 +41,22 @@ const POLL_INTERVAL_MS = 1_000;
  * @throws after a failure, a timeout or Ctrl-C
  */
 export async function waitForOutcome(
-  { call: { world } }: AcceptanceRun,
+  { call: { host } }: AcceptanceRun,
   observe: () => Promise<ActionProgress>,
   { limitMs = STEP_TIMEOUT_MS, everyMs = POLL_INTERVAL_MS } = {},
 ): Promise<string> {
-  const line = new ProgressLine(world.err);
-  const sinceMs = world.nowMs();
+  const line = new ProgressLine(host.err);
+  const sinceMs = host.nowMs();
   try {
-    for (; ; await world.pause(everyMs)) {
-      world.signal.throwIfAborted();
+    for (; ; await host.pause(everyMs)) {
+      host.signal.throwIfAborted();
       const { step, detail, end } = await observe().catch((error: unknown) => {
         if (isApiServerUnavailable(error)) return buildRunningProgress("The API server is not responding");
         throw error;
       });
       if (end?.isGood) return end.result;
       if (end) throw new CliError(end.result);
-      const elapsedMs = world.nowMs() - sinceMs;
+      const elapsedMs = host.nowMs() - sinceMs;
       if (elapsedMs > limitMs)
         throw new CliError(`Timed out after ${limitMs / 1_000} s: ${[step, detail ?? []].flat().join(", ")}`);
       line.show(step, elapsedMs, detail);

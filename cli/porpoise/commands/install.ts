@@ -33,7 +33,7 @@ export const buildInstallCommand = (product: InstallableRelease): CliCommand =>
   defineCommand({
     name: "install",
     help: "Install or upgrade the operator",
-    switches: FLAGS,
+    flags: FLAGS,
     description: [
       "Each setting can also be given as an environment variable, for example PORPOISE_MYSQL_IMAGE for --mysql-image.",
     ],
@@ -51,7 +51,7 @@ export const buildOperatorUpgradeCommand = (product: InstallableRelease): CliCom
   defineCommand({
     name: "upgrade",
     help: "Upgrade the installed operator to this release",
-    switches: FLAGS,
+    flags: FLAGS,
     description: [
       "The upgrade does not restart MySQL. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.",
     ],
@@ -72,19 +72,19 @@ porpoise upgrade --namespaces=retail,shop`,
   }) as CliCommand;
 
 async function run(call: CommandInvocation<typeof FLAGS>, product: InstallableRelease): Promise<void> {
-  const { "dry-run": isDryRun, ...settings } = call.switches;
+  const { "dry-run": isDryRun, ...settings } = call.flags;
   if (!isDryRun) return installOperator(call, settings, product);
-  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.world.environment));
+  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.host.environment));
   const manifests = [...product.buildManifests(options)];
   return call.output.show(manifests, () => formatYamlDocuments(manifests).trimEnd().split("\n"));
 }
 
 export async function installOperator(
-  { connect, output, world }: Pick<CommandInvocation, "connect" | "output" | "world">,
+  { connect, output, host }: Pick<CommandInvocation, "connect" | "output" | "host">,
   settings: InstallFlagValues,
   { buildManifests: manifestsFor }: InstallableRelease,
 ): Promise<void> {
-  const environment = overrideEnvWithFlags(settings, world.environment);
+  const environment = overrideEnvWithFlags(settings, host.environment);
   const options = parseInstallSettings(environment);
   const { api, context } = await connect();
   const print = (line: string): void => output.printLines([line]);

@@ -44,7 +44,7 @@ export const buildQuickstartCommand = (product: InstallableRelease): CliCommand 
   defineCommand({
     name: "quickstart",
     help: "Install Porpoise, create a demo cluster and test its failover",
-    switches: FLAGS,
+    flags: FLAGS,
     description: [
       `Creates the cluster in the namespace ${QUICKSTART_NAMESPACE}, forces two failovers and checks that no acknowledged write was lost. If Porpoise is already installed, it is left unchanged and the installation flags are not applied.`,
     ],
@@ -57,10 +57,10 @@ porpoise quickstart --skip-capacity-check`,
   }) as CliCommand;
 
 async function run(call: QuickstartCall, product: InstallableRelease): Promise<number> {
-  const { connect, output, world } = call;
+  const { connect, output, host } = call;
   const print = (line: string): void => output.printLines([line]);
-  const sinceMs = world.nowMs();
-  const seconds = (): string => `${((world.nowMs() - sinceMs) / 1_000).toFixed(0)} s`;
+  const sinceMs = host.nowMs();
+  const seconds = (): string => `${((host.nowMs() - sinceMs) / 1_000).toFixed(0)} s`;
   const { api } = await connect();
   await prepareKubernetes(call, product);
   const desired: MySQLCluster = {
@@ -71,11 +71,11 @@ async function run(call: QuickstartCall, product: InstallableRelease): Promise<n
   };
   // The cluster of an earlier run keeps its size.
   if (!(await api.get(toObjectRef(desired)))) await api.apply(desired);
-  const cancel = `kubectl delete namespace ${QUICKSTART_NAMESPACE}`;
+  const cancelCommand = `kubectl delete namespace ${QUICKSTART_NAMESPACE}`;
   const created = await waitForCompletion(call, desired, {
     getProgress: getClusterCreationProgress,
-    limitMs: READY_TIMEOUT_MS,
-    cancel,
+    timeoutMs: READY_TIMEOUT_MS,
+    cancelCommand,
   });
   if (!created) return CLI_EXIT_CODES.interrupted;
   print(created.result);
@@ -90,8 +90,8 @@ async function run(call: QuickstartCall, product: InstallableRelease): Promise<n
 /** Checks the Kubernetes cluster, installs Porpoise unless it is installed, and creates the namespace. */
 async function prepareKubernetes(call: QuickstartCall, product: InstallableRelease): Promise<void> {
   const print = (line: string): void => call.output.printLines([line]);
-  const { "skip-capacity-check": skipsCapacityCheck, ...settings } = call.switches;
-  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.world.environment));
+  const { "skip-capacity-check": skipsCapacityCheck, ...settings } = call.flags;
+  const options = parseInstallSettings(overrideEnvWithFlags(settings, call.host.environment));
   const { api, context } = await call.connect();
   const [facts, installed] = await Promise.all([inspectKubernetesCluster(api), fetchInstalledRelease(api)]);
   const reason =

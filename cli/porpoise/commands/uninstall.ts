@@ -11,7 +11,7 @@ import {
 export const uninstallCommand = defineCommand({
   name: "uninstall",
   help: "Remove the operator, keeping clusters, data and CRDs",
-  switches: {
+  flags: {
     "keep-clusters": {
       type: "boolean",
       help: "Proceed even if clusters exist. They keep running without an operator.",
@@ -25,20 +25,20 @@ porpoise uninstall --dry-run
 # Remove the operator and leave the existing clusters running
 porpoise uninstall --keep-clusters`,
   async run(call) {
-    const { connect, output, switches, world } = call;
+    const { connect, output, flags, host } = call;
     const { api, context } = await connect();
     const found = await readInstallationInventory(api);
     output.printLines([`context ${context}`, ...formatUninstallPlan(found)]);
-    if (switches["dry-run"]) return CLI_EXIT_CODES.done;
+    if (flags["dry-run"]) return CLI_EXIT_CODES.done;
     const refused = findUninstallBlocker(
       found,
-      switches["keep-clusters"] ? "keep" : world.environment["CLUSTERS"],
+      flags["keep-clusters"] ? "keep" : host.environment["CLUSTERS"],
     );
     if (refused !== undefined) {
       output.printNotice(refused);
       return CLI_EXIT_CODES.failed;
     }
-    if (isInteractiveTerminal(world)) await confirmByTypingName(call, "uninstall");
+    if (isInteractiveTerminal(host)) await confirmByTypingName(call, "uninstall");
     await remove(api, found, (line) => output.printLines([line]));
     output.printLines([
       "Porpoise was uninstalled. If you reinstall it, it resumes managing the resources that were kept",

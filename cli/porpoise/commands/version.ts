@@ -7,7 +7,7 @@ export const buildInstallerVersionCommand = (product: InstallableRelease): CliCo
   defineCommand({
     name: "version",
     help: "Show the versions of this command and the installed operator",
-    switches: {
+    flags: {
       client: {
         type: "boolean",
         help: "Show only this command's version, without contacting the API server.",
@@ -16,9 +16,9 @@ export const buildInstallerVersionCommand = (product: InstallableRelease): CliCo
     examples: `
 # Show both versions
 porpoise version`,
-    async run({ connect, output, switches }) {
+    async run({ connect, output, flags }) {
       const own = { command: product.version };
-      if (switches.client) return output.show(own, () => [product.version]);
+      if (flags.client) return output.show(own, () => [product.version]);
       const installed = await connect()
         .then(({ api }) => fetchInstalledRelease(api))
         .then((found) => (found ? formatOperatorRelease(found) : "none"))

@@ -14,8 +14,8 @@ export async function addDetectedApiServerPorts(
   specifiedPorts: string | undefined,
 ): Promise<InstallOptions> {
   if (specifiedPorts !== undefined) return options;
-  const place = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace: "default" };
-  const slice = await kube.get<Slice>({ ...place, name: "kubernetes" });
+  const query = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace: "default" };
+  const slice = await kube.get<Slice>({ ...query, name: "kubernetes" });
   const ports = (slice?.ports ?? []).flatMap(({ port }) => port ?? []);
   return { ...options, apiServerPorts: [...new Set([...options.apiServerPorts, ...ports])] };
 }

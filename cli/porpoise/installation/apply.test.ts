@@ -61,6 +61,6 @@ test("a first installation applies the webhook without a CA bundle", async () =>
 });
 
 test("a permanent apply error is reported without retries", async () => {
-  kube.refused.add("ValidatingWebhookConfiguration pepr-porpoise");
+  kube.rejectedKeys.add("ValidatingWebhookConfiguration pepr-porpoise");
   await expect(applyManifests(kube, [webhook()])).rejects.toThrow("refused by the test");
 });

@@ -33,22 +33,23 @@ export type InstallerKubeClient = KubeClient & Pick<HttpKubeClient, "dryRunCreat
 export async function deployOperator(
   kube: InstallerKubeClient,
   manifests: readonly KubernetesManifest[],
-  say: ProgressPrinter,
+  print: ProgressPrinter,
 ): Promise<void> {
-  await waitForPendingDeletions(kube, manifests, { say });
+  await waitForPendingDeletions(kube, manifests, { print });
   const kept = preserveWebhookUrl(manifests, await readWebhooks(kube));
   const isNamespace = ({ kind }: KubernetesManifest): boolean => kind === "Namespace";
-  await applyOperatorNamespace(kube, kept.filter(isNamespace), say);
+  await applyOperatorNamespace(kube, kept.filter(isNamespace), print);
   const objects = kept.filter((manifest) => !isWebhookConfiguration(manifest) && !isNamespace(manifest));
   await applyManifests(kube, objects);
-  say(`applied ${objects.length} objects`);
+  print(`applied ${objects.length} objects`);
   const deployments = kept.filter(({ kind }) => kind === "Deployment");
-  await Promise.all(deployments.map((deployment) => waitForDeploymentRollout(kube, deployment, say)));
+  await Promise.all(deployments.map((deployment) => waitForDeploymentRollout(kube, deployment, print)));
   await applyManifests(kube, kept.filter(isWebhookConfiguration));
   await waitForCaBundle(kube);
   // Permissions that only the old pods needed are removed last.
-  for (const ref of await pruneObsoleteObjects(kube, kept)) say(`removed ${ref}, which is no longer needed`);
-  await assertWebhooksReachable(kube, say);
+  for (const ref of await pruneObsoleteObjects(kube, kept))
+    print(`removed ${ref}, which is no longer needed`);
+  await assertWebhooksReachable(kube, print);
 }
 
 /**
@@ -72,7 +73,9 @@ export async function inheritInstalledSettings(
   if (!installed) return desired;
   const isNamed = (variable: string): boolean => environment[variable] !== undefined;
   const webhookPort = isNamed("PORPOISE_WEBHOOK_PORT") ? undefined : findWebhookPort(installed);
-  const nodeImage = isNamed(COMPONENT_IMAGES.node.variable) ? undefined : findCustomOperatorImage(installed);
+  const nodeImage = isNamed(COMPONENT_IMAGES.node.envVariable)
+    ? undefined
+    : findCustomOperatorImage(installed);
   return {
     ...desired,
     ...(webhookPort !== undefined && { webhookPort }),
@@ -94,11 +97,11 @@ export async function assertNamespacesExist(
 }
 
 /** @throws if the API server cannot reach the webhooks, in which case no MySQLCluster can be created */
-async function assertWebhooksReachable(kube: InstallerKubeClient, say: ProgressPrinter): Promise<void> {
-  const obstacle = await diagnoseWebhooks(kube, say);
-  if (obstacle?.isOurs === true)
-    throw new Error(`Porpoise is installed, but MySQLClusters cannot be created: ${obstacle.what}`);
-  if (obstacle) say(obstacle.what);
+async function assertWebhooksReachable(kube: InstallerKubeClient, print: ProgressPrinter): Promise<void> {
+  const diagnosis = await diagnoseWebhooks(kube, print);
+  if (diagnosis?.reachedPorpoise === true)
+    throw new Error(`Porpoise is installed, but MySQLClusters cannot be created: ${diagnosis.problem}`);
+  if (diagnosis) print(diagnosis.problem);
 }
 
 /** The installed webhook configurations. */

@@ -6,7 +6,7 @@ import { KubeError } from "../../../lib/kube/port";
 
 /** Responds to dry runs with the given results in order, and then repeats the last one. */
 class Server extends FakeKube {
-  readonly tried: string[] = [];
+  readonly dryRuns: string[] = [];
   constructor(private readonly answers: readonly ("passes" | "unasked" | KubeError)[]) {
     super();
     // One pod that is ready, behind the Service.
@@ -21,8 +21,8 @@ class Server extends FakeKube {
   }
 
   async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
-    const answer = this.answers[Math.min(this.tried.length, this.answers.length - 1)];
-    this.tried.push(`${object.kind} ${object.metadata.namespace}/${object.metadata.name}`);
+    const answer = this.answers[Math.min(this.dryRuns.length, this.answers.length - 1)];
+    this.dryRuns.push(`${object.kind} ${object.metadata.namespace}/${object.metadata.name}`);
     if (answer instanceof KubeError) throw answer;
     const labels = answer === "passes" ? { "porpoise.dev/cluster": object.metadata.name } : undefined;
     return { ...object, metadata: { ...object.metadata, labels } };
@@ -50,15 +50,15 @@ test("doctor retries until the dry run passes and prints each problem once", asy
 });
 
 test("doctor returns the remaining problem after its timeout", async () => {
-  const obstacle = await diagnoseWebhooks(new Server([unreached]), () => undefined, -1);
-  expect(obstacle?.what).toContain("port 3000");
-  expect(obstacle?.isOurs).toBe(true);
+  const diagnosis = await diagnoseWebhooks(new Server([unreached]), () => undefined, -1);
+  expect(diagnosis?.problem).toContain("port 3000");
+  expect(diagnosis?.reachedPorpoise).toBe(true);
 });
 
 test("doctor reports a missing user permission immediately, and not as a Porpoise fault", async () => {
   const kube = new Server([new KubeError(403, "try", 'User "ann" cannot create resource "mysqlclusters"')]);
-  expect(await diagnoseWebhooks(kube, () => undefined)).toMatchObject({ isOurs: false });
-  expect(kube.tried).toEqual(["MySQLCluster default/porpoise-dry-run"]);
+  expect(await diagnoseWebhooks(kube, () => undefined)).toMatchObject({ reachedPorpoise: false });
+  expect(kube.dryRuns).toEqual(["MySQLCluster default/porpoise-dry-run"]);
 });
 
 test("doctor runs its dry run in a namespace that Porpoise watches", async () => {
@@ -71,5 +71,5 @@ test("doctor runs its dry run in a namespace that Porpoise watches", async () =>
     webhooks: [{ namespaceSelector: { matchExpressions } }],
   } as KubeObject);
   expect(await diagnoseWebhooks(kube, () => undefined)).toBeUndefined();
-  expect(kube.tried).toEqual(["MySQLCluster retail/porpoise-dry-run"]);
+  expect(kube.dryRuns).toEqual(["MySQLCluster retail/porpoise-dry-run"]);
 });

@@ -40,10 +40,10 @@ export async function diagnoseWebhooks(
   for (let lastMessage = ""; ;) {
     const refusal = await dryRunTestCluster(kube, namespace);
     if (refusal === undefined) return undefined;
-    const obstacle = diagnoseWebhookFailure(refusal, await inspectWebhookNetwork(kube));
-    if (!obstacle.isOurs || Date.now() > untilMs) return obstacle;
-    if (obstacle.what !== lastMessage) print(`waiting for the webhooks: ${obstacle.what}`);
-    lastMessage = obstacle.what;
+    const diagnosis = diagnoseWebhookFailure(refusal, await inspectWebhookNetwork(kube));
+    if (!diagnosis.reachedPorpoise || Date.now() > untilMs) return diagnosis;
+    if (diagnosis.problem !== lastMessage) print(`waiting for the webhooks: ${diagnosis.problem}`);
+    lastMessage = diagnosis.problem;
     await sleep(RETRY_DELAY_MS);
   }
 }
@@ -55,13 +55,13 @@ async function dryRunTestCluster(
 ): Promise<ApiServerRejection | undefined> {
   const metadata = { name: "porpoise-dry-run", namespace };
   try {
-    const made = await kube.dryRunCreate<KubeObject>({
+    const created = await kube.dryRunCreate<KubeObject>({
       apiVersion: "porpoise.dev/v1",
       kind: "MySQLCluster",
       metadata,
     });
     // Only the mutating webhook sets this label. A schema default could not.
-    if (made.metadata.labels?.[LABEL.cluster] === metadata.name) return undefined;
+    if (created.metadata.labels?.[LABEL.cluster] === metadata.name) return undefined;
     return {
       status: 0,
       reason: "the API server did not call the admission webhooks; check that Porpoise is installed",
@@ -117,7 +117,7 @@ async function inspectWebhookNetwork(kube: WebhookProbeClient): Promise<WebhookN
     .filter(({ conditions }) => conditions?.ready !== false);
   return {
     port: ports.find(({ name }) => name === WEBHOOK_PORT_NAME)?.port ?? DEFAULT_WEBHOOK_PORT,
-    ...(ready !== undefined && { ready: ready.length }),
+    ...(ready !== undefined && { readyPods: ready.length }),
     policies: policies ?? [],
   };
 }

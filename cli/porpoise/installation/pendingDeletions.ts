@@ -22,7 +22,7 @@ interface CrdOrNamespace extends KubeObject {
 export async function waitForPendingDeletions(
   kube: Pick<KubeClient, "get" | "list">,
   manifests: readonly KubernetesManifest[],
-  { say, limitMs = TIMEOUT_MS }: { readonly say: ProgressPrinter; readonly limitMs?: number },
+  { print, timeoutMs = TIMEOUT_MS }: { readonly print: ProgressPrinter; readonly timeoutMs?: number },
 ): Promise<void> {
   const names = manifests.filter(({ kind }) => kind === "CustomResourceDefinition").map(toObjectRef);
   const namespace = { apiVersion: "v1", kind: "Namespace", name: OPERATOR_NAMESPACE };
@@ -33,21 +33,21 @@ export async function waitForPendingDeletions(
     return left.length === 0;
   };
   if (await areGone()) return;
-  say(`waiting for the deletion of ${left.map(describeObject).join(", ")}`);
+  print(`waiting for the deletion of ${left.map(describeObject).join(", ")}`);
   let holders = "";
   const pollAndReport = async (): Promise<boolean> => {
     const done = await areGone();
     const held = done
       ? ""
       : (await Promise.all(left.map((one) => describeBlockers(kube, one)))).flat().join("; ");
-    if (held !== "" && held !== holders) say(held);
+    if (held !== "" && held !== holders) print(held);
     holders = held;
     return done;
   };
   const describeTimeout = (): string =>
     `${left.map(describeObject).join(", ")} ${left.length === 1 ? "is" : "are"} still being deleted: ` +
     (holders || `see kubectl get ${formatKubectlTarget(left[0])} -o yaml`);
-  await pollWithTimeout(limitMs, pollAndReport, describeTimeout);
+  await pollWithTimeout(timeoutMs, pollAndReport, describeTimeout);
 }
 
 const describeObject = (object: KubeObject): string =>

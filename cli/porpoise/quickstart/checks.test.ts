@@ -9,7 +9,7 @@ import {
 const node = (name: string, over: Partial<KubernetesNodeInfo> = {}): KubernetesNodeInfo => ({
   name,
   platform: "linux/amd64",
-  takesPods: true,
+  isSchedulable: true,
   ...over,
 });
 const MINIKUBE = [{ name: "standard", isDefault: true, provisioner: "k8s.io/minikube-hostpath" }];
@@ -28,14 +28,14 @@ test.each<[string, Partial<KubernetesClusterInfo>]>([
   ["nodes for amd64 and arm64", { nodes: [node("a"), node("m1", { platform: "linux/arm64" })] }],
   [
     "an unschedulable node on an unsupported platform",
-    { nodes: [node("a"), node("b", { platform: "linux/s390x", takesPods: false })] },
+    { nodes: [node("a"), node("b", { platform: "linux/s390x", isSchedulable: false })] },
   ],
   ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
   [
     "an in-tree provisioner with its CSI driver",
     { storageClasses: [{ ...GP2, isDefault: true }], csiDrivers: ["ebs.csi.aws.com"] },
   ],
-  ["a second run", { namespace: { isOurs: true } }],
+  ["a second run", { namespace: { isFromQuickstart: true } }],
 ])("the quickstart checks accept %s", (_, over) => {
   expect(findQuickstartBlocker({ ...GOOD, ...over })).toBeUndefined();
 });
@@ -48,7 +48,7 @@ test.each<[string, Partial<KubernetesClusterInfo>, RegExp]>([
   ],
   ["minikube's volumes on several nodes", { storageClasses: MINIKUBE }, /make local-path the default/],
   ["no node", { nodes: [] }, /^No node is schedulable/],
-  ["cordoned nodes", { nodes: [node("a", { takesPods: false })] }, /^No node is schedulable/],
+  ["cordoned nodes", { nodes: [node("a", { isSchedulable: false })] }, /^No node is schedulable/],
   [
     "a node of another platform",
     { nodes: [node("a"), node("w1", { platform: "windows/amd64" })] },
@@ -82,11 +82,11 @@ test.each<[string, Partial<KubernetesClusterInfo>, RegExp]>([
   ],
   [
     "an existing namespace without the quickstart label",
-    { namespace: { isOurs: false } },
+    { namespace: { isFromQuickstart: false } },
     /porpoise-quickstart was not created by the quickstart/,
   ],
-])("the quickstart checks reject %s with a remedy", (_, over, words) => {
-  expect(findQuickstartBlocker({ ...GOOD, ...over })).toMatch(words);
+])("the quickstart checks reject %s with a remedy", (_, over, expectedMessage) => {
+  expect(findQuickstartBlocker({ ...GOOD, ...over })).toMatch(expectedMessage);
 });
 
 test("the quickstart warns if fewer than three nodes are schedulable", () => {
@@ -95,7 +95,7 @@ test("the quickstart warns if fewer than three nodes are schedulable", () => {
   expect(describeNodeCountLimitation({ nodes: nodes.slice(1) })).toContain(
     "two of the three instances share one",
   );
-  expect(describeNodeCountLimitation({ nodes: [node("a"), node("b", { takesPods: false })] })).toContain(
+  expect(describeNodeCountLimitation({ nodes: [node("a"), node("b", { isSchedulable: false })] })).toContain(
     "all three instances share it",
   );
 });

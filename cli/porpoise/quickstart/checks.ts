@@ -15,7 +15,7 @@ export interface KubernetesClusterInfo {
   readonly csiDrivers: readonly string[];
   readonly isOpenShift: boolean;
   /** The quickstart's namespace, if it exists. `isOurs` is true if an earlier quickstart created it. */
-  readonly namespace?: { readonly isOurs: boolean };
+  readonly namespace?: { readonly isFromQuickstart: boolean };
 }
 
 export interface KubernetesNodeInfo {
@@ -23,7 +23,7 @@ export interface KubernetesNodeInfo {
   /** "linux/arm64" */
   readonly platform: string;
   /** False when it is cordoned or has a taint that keeps pods away. */
-  readonly takesPods: boolean;
+  readonly isSchedulable: boolean;
   readonly allocatable: CpuAndMemory;
 }
 
@@ -68,7 +68,7 @@ function checkVersion({ version }: KubernetesClusterInfo): string | undefined {
 }
 
 function checkNodes({ nodes }: KubernetesClusterInfo, addsNodes: boolean): string | undefined {
-  const schedulable = nodes.filter(({ takesPods }) => takesPods);
+  const schedulable = nodes.filter(({ isSchedulable }) => isSchedulable);
   if (schedulable.length === 0 && !addsNodes)
     return "No node is schedulable. Add a node, or check for cordons and taints with kubectl describe nodes. If an autoscaler adds nodes, use --skip-capacity-check.";
   const others = schedulable.filter(({ platform }) => !PLATFORMS.includes(platform));
@@ -109,7 +109,7 @@ function checkMinikube({ nodes, storageClasses }: KubernetesClusterInfo): string
 }
 
 function checkNamespace({ namespace }: KubernetesClusterInfo): string | undefined {
-  if (namespace === undefined || namespace.isOurs) return undefined;
+  if (namespace === undefined || namespace.isFromQuickstart) return undefined;
   return `The namespace ${QUICKSTART_NAMESPACE} was not created by the quickstart and may contain data. Delete it, or empty it and run: kubectl label namespace ${QUICKSTART_NAMESPACE} ${QUICKSTART_NAMESPACE_LABEL}=true`;
 }
 
@@ -120,7 +120,7 @@ export const QUICKSTART_NAMESPACE_LABEL = "porpoise.dev/quickstart";
 export function describeNodeCountLimitation({
   nodes,
 }: Pick<KubernetesClusterInfo, "nodes">): string | undefined {
-  const schedulable = nodes.filter(({ takesPods }) => takesPods).length;
+  const schedulable = nodes.filter(({ isSchedulable }) => isSchedulable).length;
   if (schedulable === 1)
     return "Only one node is schedulable, so all three instances share it. Failover works, but losing the node would stop the cluster.";
   if (schedulable === 2)

@@ -106,17 +106,17 @@ async function recreatePod(api: CliKubeClient, pod: Pod): Promise<void> {
   }
 }
 
-async function waitForFirstWrite({ connect, world }: CommandInvocation, pod: Pod): Promise<void> {
+async function waitForFirstWrite({ connect, host }: CommandInvocation, pod: Pod): Promise<void> {
   const { api } = await connect();
-  const untilMs = world.nowMs() + FIRST_WRITE_TIMEOUT_MS;
+  const untilMs = host.nowMs() + FIRST_WRITE_TIMEOUT_MS;
   for (;;) {
     const log = await readPodLog(api, pod).catch(() => []);
     if (parseAcknowledgedRows(log).length > 0) return;
-    if (world.signal.aborted || world.nowMs() > untilMs)
+    if (host.signal.aborted || host.nowMs() > untilMs)
       throw new CliError(
         `no write was acknowledged: ${log.at(-1) ?? `see kubectl -n ${pod.metadata.namespace} describe pods`}`,
       );
-    await world.pause(250);
+    await host.pause(250);
   }
 }
 
@@ -142,8 +142,8 @@ async function verifyRows(
         ? buildFailedProgress("failed to read the rows from the instances")
         : buildRunningProgress("Verifying the rows on all instances");
     };
-    await waitForCompletion(call, readers, { getProgress, limitMs: 120_000 });
-    call.world.signal.throwIfAborted();
+    await waitForCompletion(call, readers, { getProgress, timeoutMs: 120_000 });
+    call.host.signal.throwIfAborted();
     const lost = describeLostRows(rows, await readPodLog(api, readers));
     if (lost.length > 0) throw new CliError(`acknowledged rows are missing: ${lost.join(", ")}`);
     return `No data was lost: all ${rows.length} acknowledged rows were found on ${pods.length} of ${pods.length} instances`;

@@ -46,13 +46,13 @@ export async function measureFailover(
   fault: Fault,
   { getCluster: cluster, readWriterLog: written }: FailoverProbes,
 ): Promise<FailoverMeasurement> {
-  const { world } = call;
+  const { host } = call;
   const { metadata, status: { primary = "", term = 0 } = {} } = await cluster();
   const before = parseAcknowledgedRows(await written()).length;
-  const sinceMs = world.nowMs();
+  const sinceMs = host.nowMs();
   await fault(call, { namespace: metadata.namespace, name: resourceNames.pod(primary) });
   for (;;) {
-    await world.pause(500);
+    await host.pause(500);
     const { status = {} } = await cluster();
     const rows: readonly AcknowledgedRow[] = parseAcknowledgedRows(await written());
     const hasNewPrimary = (status.term ?? 0) > term && status.primary !== undefined;
@@ -61,9 +61,9 @@ export async function measureFailover(
         from: primary,
         to: status.primary,
         downtimeMs: computeWriteDowntimeMs(rows, before),
-        recoveryMs: world.nowMs() - sinceMs,
+        recoveryMs: host.nowMs() - sinceMs,
       };
-    if (world.signal.aborted || world.nowMs() - sinceMs > RECOVERY_TIMEOUT_MS)
+    if (host.signal.aborted || host.nowMs() - sinceMs > RECOVERY_TIMEOUT_MS)
       throw new CliError(
         `the cluster did not recover within ${RECOVERY_TIMEOUT_MS / 1_000} s of losing ${primary}. Its status is: ${getConditionMessage(status, "Ready")}`,
       );

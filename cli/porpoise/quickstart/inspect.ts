@@ -39,7 +39,7 @@ export async function inspectKubernetesCluster(api: CliKubeClient): Promise<Kube
     })),
     csiDrivers: drivers.map(({ metadata }) => metadata.name),
     ...(namespace && {
-      namespace: { isOurs: namespace.metadata.labels?.[QUICKSTART_NAMESPACE_LABEL] === "true" },
+      namespace: { isFromQuickstart: namespace.metadata.labels?.[QUICKSTART_NAMESPACE_LABEL] === "true" },
     }),
   };
 }
@@ -54,7 +54,7 @@ export async function checkNodeCapacity(
   isInstalled: boolean,
 ): Promise<string | undefined> {
   const free = new Map<string, CpuAndMemory>();
-  for (const { name, allocatable } of nodes.filter(({ takesPods }) => takesPods)) {
+  for (const { name, allocatable } of nodes.filter(({ isSchedulable }) => isSchedulable)) {
     const pods = await api.list<Pod>({ apiVersion: "v1", kind: "Pod", fields: { "spec.nodeName": name } });
     const requests = pods.flatMap(({ metadata, spec, status }) => {
       const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
@@ -76,13 +76,13 @@ function readNodeInfo({ metadata, spec, status }: V1Node & KubeObject): Kubernet
     name: metadata.name,
     platform: `${operatingSystem}/${architecture}`,
     allocatable: parseCpuAndMemory(status?.allocatable),
-    takesPods: spec?.unschedulable !== true && !isTainted,
+    isSchedulable: spec?.unschedulable !== true && !isTainted,
   };
 }
 
 /** "Kubernetes v1.33.1, 3 nodes" */
 export const describeKubernetesNodes = ({ version, nodes }: KubernetesClusterInfo): string =>
-  `Kubernetes ${version}, ${formatCount(nodes.filter(({ takesPods }) => takesPods).length, "node")}`;
+  `Kubernetes ${version}, ${formatCount(nodes.filter(({ isSchedulable }) => isSchedulable).length, "node")}`;
 
 /** "Kubernetes v1.33.1, 3 nodes, StorageClass standard" */
 export function describeKubernetesCluster(facts: KubernetesClusterInfo): string {

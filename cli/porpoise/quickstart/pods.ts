@@ -13,7 +13,7 @@ export interface PodName {
 export async function readPodLog(api: CliKubeClient, pod: Pod): Promise<string[]> {
   const lines: string[] = [];
   const container = pod.spec?.containers[0]?.name ?? "";
-  await api.log(toObjectRef(pod), { container }, { line: (line) => void lines.push(line) });
+  await api.streamPodLog(toObjectRef(pod), { container }, { onLine: (line) => void lines.push(line) });
   return lines;
 }
 
@@ -22,13 +22,13 @@ export async function readPodLog(api: CliKubeClient, pod: Pod): Promise<string[]
  * @throws CliError if the command fails
  */
 export async function execInMysqlContainer(
-  call: Pick<CommandInvocation, "world" | "common" | "connect">,
+  call: Pick<CommandInvocation, "host" | "globalFlags" | "connect">,
   { namespace, name }: PodName,
   command: readonly string[],
 ): Promise<string> {
   const flags = await buildKubectlConnectionFlags(call);
   const args = [...flags, "-n", namespace, "exec", name, "-c", "mysql", "--", ...command];
-  const { code, out, err } = await captureKubectlOutput(call.world, args, "");
+  const { code, out, err } = await captureKubectlOutput(call.host, args, "");
   if (code !== 0) throw new CliError(`kubectl exec failed in pod ${name}: ${err.trim()}`);
   return out;
 }

@@ -34,10 +34,10 @@ export class ApplicationChroot {
     private readonly target: ApplicationTestCluster,
   ) {
     const { host, ip } = target.login;
-    this.write("etc/hosts", `127.0.0.1 localhost\n${ip} ${host}\n`);
+    this.writeFile("etc/hosts", `127.0.0.1 localhost\n${ip} ${host}\n`);
   }
 
-  write(path: string, text: string): void {
+  writeFile(path: string, text: string): void {
     mkdirSync(join(this.dir, path, ".."), { recursive: true });
     writeFileSync(join(this.dir, path), text);
   }
@@ -49,7 +49,7 @@ export class ApplicationChroot {
   }
 
   /** Starts a server in the chroot and waits until it listens. Logs to out/applications-<name>.log. */
-  async serve(
+  async startServer(
     name: string,
     command: readonly string[],
     { port, env = {} }: { port: number; env?: Readonly<Record<string, string>> },
@@ -57,13 +57,13 @@ export class ApplicationChroot {
     const [program = "", ...args] = this.buildChrootCommand(command);
     mkdirSync("out", { recursive: true });
     const log = createWriteStream(join("out", `applications-${name}.log`), { flags: "a" });
-    const unmount = await this.target.mount(join(this.dir, ACCOUNT_SECRET_MOUNT_PATH));
+    const unmount = await this.target.mountSecret(join(this.dir, ACCOUNT_SECRET_MOUNT_PATH));
     const child = spawn(program, args, { detached: true, env: { ...ENV, ...env } });
     child.stdout.pipe(log, { end: false });
     child.stderr.pipe(log, { end: false });
     await waitFor(`${name} to listen on port ${port}`, { deadlineMs: 120_000 }, () => {
       if (child.exitCode !== null) throw new Error(`${name} exited with code ${child.exitCode}`);
-      return probePort(this.target.listen, port);
+      return probePort(this.target.listenAddress, port);
     });
     return async () => {
       unmount();
@@ -95,7 +95,7 @@ const probePort = (host: string, port: number): Promise<{ value: undefined } | s
 /** Kills the server together with its workers. */
 async function killProcessGroup(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null) return;
-  const gone = new Promise((resolve) => child.once("exit", resolve));
+  const exited = new Promise((resolve) => child.once("exit", resolve));
   process.kill(-child.pid, "SIGKILL");
-  await gone;
+  await exited;
 }

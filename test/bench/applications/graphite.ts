@@ -35,9 +35,9 @@ export const graphiteApplication: WebApplication = {
   async start(target, settings) {
     const root = await prepareChroot(target, settings);
     const workers = ["--workers", "2", "--threads", "4", "--worker-class", "gthread"];
-    const command = ["gunicorn", "--bind", `${target.listen}:${PORT}`, ...workers, "graphite.wsgi"];
-    const stop = await root.serve("graphite", command, { port: PORT, env: ENV });
-    return { ...createSiteClient(`http://${target.listen}:${PORT}/events/`, target), stop };
+    const command = ["gunicorn", "--bind", `${target.listenAddress}:${PORT}`, ...workers, "graphite.wsgi"];
+    const stop = await root.startServer("graphite", command, { port: PORT, env: ENV });
+    return { ...createSiteClient(`http://${target.listenAddress}:${PORT}/events/`, target), stop };
   },
 };
 
@@ -47,7 +47,7 @@ async function prepareChroot(
 ): Promise<ApplicationChroot> {
   const root = new ApplicationChroot(await prepareDebianChroot("graphite", PACKAGES), target);
   const packaged = readFileSync(join(root.dir, SETTINGS_PATH), "utf8");
-  root.write("etc/graphite/made.py", `${packaged}\n${renderDjangoSettings(target.login, settings)}`);
+  root.writeFile("etc/graphite/made.py", `${packaged}\n${renderDjangoSettings(target.login, settings)}`);
   return root;
 }
 

@@ -99,18 +99,18 @@ async function measureApplication(
       await target.waitUntilHealthy();
       await sleep(SETTLE_MS);
       const from = Date.now();
-      const undo = await target.inject(fault);
+      const undo = await target.injectFault(fault);
       await undo();
       await target.waitUntilHealthy();
       await sleep(SETTLE_MS);
-      const one = computeUserImpact(users.presses, { from, to: Date.now() });
+      const one = computeUserImpact(users.attempts, { from, to: Date.now() });
       seen.push({ application: application.name, settings, fault, ...one });
     }
     await users.stop();
-    const kept = findLostAndDuplicatePosts(users.presses, await site.listPosts(USERS));
+    const kept = findLostAndDuplicatePosts(users.attempts, await site.listPosts(USERS));
     printResults(`${application.name}, ${settings}`, seen);
     printProgressLine(
-      `posts accepted: ${kept.posted}; lost: ${kept.lost.length}; duplicated: ${kept.doubled.length}`,
+      `posts accepted: ${kept.acceptedCount}; lost: ${kept.lost.length}; duplicated: ${kept.duplicated.length}`,
     );
   } finally {
     await site.stop();
@@ -120,9 +120,9 @@ async function measureApplication(
 
 function printResults(title: string, seen: readonly FaultResult[]): void {
   console.log(`\n  ${title}`);
-  const rows = seen.map(({ fault, silenceMs, waitMs, errors }) => [
-    ...[fault, formatMsAsSeconds(silenceMs), formatMsAsSeconds(waitMs)],
-    Object.entries(errors)
+  const rows = seen.map(({ fault, writeDowntimeMs, longestWaitMs, errorCounts }) => [
+    ...[fault, formatMsAsSeconds(writeDowntimeMs), formatMsAsSeconds(longestWaitMs)],
+    Object.entries(errorCounts)
       .map(([error, count]) => `${count} x ${error}`)
       .join("; "),
   ]);

@@ -26,8 +26,8 @@ export const mediawikiApplication: WebApplication = {
 
   async install(target) {
     const root = await prepareChroot(target);
-    const { login, listen } = target;
-    root.write(join(CONFIG_DIR, "password"), login.password);
+    const { login, listenAddress } = target;
+    root.writeFile(join(CONFIG_DIR, "password"), login.password);
     await root.run([
       ...[
         "php",
@@ -37,7 +37,7 @@ export const mediawikiApplication: WebApplication = {
       ],
       ...[`--dbname=${login.database}`, `--dbuser=${login.username}`, `--dbpassfile=${CONFIG_DIR}/password`],
       ...[
-        `--server=http://${listen}:${PORT}`,
+        `--server=http://${listenAddress}:${PORT}`,
         "--scriptpath=",
         `--confpath=${CONFIG_DIR}`,
         "--pass=not-a-secret-1",
@@ -49,14 +49,22 @@ export const mediawikiApplication: WebApplication = {
   async start(target, settings) {
     const root = await prepareChroot(target);
     const installedSettings = readFileSync(join(root.dir, CONFIG_DIR, "LocalSettings.php"), "utf8");
-    root.write(
+    root.writeFile(
       join(CONFIG_DIR, `${slug(settings)}.php`),
       `${installedSettings}\n${NO_RATE_LIMITS}${renderDatabaseSettings(target, settings)}`,
     );
     const env = { MW_CONFIG_FILE: join(CONFIG_DIR, `${slug(settings)}.php`), PHP_CLI_SERVER_WORKERS: "6" };
-    const command = ["php", "-d", "opcache.enable_cli=1", "-S", `${target.listen}:${PORT}`, "-t", HOME];
-    const stop = await root.serve("mediawiki", command, { port: PORT, env });
-    return { ...createSiteClient(`http://${target.listen}:${PORT}/api.php`), stop };
+    const command = [
+      "php",
+      "-d",
+      "opcache.enable_cli=1",
+      "-S",
+      `${target.listenAddress}:${PORT}`,
+      "-t",
+      HOME,
+    ];
+    const stop = await root.startServer("mediawiki", command, { port: PORT, env });
+    return { ...createSiteClient(`http://${target.listenAddress}:${PORT}/api.php`), stop };
   },
 };
 

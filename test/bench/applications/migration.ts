@@ -70,7 +70,7 @@ async function main(): Promise<void> {
   const from = Date.now();
   await waitUntil(
     "the first edits",
-    () => users.presses.filter(({ error }) => !error).length > USERS,
+    () => users.attempts.filter(({ error }) => !error).length > USERS,
     120_000,
   );
   const primary = await runTimedStep("copying the data and starting replication", () =>
@@ -92,24 +92,32 @@ async function main(): Promise<void> {
     "during the cutover": { from: cutoverAt, to: Date.now() },
   };
   for (const [when, window] of Object.entries(windows)) {
-    const { silenceMs, errors } = computeUserImpact(users.presses, window);
+    const { writeDowntimeMs, errorCounts } = computeUserImpact(users.attempts, window);
     printProgressLine(
-      `${when}: write downtime ${formatMsAsSeconds(silenceMs)}; errors shown: ${JSON.stringify(errors)}`,
+      `${when}: write downtime ${formatMsAsSeconds(writeDowntimeMs)}; errors shown: ${JSON.stringify(errorCounts)}`,
     );
   }
-  const { posted, lost, doubled } = findLostAndDuplicatePosts(users.presses, await site.listPosts(USERS));
+  const { acceptedCount, lost, duplicated } = findLostAndDuplicatePosts(
+    users.attempts,
+    await site.listPosts(USERS),
+  );
   if (lost.length + different.length > 0) throw new Error(JSON.stringify({ lost, different }));
-  printCompletedStep(`posts accepted: ${posted}; lost: ${lost.length}; duplicated: ${doubled.length}`);
+  printCompletedStep(
+    `posts accepted: ${acceptedCount}; lost: ${lost.length}; duplicated: ${duplicated.length}`,
+  );
 }
 
 /** Builds a target with only the members that MediaWiki uses. */
 const buildPartialTarget = (port: number): ApplicationTestCluster =>
   ({
     login: { ...LOGIN, host: "db", ip: "127.0.0.1", port, ca: "" },
-    listen: "127.0.0.1",
+    listenAddress: "127.0.0.1",
     wrapCommand: (command) => [...command],
-    mount: async () => () => undefined,
-  }) as Pick<ApplicationTestCluster, "login" | "listen" | "wrapCommand" | "mount"> as ApplicationTestCluster;
+    mountSecret: async () => () => undefined,
+  }) as Pick<
+    ApplicationTestCluster,
+    "login" | "listenAddress" | "wrapCommand" | "mountSecret"
+  > as ApplicationTestCluster;
 
 async function copyAndReplicate(old: ExternalTestServer): Promise<LoopbackInstance> {
   const [account, data] = [join(directory, "account"), join(directory, "volume")];
@@ -129,13 +137,13 @@ async function copyAndReplicate(old: ExternalTestServer): Promise<LoopbackInstan
     ...programs,
     data,
     options: {},
-  }).ended;
+  }).exit;
   if ("error" in result) throw new Error(result.error);
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: LINK_PORT, begins: true };
   const cluster = await LoopbackCluster.start({
     members: 1,
-    restored: data,
-    net: 73,
+    restoredVolume: data,
+    subnet: 73,
     site,
     ...RELAXED_FAILOVER_TIMING,
   });

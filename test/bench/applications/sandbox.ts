@@ -42,8 +42,9 @@ const USER = "web";
 export async function createSandboxTarget(): Promise<ApplicationTestCluster> {
   await ensureInstalledInSandbox(runTimedStep);
   await applyExampleCluster(REF.namespace);
-  const whole = async (): Promise<void> => void (await waitForHealthyCluster(REF, { deadlineMs: 180_000 }));
-  await runTimedStep("waiting for cluster shop to become healthy", whole);
+  const waitUntilHealthy = async (): Promise<void> =>
+    void (await waitForHealthyCluster(REF, { deadlineMs: 180_000 }));
+  await runTimedStep("waiting for cluster shop to become healthy", waitUntilHealthy);
   const grants = [{ scope: "app.*", preset: "owner" }];
   await applyManifests([buildResource("MySQLUser", USER, { grants })]);
   await wait(`mysqluser/${USER}`, "condition=Ready", "60s");
@@ -57,11 +58,11 @@ export async function createSandboxTarget(): Promise<ApplicationTestCluster> {
   const ip = await readServiceIp(REF.namespace, resourceNames.primaryService(REF.name));
   return {
     login: { username, password, database, host, ip, port: MYSQL_PORT, ca },
-    listen: SANDBOX_CONTROL_PLANE.ip,
+    listenAddress: SANDBOX_CONTROL_PLANE.ip,
     wrapCommand: (command) => buildNetnsCommand(SANDBOX_CONTROL_PLANE.netns, command),
-    mount,
-    waitUntilHealthy: whole,
-    inject,
+    mountSecret,
+    waitUntilHealthy,
+    injectFault,
     async query(statement) {
       const { addresses } = await readServiceEndpoints(REF, "primary");
       const credentials = await readAccountSecret();
@@ -79,7 +80,7 @@ export async function createSandboxTarget(): Promise<ApplicationTestCluster> {
 
 const readAccountSecret = (): Promise<Record<string, string>> => readSecret(REF.namespace, `${USER}-mysql`);
 
-async function mount(folder: string): Promise<() => void> {
+async function mountSecret(folder: string): Promise<() => void> {
   await mkdir(folder, { recursive: true });
   const syncSecret = async (): Promise<void> => {
     const credentials = await readAccountSecret();
@@ -96,7 +97,7 @@ async function mount(folder: string): Promise<() => void> {
   return () => clearInterval(timer);
 }
 
-async function inject(fault: ApplicationFault): Promise<RevertApplicationFault> {
+async function injectFault(fault: ApplicationFault): Promise<RevertApplicationFault> {
   const pod = await readPrimaryPodKey(REF);
   if (fault === "planned switchover") await createOperation("switchover");
   if (fault === CREDENTIAL_ROTATION_FAULT) return rotateDuringFailover(pod);

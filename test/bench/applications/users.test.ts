@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { findLostAndDuplicatePosts, computeUserImpact, type PostAttempt } from "./users";
 
-const buildAttempt = (text: string, from: number, to: number, error?: string): PostAttempt => ({
+const buildAttempt = (text: string, startedAt: number, endedAt: number, error?: string): PostAttempt => ({
   user: Number(text.split(".")[0]),
   text,
-  from,
-  to,
+  startedAt,
+  endedAt,
   error,
 });
 /** User 1 gets two errors, and user 2 waits for one slow response. */
@@ -20,20 +20,20 @@ const ATTEMPTS = [
 
 test("user impact reports the write downtime, the longest wait and the errors shown", () => {
   expect(computeUserImpact(ATTEMPTS, { from: 1_060, to: 3_000 })).toEqual({
-    silenceMs: 1_200,
-    waitMs: 1_600,
-    errors: { "read-only": 2 },
+    writeDowntimeMs: 1_200,
+    longestWaitMs: 1_600,
+    errorCounts: { "read-only": 2 },
   });
 });
 
 test("downtime covers the whole window when no post was accepted", () => {
-  expect(computeUserImpact(ATTEMPTS.slice(2, 4), { from: 1_060, to: 3_000 }).silenceMs).toBe(1_940);
+  expect(computeUserImpact(ATTEMPTS.slice(2, 4), { from: 1_060, to: 3_000 }).writeDowntimeMs).toBe(1_940);
 });
 
 test("reports an accepted post as lost if it is missing, and as duplicated if it is stored twice", () => {
   expect(findLostAndDuplicatePosts(ATTEMPTS, ["1.1", "1.2", "1.2", "2.2", "3.9"])).toEqual({
-    posted: 4,
+    acceptedCount: 4,
     lost: ["2.1"],
-    doubled: ["1.2"],
+    duplicated: ["1.2"],
   });
 });

@@ -72,7 +72,7 @@ export class BackupBenchmarkCluster {
   }
 
   /** The target directory of restores. */
-  get volume(): string {
+  get restoreDirectory(): string {
     return join(this.cluster.directory, "volume");
   }
 
@@ -90,7 +90,7 @@ export class BackupBenchmarkCluster {
     const config = prepareRestoreJobConfig(this.cluster, {
       store: this.store,
       path,
-      data: this.volume,
+      data: this.restoreDirectory,
       ...to,
     });
     return startBenchmarkJob(this.cluster, "restore", config);
@@ -117,10 +117,16 @@ export const startBenchmarkJob = (
 
 export async function startSingleInstance(
   mysqlOptions: Readonly<Record<string, string>> = {},
-  net = NET,
+  subnet = NET,
 ): Promise<Pick<BackupBenchmarkCluster, "cluster" | "primary">> {
   const config = { ...BENCHMARK_MYSQL_OPTIONS, ...mysqlOptions };
-  const cluster = await LoopbackCluster.start({ ...OPTIONS, config, net, members: 1, template: true });
+  const cluster = await LoopbackCluster.start({
+    ...OPTIONS,
+    config,
+    subnet,
+    members: 1,
+    usesCachedData: true,
+  });
   try {
     const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
     await cluster.putIntent({ initialised: true });

@@ -52,7 +52,7 @@ const GOALS: Readonly<Record<string, number>> = {
 type Pair = Readonly<Record<"full" | "differential", JobProfile>>;
 
 class OrdersCluster {
-  private backups = 0;
+  private backupCount = 0;
   private readonly random = createSeededRandom(SEED);
 
   constructor(
@@ -88,7 +88,7 @@ class OrdersCluster {
   async backUp(against?: JobProfile): Promise<JobProfile> {
     const { cluster, primary, store } = this;
     const base = against?.result.path;
-    const uid = String(10_000_000 + ++this.backups);
+    const uid = String(10_000_000 + ++this.backupCount);
     const config = prepareBackupJobConfig(cluster, primary, {
       store,
       uid,
@@ -102,7 +102,7 @@ class OrdersCluster {
   }
 
   restore({ result: { path } }: JobProfile): Promise<JobProfile> {
-    rmSync(this.volume, { recursive: true, force: true });
+    rmSync(this.restoreDirectory, { recursive: true, force: true });
     return profileJob(
       startBackupJobProcess(this.cluster.directory, "restore", this.buildRestoreConfig(path)),
     );
@@ -113,7 +113,11 @@ class OrdersCluster {
     await this.restore(backup);
     const { path } = backup.result;
     const program = buildJobMysqldConfig(this.buildRestoreConfig(path), new AbortController().signal);
-    const server = await JobMysqld.start(program, join(this.volume, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
+    const server = await JobMysqld.start(
+      program,
+      join(this.restoreDirectory, "mysql"),
+      COPIED_DATA_MYSQLD_OPTIONS,
+    );
     const [restored] = await server.query(CHECKSUM).finally(() => server.kill());
     const [live] = await this.query(CHECKSUM);
     if (Number(restored?.["Checksum"]) !== Number(live?.["Checksum"]))
@@ -124,12 +128,12 @@ class OrdersCluster {
     return { kind: "directory", path: join(this.cluster.directory, "store") } as const;
   }
 
-  private get volume(): string {
+  private get restoreDirectory(): string {
     return join(this.cluster.directory, "volume");
   }
 
   private buildRestoreConfig(path: string) {
-    return prepareRestoreJobConfig(this.cluster, { store: this.store, path, data: this.volume });
+    return prepareRestoreJobConfig(this.cluster, { store: this.store, path, data: this.restoreDirectory });
   }
 
   private async query(sql: string): Promise<Record<string, unknown>[]> {
@@ -161,13 +165,13 @@ const summarisePairs = (task: string, pairs: readonly Pair[]): BenchmarkResultRo
   ...summariseMeasurements(
     `${task}: differential / full`,
     "ratio",
-    pairs.map(({ full, differential }) => differential.ms / full.ms),
+    pairs.map(({ full, differential }) => differential.durationMs / full.durationMs),
   ),
   ...(["full", "differential"] as const).flatMap((kind) => [
     ...summariseMeasurements(
       `${task}: ${kind}`,
       "s",
-      pairs.map((pair) => pair[kind].ms / 1_000),
+      pairs.map((pair) => pair[kind].durationMs / 1_000),
     ),
     ...summariseMeasurements(
       `${task}: ${kind}, peak memory`,
@@ -227,9 +231,9 @@ async function main(): Promise<void> {
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     config,
-    net: 235,
+    subnet: 235,
     members: 1,
-    template: true,
+    usesCachedData: true,
   });
   try {
     const primary = await cluster.waitForPrimary({ limitMs: 300_000 });

@@ -17,7 +17,7 @@ type Phase = JobProgress["phase"];
 
 export interface JobProfile {
   readonly result: Extract<BackupJobResult, { path: string }>;
-  readonly ms: number;
+  readonly durationMs: number;
   /** Peak anonymous (unreclaimable) memory of all the Job's processes. */
   readonly peakBytes: number;
   /** Accurate to two seconds, which is how often a Job reports its phase. */
@@ -32,7 +32,7 @@ export async function profileJob(job: BackupJobProcess): Promise<JobProfile> {
   const from = performance.now();
   const phaseStarts = new Map<Phase, number>();
   let [peakBytes, isRunning] = [0, true];
-  const ended = job.ended.finally(() => (isRunning = false));
+  const ended = job.exit.finally(() => (isRunning = false));
   while (isRunning) {
     peakBytes = Math.max(peakBytes, readAnonymousMemory(listProcessTree(pid)));
     const progress = job.lines().at(-1) as Partial<JobProgress> | undefined;
@@ -42,8 +42,8 @@ export async function profileJob(job: BackupJobProcess): Promise<JobProfile> {
   }
   const { code, result } = await ended;
   if (code !== 0 || "error" in result) throw new Error(`the Job failed: ${JSON.stringify(result)}`);
-  const ms = performance.now() - from;
-  return { result, ms, peakBytes, phasesMs: computePhaseDurations([...phaseStarts], ms) };
+  const durationMs = performance.now() - from;
+  return { result, durationMs, peakBytes, phasesMs: computePhaseDurations([...phaseStarts], durationMs) };
 }
 
 export const formatPhases = ({ phasesMs }: JobProfile): string =>

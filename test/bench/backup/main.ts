@@ -58,10 +58,13 @@ async function measureReplay(archiveS: number): Promise<void> {
   const subject = await runTimedStep("creating two instances", () => BackupBenchmarkCluster.create(0));
   try {
     const { term } = await subject.primary.status();
-    const rounds: Pick<BackupMeasurements, "written" | "applied">[] = [];
+    const rounds: Pick<BackupMeasurements, "writeRates" | "replayRates">[] = [];
     while (rounds.length < readPositiveNumberFromEnv("ROUNDS", 3))
       rounds.push(await measureArchiveReplayRates(subject, archiveS));
-    const [written, applied] = [rounds.flatMap((one) => one.written), rounds.flatMap((one) => one.applied)];
+    const [written, applied] = [
+      rounds.flatMap((one) => one.writeRates),
+      rounds.flatMap((one) => one.replayRates),
+    ];
     const ratios = applied.map((rate, round) => rate / (written[round] ?? NaN));
     writeBenchmarkResult({
       name: "backup-replay",
@@ -85,22 +88,24 @@ async function measureReplay(archiveS: number): Promise<void> {
 async function measureAllSizes(archiveS: number): Promise<void> {
   const all: BackupMeasurements[] = [];
   const totals = { lost: 0, divergent: 0, falseFailovers: 0 };
-  for (const gib of sizes) {
-    const subject = await runTimedStep(`creating two instances with ${gib} GiB of data`, () =>
-      BackupBenchmarkCluster.create(gib),
+  for (const dataGib of sizes) {
+    const subject = await runTimedStep(`creating two instances with ${dataGib} GiB of data`, () =>
+      BackupBenchmarkCluster.create(dataGib),
     );
     try {
       const term = (await subject.primary.status()).term;
       const copies = await measureBackupAndRestore(
         subject,
-        readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(gib)),
+        readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(dataGib)),
       );
       const isFirst = all.length === 0;
-      const writes = isFirst ? await measureBackupWriteImpact(subject) : { alone: [], beside: [] };
+      const writes = isFirst
+        ? await measureBackupWriteImpact(subject)
+        : { baselineCommitRates: [], backupCommitRates: [] };
       const archive = isFirst
         ? await measureArchiveReplayRates(subject, archiveS)
-        : { written: [], applied: [] };
-      all.push({ gib, ...copies, ...writes, ...archive });
+        : { writeRates: [], replayRates: [] };
+      all.push({ dataGib, ...copies, ...writes, ...archive });
       if (isFirst) {
         const { lost, divergent } = await runTimedStep("comparing the data of both instances", () =>
           compareReplicaWithPrimary(subject),
@@ -131,14 +136,18 @@ const chooseDefaultRounds = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 
 function printResults(all: readonly BackupMeasurements[]): void {
   const ratios = all.map(computeBackupRatios);
   const names = Object.keys(BACKUP_PERFORMANCE_GOALS) as BackupGoalName[];
-  const cell = (of: (typeof ratios)[number], what: BackupGoalName): string =>
-    Number.isNaN(of[what]) ? "" : `${of[what]}${meetsBackupGoal(what, of[what]) ? "" : " (missed)"}`;
-  const rows = names.map((what) => [what, ...ratios.map((of) => cell(of, what))]);
-  formatTextTable(["", ...all.map(({ gib, cp }) => `${gib} GiB, n=${cp.length}`)], rows).forEach(
+  const cell = (sizeRatios: (typeof ratios)[number], what: BackupGoalName): string =>
+    Number.isNaN(sizeRatios[what])
+      ? ""
+      : `${sizeRatios[what]}${meetsBackupGoal(what, sizeRatios[what]) ? "" : " (missed)"}`;
+  const rows = names.map((what) => [what, ...ratios.map((sizeRatios) => cell(sizeRatios, what))]);
+  formatTextTable(["", ...all.map(({ dataGib, cp }) => `${dataGib} GiB, n=${cp.length}`)], rows).forEach(
     printProgressLine,
   );
-  const measured = ratios.flatMap((of) =>
-    names.filter((what) => !Number.isNaN(of[what])).map((what) => meetsBackupGoal(what, of[what])),
+  const measured = ratios.flatMap((sizeRatios) =>
+    names
+      .filter((what) => !Number.isNaN(sizeRatios[what]))
+      .map((what) => meetsBackupGoal(what, sizeRatios[what])),
   );
   printCompletedStep(
     `${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`,

@@ -25,7 +25,7 @@ import { formatPhases, profileJob } from "./jobProfile";
 
 const WRITERS = 8;
 const MAX_ATTEMPTS = 5;
-const WINDOW = { warmMs: 500, ms: 5_000 };
+const WINDOW = { warmUpMs: 500, durationMs: 5_000 };
 /** The number of measurement windows without a backup: half before it and half after it. */
 const BASELINE_WINDOWS = 6;
 /**
@@ -38,26 +38,26 @@ const CATCH_UP_TIMEOUT_MS = 600_000;
 
 type TransferMeasurements = Pick<
   BackupMeasurements,
-  "cp" | "backup" | "restore" | "backupMemory" | "restoreMemory"
+  "cp" | "backup" | "restore" | "backupPeakBytes" | "restorePeakBytes"
 >;
 
 export async function measureBackupAndRestore(
   subject: BackupBenchmarkCluster,
   rounds: number,
 ): Promise<TransferMeasurements> {
-  const measurements = { cp: [], backup: [], restore: [], backupMemory: [], restoreMemory: [] } as {
+  const measurements = { cp: [], backup: [], restore: [], backupPeakBytes: [], restorePeakBytes: [] } as {
     readonly [Name in keyof TransferMeasurements]: number[];
   };
   for (let round = 1; round <= rounds; round += 1) {
     const { job, path } = subject.backUp(`1000000${round}`, { unlimited: true });
     const backup = await runTimedStep(`backup, round ${round}`, () => profileJob(job));
     const restore = await runTimedStep(`restore, round ${round}`, () => profileJob(subject.restore(path)));
-    for (const [what, { result, ms, peakBytes }] of [
+    for (const [what, { result, durationMs, peakBytes }] of [
       ["backup", backup],
       ["restore", restore],
     ] as const) {
-      measurements[what].push((1_000 * result.dataBytes) / ms);
-      measurements[`${what}Memory`].push(peakBytes);
+      measurements[what].push((1_000 * result.dataBytes) / durationMs);
+      measurements[`${what}PeakBytes`].push(peakBytes);
     }
     measurements.cp.push(await runTimedStep(`cp, round ${round}`, () => measureFileCopy(subject)));
     printProgressLine(`backup: ${formatPhases(backup)}; restore: ${formatPhases(restore)}`);
@@ -69,10 +69,10 @@ export async function measureBackupAndRestore(
 const run = promisify(execFile);
 
 /** Copies the restored data, which nothing writes to, and flushes it to disk. Returns bytes per second. */
-async function measureFileCopy({ volume, cluster }: BackupBenchmarkCluster): Promise<number> {
+async function measureFileCopy({ restoreDirectory, cluster }: BackupBenchmarkCluster): Promise<number> {
   const copy = join(cluster.directory, "copy");
   const from = performance.now();
-  await run("cp", ["-r", volume, copy]);
+  await run("cp", ["-r", restoreDirectory, copy]);
   await run("sync", ["-f", copy]);
   const ms = performance.now() - from;
   const { stdout } = await run("du", ["-sb", copy]);
@@ -81,29 +81,34 @@ async function measureFileCopy({ volume, cluster }: BackupBenchmarkCluster): Pro
 }
 
 /** The disk is too small to keep the data of every round. */
-async function deleteBackupData({ volume, store }: BackupBenchmarkCluster): Promise<void> {
-  await rm(volume, { recursive: true, force: true });
+async function deleteBackupData({ restoreDirectory, store }: BackupBenchmarkCluster): Promise<void> {
+  await rm(restoreDirectory, { recursive: true, force: true });
   await rm(store.path, { recursive: true, force: true });
 }
 
 export async function measureBackupWriteImpact(
   subject: BackupBenchmarkCluster,
-): Promise<Pick<BackupMeasurements, "alone" | "beside">> {
-  const alone: number[] = [];
-  const beside: number[] = [];
+): Promise<Pick<BackupMeasurements, "baselineCommitRates" | "backupCommitRates">> {
+  const baselineCommitRates: number[] = [];
+  const backupCommitRates: number[] = [];
   const measureBaseline = async (): Promise<void> => {
-    for (let n = 0; n < BASELINE_WINDOWS / 2; n += 1) alone.push(await measureCommitRate(subject));
+    for (let n = 0; n < BASELINE_WINDOWS / 2; n += 1)
+      baselineCommitRates.push(await measureCommitRate(subject));
   };
   await runTimedStep("measuring writes before the backup", measureBaseline);
   await runTimedStep("measuring writes during a backup", async () => {
-    for (let n = 1; n <= DURING_BACKUP.backups && beside.length < DURING_BACKUP.windows; n += 1)
-      beside.push(
-        ...(await measureWritesDuringBackup(subject, `2000000${n}`, DURING_BACKUP.windows - beside.length)),
+    for (let n = 1; n <= DURING_BACKUP.backups && backupCommitRates.length < DURING_BACKUP.windows; n += 1)
+      backupCommitRates.push(
+        ...(await measureWritesDuringBackup(
+          subject,
+          `2000000${n}`,
+          DURING_BACKUP.windows - backupCommitRates.length,
+        )),
       );
   });
   await runTimedStep("measuring writes after the backup", measureBaseline);
   await deleteBackupData(subject);
-  return { alone, beside };
+  return { baselineCommitRates, backupCommitRates };
 }
 
 /**
@@ -126,7 +131,7 @@ async function measureWritesDuringBackup(
   }
   if (!isRunning) await backup;
   job.child.kill("SIGTERM");
-  await job.ended;
+  await job.exit;
   return measurements;
 }
 
@@ -134,13 +139,22 @@ async function measureWritesDuringBackup(
  * Returns commits per second. Retries if the machine is too busy to connect all writers, because a partial
  * load would give a misleading result.
  */
-async function measureCommitRate(subject: BackupBenchmarkCluster, ms = WINDOW.ms): Promise<number> {
+async function measureCommitRate(
+  subject: BackupBenchmarkCluster,
+  durationMs = WINDOW.durationMs,
+): Promise<number> {
   const ca = readFileSync(subject.ca, "utf8");
   for (let tries = 1; ; tries += 1) {
     try {
       return (
-        await runWriteLoad({ ...getPrimaryConnectionOptions(subject), ca, writers: WRITERS, ...WINDOW, ms })
-      ).perSecond;
+        await runWriteLoad({
+          ...getPrimaryConnectionOptions(subject),
+          ca,
+          writers: WRITERS,
+          ...WINDOW,
+          durationMs,
+        })
+      ).commitsPerSecond;
     } catch (error) {
       if (tries === MAX_ATTEMPTS) throw error;
       printProgressLine(`${formatThrownValue(error)}; retrying`);
@@ -152,13 +166,13 @@ async function measureCommitRate(subject: BackupBenchmarkCluster, ms = WINDOW.ms
 export async function measureArchiveReplayRates(
   subject: BackupBenchmarkCluster,
   seconds: number,
-): Promise<Pick<BackupMeasurements, "written" | "applied">> {
+): Promise<Pick<BackupMeasurements, "writeRates" | "replayRates">> {
   const { cluster, primary } = subject;
   const { job, path } = subject.backUp("30000001");
   const base = await runTimedStep("taking the base backup", () => profileJob(job));
   const archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     tls: subject.certificates,
     clusterId: cluster.intent.clusterId,
     password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -172,12 +186,14 @@ export async function measureArchiveReplayRates(
     );
     const executedGtids = parseGtidSet(await queryExecutedGtidText(primary));
     const isArchived = (): boolean =>
-      containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), executedGtids);
+      containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), executedGtids);
     await runTimedStep("archiving the remaining transactions", () =>
       waitUntil("the archive to catch up", isArchived, ARCHIVE_TIMEOUT_MS),
     );
     await archive.stop();
-    const all = archive.pieces.map(({ gtids }) => parseGtidSet(gtids)).reduce(unionGtidSets, EMPTY_GTID_SET);
+    const all = archive.segments
+      .map(({ gtids }) => parseGtidSet(gtids))
+      .reduce(unionGtidSets, EMPTY_GTID_SET);
     const count = countGtids(subtractGtidSet(all, parseGtidSet(base.result.gtids ?? "")));
     const restore = await runTimedStep("restoring to the latest transaction", () =>
       profileJob(subject.restore(path, { latest: true })),
@@ -186,7 +202,7 @@ export async function measureArchiveReplayRates(
     if (replaying === undefined)
       throw new Error("the binary log replay was too short to measure; increase ARCHIVE_S");
     printProgressLine(`${count} transactions; ${formatPhases(restore)}`);
-    return { written: [written], applied: [(1_000 * count) / replaying] };
+    return { writeRates: [written], replayRates: [(1_000 * count) / replaying] };
   } finally {
     await archive.kill();
     await deleteBackupData(subject);
@@ -210,14 +226,14 @@ export async function compareReplicaWithPrimary({
   ]);
   return {
     lost: Math.max(0, onPrimary.rows - onReplica.rows),
-    divergent: onPrimary.sum === onReplica.sum ? 0 : 1,
+    divergent: onPrimary.checksum === onReplica.checksum ? 0 : 1,
   };
 }
 
 async function summariseLoadTable(
   server: LoopbackInstance,
-): Promise<{ readonly rows: number; readonly sum: string }> {
+): Promise<{ readonly rows: number; readonly checksum: string }> {
   const [count] = await server.sql("SELECT COUNT(*) n FROM app.porpoise_load");
   const sum = await server.sql("CHECKSUM TABLE app.porpoise_load");
-  return { rows: Number(count?.["n"]), sum: JSON.stringify(sum) };
+  return { rows: Number(count?.["n"]), checksum: JSON.stringify(sum) };
 }

@@ -8,16 +8,16 @@ import {
 
 const MIB = 2 ** 20;
 const MEASUREMENTS: BackupMeasurements = {
-  gib: 3,
+  dataGib: 3,
   cp: [90 * MIB, 100 * MIB, 300 * MIB],
   backup: [40 * MIB, 60 * MIB],
   restore: [55 * MIB],
-  backupMemory: [300 * MIB, 400.4 * MIB],
-  restoreMemory: [200 * MIB],
-  alone: [100, 110, 90],
-  beside: [80],
-  written: [200],
-  applied: [500],
+  backupPeakBytes: [300 * MIB, 400.4 * MIB],
+  restorePeakBytes: [200 * MIB],
+  baselineCommitRates: [100, 110, 90],
+  backupCommitRates: [80],
+  writeRates: [200],
+  replayRates: [500],
 };
 
 test("backup ratios compare medians, and memory is the peak of any Job", () => {
@@ -31,7 +31,7 @@ test("backup ratios compare medians, and memory is the peak of any Job", () => {
 });
 
 test("a missing measurement produces no row and meets no goal", () => {
-  const none = { ...MEASUREMENTS, applied: [] };
+  const none = { ...MEASUREMENTS, replayRates: [] };
   expect(computeBackupRatios(none)["archive applied / written"]).toBeNaN();
   expect(meetsBackupGoal("archive applied / written", NaN)).toBe(false);
   expect(buildBackupResultRows(none).map(({ row }) => row)).not.toContain("3 GiB: applied from the archive");

@@ -11,54 +11,55 @@ export interface BackupTransferRates {
 }
 
 export interface BackupMeasurements extends BackupTransferRates {
-  readonly gib: number;
+  readonly dataGib: number;
   /** Peak memory of the Job and its mysqld together, in bytes. */
-  readonly backupMemory: readonly number[];
-  readonly restoreMemory: readonly number[];
+  readonly backupPeakBytes: readonly number[];
+  readonly restorePeakBytes: readonly number[];
   /** Commits per second on the primary without a backup (`alone`) and during one (`beside`). */
-  readonly alone: readonly number[];
-  readonly beside: readonly number[];
+  readonly baselineCommitRates: readonly number[];
+  readonly backupCommitRates: readonly number[];
   /** Transactions per second, as written by clients during archiving and as applied by a restore. */
-  readonly written: readonly number[];
-  readonly applied: readonly number[];
+  readonly writeRates: readonly number[];
+  readonly replayRates: readonly number[];
 }
 
 /** The minimum or maximum target for each result. */
 export const BACKUP_PERFORMANCE_GOALS = {
-  "backup / cp": { least: 0.5 },
-  "restore / cp": { least: 0.5 },
-  "writes beside a backup / alone": { least: 0.9 },
-  "archive applied / written": { least: 4 },
-  "memory of a Job, MiB": { most: 512 },
+  "backup / cp": { min: 0.5 },
+  "restore / cp": { min: 0.5 },
+  "writes beside a backup / alone": { min: 0.9 },
+  "archive applied / written": { min: 4 },
+  "memory of a Job, MiB": { max: 512 },
 } as const;
 export type BackupGoalName = keyof typeof BACKUP_PERFORMANCE_GOALS;
 
 export function buildBackupResultRows(measurements: BackupMeasurements): readonly BenchmarkResultRow[] {
-  const name = (what: string): string => `${measurements.gib} GiB: ${what}`;
+  const name = (what: string): string => `${measurements.dataGib} GiB: ${what}`;
   const mib = (values: readonly number[]): number[] => values.map((value) => value / MIB);
   return [
     ...summariseMeasurements(name("cp"), "MiB/s", mib(measurements.cp)),
     ...summariseMeasurements(name("backup"), "MiB/s", mib(measurements.backup)),
     ...summariseMeasurements(name("restore"), "MiB/s", mib(measurements.restore)),
-    ...summariseMeasurements(name("memory of a backup"), "MiB", mib(measurements.backupMemory)),
-    ...summariseMeasurements(name("memory of a restore"), "MiB", mib(measurements.restoreMemory)),
-    ...summariseMeasurements(name("writes alone"), "1/s", measurements.alone),
-    ...summariseMeasurements(name("writes beside a backup"), "1/s", measurements.beside),
-    ...summariseMeasurements(name("written while archived"), "1/s", measurements.written),
-    ...summariseMeasurements(name("applied from the archive"), "1/s", measurements.applied),
+    ...summariseMeasurements(name("memory of a backup"), "MiB", mib(measurements.backupPeakBytes)),
+    ...summariseMeasurements(name("memory of a restore"), "MiB", mib(measurements.restorePeakBytes)),
+    ...summariseMeasurements(name("writes alone"), "1/s", measurements.baselineCommitRates),
+    ...summariseMeasurements(name("writes beside a backup"), "1/s", measurements.backupCommitRates),
+    ...summariseMeasurements(name("written while archived"), "1/s", measurements.writeRates),
+    ...summariseMeasurements(name("applied from the archive"), "1/s", measurements.replayRates),
   ];
 }
 
 export function computeBackupRatios(
   measurements: BackupMeasurements,
 ): Readonly<Record<BackupGoalName, number>> {
-  const { cp, backup, restore, alone, beside, written, applied } = measurements;
-  const memory = Math.max(...measurements.backupMemory, ...measurements.restoreMemory) / MIB;
+  const { cp, backup, restore, baselineCommitRates, backupCommitRates, writeRates, replayRates } =
+    measurements;
+  const memory = Math.max(...measurements.backupPeakBytes, ...measurements.restorePeakBytes) / MIB;
   return {
     "backup / cp": divideMedians(backup, cp),
     "restore / cp": divideMedians(restore, cp),
-    "writes beside a backup / alone": divideMedians(beside, alone),
-    "archive applied / written": divideMedians(applied, written),
+    "writes beside a backup / alone": divideMedians(backupCommitRates, baselineCommitRates),
+    "archive applied / written": divideMedians(replayRates, writeRates),
     "memory of a Job, MiB": Math.round(memory),
   };
 }
@@ -76,6 +77,6 @@ function median(values: readonly number[]): number {
 }
 
 export function meetsBackupGoal(name: BackupGoalName, value: number): boolean {
-  const goal: { readonly least?: number; readonly most?: number } = BACKUP_PERFORMANCE_GOALS[name];
-  return value >= (goal.least ?? -Infinity) && value <= (goal.most ?? Infinity);
+  const goal: { readonly min?: number; readonly max?: number } = BACKUP_PERFORMANCE_GOALS[name];
+  return value >= (goal.min ?? -Infinity) && value <= (goal.max ?? Infinity);
 }

@@ -41,7 +41,7 @@ interface Dataset {
   /** The statements that grow the data from one size to another. */
   grow(from: number, to: number): Iterable<string>;
   /** If set, this statement runs at the full size and is followed by a differential backup. */
-  readonly change?: string;
+  readonly changeSql?: string;
   /** The tables whose checksums are compared. */
   listCheckedTables(size: number): readonly string[];
 }
@@ -61,7 +61,7 @@ const DATASETS: Readonly<Record<string, () => Dataset>> = {
       for (let inserts = 0; inserts < (to - from) * INSERTS_PER_GIB; inserts += 1)
         yield `INSERT INTO app.wide (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS_PER_INSERT}) SELECT ${WIDE_ROW} FROM n`;
     },
-    change: `UPDATE app.wide SET bytes = ${WIDE_ROW} ORDER BY id LIMIT 1000`,
+    changeSql: `UPDATE app.wide SET bytes = ${WIDE_ROW} ORDER BY id LIMIT 1000`,
     listCheckedTables: () => ["app.wide"],
   }),
   tables: () => ({
@@ -100,7 +100,7 @@ export async function measureAtScale(dimension: string): Promise<void> {
     writeBenchmarkResult({
       name,
       seed: null,
-      rows: run.rows,
+      rows: run.resultRows,
       faults: 0,
       lost: 0,
       divergent: 0,
@@ -116,7 +116,7 @@ export async function measureAtScale(dimension: string): Promise<void> {
 type Query = (statement: string) => Promise<unknown>;
 
 class ScaleRun {
-  readonly rows: BenchmarkResultRow[] = [];
+  readonly resultRows: BenchmarkResultRow[] = [];
   private size = 0;
   private sourceFingerprint = "";
 
@@ -135,7 +135,7 @@ class ScaleRun {
 
   async backUpAndRestore(): Promise<void> {
     const { cluster, primary } = this;
-    const { change } = this.dataset;
+    const { changeSql } = this.dataset;
     const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
     await mkdir(store.path);
     const options = { store, bytesPerSecond: UNLIMITED_BYTES_PER_SECOND };
@@ -144,8 +144,8 @@ class ScaleRun {
     this.record("data files", "MiB", result.dataBytes / MIB);
     this.record("backup, stored", "MiB", result.storedBytes / MIB);
     await this.restore("restore", full);
-    if (change !== undefined && this.size === this.dataset.size) {
-      await loadWithoutLogs(primary, [change]);
+    if (changeSql !== undefined && this.size === this.dataset.size) {
+      await loadWithoutLogs(primary, [changeSql]);
       const differential = prepareBackupJobConfig(cluster, primary, {
         ...options,
         uid: "40000002",
@@ -196,14 +196,14 @@ class ScaleRun {
       profileJob(startBenchmarkJob(this.cluster, command, config)),
     );
     printProgressLine(formatPhases(profile));
-    this.record(name, "s", profile.ms / 1_000);
+    this.record(name, "s", profile.durationMs / 1_000);
     this.record(`${name}, peak memory`, "MiB", profile.peakBytes / MIB);
     return profile;
   }
 
   private record(what: string, unit: string, value: number): void {
     const name = `${this.size} ${this.dataset.unit}: ${what}`;
-    this.rows.push(...summariseMeasurements(name, unit, [value]));
+    this.resultRows.push(...summariseMeasurements(name, unit, [value]));
     printProgressLine(`${name}: ${value.toFixed(1)} ${unit}`);
   }
 

@@ -146,8 +146,8 @@ async function measure(cluster: LoopbackCluster, mib: number, rounds: number): P
 async function main(): Promise<void> {
   const [mib, rounds] = [readPositiveNumberFromEnv("MIB", 1_024), readPositiveNumberFromEnv("ROUNDS", 2)];
   const cluster = await LoopbackCluster.start({
-    net: 152,
-    template: true,
+    subnet: 152,
+    usesCachedData: true,
     members: 1,
     ...RELAXED_FAILOVER_TIMING,
   });

@@ -34,15 +34,15 @@ async function main(): Promise<void> {
   const seed = readPositiveNumberFromEnv("SEED", 5);
   const baseline = process.env["BASELINE"];
   const rows: BenchmarkResultRow[] = [];
-  for (const size of sizes) {
+  for (const clusterCount of sizes) {
     const options = {
-      size,
-      quietMs: readPositiveNumberFromEnv("MINUTES", 1) * 60_000,
-      changes: readPositiveNumberFromEnv("CHANGES", 100),
+      clusterCount,
+      idleMs: readPositiveNumberFromEnv("MINUTES", 1) * 60_000,
+      changeCount: readPositiveNumberFromEnv("CHANGES", 100),
     };
     const current = await measureAtSize(options, seed);
     rows.push(...current);
-    if (baseline && size === Math.max(...sizes))
+    if (baseline && clusterCount === Math.max(...sizes))
       rows.push(...(await compareWithBaseline(current, options, { seed, baseline })));
   }
   rows.push(...computeGrowthRatios(rows, sizes));
@@ -84,16 +84,16 @@ function printRows(rows: readonly BenchmarkResultRow[]): void {
 async function measureAtSize(
   options: ControllerBenchmarkOptions,
   seed: number,
-  release?: string,
+  releaseCommit?: string,
 ): Promise<BenchmarkResultRow[]> {
-  const { size } = options;
+  const { clusterCount } = options;
   const installation = await runTimedStep(
-    `${size}: starting the API server, controller, webhooks and nodes`,
-    () => TestInstallation.start(size, { release }),
+    `${clusterCount}: starting the API server, controller, webhooks and nodes`,
+    () => TestInstallation.start(clusterCount, { releaseCommit }),
   );
   const rows: BenchmarkResultRow[] = [];
   const phase = async (name: string, work: () => Promise<BenchmarkResultRow[]>): Promise<void> => {
-    const found = await runTimedStep(`${size}: ${name}`, work);
+    const found = await runTimedStep(`${clusterCount}: ${name}`, work);
     printRows(found);
     rows.push(...found);
   };

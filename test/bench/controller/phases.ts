@@ -17,10 +17,10 @@ import {
 import type { AuditEvent } from "../../kit/apiserver/start";
 
 export interface ControllerBenchmarkOptions {
-  readonly size: number;
+  readonly clusterCount: number;
   /** The duration of the idle measurement. */
-  readonly quietMs: number;
-  readonly changes: number;
+  readonly idleMs: number;
+  readonly changeCount: number;
 }
 
 const MIB = 1024 ** 2;
@@ -46,29 +46,29 @@ async function forEachConcurrently(
 /** Creates the clusters, eight at a time, and waits until the controller is idle. */
 export async function measureClusterCreation(
   installation: TestInstallation,
-  { size }: ControllerBenchmarkOptions,
+  { clusterCount }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
   const before = installation.sampleUsage();
   await forEachConcurrently(
-    size,
+    clusterCount,
     8,
     async (index) => void (await installation.kube.create(buildNumberedCluster(index))),
   );
-  await installation.waitForReadyClusters(size, 180_000 + size * 2_000);
+  await installation.waitForReadyClusters(clusterCount, 180_000 + clusterCount * 2_000);
   const after = installation.sampleUsage();
-  const seconds = (after.at - before.at) / 1000;
+  const seconds = (after.sampledAtMs - before.sampledAtMs) / 1000;
   const calls = installation.listApiCalls(before, after, isOperatorRequest).length;
-  await installation.waitForCompletedCreation(size, 180_000 + size * 2_000);
+  await installation.waitForCompletedCreation(clusterCount, 180_000 + clusterCount * 2_000);
   const laterCalls = installation.listApiCalls(after, installation.sampleUsage(), isOperatorRequest).length;
-  await waitForIdleController(installation, size);
+  await waitForIdleController(installation, clusterCount);
   return [
-    ...summariseMeasurements(`until all are Ready/${size}`, "s", [seconds]),
-    ...summariseMeasurements(`API calls to make one/${size}`, "calls", [calls / size]),
-    ...summariseMeasurements(`API calls until creation has finished/${size}`, "calls", [
-      (calls + laterCalls) / size,
+    ...summariseMeasurements(`until all are Ready/${clusterCount}`, "s", [seconds]),
+    ...summariseMeasurements(`API calls to make one/${clusterCount}`, "calls", [calls / clusterCount]),
+    ...summariseMeasurements(`API calls until creation has finished/${clusterCount}`, "calls", [
+      (calls + laterCalls) / clusterCount,
     ]),
-    ...summariseMeasurements(`controller CPU to make one/${size}`, "ms", [
-      (after.controller.cpuMs - before.controller.cpuMs) / size,
+    ...summariseMeasurements(`controller CPU to make one/${clusterCount}`, "ms", [
+      (after.controller.cpuMs - before.controller.cpuMs) / clusterCount,
     ]),
   ];
 }
@@ -82,7 +82,7 @@ const isWrite = ({ verb }: AuditEvent): boolean => !["get", "list", "watch"].inc
 async function waitForIdleController(installation: TestInstallation, size: number): Promise<void> {
   await waitFor(
     "the controller to become idle",
-    { deadlineMs: 180_000 + size * 500, everyMs: 1 },
+    { deadlineMs: 180_000 + size * 500, intervalMs: 1 },
     async () => {
       const before = installation.sampleUsage();
       await sleep(IDLE_WINDOW_MS);
@@ -104,33 +104,34 @@ async function waitForIdleController(installation: TestInstallation, size: numbe
 
 export async function measureIdleController(
   installation: TestInstallation,
-  { size, quietMs }: ControllerBenchmarkOptions,
+  { clusterCount, idleMs }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
   const before = installation.sampleUsage();
   const memory: number[] = [];
-  for (const endMs = Date.now() + quietMs; Date.now() < endMs; await sleep(1_000))
+  for (const endMs = Date.now() + idleMs; Date.now() < endMs; await sleep(1_000))
     memory.push(installation.sampleUsage().controller.rssBytes / MIB);
   const after = installation.sampleUsage();
-  const seconds = (after.at - before.at) / 1000;
+  const seconds = (after.sampledAtMs - before.sampledAtMs) / 1000;
   const calls = installation.listApiCalls(before, after, isOperatorRequest);
   const writes = calls.filter(isWrite);
   const perSecond = (count: number): number => count / seconds;
-  const cpu = (from: number, to: number): number => ((to - from) / (after.at - before.at)) * 100;
+  const cpu = (from: number, to: number): number =>
+    ((to - from) / (after.sampledAtMs - before.sampledAtMs)) * 100;
   if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
   return [
-    ...summariseMeasurements(`API calls at rest/${size}`, "1/s", [perSecond(calls.length)]),
-    ...summariseMeasurements(`API writes at rest/${size}`, "1/s", [perSecond(writes.length)]),
-    ...summariseMeasurements(`requests to agents at rest/${size}`, "1/s", [
+    ...summariseMeasurements(`API calls at rest/${clusterCount}`, "1/s", [perSecond(calls.length)]),
+    ...summariseMeasurements(`API writes at rest/${clusterCount}`, "1/s", [perSecond(writes.length)]),
+    ...summariseMeasurements(`requests to agents at rest/${clusterCount}`, "1/s", [
       perSecond(after.agentRequests - before.agentRequests),
     ]),
-    ...summariseMeasurements(`controller CPU at rest/${size}`, "% of a core", [
+    ...summariseMeasurements(`controller CPU at rest/${clusterCount}`, "% of a core", [
       cpu(before.controller.cpuMs, after.controller.cpuMs),
     ]),
-    ...summariseMeasurements(`API server CPU at rest/${size}`, "% of a core", [
+    ...summariseMeasurements(`API server CPU at rest/${clusterCount}`, "% of a core", [
       cpu(before.apiserver.cpuMs, after.apiserver.cpuMs),
     ]),
-    ...summariseMeasurements(`controller memory/${size}`, "MiB", memory),
-    ...summariseMeasurements(`controller memory, the most until then/${size}`, "MiB", [
+    ...summariseMeasurements(`controller memory/${clusterCount}`, "MiB", memory),
+    ...summariseMeasurements(`controller memory, the most until then/${clusterCount}`, "MiB", [
       after.controller.peakBytes / MIB,
     ]),
   ];
@@ -151,22 +152,22 @@ function printTopApiCalls(calls: ReturnType<TestInstallation["listApiCalls"]>): 
  */
 export async function measureChangeLatency(
   installation: TestInstallation,
-  { size, changes }: ControllerBenchmarkOptions,
+  { clusterCount, changeCount: changes }: ControllerBenchmarkOptions,
   seed: number,
 ): Promise<BenchmarkResultRow[]> {
   const choose = createSeededRandom(seed);
   const waiting = new Map<string, { at: number; generation: number }>();
   const latenciesMs: number[] = [];
   const stop = installation.listen((message) => {
-    if (message.what !== "intent") return;
+    if (message.type !== "intent") return;
     const pending = waiting.get(message.key);
     if (!pending || message.generation < pending.generation) return;
     waiting.delete(message.key);
-    latenciesMs.push(message.at - pending.at);
+    latenciesMs.push(message.atMs - pending.at);
   });
-  const changeCount = Math.min(changes, size);
+  const changeCount = Math.min(changes, clusterCount);
   const chosen = new Set<number>();
-  while (chosen.size < changeCount) chosen.add(Math.floor(choose() * size));
+  while (chosen.size < changeCount) chosen.add(Math.floor(choose() * clusterCount));
   for (const index of chosen) {
     const ref = buildClusterRef(index);
     const stored = await installation.kube.get<MySQLCluster>(ref);
@@ -176,11 +177,11 @@ export async function measureChangeLatency(
     await installation.kube.patch(ref, { spec: { failover: { electionTimeout } } });
     await sleep(200);
   }
-  await waitFor("the agents to receive the last change", { deadlineMs: 60_000, everyMs: 50 }, () =>
+  await waitFor("the agents to receive the last change", { deadlineMs: 60_000, intervalMs: 50 }, () =>
     waiting.size === 0 ? { value: true } : `pending changes: ${waiting.size}`,
   );
   stop();
-  return summariseMeasurements(`from a change to its first effect/${size}`, "ms", latenciesMs);
+  return summariseMeasurements(`from a change to its first effect/${clusterCount}`, "ms", latenciesMs);
 }
 
 /**
@@ -189,16 +190,16 @@ export async function measureChangeLatency(
  */
 export async function measureConcurrentChanges(
   installation: TestInstallation,
-  { size }: ControllerBenchmarkOptions,
+  { clusterCount }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
   const alone: number[] = [];
   for (let round = 0; round < 5; round++) alone.push(await timeConfigChange(installation, 1, 200 + round));
   const many: number[] = [];
   for (let round = 0; round < 3; round++)
-    many.push(await timeConfigChange(installation, Math.ceil(size / 10), 300 + round));
+    many.push(await timeConfigChange(installation, Math.ceil(clusterCount / 10), 300 + round));
   return [
-    ...summariseMeasurements(`a change of one is done/${size}`, "s", alone),
-    ...summariseMeasurements(`changes of a tenth at once are done/${size}`, "s", many),
+    ...summariseMeasurements(`a change of one is done/${clusterCount}`, "s", alone),
+    ...summariseMeasurements(`changes of a tenth at once are done/${clusterCount}`, "s", many),
   ];
 }
 
@@ -223,12 +224,12 @@ async function timeConfigChange(
 async function waitForChangedClusters(
   kube: TestInstallation["kube"],
   count: number,
-  everyMs: number,
+  intervalMs: number,
 ): Promise<void> {
   for (let index = 0; index < count; index++)
     await waitFor(
       `cluster ${getNumberedClusterKey(index)} to apply the change`,
-      { deadlineMs: 180_000, everyMs },
+      { deadlineMs: 180_000, intervalMs },
       async () => {
         const cluster = await kube.get<MySQLCluster>(buildClusterRef(index));
         return cluster && isReadyAtCurrentGeneration(cluster)
@@ -241,7 +242,7 @@ async function waitForChangedClusters(
 /** Sends dry-run creations from `clients` concurrent clients through the mutating and validating webhooks. */
 export async function measureAdmissionLatency(
   installation: TestInstallation,
-  { size }: ControllerBenchmarkOptions,
+  { clusterCount }: ControllerBenchmarkOptions,
   clients: number,
   ms: number,
 ): Promise<BenchmarkResultRow[]> {
@@ -272,8 +273,10 @@ export async function measureAdmissionLatency(
   const seconds = (Date.now() - begin) / 1000;
   agent.destroy();
   return [
-    ...summariseMeasurements(`admission by ${clients}/${size}`, "ms", latenciesMs),
-    ...summariseMeasurements(`admissions by ${clients}/${size}`, "1/s", [latenciesMs.length / seconds]),
+    ...summariseMeasurements(`admission by ${clients}/${clusterCount}`, "ms", latenciesMs),
+    ...summariseMeasurements(`admissions by ${clients}/${clusterCount}`, "1/s", [
+      latenciesMs.length / seconds,
+    ]),
   ];
 }
 
@@ -292,11 +295,11 @@ function post(url: URL, agent: Agent, body: string): Promise<number> {
 /** Kills the controller, changes a tenth of the clusters while it is down, and times its recovery. */
 export async function measureControllerRestart(
   installation: TestInstallation,
-  { size }: ControllerBenchmarkOptions,
+  { clusterCount }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
   const before = installation.sampleUsage();
-  await installation.module.controller?.stop("SIGKILL");
-  const changed = Math.max(1, Math.floor(size / 10));
+  await installation.operator.controller?.stop("SIGKILL");
+  const changed = Math.max(1, Math.floor(clusterCount / 10));
   const patch = { spec: { failover: { electionTimeout: "4s" } } };
   await forEachConcurrently(
     changed,
@@ -306,36 +309,40 @@ export async function measureControllerRestart(
   // A restarted controller sends every agent its intent again.
   const reached = new Set<string>();
   const stopListening = installation.listen((message) => {
-    if (message.what === "intent") reached.add(message.key);
+    if (message.type === "intent") reached.add(message.key);
   });
   const from = Date.now();
-  await installation.module.restartController();
+  await installation.operator.restartController();
   const upMs = Date.now() - from;
   const caughtUp = waitForChangedClusters(installation.kube, changed, 200)
-    .then(() => installation.waitForReadyClusters(size, 180_000 + size * 500))
+    .then(() => installation.waitForReadyClusters(clusterCount, 180_000 + clusterCount * 500))
     .then(() => Date.now() - from);
-  const options = { deadlineMs: 180_000 + size * 500, everyMs: 200 };
+  const options = { deadlineMs: 180_000 + clusterCount * 500, intervalMs: 200 };
   const reconciled = waitFor("every cluster to be reconciled", options, async () => {
     // The counter alone would count a repeated reconcile twice, and each scrape costs time for every cluster.
-    if (reached.size < size) return `the agents of ${reached.size} clusters were reached`;
+    if (reached.size < clusterCount) return `the agents of ${reached.size} clusters were reached`;
     const count = await installation.countReconciles();
-    return count >= size ? { value: Date.now() - from } : `${count} reconciles`;
+    return count >= clusterCount ? { value: Date.now() - from } : `${count} reconciles`;
   });
   const [caughtUpMs, reconciledMs] = await Promise.all([caughtUp, reconciled]).finally(stopListening);
   const after = installation.sampleUsage();
   const calls = installation.listApiCalls(before, after, isOperatorRequest);
   if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
   return [
-    ...summariseMeasurements(`restart: API calls/${size}`, "calls", [calls.length]),
-    ...summariseMeasurements(`restart: controller CPU/${size}`, "s", [after.controller.cpuMs / 1000]),
-    ...summariseMeasurements(`restart: API server CPU/${size}`, "s", [
+    ...summariseMeasurements(`restart: API calls/${clusterCount}`, "calls", [calls.length]),
+    ...summariseMeasurements(`restart: controller CPU/${clusterCount}`, "s", [after.controller.cpuMs / 1000]),
+    ...summariseMeasurements(`restart: API server CPU/${clusterCount}`, "s", [
       (after.apiserver.cpuMs - before.apiserver.cpuMs) / 1000,
     ]),
-    ...summariseMeasurements(`restart: CPU of the simulated agents/${size}`, "s", [
+    ...summariseMeasurements(`restart: CPU of the simulated agents/${clusterCount}`, "s", [
       (after.nodes.cpuMs - before.nodes.cpuMs) / 1000,
     ]),
-    ...summariseMeasurements(`restart: the controller is up/${size}`, "s", [upMs / 1000]),
-    ...summariseMeasurements(`restart: every cluster was looked at/${size}`, "s", [reconciledMs / 1000]),
-    ...summariseMeasurements(`restart: what changed meanwhile is done/${size}`, "s", [caughtUpMs / 1000]),
+    ...summariseMeasurements(`restart: the controller is up/${clusterCount}`, "s", [upMs / 1000]),
+    ...summariseMeasurements(`restart: every cluster was looked at/${clusterCount}`, "s", [
+      reconciledMs / 1000,
+    ]),
+    ...summariseMeasurements(`restart: what changed meanwhile is done/${clusterCount}`, "s", [
+      caughtUpMs / 1000,
+    ]),
   ];
 }

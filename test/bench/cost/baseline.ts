@@ -26,7 +26,7 @@ import { BaselineMemberSession, listBaselinePods, type BaselineCredentials } fro
 import type { ClientConnectionOptions } from "../trials/trialCluster";
 import { waitFor } from "../../kit/waits";
 
-const WAIT_OPTIONS = { deadlineMs: 180_000, everyMs: 250 };
+const WAIT_OPTIONS = { deadlineMs: 180_000, intervalMs: 250 };
 /**
  * Small enough for all setups to fit on the nodes. Only one is loaded at a time, so CPU shares do not matter.
  */

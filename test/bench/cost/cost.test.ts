@@ -30,21 +30,21 @@ test("a round runs every setup once per writer count, and rotates which setup go
 
 test("each setup follows every other setup once, which balances carry-over effects", () => {
   const pairs = [0, 1, 2, 3].flatMap((round) => {
-    const turns = scheduleThroughputRound(["a", "b", "c", "d"], [8], round).map(([who]) => who);
-    return turns.slice(1).map((who, at) => `${turns[at]}${who}`);
+    const turns = scheduleThroughputRound(["a", "b", "c", "d"], [8], round).map(([setupName]) => setupName);
+    return turns.slice(1).map((setupName, at) => `${turns[at]}${setupName}`);
   });
   expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
 });
 
 test("throughput ratios compare samples from the same round", () => {
-  const sample = (who: string, round: number, perSecond: number): ThroughputSample => ({
-    who,
+  const sample = (setupName: string, round: number, commitsPerSecond: number): ThroughputSample => ({
+    setupName,
     writers: 8,
     round,
-    perSecond,
-    p50: 1,
-    p99: 2,
-    restMs: 500,
+    commitsPerSecond,
+    p50Ms: 1,
+    p99Ms: 2,
+    untilIdleMs: 500,
   });
   const samples = [
     sample("alone", 0, 100),

@@ -18,11 +18,11 @@ export async function measureCpuUtilisation(ms: number): Promise<number> {
  * Waits until utilisation is close to the idle level and returns the elapsed milliseconds. Throws on timeout.
  */
 export async function waitForIdleCpu(idleUtilisation: number): Promise<number> {
-  const began = performance.now();
+  const startedAt = performance.now();
   while ((await measureCpuUtilisation(SAMPLE_MS)) > idleUtilisation + MARGIN)
-    if (performance.now() - began > TIMEOUT_MS)
+    if (performance.now() - startedAt > TIMEOUT_MS)
       throw new Error(
         "the CPU is still busy a minute after the load stopped; run the benchmark on an idle machine",
       );
-  return Math.round(performance.now() - began);
+  return Math.round(performance.now() - startedAt);
 }

@@ -18,15 +18,15 @@ export interface WriteLoadRequest {
   readonly ca: string;
   readonly writers: number;
   /** Warm-up time for connections and caches, which is excluded from the result. */
-  readonly warmMs: number;
-  readonly ms: number;
+  readonly warmUpMs: number;
+  readonly durationMs: number;
 }
 
 export interface WriteLoadResult {
   /** Commits per second. */
-  readonly perSecond: number;
+  readonly commitsPerSecond: number;
   /** Commit latency in milliseconds. */
-  readonly latency: Percentiles;
+  readonly latencyMs: Percentiles;
 }
 
 const TABLE = "porpoise_load";
@@ -42,12 +42,15 @@ export async function runWriteLoad(request: WriteLoadRequest): Promise<WriteLoad
     await connections[0]?.query(
       `CREATE TABLE IF NOT EXISTS ${TABLE} (id BIGINT AUTO_INCREMENT PRIMARY KEY, fill CHAR(80))`,
     );
-    const from = performance.now() + request.warmMs;
-    const to = from + request.ms;
+    const from = performance.now() + request.warmUpMs;
+    const to = from + request.durationMs;
     const latencies = (await Promise.all(connections.map((one) => runWriter(one, from, to)))).flat();
-    const latency = computePercentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
-    if (!latency) throw new Error("no transaction committed during the measurement");
-    return { perSecond: Math.round((latencies.length / request.ms) * 1000 * 10) / 10, latency };
+    const latencyMs = computePercentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
+    if (!latencyMs) throw new Error("no transaction committed during the measurement");
+    return {
+      commitsPerSecond: Math.round((latencies.length / request.durationMs) * 1000 * 10) / 10,
+      latencyMs,
+    };
   } finally {
     for (const connection of connections) connection.destroy();
   }

@@ -13,28 +13,28 @@ export class WriteLoadProcess {
     [process.execPath, "--import", "tsx", join(__dirname, "load.ts")],
     { cwd: join(__dirname, "../../..") },
   );
-  private errors = "";
-  private waiting: ((line: string) => void) | undefined;
-  private broken: ((cause: Error) => void) | undefined;
+  private stderr = "";
+  private onResponse: ((line: string) => void) | undefined;
+  private onExit: ((cause: Error) => void) | undefined;
 
   constructor() {
     this.child.once("exit", () =>
-      this.broken?.(new Error(`the load generator exited: ${this.errors.slice(0, 500)}`)),
+      this.onExit?.(new Error(`the load generator exited: ${this.stderr.slice(0, 500)}`)),
     );
-    this.child.stderr?.on("data", (chunk: Buffer) => (this.errors += chunk.toString()));
+    this.child.stderr?.on("data", (chunk: Buffer) => (this.stderr += chunk.toString()));
     if (this.child.stdout) {
-      createInterface({ input: this.child.stdout }).on("line", (line) => this.waiting?.(line));
+      createInterface({ input: this.child.stdout }).on("line", (line) => this.onResponse?.(line));
     }
   }
 
-  async load(request: WriteLoadRequest): Promise<WriteLoadResult> {
+  async runLoad(request: WriteLoadRequest): Promise<WriteLoadResult> {
     const response = new Promise<string>((done, fail) => {
-      this.waiting = done;
-      this.broken = fail;
+      this.onResponse = done;
+      this.onExit = fail;
     });
     this.child.stdin?.write(`${JSON.stringify(request)}\n`);
     return JSON.parse(
-      await awaitWithTimeout(request.ms + request.warmMs + 30_000, response),
+      await awaitWithTimeout(request.durationMs + request.warmUpMs + 30_000, response),
     ) as WriteLoadResult;
   }
 

@@ -47,7 +47,7 @@ interface Setups {
 
 async function main(): Promise<void> {
   const rounds = readPositiveNumberFromEnv("ROUNDS", 40);
-  const ms = readPositiveNumberFromEnv("MS", 2_000);
+  const durationMs = readPositiveNumberFromEnv("MS", 2_000);
   const idleMs = readPositiveNumberFromEnv("IDLE_S", 60) * 1000;
   await ensureInstalledInSandbox(runTimedStep);
   const baselineCalls = await runTimedStep("measuring API calls without a MySQL cluster", () =>
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
   const setups = await createSetups();
   const samples: ThroughputSample[] = [];
   try {
-    await compareThroughput(setups, { rounds, ms }, samples);
+    await compareThroughput(setups, { rounds, durationMs }, samples);
     await setups.removeBaselines();
     await sleep(10_000); // Lets Kubernetes finish cleaning up the deleted objects.
     const pods = await setups.porpoise.listPods();
@@ -102,7 +102,7 @@ async function createSetups(): Promise<Setups> {
 
 async function compareThroughput(
   { targets }: Setups,
-  { rounds, ms }: { readonly rounds: number; readonly ms: number },
+  { rounds, durationMs }: { readonly rounds: number; readonly durationMs: number },
   samples: ThroughputSample[],
 ): Promise<void> {
   const loader = new WriteLoadProcess();
@@ -110,18 +110,26 @@ async function compareThroughput(
     await sleep(INITIAL_SETTLE_MS);
     const idleUtilisation = await measureCpuUtilisation(INITIAL_SETTLE_MS);
     for (let round = 0; round < rounds; round++) {
-      for (const [who, writers] of scheduleThroughputRound(SETUP_NAMES, WRITERS, round)) {
-        const { perSecond, latency } = await loader.load({
-          ...targets[who],
+      for (const [setupName, writers] of scheduleThroughputRound(SETUP_NAMES, WRITERS, round)) {
+        const { commitsPerSecond, latencyMs } = await loader.runLoad({
+          ...targets[setupName],
           port: MYSQL_PORT,
           writers,
-          warmMs: WARM_MS,
-          ms,
+          warmUpMs: WARM_MS,
+          durationMs,
         });
-        const restMs = await waitForIdleCpu(idleUtilisation);
-        samples.push({ who, writers, round, perSecond, p50: latency.p50, p99: latency.p99, restMs });
+        const untilIdleMs = await waitForIdleCpu(idleUtilisation);
+        samples.push({
+          setupName,
+          writers,
+          round,
+          commitsPerSecond,
+          p50Ms: latencyMs.p50,
+          p99Ms: latencyMs.p99,
+          untilIdleMs,
+        });
         printProgressLine(
-          `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms  idle after ${restMs} ms`,
+          `${round + 1}/${rounds}  ${setupName.padEnd(18)} ${String(writers).padStart(2)} writers  ${commitsPerSecond} /s  p50 ${latencyMs.p50} p99 ${latencyMs.p99} ms  idle after ${untilIdleMs} ms`,
         );
       }
     }
@@ -134,29 +142,29 @@ async function compareThroughput(
 function buildResultRows(samples: readonly ThroughputSample[]): BenchmarkResultRow[] {
   return WRITERS.flatMap((writers) => {
     const writersLabel = `${writers} writer${writers === 1 ? "" : "s"}`;
-    const own = SETUP_NAMES.flatMap((who) => {
-      const matching = samples.filter((one) => one.who === who && one.writers === writers);
-      const name = `${who}, ${writersLabel}`;
+    const own = SETUP_NAMES.flatMap((setupName) => {
+      const matching = samples.filter((one) => one.setupName === setupName && one.writers === writers);
+      const name = `${setupName}, ${writersLabel}`;
       return [
         ...summariseMeasurements(
           `${name}: commits`,
           "1/s",
-          matching.map(({ perSecond }) => perSecond),
+          matching.map(({ commitsPerSecond }) => commitsPerSecond),
         ),
         ...summariseMeasurements(
           `${name}: latency p50`,
           "ms",
-          matching.map(({ p50 }) => p50),
+          matching.map(({ p50Ms }) => p50Ms),
         ),
         ...summariseMeasurements(
           `${name}: latency p99`,
           "ms",
-          matching.map(({ p99 }) => p99),
+          matching.map(({ p99Ms }) => p99Ms),
         ),
         ...summariseMeasurements(
           `${name}: until the cores rest`,
           "ms",
-          matching.map(({ restMs }) => restMs),
+          matching.map(({ untilIdleMs }) => untilIdleMs),
         ),
       ];
     });

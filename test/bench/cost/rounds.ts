@@ -2,15 +2,15 @@
 
 export interface ThroughputSample {
   /** The name of the measured setup. */
-  readonly who: string;
+  readonly setupName: string;
   readonly writers: number;
   readonly round: number;
-  readonly perSecond: number;
+  readonly commitsPerSecond: number;
   /** Commit latency in milliseconds. */
-  readonly p50: number;
-  readonly p99: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
   /** Time from the end of the load until the CPU was idle. */
-  readonly restMs: number;
+  readonly untilIdleMs: number;
 }
 
 /**
@@ -28,7 +28,7 @@ export function scheduleThroughputRound<Who>(
     const ahead = position % 2 === 1 ? (position + 1) / 2 : length - position / 2;
     return setups[(round + ahead) % length] ?? [];
   });
-  return writers.flatMap((count) => ordered.map((who): [Who, number] => [who, count]));
+  return writers.flatMap((count) => ordered.map((setupName): [Who, number] => [setupName, count]));
 }
 
 /** Compares two setups within each round, so that background load affects both equally. */
@@ -39,7 +39,8 @@ export function computeThroughputRatios(
   writers: number,
 ): number[] {
   const at = (name: string, round: number): number | undefined =>
-    samples.find((one) => one.who === name && one.writers === writers && one.round === round)?.perSecond;
+    samples.find((one) => one.setupName === name && one.writers === writers && one.round === round)
+      ?.commitsPerSecond;
   const rounds = [...new Set(samples.map(({ round }) => round))];
   return rounds.flatMap((round) => {
     const [own, other] = [at(setup, round), at(baseline, round)];

@@ -20,9 +20,9 @@ const NAMES = ["gr-0", "gr-1", "gr-2"];
 
 /** Builds a group view with the given primary. Members are ONLINE unless `states` overrides that. */
 function report(
-  by: string,
+  reporter: string,
   primary: string,
-  { states = {}, writable = by === primary }: ViewOverrides = {},
+  { states = {}, writable = reporter === primary }: ViewOverrides = {},
 ): ReportedGroupView {
   const seen: Readonly<Record<string, string>> = states;
   const members = NAMES.filter((name) => seen[name] !== "gone").map((name) => ({
@@ -31,7 +31,7 @@ function report(
     state: seen[name] ?? "ONLINE",
     role: name === primary ? "PRIMARY" : "SECONDARY",
   }));
-  return { by, members, writable };
+  return { reporter, members, writable };
 }
 interface ViewOverrides {
   readonly states?: Readonly<Record<string, string>>;
@@ -40,11 +40,11 @@ interface ViewOverrides {
 
 describe("choosing the primary for the baseline's Service", () => {
   const published = "gr-0";
-  const cases: { name: string; report: ReportedGroupView; published?: string; wanted?: string }[] = [
+  const cases: { name: string; report: ReportedGroupView; published?: string; expected?: string }[] = [
     {
       name: "immediately accepts a writable primary's own report",
       report: report("gr-1", "gr-1"),
-      wanted: "gr-1",
+      expected: "gr-1",
     },
     {
       name: "ignores a primary that is still read-only",
@@ -53,7 +53,7 @@ describe("choosing the primary for the baseline's Service", () => {
     {
       name: "accepts a secondary's report once the former primary has left",
       report: report("gr-2", "gr-1", { states: { "gr-0": "gone" } }),
-      wanted: "gr-1",
+      expected: "gr-1",
     },
     {
       name: "ignores a secondary's report while it lists the former primary as ONLINE",
@@ -68,11 +68,13 @@ describe("choosing the primary for the baseline's Service", () => {
       name: "accepts any report from the majority when no primary is published",
       report: report("gr-2", "gr-1"),
       published: "",
-      wanted: "gr-1",
+      expected: "gr-1",
     },
   ];
-  test.each(cases)("$name", ({ report: one, published: now = published, wanted }) => {
-    expect(choosePrimaryToPublish(one, { published: now === "" ? undefined : now, size: 3 })).toBe(wanted);
+  test.each(cases)("$name", ({ report: one, published: now = published, expected }) => {
+    expect(choosePrimaryToPublish(one, { publishedPrimary: now === "" ? undefined : now, size: 3 })).toBe(
+      expected,
+    );
   });
 });
 
@@ -82,7 +84,7 @@ test("a member that is not ONLINE does not count as part of the majority", () =>
 });
 
 test("a member may rejoin once the group no longer lists its previous process", () => {
-  const out: ReportedGroupView = { by: "gr-0", members: [], writable: false };
+  const out: ReportedGroupView = { reporter: "gr-0", members: [], writable: false };
   const still = [out, report("gr-1", "gr-1", { states: { "gr-0": "UNREACHABLE" } }), report("gr-2", "gr-1")];
   expect(canRejoinGroup(still, "gr-0")).toBe(false);
   const gone = NAMES.slice(1).map((name) => report(name, "gr-1", { states: { "gr-0": "gone" } }));

@@ -41,8 +41,8 @@ export interface PublishedPrimary {
 
 export class GroupReplicationBaseline {
   readonly ref = BASELINE_GROUP_REF;
-  private watching = false;
-  private published: string | undefined;
+  private isWatching = false;
+  private publishedPrimary: string | undefined;
   private readonly publications: PublishedPrimary[] = [];
 
   private constructor(
@@ -104,7 +104,7 @@ export class GroupReplicationBaseline {
 
   /** Waits until all members are ONLINE, rejoining them if necessary, and returns the primary's name. */
   async waitUntilHealthy(deadlineMs: number): Promise<string> {
-    return waitFor("all three members to be ONLINE", { deadlineMs, everyMs: 50 }, async () => {
+    return waitFor("all three members to be ONLINE", { deadlineMs, intervalMs: 50 }, async () => {
       await this.refreshAddresses();
       const reports = await this.readViews();
       const problem = findGroupHealthProblem(reports, BASELINE_GROUP_REF.members);
@@ -150,7 +150,11 @@ export class GroupReplicationBaseline {
         state: String(state),
         role: String(role),
       }));
-      return { by: member.name, members, writable: rows.some(({ writable }) => Number(writable) === 1) };
+      return {
+        reporter: member.name,
+        members,
+        writable: rows.some(({ writable }) => Number(writable) === 1),
+      };
     } catch {
       return undefined;
     }
@@ -159,8 +163,8 @@ export class GroupReplicationBaseline {
   /** Picks up the new addresses of recreated pods. */
   async refreshAddresses(): Promise<BaselinePod[]> {
     const pods = await this.listPods();
-    for (const { name, ip, deleting } of pods)
-      if (ip !== "" && !deleting) this.getMember(name).setAddress(ip);
+    for (const { name, ip, isTerminating } of pods)
+      if (ip !== "" && !isTerminating) this.getMember(name).setAddress(ip);
     return pods;
   }
 
@@ -181,13 +185,13 @@ export class GroupReplicationBaseline {
 
   /** Starts keeping the Service pointed at the group's primary. */
   watch(): void {
-    if (this.watching) return;
-    this.watching = true;
+    if (this.isWatching) return;
+    this.isWatching = true;
     for (const member of this.members) void this.pollMember(member);
   }
 
   unwatch(): void {
-    this.watching = false;
+    this.isWatching = false;
   }
 
   /** Finds the first report of this primary at or after `since`. */
@@ -198,12 +202,15 @@ export class GroupReplicationBaseline {
   private async pollMember(member: BaselineMemberSession): Promise<void> {
     // Uses a separate session because the query may hang.
     const session = new BaselineMemberSession(member.name, member.address, this.access);
-    while (this.watching) {
+    while (this.isWatching) {
       session.setAddress(member.address);
       const report = await this.readView(session);
       const primary =
         report &&
-        choosePrimaryToPublish(report, { published: this.published, size: BASELINE_GROUP_REF.members });
+        choosePrimaryToPublish(report, {
+          publishedPrimary: this.publishedPrimary,
+          size: BASELINE_GROUP_REF.members,
+        });
       if (primary !== undefined) await this.publish(primary).catch(() => undefined);
       await sleep(POLL_INTERVAL_MS);
     }
@@ -211,15 +218,15 @@ export class GroupReplicationBaseline {
   }
 
   private async publish(primary: string): Promise<void> {
-    if (this.published === primary) return;
-    this.published = primary;
+    if (this.publishedPrimary === primary) return;
+    this.publishedPrimary = primary;
     this.publications.push({ primary, reportedAt: Date.now() });
     try {
       await getSandboxKubeClient().apply(
         buildBaselineEndpointSlice(BASELINE_GROUP_REF, this.getMember(primary).address),
       );
     } catch (cause) {
-      this.published = undefined;
+      this.publishedPrimary = undefined;
       throw new Error(`failed to update the primary's EndpointSlice: ${getFirstErrorLine(cause)}`, { cause });
     }
   }
@@ -234,7 +241,7 @@ async function disableOfflineMode(member: BaselineMemberSession): Promise<void> 
 function awaitPods(): Promise<BaselinePod[]> {
   return waitFor(
     "three pods to have an IP address",
-    { deadlineMs: CREATION_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: CREATION_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const pods = await listBaselinePods(BASELINE_GROUP_REF);
       const placed = pods.filter(({ ip }) => ip !== "");
@@ -248,7 +255,7 @@ function awaitPods(): Promise<BaselinePod[]> {
 async function awaitMysqld(member: BaselineMemberSession): Promise<void> {
   await waitFor(
     `mysqld on ${member.name} to accept connections`,
-    { deadlineMs: CREATION_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: CREATION_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       await member.query("DO 1");
       return { value: undefined };

@@ -10,7 +10,7 @@ export interface BaselinePod {
   readonly uid: string;
   readonly ip: string;
   readonly node: string;
-  readonly deleting: boolean;
+  readonly isTerminating: boolean;
 }
 
 interface PodObject extends KubeObject {
@@ -33,7 +33,7 @@ export async function listBaselinePods(ref: BaselineClusterRef): Promise<Baselin
       uid: metadata.uid ?? "",
       ip: status?.podIP ?? "",
       node: spec?.nodeName ?? "",
-      deleting: metadata.deletionTimestamp !== undefined,
+      isTerminating: metadata.deletionTimestamp !== undefined,
     }))
     .sort((a, b) => a.name.localeCompare(b.name));
 }

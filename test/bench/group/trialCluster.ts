@@ -24,12 +24,12 @@ const READY_TIMEOUT_MS = 180_000;
 
 export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   readonly target: ClientConnectionOptions;
-  private readonly slice: EndpointSliceWatch;
+  private readonly endpointSlice: EndpointSliceWatch;
   /** Group Replication has no terms, so this counts changes of primary instead. */
   private term = 0;
-  private last: string | undefined;
+  private lastPrimary: string | undefined;
   /** The UID of the deleted pod. The group may list it as ONLINE for as long as it exists. */
-  private deleted: string | undefined;
+  private deletedPodUid: string | undefined;
 
   constructor(
     readonly name: GroupReplicationProfile,
@@ -37,11 +37,11 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   ) {
     const { host, password, ca } = group.access;
     this.target = { host, user: BASELINE_APP_USER, password, database: BASELINE_DATABASE, ca };
-    this.slice = new EndpointSliceWatch(group.ref.namespace, formatBaselineServiceName(group.ref));
+    this.endpointSlice = new EndpointSliceWatch(group.ref.namespace, formatBaselineServiceName(group.ref));
   }
 
   close(): void {
-    this.slice.close();
+    this.endpointSlice.close();
   }
 
   async waitUntilHealthy(deadlineMs: number): Promise<PrimaryAndTerm> {
@@ -51,16 +51,16 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   }
 
   getLastEndpointChange(): number {
-    return this.slice.changedAt;
+    return this.endpointSlice.changedAt;
   }
 
-  async prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
+  async prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     if (!isFaultSupportedByBaseline(fault))
       throw new Error(`fault ${fault} is not supported on the Group Replication baseline`);
     this.group.watch();
     const pod = (await this.group.listPods()).find(({ name }) => name === primary);
     if (!pod) throw new Error(`pod ${primary} was not found`);
-    this.deleted = fault === "pod-deleted" ? pod.uid : undefined;
+    this.deletedPodUid = fault === "pod-deleted" ? pod.uid : undefined;
     if (fault === "transfer") return () => this.switchOver(primary);
     const { namespace } = this.group.ref;
     const target = { namespace, pod: pod.name, node: pod.node, processes: ["mysqld"] as const };
@@ -76,10 +76,10 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
     _faultAt: number,
     deadlineMs: number,
   ): Promise<PrimaryAndTerm> {
-    return waitFor("the group to elect a new primary", { deadlineMs, everyMs: 50 }, async () => {
+    return waitFor("the group to elect a new primary", { deadlineMs, intervalMs: 50 }, async () => {
       for (const report of await this.group.readViews()) {
         const primary =
-          report && getGroupMemberState(report, report.by) === "ONLINE"
+          report && getGroupMemberState(report, report.reporter) === "ONLINE"
             ? findPrimaryInView(report)
             : undefined;
         if (primary !== undefined && primary !== before.primary)
@@ -92,13 +92,13 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   async waitForRejoin(instance: string, deadlineMs: number): Promise<void> {
     await waitFor(
       `${instance} to be ONLINE again`,
-      { deadlineMs, everyMs: REJOIN_POLL_INTERVAL_MS },
+      { deadlineMs, intervalMs: REJOIN_POLL_INTERVAL_MS },
       async () => {
         const pods = await this.group.refreshAddresses();
-        if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
+        if (pods.some(({ uid }) => uid === this.deletedPodUid)) return "the deleted pod still exists";
         const reports = await this.group.readViews();
-        const others = reports.filter((report) => report && report.by !== instance);
-        const own = reports.find((report) => report?.by === instance);
+        const others = reports.filter((report) => report && report.reporter !== instance);
+        const own = reports.find((report) => report?.reporter === instance);
         // All views must agree: the member's own view may be stale, but only it shows that the member has
         // caught up.
         const back = [...others, own].every((report) => getGroupMemberState(report, instance) === "ONLINE");
@@ -111,21 +111,21 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
 
   readPhaseBoundaries(since: number, { primary }: PrimaryAndTerm): Promise<readonly OutagePhaseBoundary[]> {
     const reported = this.group.findPublication(primary, since);
-    const seen = this.slice.findFirstWithAddress(this.group.getMember(primary).address, since);
+    const seen = this.endpointSlice.findFirstWithAddress(this.group.getMember(primary).address, since);
     this.group.unwatch();
     return Promise.resolve([
       ...(reported === undefined ? [] : [{ phase: "detection", until: reported.reportedAt } as const]),
-      ...(seen === undefined ? [] : [{ phase: "publication", until: seen.at } as const]),
+      ...(seen === undefined ? [] : [{ phase: "publication", until: seen.observedAt } as const]),
     ]);
   }
 
   readMemberData(
     run: string,
-    { checksums }: { readonly checksums: boolean },
+    { checksums: computeChecksums }: { readonly checksums: boolean },
   ): Promise<InstanceDataSnapshot[]> {
     return Promise.all(
       this.group.members.map(({ name, address }) =>
-        readInstanceData(this.target, { instance: name, ip: address, runs: [run], checksums }),
+        readInstanceData(this.target, { instance: name, ip: address, runs: [run], computeChecksums }),
       ),
     );
   }
@@ -138,8 +138,8 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   }
 
   private recordPrimary(primary: string): PrimaryAndTerm {
-    if (primary !== this.last) this.term++;
-    this.last = primary;
+    if (primary !== this.lastPrimary) this.term++;
+    this.lastPrimary = primary;
     return { primary, term: this.term };
   }
 

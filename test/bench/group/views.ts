@@ -11,7 +11,7 @@ export interface GroupMemberRow {
 
 export interface ReportedGroupView {
   /** The name of the reporting member. */
-  readonly by: string;
+  readonly reporter: string;
   readonly members: readonly GroupMemberRow[];
   /** True if the reporting member accepts writes. */
   readonly writable: boolean;
@@ -28,7 +28,7 @@ const listOnlineMembers = (report: ReportedGroupView): GroupMemberRow[] =>
 /** Returns true if more than half of `size` members are ONLINE, including the reporting member. */
 export function isInGroupMajority(report: ReportedGroupView, size: number): boolean {
   const onlineMembers = listOnlineMembers(report);
-  return onlineMembers.length * 2 > size && onlineMembers.some(({ name }) => name === report.by);
+  return onlineMembers.length * 2 > size && onlineMembers.some(({ name }) => name === report.reporter);
 }
 
 /**
@@ -38,13 +38,15 @@ export function isInGroupMajority(report: ReportedGroupView, size: number): bool
  */
 export function choosePrimaryToPublish(
   report: ReportedGroupView,
-  { published, size }: { readonly published: string | undefined; readonly size: number },
+  { publishedPrimary, size }: { readonly publishedPrimary: string | undefined; readonly size: number },
 ): string | undefined {
   if (!isInGroupMajority(report, size)) return undefined;
   const primary = listOnlineMembers(report).find(({ role }) => role === "PRIMARY")?.name;
-  if (primary === undefined || primary === published) return undefined;
-  if (primary === report.by) return report.writable ? primary : undefined;
-  return published === undefined || getGroupMemberState(report, published) !== "ONLINE" ? primary : undefined;
+  if (primary === undefined || primary === publishedPrimary) return undefined;
+  if (primary === report.reporter) return report.writable ? primary : undefined;
+  return publishedPrimary === undefined || getGroupMemberState(report, publishedPrimary) !== "ONLINE"
+    ? primary
+    : undefined;
 }
 
 /**
@@ -53,7 +55,7 @@ export function choosePrimaryToPublish(
  */
 export function canRejoinGroup(reports: readonly (ReportedGroupView | undefined)[], name: string): boolean {
   const inside = reports.filter(
-    (report) => report !== undefined && getGroupMemberState(report, report.by) === "ONLINE",
+    (report) => report !== undefined && getGroupMemberState(report, report.reporter) === "ONLINE",
   );
   return (
     inside.some((report) => report && findPrimaryInView(report) !== undefined) &&
@@ -73,11 +75,11 @@ export function findGroupHealthProblem(
   if (present.length !== size) return `${present.length} of ${size} members respond`;
   for (const report of present) {
     const onlineCount = listOnlineMembers(report).length;
-    if (onlineCount !== size) return `${report.by} sees ${onlineCount} of ${size} members ONLINE`;
+    if (onlineCount !== size) return `${report.reporter} sees ${onlineCount} of ${size} members ONLINE`;
   }
   const primaries = new Set(present.map((report) => findPrimaryInView(report)));
   if (primaries.size !== 1 || primaries.has(undefined)) return "the members disagree on the primary";
-  const [primary] = present.filter((report) => findPrimaryInView(report) === report.by);
+  const [primary] = present.filter((report) => findPrimaryInView(report) === report.reporter);
   return primary?.writable === true ? undefined : "the primary does not accept writes";
 }
 

@@ -59,7 +59,7 @@ export function startBacklog(cluster: IncidentCluster, primary: Member, updates 
 export function measureBacklogMs(replica: Member, { startedAt, gtids }: Backlog): Promise<number> {
   return waitFor(
     `${replica.pod.instance} to apply its backlog`,
-    { deadlineMs: APPLY_TIMEOUT_MS, everyMs: 200 },
+    { deadlineMs: APPLY_TIMEOUT_MS, intervalMs: 200 },
     async () => {
       // The agent reports the GTIDs without a session on the replica, which could delay its promotion.
       const executed = (await readMemberStatus(replica.ip))?.executed ?? "";

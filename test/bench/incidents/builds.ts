@@ -15,7 +15,7 @@ export interface Build {
   readonly commit: string;
   readonly checkout: string;
   /** The folder that contains agent.js and supervisor.js. */
-  readonly programs: string;
+  readonly bundleDirectory: string;
 }
 
 export async function resolveCommit(revision: string): Promise<string> {
@@ -33,7 +33,7 @@ export async function prepareBuild(name: BuildName, commit: string): Promise<Bui
     await runHostCommand("npm", ["run", "--silent", "build"], { cwd: checkout, timeoutMs: 600_000 });
     writeFileSync(marker, "");
   }
-  return { name, commit, checkout, programs: join(checkout, "dist/agent") };
+  return { name, commit, checkout, bundleDirectory: join(checkout, "dist/agent") };
 }
 
 /** Replaces the installed operator. Fails if any cluster exists. */
@@ -52,6 +52,6 @@ export function assertProgramOfBuild(
   file: string,
   sha256: string | undefined,
 ): void {
-  if (sha256 !== hashFile(join(build.programs, file)))
+  if (sha256 !== hashFile(join(build.bundleDirectory, file)))
     throw new Error(`${instance} does not run the ${file} of commit ${build.commit}`);
 }

@@ -4,7 +4,7 @@ import { evaluateClients } from "./clientFindings";
 const WINDOW = { from: 100, to: 3_000 };
 const commit = (writer: number, at: number) => ({ writer, seq: at, at, outcome: "ok" }) as const;
 const failure = (writer: number, code: string, at = 500) =>
-  ({ writer, at, what: "failed", why: `${code} after 1 ms` }) as const;
+  ({ writer, at, type: "failed", failureReason: `${code} after 1 ms` }) as const;
 
 test("a pool has not recovered while one of its connections gets error 1290", () => {
   const entries = [commit(5, 90), commit(0, 2_090), commit(4, 3_010)];

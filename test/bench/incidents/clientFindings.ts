@@ -33,10 +33,11 @@ export function evaluateClients(
   events: readonly WriterConnectionEvent[],
   { from, to }: FaultTimeWindow,
 ): ClientFindings {
-  const failures = events.filter(({ what, at }) => what === "failed" && at >= from);
-  const hasCode = ({ why = "" }: WriterConnectionEvent, code: string): boolean => why.startsWith(`${code} `);
+  const failures = events.filter(({ type, at }) => type === "failed" && at >= from);
+  const hasCode = ({ failureReason = "" }: WriterConnectionEvent, code: string): boolean =>
+    failureReason.startsWith(`${code} `);
   return {
-    downtimeMs: findLongestWriteGap(entries, { from, to: Infinity })?.ms,
+    downtimeMs: findLongestWriteGap(entries, { from, to: Infinity })?.durationMs,
     clientErrors: failures.filter((one) => isPooled(one) || !hasCode(one, CLIENT_TIMEOUT_CODE)).length,
     poolReadOnlyErrors: failures.filter((one) => isPooled(one) && hasCode(one, READ_ONLY_ERROR_CODE)).length,
     poolRecovered: hasPoolCommitted(entries, to),

@@ -25,7 +25,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export interface Member {
   readonly pod: InstancePodSnapshot;
   /** The pod as "namespace/name", the format that the fault injectors take. */
-  readonly key: string;
+  readonly podKey: string;
   readonly ip: string;
   readonly status: MemberStatus;
 }
@@ -45,14 +45,14 @@ export async function deleteIncidentCluster(): Promise<void> {
 export class IncidentCluster {
   readonly clients: FailoverTrialClients;
   /** The host path of each pod's root directory, by pod UID. */
-  private readonly roots = new Map<string, string>();
+  private readonly rootPathByPodUid = new Map<string, string>();
 
   private constructor(
     readonly build: Build,
-    readonly subject: PorpoiseTrialCluster,
+    readonly trialCluster: PorpoiseTrialCluster,
     private readonly electionTimeoutMs: number,
   ) {
-    this.clients = new FailoverTrialClients(subject.target);
+    this.clients = new FailoverTrialClients(trialCluster.target);
   }
 
   /** Replaces any existing cluster. */
@@ -73,19 +73,19 @@ export class IncidentCluster {
 
   /** Stops the clients and the watches. The cluster keeps running. */
   async close(): Promise<void> {
-    this.subject.close();
+    this.trialCluster.close();
     await this.clients.end();
   }
 
   /** Returns the members, sorted by name. Throws if one does not respond or runs another build. */
   private async readMembers(): Promise<Member[]> {
-    const pods = await this.subject.listPods();
+    const pods = await this.trialCluster.listPods();
     const statuses = await readMemberStatuses(pods);
     return Promise.all(
       pods.map(async (pod) => {
         const status = statuses.get(pod.instance);
         if (!status) throw new Error(`the agent of ${pod.instance} does not respond`);
-        const member = { pod, key: `${CLUSTER.namespace}/${pod.name}`, ip: pod.ip ?? "", status };
+        const member = { pod, podKey: `${CLUSTER.namespace}/${pod.name}`, ip: pod.ip ?? "", status };
         const supervisor = await this.resolvePath(member, join(POD_PATHS.bin, "supervisor.js"));
         assertProgramOfBuild(this.build, pod.instance, "supervisor.js", hashFile(supervisor));
         assertProgramOfBuild(this.build, pod.instance, "agent.js", status.bundle?.sha256);
@@ -96,7 +96,7 @@ export class IncidentCluster {
 
   /** Waits until the cluster is healthy, and returns its members by role. */
   async readRoles(): Promise<MemberRoles> {
-    const { primary: name } = await this.subject.waitUntilHealthy(RECOVERY_TIMEOUT_MS);
+    const { primary: name } = await this.trialCluster.waitUntilHealthy(RECOVERY_TIMEOUT_MS);
     const members = await this.readMembers();
     const primary = members.find(({ pod }) => pod.instance === name);
     if (!primary) throw new Error(`the primary ${name} has no pod`);
@@ -115,7 +115,7 @@ export class IncidentCluster {
 
   /** Connects directly to a member as the application. */
   connect({ ip }: Member): Promise<Connection> {
-    return connectWithCredentials(this.subject.target, ip, CONNECT_TIMEOUT_MS);
+    return connectWithCredentials(this.trialCluster.target, ip, CONNECT_TIMEOUT_MS);
   }
 
   async connectAsRoot(member: Member): Promise<Connection> {
@@ -126,11 +126,11 @@ export class IncidentCluster {
     return connection;
   }
 
-  private async resolvePath({ pod, key }: Member, path: string): Promise<string> {
-    let root = this.roots.get(pod.uid);
+  private async resolvePath({ pod, podKey }: Member, path: string): Promise<string> {
+    let root = this.rootPathByPodUid.get(pod.uid);
     if (root === undefined || !existsSync(root)) {
-      root = (await resolvePodPathOnHost(key, POD_PATHS.bin)).slice(0, -POD_PATHS.bin.length);
-      this.roots.set(pod.uid, root);
+      root = (await resolvePodPathOnHost(podKey, POD_PATHS.bin)).slice(0, -POD_PATHS.bin.length);
+      this.rootPathByPodUid.set(pod.uid, root);
     }
     return join(root, path);
   }

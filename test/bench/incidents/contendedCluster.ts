@@ -26,7 +26,7 @@ const STARVED_TIMEOUT_MS = 120_000;
 export class ContendedCluster {
   private readonly clients: FailoverTrialClients;
   /** What earlier trials on this cluster have reported. The first election forms the cluster. */
-  private reported = { mysqldKills: 0, watchdogKills: 0, suspensions: 0, term: 1 };
+  private reportedCounts = { mysqldKills: 0, watchdogKills: 0, suspensions: 0, term: 1 };
 
   private constructor(
     private readonly build: Build,
@@ -42,13 +42,18 @@ export class ContendedCluster {
   }
 
   /** Starts three members with the default timing, without waiting for a primary. */
-  static async start(build: Build, net: number): Promise<ContendedCluster> {
-    const options = { net, template: true, programs: build.programs, intentLimitMs: STARVED_TIMEOUT_MS };
+  static async start(build: Build, subnet: number): Promise<ContendedCluster> {
+    const options = {
+      subnet,
+      usesCachedData: true,
+      programs: build.bundleDirectory,
+      intentLimitMs: STARVED_TIMEOUT_MS,
+    };
     return new ContendedCluster(build, await LoopbackCluster.start(options));
   }
 
   /** Writes for this long, checks every row, and reports the kills since the previous call or the start. */
-  async write(durationMs: number): Promise<TrialMeasurements> {
+  async measureWrites(durationMs: number): Promise<TrialMeasurements> {
     const { clients } = this;
     await this.waitUntilHealthy();
     const run = `${Date.now().toString(36)}-${process.pid.toString(36)}`;
@@ -63,13 +68,13 @@ export class ContendedCluster {
       Promise.all(this.cluster.instances.map((instance) => readWrittenRows(instance, run)));
     const { acknowledged, lost, divergent } = await verifyTrialData({ readMemberData }, [{ run, entries }]);
     if (lost.length + divergent.length === 0) clients.deleteLog();
-    const before = this.reported;
-    this.reported = { ...countInterventions(Object.values(this.readLogs()).join("\n")), term };
+    const before = this.reportedCounts;
+    this.reportedCounts = { ...countInterventions(Object.values(this.readLogs()).join("\n")), term };
     return {
-      downtimeMs: findLongestWriteGap(entries, { from, to: Infinity })?.ms,
-      watchdogKills: this.reported.watchdogKills - before.watchdogKills,
-      mysqldKills: this.reported.mysqldKills - before.mysqldKills,
-      suspensions: this.reported.suspensions - before.suspensions,
+      downtimeMs: findLongestWriteGap(entries, { from, to: Infinity })?.durationMs,
+      watchdogKills: this.reportedCounts.watchdogKills - before.watchdogKills,
+      mysqldKills: this.reportedCounts.mysqldKills - before.mysqldKills,
+      suspensions: this.reportedCounts.suspensions - before.suspensions,
       elections: term - before.term,
       acknowledged,
       lost: lost.length,
@@ -93,7 +98,7 @@ export class ContendedCluster {
     const { instances } = this.cluster;
     const statuses = await waitFor(
       "three ready members",
-      { deadlineMs: STARVED_TIMEOUT_MS, everyMs: 500 },
+      { deadlineMs: STARVED_TIMEOUT_MS, intervalMs: 500 },
       async () => {
         const all = await Promise.all(instances.map((instance) => instance.status()));
         const unready = all.find(({ ready }) => !ready);
@@ -103,8 +108,8 @@ export class ContendedCluster {
     );
     for (const { name, bundle } of statuses)
       assertProgramOfBuild(this.build, name, "agent.js", bundle?.sha256);
-    for (const { name, bin } of instances)
-      assertProgramOfBuild(this.build, name, "supervisor.js", hashFile(join(bin, "supervisor.js")));
+    for (const { name, binDirectory } of instances)
+      assertProgramOfBuild(this.build, name, "supervisor.js", hashFile(join(binDirectory, "supervisor.js")));
     return Math.max(...statuses.map(({ term }) => term));
   }
 }
@@ -115,7 +120,7 @@ async function readWrittenRows(instance: LoopbackInstance, run: string): Promise
   const rows = await instance.sql(`SELECT writer, seq FROM ${table} WHERE run = '${run}'`);
   return {
     instance: instance.name,
-    executed: String(gtids?.["executed"]).replaceAll("\n", ""),
+    executedGtids: String(gtids?.["executed"]).replaceAll("\n", ""),
     checksums: {},
     rows: new Set(rows.map(({ writer, seq }) => formatWriterRowKey(run, Number(writer), Number(seq)))),
   };

@@ -15,7 +15,7 @@ import { recordTrial } from "./results";
 
 export interface ContentionSettings {
   readonly busyLoops: number;
-  readonly stop: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /** The released watchdog struck 3 to 5 s after a cluster had formed. */
@@ -28,17 +28,17 @@ const BUSY_LOOP = "while kill -0 $PPID; do i=0; while [ $i -lt 100000 ]; do i=$(
 export async function runContentionRow(
   build: Build,
   trials: readonly PlannedTrial[],
-  { busyLoops, stop }: ContentionSettings,
+  { busyLoops, stopSignal }: ContentionSettings,
 ): Promise<void> {
-  if (trials.length === 0 || stop.aborted) return;
+  if (trials.length === 0 || stopSignal.aborted) return;
   await runTimedStep("preparing mysqld for row 8", installMysqlPackage);
   const loops = Array.from({ length: busyLoops }, () => spawn("sh", ["-c", BUSY_LOOP], { stdio: "ignore" }));
   const select = (name: PlannedTrial["incident"]): PlannedTrial[] =>
     trials.filter(({ incident }) => incident === name);
   try {
     await Promise.all([
-      runLane(build, select("formation"), stop),
-      runLane(build, select("minute-of-writes"), stop),
+      runLane(build, select("formation"), stopSignal),
+      runLane(build, select("minute-of-writes"), stopSignal),
     ]);
   } finally {
     for (const loop of loops) loop.kill("SIGKILL");
@@ -55,7 +55,7 @@ async function runLane(build: Build, trials: readonly PlannedTrial[], stop: Abor
       const { failed } = await recordTrial(build, trial, {
         measure: async () => {
           cluster ??= await ContendedCluster.start(build, isFormation ? NETS.formation : NETS.writes);
-          return cluster.write(isFormation ? WRITES_AFTER_FORMATION_MS : 60_000);
+          return cluster.measureWrites(isFormation ? WRITES_AFTER_FORMATION_MS : 60_000);
         },
         keepLogs: async (name, cause) => keepLoopbackLogs(cluster, name, cause),
       });

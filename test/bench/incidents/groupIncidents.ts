@@ -30,7 +30,7 @@ export const changePrimaryBehindReaders =
       await writer.query(`ALTER TABLE ${TABLE} COMMENT = '${Date.now()}'`);
       const causeNamed = isReaderNamedInStatus(readers);
       await (fault === "killed" ? causeNamed : sleep(LAG_AT_SWITCHOVER_MS));
-      await waitForStableEndpoints(cluster.subject);
+      await waitForStableEndpoints(cluster.trialCluster);
       const findings = await (fault === "killed" ? kill : switchOver)(context, capMs, close);
       return { ...findings, causeNamed: await causeNamed };
     } finally {
@@ -47,13 +47,16 @@ async function openIdleTransaction(reader: Connection): Promise<void> {
 
 function isReaderNamedInStatus(readers: readonly Connection[]): Promise<boolean> {
   const names = new RegExp(`connection (${readers.map(({ threadId }) => threadId).join("|")})\\b`);
-  return waitFor("the status to name a reader", { deadlineMs: CAUSE_TIMEOUT_MS, everyMs: 250 }, async () =>
+  return waitFor("the status to name a reader", { deadlineMs: CAUSE_TIMEOUT_MS, intervalMs: 250 }, async () =>
     names.test(JSON.stringify((await readCluster(CLUSTER))?.status)) ? { value: true } : "it names none",
   ).catch(() => false);
 }
 
 const kill: GroupFault = async (context, capMs, closeReaders) => {
-  const inject = await context.cluster.subject.prepare("mysqld-sigkill", context.primary.pod.instance);
+  const inject = await context.cluster.trialCluster.prepareFault(
+    "mysqld-sigkill",
+    context.primary.pod.instance,
+  );
   const { at } = await inject();
   return { at, ...(await waitForCappedFailover(context, { at, capMs }, closeReaders)) };
 };

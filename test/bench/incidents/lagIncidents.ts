@@ -33,8 +33,8 @@ export const losePrimary =
   (fault: PrimaryLoss): Incident =>
   async (context) => {
     const { cluster, primary } = context;
-    const inject = await cluster.subject.prepare(fault, primary.pod.instance);
-    await waitForStableEndpoints(cluster.subject);
+    const inject = await cluster.trialCluster.prepareFault(fault, primary.pod.instance);
+    await waitForStableEndpoints(cluster.trialCluster);
     const { at, undo } = await inject();
     await waitForFailover(context, at).finally(undo);
     return { at };
@@ -58,10 +58,10 @@ export const losePrimaryWhileOneLags =
     try {
       await lock.query(`LOCK TABLES ${KEYLESS_TABLE} READ`);
       const backlog = await startBacklog(cluster, primary);
-      const inject = await cluster.subject.prepare(fault, primary.pod.instance);
+      const inject = await cluster.trialCluster.prepareFault(fault, primary.pod.instance);
       const backlogMs = await measureBacklogMs(current, backlog);
       await waitForLag(current, (lagMs) => lagMs < VISIBLE_LAG_MS);
-      await waitForStableEndpoints(cluster.subject);
+      await waitForStableEndpoints(cluster.trialCluster);
       await lock.query("UNLOCK TABLES");
       const { at, undo } = await inject();
       const [onlyLaggardHadLastCommits, after] = await Promise.all([
@@ -84,7 +84,7 @@ export const losePrimaryWhileOneLags =
 async function hasReceivedMore(laggard: Connection, current: Connection): Promise<boolean | undefined> {
   await sleep(IN_FLIGHT_MS);
   return Promise.all([readReceivedGtids(laggard), readReceivedGtids(current)]).then(
-    ([ofLaggard, ofCurrent]) => !containsGtidSet(ofCurrent, ofLaggard),
+    ([laggardGtids, currentGtids]) => !containsGtidSet(currentGtids, laggardGtids),
     () => undefined,
   );
 }
@@ -98,7 +98,7 @@ async function readReceivedGtids(connection: Connection): Promise<GtidSet> {
 
 export const killPrimaryWhileBothLag: Incident = async (context) => {
   const { cluster, primary } = context;
-  const inject = await cluster.subject.prepare("mysqld-sigkill", primary.pod.instance);
+  const inject = await cluster.trialCluster.prepareFault("mysqld-sigkill", primary.pod.instance);
   const backlog = await makeBothLag(context, VISIBLE_LAG_MS, 1);
   const { at } = await inject();
   const [restartedAt, backlogMs] = await Promise.all([
@@ -123,32 +123,36 @@ function waitForRestart({ ip, status: before }: Member): Promise<number> {
  * therefore cover that delay, and the backlog is measured from its end. `updateMs` is the cost of one UPDATE.
  */
 export const terminatePrimaryWhileBothLag =
-  (how: "deleted" | "evicted", updateMs: number): Incident =>
+  (removal: "deleted" | "evicted", updateMs: number): Incident =>
   async (context) => {
     const { cluster, primary } = context;
     // Preparing the deletion also serves an eviction, because `waitForRejoin` then waits for a new pod.
-    const deletePod = await cluster.subject.prepare("pod-deleted", primary.pod.instance);
-    const delayMs = how === "evicted" ? DRAIN_DELAY_MS : 0;
+    const deletePod = await cluster.trialCluster.prepareFault("pod-deleted", primary.pod.instance);
+    const delayMs = removal === "evicted" ? DRAIN_DELAY_MS : 0;
     const backlog = await makeBothLag(context, LAG_AT_TERMINATION_MS, 1 + Math.ceil(delayMs / updateMs));
     const [injected, backlogMs] = await Promise.all([
-      (how === "deleted" ? deletePod() : evictWithRetries(primary)).then(async (fault) => {
+      (removal === "deleted" ? deletePod() : evictWithRetries(primary)).then(async (fault) => {
         await waitForFailover(context, fault.at);
         return fault;
       }),
       measureShortestBacklogMs(context.replicas, { ...backlog, startedAt: Date.now() + delayMs }),
     ]);
-    await cluster.subject.waitForRejoin(primary.pod.instance, RECOVERY_TIMEOUT_MS);
+    await cluster.trialCluster.waitForRejoin(primary.pod.instance, RECOVERY_TIMEOUT_MS);
     return { ...injected, backlogMs };
   };
 
 /** Repeats a refused eviction, as `kubectl drain` does. */
-async function evictWithRetries({ key }: Member): Promise<InjectedFault & IncidentFindings> {
+async function evictWithRetries({ podKey }: Member): Promise<InjectedFault & IncidentFindings> {
   const at = Date.now();
   let attempts = 0;
-  await waitFor(`the eviction of ${key}`, { deadlineMs: RECOVERY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
-    attempts += 1;
-    return { value: await evictPod(key) };
-  });
+  await waitFor(
+    `the eviction of ${podKey}`,
+    { deadlineMs: RECOVERY_TIMEOUT_MS, intervalMs: 1_000 },
+    async () => {
+      attempts += 1;
+      return { value: await evictPod(podKey) };
+    },
+  );
   return { at, refusedEvictions: attempts - 1 };
 }
 
@@ -157,7 +161,7 @@ async function makeBothLag(
   leastLagMs: number,
   updates: number,
 ): Promise<Backlog> {
-  await waitForStableEndpoints(cluster.subject);
+  await waitForStableEndpoints(cluster.trialCluster);
   const backlog = await startBacklog(cluster, primary, updates);
   await Promise.all(replicas.map((replica) => waitForLag(replica, (lagMs) => lagMs >= leastLagMs)));
   return backlog;

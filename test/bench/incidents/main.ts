@@ -89,7 +89,7 @@ async function main(): Promise<void> {
       rows: process.env["BACKLOG_ROWS"] ? readPositiveNumberFromEnv("BACKLOG_ROWS", 1) : undefined,
     },
     readerCapMs: readPositiveNumberFromEnv("READER_CAP_S", 20) * 1_000,
-    stop: stop.signal,
+    stopSignal: stop.signal,
   };
   const busyLoops = readPositiveNumberFromEnv("BUSY_LOOPS", 5 * availableParallelism());
   const selected = await Promise.all(
@@ -114,7 +114,7 @@ async function main(): Promise<void> {
       await runContentionRow(
         build,
         trials.filter(({ row }) => row === 8),
-        { busyLoops, stop: stop.signal },
+        { busyLoops, stopSignal: stop.signal },
       );
   } finally {
     publish();
@@ -128,7 +128,7 @@ async function main(): Promise<void> {
 
 async function runOnSandbox({ build, trials: all }: BuildRun, settings: SandboxRunSettings): Promise<void> {
   const trials = all.filter(({ row }) => row !== 8);
-  if (trials.length === 0 || settings.stop.aborted) return;
+  if (trials.length === 0 || settings.stopSignal.aborted) return;
   if (!(await isSandboxRunning())) await runTimedStep("starting the three-node sandbox", startSandbox);
   await deleteIncidentCluster();
   if (process.env["INSTALL"] !== "0")

@@ -86,7 +86,7 @@ export const needsDefaultTimeout = ({ row, incident }: PlannedTrial): boolean =>
   row === 6 || incident === "lost" || incident === "lost-one-lags";
 
 /** Returns the length of a fault. Any first few indexes cover the range evenly. */
-export function pickFaultMs(index: number, leastMs: number, mostMs: number): number {
+export function pickFaultMs(index: number, minMs: number, maxMs: number): number {
   const goldenRatio = (Math.sqrt(5) - 1) / 2;
-  return Math.round(mostMs - ((index * goldenRatio) % 1) * (mostMs - leastMs));
+  return Math.round(maxMs - ((index * goldenRatio) % 1) * (maxMs - minMs));
 }

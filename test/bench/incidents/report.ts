@@ -1,7 +1,7 @@
 /** Puts the verdicts of both builds side by side. */
 import type { BuildName } from "./plan";
 import type { IncidentRecord } from "./record";
-import { GOALS, judgeGoal, type Goal, type GoalResult } from "./verdicts";
+import { GOALS, evaluateGoal, type Goal, type GoalResult } from "./verdicts";
 
 type ReportRow = Pick<Goal, "id" | "incident" | "goal"> & Partial<Record<BuildName, GoalResult>>;
 
@@ -23,8 +23,8 @@ export function buildIncidentReport(trials: readonly IncidentRecord[]): Incident
       id: goal.id,
       incident: goal.incident,
       goal: goal.goal,
-      baseline: judgeGoal(goal, baseline),
-      current: judgeGoal(goal, current),
+      baseline: evaluateGoal(goal, baseline),
+      current: evaluateGoal(goal, current),
     })),
   };
 }

@@ -40,11 +40,11 @@ export async function recordTrial(
   trial: PlannedTrial,
   attempt: TrialAttempt,
 ): Promise<IncidentRecord> {
-  const began = Date.now();
+  const startedAt = Date.now();
   const outcome: TrialMeasurements & { failed?: string } = await attempt
     .measure()
     .catch((cause: unknown) => ({ failed: getFirstErrorLine(cause) }));
-  const trialMs = Date.now() - began;
+  const trialMs = Date.now() - startedAt;
   const { failed, lost = 0, divergent = 0, clones = 0, mysqldKills = 0 } = outcome;
   const needlessKills = trial.row === 6 || trial.row === 8 ? mysqldKills : 0;
   const name = `${build.name}-${trial.incident}-${trial.index}`;
@@ -56,7 +56,7 @@ export async function recordTrial(
     build: build.name,
     commit: build.commit,
     ...trial,
-    at: new Date(began).toISOString(),
+    at: new Date(startedAt).toISOString(),
     trialMs,
     load: Math.round((loadavg()[0] ?? 0) * 10) / 10,
     ...outcome,

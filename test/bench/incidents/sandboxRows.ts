@@ -22,7 +22,7 @@ export interface SandboxRunSettings {
   /** How long a replica should need for the UPDATE. `rows` is set by the first trial that needs it. */
   readonly backlog: { readonly targetMs: number; rows?: number };
   readonly readerCapMs: number;
-  readonly stop: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /** A lengthened election timeout lasts for a minute after the last late heartbeat. */
@@ -71,7 +71,7 @@ class TopologyRun {
   async run(trials: readonly PlannedTrial[]): Promise<void> {
     const pending = [...trials];
     let failures = 0;
-    while (pending.length > 0 && failures < MAX_CONSECUTIVE_FAILURES && !this.settings.stop.aborted) {
+    while (pending.length > 0 && failures < MAX_CONSECUTIVE_FAILURES && !this.settings.stopSignal.aborted) {
       // If the preparation fails, the first pending trial is recorded as failed.
       const prepared = this.prepareNextTrial(pending);
       const position = await prepared.then(
@@ -113,7 +113,7 @@ class TopologyRun {
       () =>
         waitFor(
           "the default election timeout",
-          { deadlineMs: LENGTHENED_TIMEOUT_MS, everyMs: 500 },
+          { deadlineMs: LENGTHENED_TIMEOUT_MS, intervalMs: 500 },
           async () => ((await isLengthened()) ? "it is lengthened" : { value: undefined }),
         ).catch(() => undefined), // The trial records that the timeout was lengthened.
     );

@@ -19,7 +19,7 @@ async function prepareCut({ primary, replicas }: IncidentContext): Promise<Prepa
   const drops = await Promise.all(
     members.map((member) =>
       prepareIncomingDrop(
-        member.key,
+        member.podKey,
         members.filter((other) => other !== member).map(({ ip }) => ip),
       ),
     ),
@@ -47,7 +47,7 @@ async function holdFault(fault: PreparedFault, hold: (at: number) => Promise<unk
 export const stall =
   (how: "frozen" | "cut"): Incident =>
   async (context) => {
-    const fault = await (how === "frozen" ? preparePodFreeze(context.primary.key) : prepareCut(context));
+    const fault = await (how === "frozen" ? preparePodFreeze(context.primary.podKey) : prepareCut(context));
     const held = await holdFault(fault, () =>
       sleep(pickFaultMs(context.index, STALL_MS.least, STALL_MS.most)),
     );
@@ -66,7 +66,7 @@ export const cutUntilFailover: Incident = async (context) => {
 export const blockReplicationPort: Incident = async (context) => {
   const { primary, replicas } = context;
   const fault = await prepareIncomingDrop(
-    primary.key,
+    primary.podKey,
     replicas.map(({ ip }) => ip),
     MYSQL_PORT,
   );

@@ -26,7 +26,7 @@ export async function waitForFailover(
   faultAt: number,
   deadlineMs = RECOVERY_TIMEOUT_MS,
 ): Promise<PrimaryAndTerm> {
-  const after = await cluster.subject.waitForNewPrimary(
+  const after = await cluster.trialCluster.waitForNewPrimary(
     { primary: status.name, term: status.term },
     faultAt,
     deadlineMs,
@@ -41,7 +41,7 @@ export async function runIncidentTrial(
   incident: Incident,
   index: number,
 ): Promise<TrialMeasurements> {
-  const { clients, subject } = cluster;
+  const { clients, trialCluster } = cluster;
   const run = await cluster.startWriters();
   const before = await cluster.readRoles();
   const timeoutLengthened = await cluster.isTimeoutLengthened(before);
@@ -49,11 +49,11 @@ export async function runIncidentTrial(
   const after = await cluster.readRoles();
   const window = { from: at, to: Date.now() };
   await clients.waitForCommit(window.to, RECOVERY_TIMEOUT_MS);
-  await waitFor("the pool to commit", { deadlineMs: POOL_RECOVERY_MS, everyMs: 25 }, () =>
+  await waitFor("the pool to commit", { deadlineMs: POOL_RECOVERY_MS, intervalMs: 25 }, () =>
     hasPoolCommitted(clients.entries(), window.to) ? { value: undefined } : "it has not committed",
   ).catch(() => undefined); // A pool that does not recover is a result, not a failure of the trial.
   await clients.stopRun();
-  const { acknowledged, lost, divergent } = await verifyTrialData(subject, [
+  const { acknowledged, lost, divergent } = await verifyTrialData(trialCluster, [
     { run, entries: clients.entries() },
   ]);
   const seen = evaluateClients(clients.entries(), clients.connections(), window);
@@ -85,7 +85,7 @@ async function compareMembers(
     elections: after.primary.status.term - before.primary.status.term,
     mysqldKills: listMembers(before).filter((member) => !survivors.includes(identifyMysqld(member))).length,
     clones: listMembers(after).filter(
-      ({ status }) => determineRejoinOutcome(status, events, faultAt).how === "clone",
+      ({ status }) => determineRejoinOutcome(status, events, faultAt).method === "clone",
     ).length,
   };
 }

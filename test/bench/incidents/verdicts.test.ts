@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { ALL_ROWS, ROW_INCIDENTS, type IncidentName } from "./plan";
 import type { IncidentRecord } from "./record";
 import { buildIncidentReport, formatMarkdownReport } from "./report";
-import { GOALS, judgeGoal, type Goal, type Verdict } from "./verdicts";
+import { GOALS, evaluateGoal, type Goal, type Verdict } from "./verdicts";
 
 const trial = (incident: IncidentName, fields: Partial<IncidentRecord> = {}): IncidentRecord => ({
   build: "current",
@@ -22,8 +22,8 @@ const trial = (incident: IncidentName, fields: Partial<IncidentRecord> = {}): In
   ...fields,
 });
 const repeat = (n: number, one: IncidentRecord): IncidentRecord[] => Array<IncidentRecord>(n).fill(one);
-const judge = (id: string, trials: readonly IncidentRecord[]) =>
-  judgeGoal(GOALS.find((goal) => goal.id === id) as Goal, trials);
+const evaluate = (id: string, trials: readonly IncidentRecord[]) =>
+  evaluateGoal(GOALS.find((goal) => goal.id === id) as Goal, trials);
 
 const crash = trial("group-killed", { causeNamed: true, capped: false });
 const refusal = trial("group-switchover", { causeNamed: true, switchoverRefused: true });
@@ -146,11 +146,11 @@ describe("the verdict of a row", () => {
     ["all", "missed", "a row is missing", [trial("killed", { lost: 1 })]],
     ["all", "inconclusive", "a trial failed", [trial("killed"), trial("lost", { failed: "timed out" })]],
   ])("row %s is %s if %s", (id, verdict, _, trials) => {
-    expect(judge(id, trials)?.verdict).toBe(verdict);
+    expect(evaluate(id, trials)?.verdict).toBe(verdict);
   });
 
   test("a capped downtime is reported as a minimum", () => {
-    expect(judge("5", [{ ...crash, capped: true, downtimeMs: 20_400 }])?.summary).toContain(
+    expect(evaluate("5", [{ ...crash, capped: true, downtimeMs: 20_400 }])?.summary).toContain(
       "crash at least 20.4 s",
     );
   });

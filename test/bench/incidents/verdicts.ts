@@ -37,7 +37,7 @@ const MIN_REPORTED_RATIO = 0.5;
 
 const count = (trials: Trials, matches: (trial: IncidentRecord) => unknown): number =>
   trials.filter(matches).length;
-const countOf = (trials: Trials, matches: (trial: IncidentRecord) => unknown): string =>
+const formatShare = (trials: Trials, matches: (trial: IncidentRecord) => unknown): string =>
   `${count(trials, matches)} of ${trials.length}`;
 const select = (trials: Trials, incident: IncidentName): Trials =>
   trials.filter((trial) => trial.incident === incident);
@@ -56,7 +56,7 @@ function evaluatePool(trials: Trials): Finding {
   const stuck = count(trials, ({ poolRecovered }) => !poolRecovered);
   return {
     isMet: stuck === 0 && !trials.some(isAffected),
-    summary: `error 1290 in ${countOf(trials, isAffected)}; did not recover in ${stuck}`,
+    summary: `error 1290 in ${formatShare(trials, isAffected)}; did not recover in ${stuck}`,
   };
 }
 
@@ -78,7 +78,7 @@ const evaluateOneLaggard =
       summary: [
         `with lag ${formatTimes(judged)}`,
         `without ${formatTimes(plain)}`,
-        `the laggard became primary in ${countOf(lagged, ({ winner }) => winner === "laggard")}`,
+        `the laggard became primary in ${formatShare(lagged, ({ winner }) => winner === "laggard")}`,
         `only it had the last commits in ${exempt.length}${exemptTimes}`,
         ...(unknown > 0 ? [`that could not be seen in ${unknown}`] : []),
       ].join("; "),
@@ -131,8 +131,8 @@ function evaluateGroup(trials: Trials): Finding {
     isMet: isMissed ? false : (crashes.length > 0 && switchovers.length > 0) || undefined,
     summary: [
       `crash ${formatDowntime(crashes)}`,
-      `switchover ${formatDowntime(switchovers)}, refused in ${countOf(switchovers, (trial) => trial.switchoverRefused)}`,
-      `cause named in ${countOf(trials, ({ causeNamed }) => causeNamed)}`,
+      `switchover ${formatDowntime(switchovers)}, refused in ${formatShare(switchovers, (trial) => trial.switchoverRefused)}`,
+      `cause named in ${formatShare(trials, ({ causeNamed }) => causeNamed)}`,
     ].join("; "),
   };
 }
@@ -146,7 +146,7 @@ function evaluateStalls(all: Trials): Finding {
     isMet:
       trials.length === 0 ? undefined : count(trials, isRiddenOut) / trials.length >= MIN_STALLS_RIDDEN_OUT,
     summary: [
-      `ridden out in ${countOf(trials, isRiddenOut)}`,
+      `ridden out in ${formatShare(trials, isRiddenOut)}`,
       `a kill in ${count(trials, ({ mysqldKills }) => mysqldKills)}`,
       `client errors in ${count(trials, ({ clientErrors }) => clientErrors)}`,
       `pause ${formatTimes(listDowntimes(trials))}`,
@@ -160,7 +160,7 @@ function evaluateStalls(all: Trials): Finding {
 function evaluateClones(trials: Trials): Finding {
   const failovers = trials.filter(({ elections }) => elections);
   const cloned = (incident: IncidentName): string =>
-    countOf(select(failovers, incident), ({ clones }) => clones);
+    formatShare(select(failovers, incident), ({ clones }) => clones);
   return {
     isMet: trials.some(({ clones }) => clones) ? false : failovers.length > 0 || undefined,
     summary: `a clone after ${cloned("long-cut")} cuts and ${cloned("port-blocked")} blocked ports; no failover in ${trials.length - failovers.length} more`,
@@ -178,7 +178,7 @@ function evaluateReportedOutage(all: Trials): Finding {
     summary: [
       `clients ${formatTimes(listDowntimes(trials))}`,
       `reported ${formatTimes(trials.map(({ reportedMs = 0 }) => reportedMs))}`,
-      `marked as a minimum in ${countOf(trials, ({ reportedIsMinimum }) => reportedIsMinimum)}`,
+      `marked as a minimum in ${formatShare(trials, ({ reportedIsMinimum }) => reportedIsMinimum)}`,
     ].join("; "),
   };
 }
@@ -306,7 +306,7 @@ export interface GoalResult {
 }
 
 /** Returns undefined if no trial ran. A failed trial may be the product's fault, so it prevents "met". */
-export function judgeGoal(goal: Goal, trialsOfBuild: Trials): GoalResult | undefined {
+export function evaluateGoal(goal: Goal, trialsOfBuild: Trials): GoalResult | undefined {
   const trials = trialsOfBuild.filter(goal.includes);
   if (trials.length === 0) return undefined;
   const completed = trials.filter(({ failed }) => failed === undefined);

@@ -116,7 +116,7 @@ async function startPlainReplica({ server, request }: CatchUpOptions, workers: n
     replica_parallel_workers: workers,
   };
   const replica = await ExternalTestServer.start(TESTED_MYSQL_SERIES, {
-    directory: join(request.scratch, `replica-${workers}`),
+    directory: join(request.scratchDirectory, `replica-${workers}`),
     port: LINK_PORT + workers,
     options: Object.entries(options).map(([name, value]) => `--${name}=${value}`),
   });
@@ -140,8 +140,8 @@ async function startCluster(request: CatchUpOptions["request"]): Promise<Replica
   await copyWithPorpoise({ ...request, dataset: { database: "app", rows: 0 } });
   const cluster = await LoopbackCluster.start({
     members: 1,
-    restored: request.data,
-    net: 74,
+    restoredVolume: request.dataDirectory,
+    subnet: 74,
     config: INNODB_OPTIONS,
     site: { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: LINK_PORT, begins: true },
     ...RELAXED_FAILOVER_TIMING,

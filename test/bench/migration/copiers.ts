@@ -28,8 +28,8 @@ export interface CopyRequest {
   readonly source: ExternalLinkSource;
   readonly dataset: Pick<BenchmarkDataset, "database" | "rows">;
   /** Directories for temporary files and for the result. */
-  readonly scratch: string;
-  readonly data: string;
+  readonly scratchDirectory: string;
+  readonly dataDirectory: string;
   /** The Job's memory limit, which determines the buffer pool and the number of sessions. */
   readonly memoryBytes: number;
 }
@@ -37,20 +37,20 @@ export interface CopyRequest {
 export async function copyWithPorpoise({
   source,
   dataset,
-  scratch,
-  data,
+  scratchDirectory,
+  dataDirectory,
   memoryBytes,
 }: CopyRequest): Promise<void> {
   const config = {
     outside: source.outside,
     destination: { ...source.destination, databases: [dataset.database] },
-    data,
+    data: dataDirectory,
     options: {},
-    mysqld: [writeMysqldWrapperScript(scratch, prepareMysqlPackage())],
+    mysqld: [writeMysqldWrapperScript(scratchDirectory, prepareMysqlPackage())],
     clients: await resolveMysqlClientCommands(),
   };
   const env = { [POD_ENV.memory]: String(memoryBytes), NODE_OPTIONS: "--max-semi-space-size=1" };
-  const { result } = await startBackupJobProcess(scratch, "move-in", config, { env }).ended;
+  const { result } = await startBackupJobProcess(scratchDirectory, "move-in", config, { env }).exit;
   if ("error" in result) throw new Error(result.error);
 }
 
@@ -77,7 +77,7 @@ export const copyWithMysqldump = (request: CopyRequest): Promise<void> =>
 /** Uses as many threads as Porpoise has sessions, splits tables, and does not compress. */
 export const copyWithMydumper = (request: CopyRequest): Promise<void> =>
   withTargetServer(request, async (targetFlags) => {
-    const files = join(request.scratch, "dump");
+    const files = join(request.scratchDirectory, "dump");
     const common = ["--defaults-file=/dev/null", `--threads=${chooseLoadSessionCount(request.memoryBytes)}`];
     const run = (program: string, flags: readonly string[], password = "") =>
       waitForSuccess(start([...MYDUMPER.buildCommand(`usr/bin/${program}`), ...common, ...flags], password));
@@ -92,14 +92,14 @@ export const copyWithMydumper = (request: CopyRequest): Promise<void> =>
   });
 
 async function withTargetServer(
-  { dataset, scratch, data, memoryBytes }: CopyRequest,
+  { dataset, scratchDirectory, dataDirectory, memoryBytes }: CopyRequest,
   load: (targetFlags: readonly string[]) => Promise<void>,
 ): Promise<void> {
   process.env[POD_ENV.memory] = String(memoryBytes);
-  const command = [writeMysqldWrapperScript(scratch, prepareMysqlPackage())];
-  const program = { command, signal: new AbortController().signal };
-  const options = { program, options: PARALLEL_LOAD_OPTIONS, path: "benchmark", clusterId: "" };
-  await createDatadirFromSql(resolveRestoreDestination({ data }), options, async (server) => {
+  const command = [writeMysqldWrapperScript(scratchDirectory, prepareMysqlPackage())];
+  const mysqld = { command, signal: new AbortController().signal };
+  const options = { mysqld, options: PARALLEL_LOAD_OPTIONS, path: "benchmark", clusterId: "" };
+  await createDatadirFromSql(resolveRestoreDestination({ data: dataDirectory }), options, async (server) => {
     await load([`--socket=${server.socket}`, `--user=${SQL_LOADER_ACCOUNT}`]);
     const [status] = await server.query("SHOW GLOBAL STATUS LIKE 'Innodb_rows_inserted'");
     const rows = Number(status?.["Value"]);

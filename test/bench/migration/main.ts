@@ -75,11 +75,11 @@ function recordGoal(name: string, ratio: number, bound: "at most" | "at least", 
 
 /** Deletes the previous copy. */
 function prepareCopy(source: ExternalLinkSource, memoryBytes: number): Omit<CopyRequest, "dataset"> {
-  const scratch = join(directory, "target");
-  const data = join(scratch, "volume");
-  rmSync(scratch, { recursive: true, force: true });
-  mkdirSync(data, { recursive: true });
-  return { source, scratch, data, memoryBytes };
+  const scratchDirectory = join(directory, "target");
+  const dataDirectory = join(scratchDirectory, "volume");
+  rmSync(scratchDirectory, { recursive: true, force: true });
+  mkdirSync(dataDirectory, { recursive: true });
+  return { source, scratchDirectory, dataDirectory, memoryBytes };
 }
 
 async function compareCopies(source: ExternalLinkSource, dataset: BenchmarkDataset): Promise<void> {

@@ -87,11 +87,11 @@ async function startCluster(directory: string): Promise<FaultTestCluster> {
   await createNetworkBridge();
   const settings = {
     directory,
-    bundles: directory,
-    node: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
+    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
-    disk: "memory",
+    volumeBacking: "memory",
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     topology: readChoiceFromEnv<TopologyName>("TOPOLOGY", "raft", TOPOLOGY_INTENTS),
     env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(ELECTION_TIMEOUT_MS / 2) },
@@ -166,7 +166,10 @@ async function restartMember(member: FaultTestMember, setLoad: (share: number) =
 }
 
 async function switchOver(cluster: FaultTestCluster, primary: FaultTestMember): Promise<void> {
-  await waitUntil("the switchover to be accepted", async () => (await cluster.transfer(primary)) === 200);
+  await waitUntil(
+    "the switchover to be accepted",
+    async () => (await cluster.requestSwitchover(primary)) === 200,
+  );
   await waitUntil("a new primary", async () => {
     await sleep(500); // Frequent polls would take CPU from the switchover.
     return ((await cluster.primary()) ?? primary) !== primary;
@@ -221,7 +224,7 @@ async function measure(cluster: FaultTestCluster, directory: string, jars: reado
 }
 
 function saveLogs(cluster: FaultTestCluster, directory: string): void {
-  for (const { name, log } of cluster.members) cpSync(log, join(LOGS, `${name}.log`));
+  for (const { name, logFile } of cluster.members) cpSync(logFile, join(LOGS, `${name}.log`));
   for (const name of readdirSync(directory).filter((one) => one.endsWith(".log")))
     cpSync(join(directory, name), join(LOGS, name));
 }

@@ -21,31 +21,33 @@ export function computeNextDutyCycle(duty: number, utilisation: number, targetUt
 
 export class BackgroundCpuLoad {
   /** The CPU utilisation of each sample, from 0 to 1. */
-  readonly shares: number[] = [];
+  readonly utilisationSamples: number[] = [];
   private readonly timer: NodeJS.Timeout;
-  private ticks = readCpuTicks();
-  private readonly duty = { share: 0 };
-  private readonly stop = { at: Infinity };
-  private readonly work: Promise<SimulationRunResult>;
+  private lastCpuTicks = readCpuTicks();
+  private readonly dutyCycle = { share: 0 };
+  private readonly deadline = { at: Infinity };
+  private readonly simulation: Promise<SimulationRunResult>;
 
   /**
    * `targetUtilisation` ranges from 0 to 1. With `ledger`, the simulated schedules are added to the recorded
    * totals; otherwise their seeds come from the clock.
    */
   constructor(targetUtilisation: number, ledger: boolean) {
-    const { duty, stop } = this;
+    const { dutyCycle, deadline } = this;
     const workers = cpus().length * WORKERS_PER_CORE;
     const run = (from: number): Promise<SimulationRunResult> =>
       runSchedulesInParallel({
         from,
         count: Infinity,
         workers,
-        stop,
-        duty,
+        deadline,
+        dutyCycle,
         reportFailure: printProgressLine,
       });
-    this.work = ledger ? runAndRecordSimulation(run) : run(Math.floor(Date.now() / 1000) % 1_000_000_000);
-    this.work.catch(() => undefined); // `end` rethrows the error.
+    this.simulation = ledger
+      ? runAndRecordSimulation(run)
+      : run(Math.floor(Date.now() / 1000) % 1_000_000_000);
+    this.simulation.catch(() => undefined); // `end` rethrows the error.
     this.timer = setInterval(() => this.adjustDutyCycle(targetUtilisation), SAMPLE_MS);
   }
 
@@ -54,16 +56,16 @@ export class BackgroundCpuLoad {
    */
   async end(): Promise<SimulationRunResult> {
     clearInterval(this.timer);
-    this.stop.at = 0;
-    this.duty.share = 1;
-    return this.work;
+    this.deadline.at = 0;
+    this.dutyCycle.share = 1;
+    return this.simulation;
   }
 
   private adjustDutyCycle(targetUtilisation: number): void {
     const ticks = readCpuTicks();
-    const utilisation = computeCpuUtilisation(this.ticks, ticks);
-    this.ticks = ticks;
-    this.shares.push(utilisation);
-    this.duty.share = computeNextDutyCycle(this.duty.share, utilisation, targetUtilisation);
+    const utilisation = computeCpuUtilisation(this.lastCpuTicks, ticks);
+    this.lastCpuTicks = ticks;
+    this.utilisationSamples.push(utilisation);
+    this.dutyCycle.share = computeNextDutyCycle(this.dutyCycle.share, utilisation, targetUtilisation);
   }
 }

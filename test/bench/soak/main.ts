@@ -63,9 +63,9 @@ async function main(): Promise<void> {
     );
   }
   const end = await waitForHealthyCluster(CLUSTER, { deadlineMs: 180_000 });
-  const rows = [...buildMachineCpuRows(cpuLoad.shares), ...buildUsageRows(series)];
+  const resultRows = [...buildMachineCpuRows(cpuLoad.utilisationSamples), ...buildUsageRows(series)];
   await reportResults({
-    rows,
+    resultRows,
     writers,
     falseFailovers: getPrimaryAndTerm(end).term - getPrimaryAndTerm(start).term,
     minutes,
@@ -80,21 +80,21 @@ const buildMachineCpuRows = (shares: readonly number[]): BenchmarkResultRow[] =>
   );
 
 interface SoakRun {
-  readonly rows: readonly BenchmarkResultRow[];
+  readonly resultRows: readonly BenchmarkResultRow[];
   readonly writers: WriteLoadGenerator;
   readonly falseFailovers: number;
   readonly minutes: number;
 }
 
-async function reportResults({ rows, writers, falseFailovers, minutes }: SoakRun): Promise<void> {
+async function reportResults({ resultRows, writers, falseFailovers, minutes }: SoakRun): Promise<void> {
   const dataCheck = await checkDataConsistency(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
-  formatUsageTable(rows).forEach(printProgressLine);
+  formatUsageTable(resultRows).forEach(printProgressLine);
   const { length: lost } = dataCheck.lost;
   const { length: divergent } = dataCheck.divergent;
   const path = writeBenchmarkResult({
     name: "soak",
     seed: null,
-    rows,
+    rows: resultRows,
     lost,
     divergent,
     falseFailovers,

@@ -47,8 +47,8 @@ export interface DirectClientAccess {
 export class FailoverTrialClients {
   private errorText = "";
   private readonly totals: WriterTotals[] = [];
-  private assignments = 0;
-  private tail: LogTail | undefined;
+  private assignmentCount = 0;
+  private logTail: LogTail | undefined;
   private readonly child: ChildProcess;
 
   /** Starts the client process, which stays idle until the first run. */
@@ -88,10 +88,10 @@ export class FailoverTrialClients {
     load: Pick<WriterAssignment, "pauseMs" | "pool"> = {},
   ): Promise<void> {
     const log = prepareWriteLogPath(run);
-    this.tail = new LogTail(log);
+    this.logTail = new LogTail(log);
     this.send({ run, writers, log, retryMs: (writers * 1000) / MAX_RETRIES_PER_SECOND, ...load });
-    this.assignments++;
-    await waitFor("every writer's first commit", { deadlineMs, everyMs: 25 }, () => {
+    this.assignmentCount++;
+    await waitFor("every writer's first commit", { deadlineMs, intervalMs: 25 }, () => {
       const wrote = new Set(
         this.entries()
           .filter(({ outcome }) => outcome === "ok")
@@ -107,16 +107,16 @@ export class FailoverTrialClients {
   entries(): readonly WriteLogEntry[] {
     if (this.child.exitCode !== null)
       throw new Error(`the client process exited: ${this.errorText.slice(0, 500)}`);
-    return this.tail?.read() ?? [];
+    return this.logTail?.read() ?? [];
   }
 
   connections(): readonly WriterConnectionEvent[] {
-    return this.tail?.connections() ?? [];
+    return this.logTail?.connections() ?? [];
   }
 
   /** Waits for a commit acknowledged after `since`, in epoch milliseconds. */
   waitForCommit(since: number, deadlineMs: number): Promise<WriteLogEntry> {
-    return waitFor("an acknowledged write", { deadlineMs, everyMs: 10 }, () => {
+    return waitFor("an acknowledged write", { deadlineMs, intervalMs: 10 }, () => {
       const found = [...this.entries()]
         .slice(-64)
         .reverse()
@@ -128,8 +128,8 @@ export class FailoverTrialClients {
   /** Stops the run and waits for its last statement to finish. */
   async stopRun(): Promise<WriterTotals> {
     this.send({ run: "rest", writers: 0, log: "/dev/null" });
-    const assignmentCount = ++this.assignments;
-    const totals = await waitFor("the writers to stop", { deadlineMs: 15_000, everyMs: 10 }, () => {
+    const assignmentCount = ++this.assignmentCount;
+    const totals = await waitFor("the writers to stop", { deadlineMs: 15_000, intervalMs: 10 }, () => {
       const found = this.totals[assignmentCount - 1];
       return found ? { value: found } : "some writers are still running";
     });
@@ -138,14 +138,14 @@ export class FailoverTrialClients {
 
   /** The log is no longer needed once the data has been verified. */
   deleteLog(): void {
-    this.tail?.remove();
+    this.logTail?.remove();
   }
 
   async end(): Promise<void> {
-    const gone = new Promise((done) => this.child.once("exit", done));
+    const exited = new Promise((done) => this.child.once("exit", done));
     this.child.stdin?.end();
     if (this.child.exitCode !== null) return;
-    await awaitWithTimeout(15_000, gone).catch(() => this.child.kill("SIGKILL"));
+    await awaitWithTimeout(15_000, exited).catch(() => this.child.kill("SIGKILL"));
   }
 
   private send(what: WriterProcessSettings | WriterAssignment): void {
@@ -156,20 +156,20 @@ export class FailoverTrialClients {
 /** Reads a growing log incrementally. Rereading all of it would use more CPU than the clients do. */
 class LogTail {
   private offset = 0;
-  private rest = "";
-  private readonly found: WriteLogEntry[] = [];
+  private partialLine = "";
+  private readonly entries: WriteLogEntry[] = [];
   private readonly events: WriterConnectionEvent[] = [];
 
   constructor(private readonly path: string) {}
 
   read(): readonly WriteLogEntry[] {
-    if (!existsSync(this.path)) return this.found;
-    const text = this.rest + this.readAppendedText();
+    if (!existsSync(this.path)) return this.entries;
+    const text = this.partialLine + this.readAppendedText();
     const end = text.lastIndexOf("\n") + 1;
-    this.rest = text.slice(end);
-    this.found.push(...parseWriteLog(text.slice(0, end)));
+    this.partialLine = text.slice(end);
+    this.entries.push(...parseWriteLog(text.slice(0, end)));
     this.events.push(...parseConnectionEvents(text.slice(0, end)));
-    return this.found;
+    return this.entries;
   }
 
   connections(): readonly WriterConnectionEvent[] {
@@ -189,14 +189,14 @@ class LogTail {
     }
     const file = openSync(this.path, "r");
     try {
-      const pieces: string[] = [];
+      const chunks: string[] = [];
       const buffer = Buffer.alloc(65_536);
       for (let read = -1; read !== 0;) {
         read = readSync(file, buffer, 0, buffer.length, this.offset);
         this.offset += read;
-        pieces.push(buffer.toString("latin1", 0, read)); // The log is ASCII, so no character is split.
+        chunks.push(buffer.toString("latin1", 0, read)); // The log is ASCII, so no character is split.
       }
-      return pieces.join("");
+      return chunks.join("");
     } finally {
       closeSync(file);
     }

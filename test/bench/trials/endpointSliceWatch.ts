@@ -9,15 +9,15 @@ interface Slice {
 
 export interface EndpointSliceObservation {
   /** Time in epoch milliseconds. */
-  readonly at: number;
+  readonly observedAt: number;
   readonly addresses: readonly string[];
 }
 
 /** Watches one EndpointSlice until closed, and reconnects if the watch breaks. */
 export class EndpointSliceWatch {
-  private readonly seen: EndpointSliceObservation[] = [];
+  private readonly observations: EndpointSliceObservation[] = [];
   private abort: AbortController | undefined;
-  private closed = false;
+  private isClosed = false;
 
   constructor(
     private readonly namespace: string,
@@ -28,28 +28,30 @@ export class EndpointSliceWatch {
 
   /** Returns the first observation at or after `since` that includes the address. */
   findFirstWithAddress(address: string, since: number): EndpointSliceObservation | undefined {
-    return this.seen.find(({ at, addresses }) => at >= since && addresses.includes(address));
+    return this.observations.find(
+      ({ observedAt, addresses }) => observedAt >= since && addresses.includes(address),
+    );
   }
 
   /** The time of the last change in epoch milliseconds, or 0 before the first observation. */
   get changedAt(): number {
-    return this.seen.at(-1)?.at ?? 0;
+    return this.observations.at(-1)?.observedAt ?? 0;
   }
 
   /** The most recently observed addresses. */
   get addresses(): readonly string[] {
-    return this.seen.at(-1)?.addresses ?? [];
+    return this.observations.at(-1)?.addresses ?? [];
   }
 
   close(): void {
-    this.closed = true;
+    this.isClosed = true;
     this.abort?.abort();
   }
 
   private async watchUntilClosed(): Promise<void> {
     const config = new KubeConfig();
     config.loadFromFile(getSandboxPaths().kubeconfig);
-    while (!this.closed) {
+    while (!this.isClosed) {
       await this.watchOnce(new Watch(config)).catch(() => undefined);
       await sleep(200);
     }
@@ -65,10 +67,10 @@ export class EndpointSliceWatch {
   }
 
   private recordObservation({ endpoints }: Slice): void {
-    this.seen.push({
-      at: Date.now(),
+    this.observations.push({
+      observedAt: Date.now(),
       addresses: (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
     });
-    if (this.seen.length > 1000) this.seen.splice(0, 500);
+    if (this.observations.length > 1000) this.observations.splice(0, 500);
   }
 }

@@ -69,53 +69,53 @@ const PUBLISHED_CSV = join(PUBLISHED_RESULTS_DIRECTORY, "failover.csv");
 /** A scenario is skipped for the rest of the run after this many consecutive failures. */
 const MAX_CONSECUTIVE_FAILURES = 2;
 
-interface Fleet {
-  readonly subjects: ReadonlyMap<TrialClusterName, FailoverTrialCluster>;
+interface TrialClusters {
+  readonly clusters: ReadonlyMap<TrialClusterName, FailoverTrialCluster>;
   readonly getClients: (subject: FailoverTrialCluster) => FailoverTrialClients;
   readonly end: (keep: boolean) => Promise<void>;
 }
 
 async function main(): Promise<void> {
-  const rows = parseScenarioSelection(process.env["ROWS"] ?? "");
+  const scenarios = parseScenarioSelection(process.env["ROWS"] ?? "");
   const subjects = parseBaselineSelection(process.env["PEERS"] ?? "");
   const n = readPositiveNumberFromEnv("N", 100);
   const peers = readPositiveNumberFromEnv("PEER_N", n);
-  const targets: TrialCountsByCluster = Object.fromEntries(
+  const trialCounts: TrialCountsByCluster = Object.fromEntries(
     subjects.map((name) => [name, name === "porpoise" ? n : peers]),
   );
   const resume = process.env["RESUME"] === "1";
   if (resume) restoreTrialLog();
-  const raws = new FailoverTrialLog(TRIAL_LOG_PATH, { resume });
+  const trialLog = new FailoverTrialLog(TRIAL_LOG_PATH, { resume });
   const seed = readPositiveNumberFromEnv("SEED", Date.now() % 100_000);
   console.log(`seed ${seed}`);
   if (process.env["INSTALL"] !== "0") await ensureInstalledInSandbox(runTimedStep);
   const fleet = await createFleet(subjects);
-  const stop = { at: Date.now() + readPositiveNumberFromEnv("MINUTES", 24 * 60) * 60_000 };
+  const deadline = { at: Date.now() + readPositiveNumberFromEnv("MINUTES", 24 * 60) * 60_000 };
   // The first signal finishes the current trial and writes the results. A second one exits immediately.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (stop.at = 0));
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (deadline.at = 0));
   try {
     const plan = {
       fleet,
-      raws,
-      rows,
-      targets,
-      draw: createSeededRandom(seed),
-      stop,
+      trialLog,
+      scenarios,
+      trialCounts,
+      random: createSeededRandom(seed),
+      deadline,
       commit: describeCurrentCommit(),
     };
-    const known = raws.all().length;
+    const known = trialLog.all().length;
     const abandoned = await runTrials(plan);
     const written = new Set(
-      raws
+      trialLog
         .all()
         .slice(known)
         .map(({ subject }) => subject),
     );
-    for (const subject of fleet.subjects.values())
+    for (const subject of fleet.clusters.values())
       if (written.has(subject.name) && !abandoned.has(subject.name)) await compareTables(subject);
   } finally {
     await fleet.end(process.env["KEEP"] === "1");
-    publish(raws.all(), seed);
+    publish(trialLog.all(), seed);
   }
 }
 
@@ -138,7 +138,7 @@ function restoreTrialLog(): void {
   writeFileSync(TRIAL_LOG_PATH, lines.join(""));
 }
 
-async function createFleet(names: readonly TrialClusterName[]): Promise<Fleet> {
+async function createFleet(names: readonly TrialClusterName[]): Promise<TrialClusters> {
   const porpoise = await runTimedStep("creating the Porpoise cluster", () => PorpoiseTrialCluster.start());
   const peers = names.filter((name) => name !== "porpoise");
   const group =
@@ -151,7 +151,7 @@ async function createFleet(names: readonly TrialClusterName[]): Promise<Fleet> {
   const porpoiseClients = new FailoverTrialClients(porpoise.target);
   const baselineClients = baselines[0] && new FailoverTrialClients(baselines[0].target);
   return {
-    subjects: new Map<TrialClusterName, FailoverTrialCluster>([
+    clusters: new Map<TrialClusterName, FailoverTrialCluster>([
       [porpoise.name, porpoise],
       ...baselines.map((peer) => [peer.name, peer] as const),
     ]),
@@ -167,35 +167,35 @@ async function createFleet(names: readonly TrialClusterName[]): Promise<Fleet> {
   };
 }
 
-interface Plan {
-  readonly fleet: Fleet;
-  readonly raws: FailoverTrialLog;
-  readonly rows: ReturnType<typeof parseScenarioSelection>;
-  readonly targets: TrialCountsByCluster;
-  readonly draw: () => number;
-  readonly stop: { readonly at: number };
+interface FailoverRunPlan {
+  readonly fleet: TrialClusters;
+  readonly trialLog: FailoverTrialLog;
+  readonly scenarios: ReturnType<typeof parseScenarioSelection>;
+  readonly trialCounts: TrialCountsByCluster;
+  readonly random: () => number;
+  readonly deadline: { readonly at: number };
   readonly commit: string;
 }
 
 /** Runs all trials and returns the keys of the clusters and scenarios that were abandoned. */
-async function runTrials(plan: Plan): Promise<ReadonlySet<string>> {
-  const { raws, rows, targets, stop } = plan;
+async function runTrials(plan: FailoverRunPlan): Promise<ReadonlySet<string>> {
+  const { trialLog, scenarios, trialCounts, deadline } = plan;
   const lastLeaderships = new Map<TrialClusterName, PrimaryAndTerm>();
   const abandoned = new Set<string>();
   const isAbandoned = (pair: ScheduledTrial): boolean =>
     abandoned.has(formatTrialKey(pair)) || abandoned.has(pair.subject);
   for (;;) {
-    const round = scheduleNextTrialRound(rows, targets, (pair) =>
-      isAbandoned(pair) ? Infinity : raws.count(pair),
+    const round = scheduleNextTrialRound(scenarios, trialCounts, (pair) =>
+      isAbandoned(pair) ? Infinity : trialLog.count(pair),
     );
     if (round.length === 0) return abandoned;
     for (const pair of round) {
-      if (Date.now() > stop.at) {
+      if (Date.now() > deadline.at) {
         printProgressLine("stopped before all trials had run; set RESUME=1 to continue");
         return abandoned;
       }
       if (isAbandoned(pair) || (await runAndRecordTrial(plan, pair, lastLeaderships))) continue;
-      if (raws.countConsecutiveFailures(pair) >= MAX_CONSECUTIVE_FAILURES)
+      if (trialLog.countConsecutiveFailures(pair) >= MAX_CONSECUTIVE_FAILURES)
         abandoned.add(formatTrialKey(pair));
       const repaired = await repair(plan, pair);
       if (!repaired) abandoned.add(pair.subject);
@@ -204,9 +204,9 @@ async function runTrials(plan: Plan): Promise<ReadonlySet<string>> {
 }
 
 /** Returns false if the cluster does not recover, in which case the run continues without it. */
-async function repair({ fleet }: Plan, { subject }: ScheduledTrial): Promise<boolean> {
+async function repair({ fleet }: FailoverRunPlan, { subject }: ScheduledTrial): Promise<boolean> {
   try {
-    await fleet.subjects.get(subject)?.repair();
+    await fleet.clusters.get(subject)?.repair();
     return true;
   } catch (cause) {
     printProgressLine(
@@ -218,40 +218,46 @@ async function repair({ fleet }: Plan, { subject }: ScheduledTrial): Promise<boo
 
 /** Returns false if the trial failed. */
 async function runAndRecordTrial(
-  plan: Plan,
+  plan: FailoverRunPlan,
   pair: ScheduledTrial,
   lastLeaderships: Map<TrialClusterName, PrimaryAndTerm>,
 ): Promise<boolean> {
-  const { fleet, raws, draw, targets } = plan;
-  const subject = fleet.subjects.get(pair.subject);
+  const { fleet, trialLog, random, trialCounts } = plan;
+  const subject = fleet.clusters.get(pair.subject);
   if (!subject) throw new Error(`unknown benchmark cluster ${pair.subject}`);
-  const began = Date.now();
+  const startedAt = Date.now();
   try {
-    const options = { row: pair.row, subject, clients: fleet.getClients(subject), draw, commit: plan.commit };
-    const { raw, before, after } = await runFailoverTrial(options);
+    const options = {
+      scenario: pair.row,
+      subject,
+      clients: fleet.getClients(subject),
+      random,
+      commit: plan.commit,
+    };
+    const { record, primaryBefore, primaryAfter } = await runFailoverTrial(options);
     // Elections between trials also count as unexpected. Group Replication has no term that would reveal
     // them.
     const between =
       subject.name === "porpoise"
-        ? before.term - (lastLeaderships.get(subject.name)?.term ?? before.term)
+        ? primaryBefore.term - (lastLeaderships.get(subject.name)?.term ?? primaryBefore.term)
         : 0;
-    lastLeaderships.set(subject.name, after);
-    raws.add({ ...raw, falseFailovers: raw.falseFailovers + between });
-    printTrial(raws, pair, raw, targets);
-    if (raw.falseFailovers + between > 0)
+    lastLeaderships.set(subject.name, primaryAfter);
+    trialLog.add({ ...record, falseFailovers: record.falseFailovers + between });
+    printTrial(trialLog, pair, record, trialCounts);
+    if (record.falseFailovers + between > 0)
       await keepElectionLogs(
         subject,
         pair,
-        `unexpected elections: ${between} before the fault at ${raw.at}, ${raw.falseFailovers} after it`,
+        `unexpected elections: ${between} before the fault at ${record.at}, ${record.falseFailovers} after it`,
       );
     return true;
   } catch (cause) {
     lastLeaderships.delete(subject.name);
     const unexplained = cause instanceof UnexpectedElectionError ? 1 : 0;
     const none = { acknowledged: 0, lost: 0, divergent: 0, falseFailovers: unexplained };
-    const at = new Date(began).toISOString();
+    const at = new Date(startedAt).toISOString();
     const failed = getFirstErrorLine(cause);
-    raws.add({ ...pair, at, commit: plan.commit, cycleMs: Date.now() - began, ...none, failed });
+    trialLog.add({ ...pair, at, commit: plan.commit, cycleMs: Date.now() - startedAt, ...none, failed });
     printProgressLine(`${formatTrialKey(pair)}: failed: ${failed}`);
     if (unexplained > 0) await keepElectionLogs(subject, pair, cause);
     return false;
@@ -276,12 +282,12 @@ function printTrial(
 ): void {
   const count = `${raws.count(pair)}/${targets[pair.subject]}`;
   const bad = raw.lost + raw.divergent + raw.falseFailovers;
-  const flaw =
+  const anomalies =
     bad === 0 ? "" : `  LOST ${raw.lost} DIVERGENT ${raw.divergent} ELECTIONS ${raw.falseFailovers}`;
   const phases = Object.entries(raw.phasesMs ?? {}).map(([phase, ms]) => `${phase} ${Math.round(ms)}`);
   const back = raw.backMs === undefined ? "" : `rejoined after ${formatMsAsSeconds(raw.backMs)}, `;
   printProgressLine(
-    `${formatTrialKey(pair).padEnd(46)} ${count.padStart(7)} ${String(raw.outageMs).padStart(6)} ms  ${back}cycle ${formatMsAsSeconds(raw.cycleMs)}  ${phases.join(" ")}${flaw}`,
+    `${formatTrialKey(pair).padEnd(46)} ${count.padStart(7)} ${String(raw.outageMs).padStart(6)} ms  ${back}cycle ${formatMsAsSeconds(raw.cycleMs)}  ${phases.join(" ")}${anomalies}`,
   );
 }
 

@@ -6,8 +6,8 @@ import { OUTAGE_PHASES, type OutagePhase, type OutagePhaseDurations } from "./ph
 import { renderSvgBar, renderSvgDocument, renderSvgShape, renderSvgText } from "../../kit/command/svg";
 
 export interface ScenarioPhaseDurations {
-  readonly row: string;
-  readonly splits: readonly OutagePhaseDurations[];
+  readonly scenario: string;
+  readonly durationsByTrial: readonly OutagePhaseDurations[];
 }
 
 /**
@@ -43,10 +43,10 @@ export function computeMeanPhaseDurations(splits: readonly OutagePhaseDurations[
 /** Returns the chart as SVG, omitting scenarios without measurements. */
 export function renderPhaseChart(title: string, stacks: readonly ScenarioPhaseDurations[]): string {
   const rows = stacks
-    .filter(({ splits }) => splits.length > 0)
-    .map(({ row, splits }) => {
-      const pieces = computeMeanPhaseDurations(splits);
-      return { row, pieces, total: pieces.reduce((sum, [, ms]) => sum + ms, 0) };
+    .filter(({ durationsByTrial }) => durationsByTrial.length > 0)
+    .map(({ scenario, durationsByTrial }) => {
+      const pieces = computeMeanPhaseDurations(durationsByTrial);
+      return { row: scenario, pieces, total: pieces.reduce((sum, [, ms]) => sum + ms, 0) };
     });
   const maxTotalMs = Math.max(1, ...rows.map(({ total }) => total));
   const scale = (ms: number): number => (ms / maxTotalMs) * (WIDTH - LEFT - RIGHT);

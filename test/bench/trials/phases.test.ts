@@ -23,17 +23,17 @@ test("splits an outage using the failover record, the EndpointSlice update and t
     total: 85,
   };
   const contacts = [
-    { writer: 1, at: epoch(150), what: "reached" },
-    { writer: 0, at: epoch(240), what: "reached" },
-    { writer: 0, at: epoch(260), what: "greeted" },
-    { writer: 0, at: epoch(900), what: "greeted" },
+    { writer: 1, at: epoch(150), type: "reached" },
+    { writer: 0, at: epoch(240), type: "reached" },
+    { writer: 0, at: epoch(260), type: "greeted" },
+    { writer: 0, at: epoch(900), type: "greeted" },
   ] as const;
-  const marks: OutagePhaseBoundary[] = [
+  const boundaries: OutagePhaseBoundary[] = [
     ...computePromotionBoundaries({ at: at(145), phasesMs }),
     { phase: "publication", until: epoch(155) },
     ...computeReconnectBoundaries(contacts, { writer: 0, at: epoch(270) }),
   ];
-  expect(splitOutageIntoPhases(marks, epoch(-5), epoch(270))).toEqual({
+  expect(splitOutageIntoPhases(boundaries, epoch(-5), epoch(270))).toEqual({
     detection: 65,
     votes: 20,
     drain: 40,
@@ -48,13 +48,13 @@ test("splits an outage using the failover record, the EndpointSlice update and t
 });
 
 test("the kube-proxy phase is 0 when a client connects before the EndpointSlice update is observed", () => {
-  const marks: OutagePhaseBoundary[] = [
+  const boundaries: OutagePhaseBoundary[] = [
     { phase: "detection", until: 50 },
     { phase: "publication", until: 80 },
     { phase: "kube-proxy", until: 70 },
     { phase: "commit", until: 100 },
   ];
-  expect(splitOutageIntoPhases(marks, 0, 100)).toEqual({
+  expect(splitOutageIntoPhases(boundaries, 0, 100)).toEqual({
     detection: 50,
     publication: 30,
     "kube-proxy": 0,
@@ -63,15 +63,15 @@ test("the kube-proxy phase is 0 when a client connects before the EndpointSlice 
 });
 
 test("for any boundaries, phase durations are non-negative and add up to the outage", () => {
-  const mark = fc.record({
+  const boundary = fc.record({
     phase: fc.constantFrom(...OUTAGE_PHASES),
     until: fc.integer({ min: -500, max: 2000 }),
   });
   fc.assert(
-    fc.property(fc.array(mark, { minLength: 1 }), fc.integer({ min: 0, max: 1500 }), (marks, ms) => {
-      const pieces = Object.values(splitOutageIntoPhases(marks, 0, ms));
-      expect(pieces.every((piece) => piece >= 0)).toBe(true);
-      expect(pieces.reduce((sum, piece) => sum + piece, 0)).toBeCloseTo(ms, 3);
+    fc.property(fc.array(boundary, { minLength: 1 }), fc.integer({ min: 0, max: 1500 }), (boundaries, ms) => {
+      const durations = Object.values(splitOutageIntoPhases(boundaries, 0, ms));
+      expect(durations.every((durationMs) => durationMs >= 0)).toBe(true);
+      expect(durations.reduce((sum, durationMs) => sum + durationMs, 0)).toBeCloseTo(ms, 3);
     }),
     { seed: 4 },
   );

@@ -58,9 +58,9 @@ export function computeReconnectBoundaries(
   contacts: readonly WriterConnectionEvent[],
   first: { readonly writer: number; readonly at: number },
 ): OutagePhaseBoundary[] {
-  const last = (what: WriterConnectionEvent["what"]): number | undefined =>
+  const last = (what: WriterConnectionEvent["type"]): number | undefined =>
     contacts
-      .filter((contact) => contact.what === what && contact.writer === first.writer && contact.at <= first.at)
+      .filter((contact) => contact.type === what && contact.writer === first.writer && contact.at <= first.at)
       .map(({ at }) => at)
       .sort((a, b) => b - a)[0];
   const reached = last("reached");

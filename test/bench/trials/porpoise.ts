@@ -49,18 +49,18 @@ const MAX_LAG_MS = 1_000;
 
 export class PorpoiseTrialCluster implements FailoverTrialCluster {
   readonly name = "porpoise";
-  private readonly slice: EndpointSliceWatch;
-  private readonly replicas: EndpointSliceWatch;
+  private readonly primarySlice: EndpointSliceWatch;
+  private readonly replicaSlice: EndpointSliceWatch;
 
   /** The UID of the deleted pod. Its agent reports a healthy status for as long as the pod exists. */
-  private deleted: string | undefined;
+  private deletedPodUid: string | undefined;
 
   private constructor(
     readonly ref: ClusterRef,
     readonly target: ClientConnectionOptions,
   ) {
-    this.slice = new EndpointSliceWatch(ref.namespace, resourceNames.primarySlice(ref.name));
-    this.replicas = new EndpointSliceWatch(ref.namespace, resourceNames.replicasSlice(ref.name));
+    this.primarySlice = new EndpointSliceWatch(ref.namespace, resourceNames.primarySlice(ref.name));
+    this.replicaSlice = new EndpointSliceWatch(ref.namespace, resourceNames.replicasSlice(ref.name));
   }
 
   /** Creates the example cluster unless it already exists. */
@@ -88,8 +88,8 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
   }
 
   close(): void {
-    this.slice.close();
-    this.replicas.close();
+    this.primarySlice.close();
+    this.replicaSlice.close();
   }
 
   /** Deletes the cluster and its volumes. */
@@ -107,13 +107,13 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
   }
 
   getLastEndpointChange(): number {
-    return Math.max(this.slice.changedAt, this.replicas.changedAt);
+    return Math.max(this.primarySlice.changedAt, this.replicaSlice.changedAt);
   }
 
-  async prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
+  async prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     const pod = (await readInstancePods(this.ref)).find(({ instance }) => instance === primary);
     if (!pod) throw new Error(`the pod of instance ${primary} was not found`);
-    this.deleted = POD_TERMINATING_FAULTS.includes(fault) ? pod.uid : undefined;
+    this.deletedPodUid = POD_TERMINATING_FAULTS.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareSwitchover(this.ref, pod);
     if (fault === "clients-cut") return () => killClientSessions(this.target, pod.ip ?? "");
     // The drain also evicts the controller, but skips the baseline's pods, which their own trials need.
@@ -135,9 +135,11 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     await getSandboxKubeClient().create(operation);
     await waitFor(
       "the rolling restart to reach the primary",
-      { deadlineMs: READY_TIMEOUT_MS, everyMs: 100 },
+      { deadlineMs: READY_TIMEOUT_MS, intervalMs: 100 },
       () =>
-        this.slice.addresses.includes(ip) ? "the Service still routes to the primary" : { value: undefined },
+        this.primarySlice.addresses.includes(ip)
+          ? "the Service still routes to the primary"
+          : { value: undefined },
     );
     return { at };
   }
@@ -151,7 +153,7 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     let listedAt = Date.now();
     const found = await waitFor(
       "a primary to be elected in a new term",
-      { deadlineMs, everyMs: 100 },
+      { deadlineMs, intervalMs: 100 },
       async () => {
         // During a slow failover, a re-created pod with a new address can become the primary.
         if (Date.now() - listedAt > POD_LIST_MAX_AGE_MS)
@@ -171,10 +173,10 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
   async waitForRejoin(instance: string, deadlineMs: number): Promise<void> {
     await waitFor(
       `${instance} to rejoin the quorum`,
-      { deadlineMs, everyMs: REJOIN_POLL_INTERVAL_MS },
+      { deadlineMs, intervalMs: REJOIN_POLL_INTERVAL_MS },
       async () => {
         const pods = await readInstancePods(this.ref);
-        if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
+        if (pods.some(({ uid }) => uid === this.deletedPodUid)) return "the deleted pod still exists";
         const members = await readMemberStatuses(pods, 500);
         const [own, primary] = [members.get(instance), findWritablePrimary({ members })];
         if (!primary) return "there is no primary";
@@ -195,22 +197,22 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     const pods = (await readInstancePods(this.ref)).filter(({ instance }) => instance === primary);
     const ip = pods[0]?.ip ?? "";
     const record = (await readMemberStatuses(pods)).get(primary)?.lastFailover;
-    const seen = this.slice.findFirstWithAddress(ip, since);
+    const seen = this.primarySlice.findFirstWithAddress(ip, since);
     return [
       ...(record === undefined || Date.parse(record.at) < since ? [] : computePromotionBoundaries(record)),
-      ...(seen === undefined ? [] : [{ phase: "publication", until: seen.at } as const]),
+      ...(seen === undefined ? [] : [{ phase: "publication", until: seen.observedAt } as const]),
     ];
   }
 
   async readMemberData(
     run: string,
-    { checksums }: { readonly checksums: boolean },
+    { checksums: computeChecksums }: { readonly checksums: boolean },
   ): Promise<InstanceDataSnapshot[]> {
     const witness = resourceNames.witness(this.ref.name);
     const pods = (await readInstancePods(this.ref)).filter(({ instance }) => instance !== witness);
     return Promise.all(
       pods.map(({ instance, ip = "" }) =>
-        readInstanceData(this.target, { instance, ip, runs: [run], checksums }),
+        readInstanceData(this.target, { instance, ip, runs: [run], computeChecksums }),
       ),
     );
   }
@@ -230,7 +232,7 @@ const STABLE_MS = 10_000;
 /** Waits until no term or agent process has changed for `STABLE_MS`. Throws on timeout. */
 async function waitForStableAgents(ref: ClusterRef): Promise<void> {
   let seen = { shape: "", since: 0 };
-  await waitFor("agent restarts to finish", { deadlineMs: READY_TIMEOUT_MS, everyMs: 500 }, async () => {
+  await waitFor("agent restarts to finish", { deadlineMs: READY_TIMEOUT_MS, intervalMs: 500 }, async () => {
     const members = await readMemberStatuses(await readInstancePods(ref));
     const shape = [...members].map(([name, { term, pid }]) => `${name} ${term} ${pid?.agent}`).join();
     if (shape !== seen.shape) seen = { shape, since: Date.now() };
@@ -239,7 +241,7 @@ async function waitForStableAgents(ref: ClusterRef): Promise<void> {
 }
 
 function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<PrimaryAndTerm> {
-  return waitFor("all three members to join the quorum", { deadlineMs, everyMs: 100 }, async () => {
+  return waitFor("all three members to join the quorum", { deadlineMs, intervalMs: 100 }, async () => {
     const pods = await readInstancePods(ref);
     const endpoint = (service: "primary" | "replicas"): Promise<PublishedEndpoints> =>
       readServiceEndpoints(ref, service).catch((): PublishedEndpoints => ({ addresses: [] }));

@@ -54,14 +54,14 @@ describe("failover charts", () => {
   test("the phase chart matches its golden file", async () => {
     const stacks = [
       {
-        row: "mysqld-sigkill",
-        splits: [
+        scenario: "mysqld-sigkill",
+        durationsByTrial: [
           { detection: 100, votes: 50 },
           { detection: 200, commit: 10 },
         ],
       },
-      { row: "partition", splits: [{ detection: 900, "kube-proxy": 80 }] },
-      { row: "unmeasured", splits: [] },
+      { scenario: "partition", durationsByTrial: [{ detection: 900, "kube-proxy": 80 }] },
+      { scenario: "unmeasured", durationsByTrial: [] },
     ];
     await expect(renderPhaseChart("phases", stacks)).toMatchFileSnapshot(golden("bars.svg"));
   });

@@ -83,8 +83,10 @@ export function computeSafetyTotals(trials: readonly FailoverTrialRecord[]): Fai
 /** Returns the SVG chart of Porpoise's failover phases. */
 export function renderFailoverChart(trials: readonly FailoverTrialRecord[]): string {
   const stacks = FAILOVER_SCENARIO_NAMES.map((name) => ({
-    row: name,
-    splits: selectSuccessfulTrials(trials, name, "porpoise").flatMap(({ phasesMs }) => phasesMs ?? []),
+    scenario: name,
+    durationsByTrial: selectSuccessfulTrials(trials, name, "porpoise").flatMap(
+      ({ phasesMs }) => phasesMs ?? [],
+    ),
   }));
   return renderPhaseChart("Porpoise: where the time goes (means, ms; last OK to first OK)", stacks);
 }

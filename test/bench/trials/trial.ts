@@ -42,37 +42,37 @@ const POLLING_PAUSE_MS = 1_200;
 const PLANNED_FAULTS: readonly FailoverTrialFault[] = ["transfer", "clients-cut", ...POD_TERMINATING_FAULTS];
 
 export interface FailoverTrialOptions {
-  readonly row: FailoverScenarioName;
+  readonly scenario: FailoverScenarioName;
   readonly subject: FailoverTrialCluster;
   readonly clients: FailoverTrialClients;
   /** Returns a random number in [0, 1). */
-  readonly draw: () => number;
+  readonly random: () => number;
   readonly commit: string;
 }
 
 export interface FailoverTrialResult {
-  readonly raw: FailoverTrialRecord;
-  readonly before: PrimaryAndTerm;
-  readonly after: PrimaryAndTerm;
+  readonly record: FailoverTrialRecord;
+  readonly primaryBefore: PrimaryAndTerm;
+  readonly primaryAfter: PrimaryAndTerm;
 }
 
 /** Injects the fault, waits for the cluster to recover and verifies the data. Throws if a step times out. */
 export async function runFailoverTrial(options: FailoverTrialOptions): Promise<FailoverTrialResult> {
-  const { row, subject, clients, draw } = options;
-  const { fault, writers } = FAILOVER_SCENARIOS[row];
-  const began = Date.now();
+  const { scenario, subject, clients, random } = options;
+  const { fault, writers } = FAILOVER_SCENARIOS[scenario];
+  const startedAt = Date.now();
   await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
   await waitForStableEndpoints(subject);
-  const before = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
-  const inject = await subject.prepare(fault, before.primary);
-  const run = `${began.toString(36)}-${process.pid.toString(36)}`;
+  const primaryBefore = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
+  const inject = await subject.prepareFault(fault, primaryBefore.primary);
+  const run = `${startedAt.toString(36)}-${process.pid.toString(36)}`;
   await clients.startRun(run, writers);
   let recovery: Recovery;
   try {
-    await sleep(WARM_UP_MS.least + draw() * WARM_UP_MS.spread);
+    await sleep(WARM_UP_MS.least + random() * WARM_UP_MS.spread);
     const injected = await inject();
     if (PLANNED_FAULTS.includes(fault)) await sleep(POLLING_PAUSE_MS);
-    recovery = await waitForRecovery(options, before, injected);
+    recovery = await waitForRecovery(options, primaryBefore, injected);
   } catch (cause) {
     await clients.stopRun().catch(() => undefined);
     throw cause;
@@ -80,21 +80,21 @@ export async function runFailoverTrial(options: FailoverTrialOptions): Promise<F
   const totals = await clients.stopRun();
   const dataCheck = await verifyTrialData(subject, [{ run, entries: clients.entries() }]);
   const end = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
-  const raw: FailoverTrialRecord = {
-    row,
+  const record: FailoverTrialRecord = {
+    row: scenario,
     subject: subject.name,
-    at: new Date(recovery.at).toISOString(),
+    at: new Date(recovery.faultAt).toISOString(),
     commit: options.commit,
     ...(await measureOutage(options, recovery)),
-    cycleMs: Date.now() - began,
+    cycleMs: Date.now() - startedAt,
     acknowledged: totals.acknowledged,
     lost: dataCheck.lost.length,
     divergent: dataCheck.divergent.length,
-    falseFailovers: end.term - recovery.after.term,
+    falseFailovers: end.term - recovery.newPrimary.term,
   };
   if (dataCheck.lost.length + dataCheck.divergent.length === 0 && process.env["LOGS"] !== "1")
     clients.deleteLog();
-  return { raw, before, after: end };
+  return { record, primaryBefore, primaryAfter: end };
 }
 
 /** All clusters in the run. An endpoint change in one of them delays kube-proxy's updates for the others. */
@@ -104,7 +104,7 @@ export async function waitForStableEndpoints(subject: FailoverTrialCluster): Pro
   subjects.add(subject);
   await waitFor(
     "the Service endpoints to stop changing",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 50 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 50 },
     () => {
       const stableMs = Date.now() - Math.max(...[...subjects].map((one) => one.getLastEndpointChange()));
       return stableMs >= ENDPOINT_SETTLE_MS ? { value: undefined } : `changed ${stableMs} ms ago`;
@@ -113,10 +113,10 @@ export async function waitForStableEndpoints(subject: FailoverTrialCluster): Pro
 }
 
 interface Recovery {
-  readonly at: number;
-  readonly after: PrimaryAndTerm;
-  readonly backAt: number;
-  readonly marks: Awaited<ReturnType<FailoverTrialCluster["readPhaseBoundaries"]>>;
+  readonly faultAt: number;
+  readonly newPrimary: PrimaryAndTerm;
+  readonly rejoinedAt: number;
+  readonly phaseBoundaries: Awaited<ReturnType<FailoverTrialCluster["readPhaseBoundaries"]>>;
 }
 
 /**
@@ -124,22 +124,22 @@ interface Recovery {
  * rejoin.
  */
 async function waitForRecovery(
-  { row, subject, clients }: FailoverTrialOptions,
+  { scenario, subject, clients }: FailoverTrialOptions,
   before: PrimaryAndTerm,
   injected: InjectedFault,
 ): Promise<Recovery> {
   let undo = injected.undo;
   try {
-    const keepsPrimary = FAILOVER_SCENARIOS[row].fault === "clients-cut";
-    const after = keepsPrimary
+    const keepsPrimary = FAILOVER_SCENARIOS[scenario].fault === "clients-cut";
+    const newPrimary = keepsPrimary
       ? before
       : await subject.waitForNewPrimary(before, injected.at, FAILOVER_TIMEOUT_MS);
     await clients.waitForCommit(Date.now(), FAILOVER_TIMEOUT_MS);
-    const marks = await subject.readPhaseBoundaries(injected.at, after);
+    const phaseBoundaries = await subject.readPhaseBoundaries(injected.at, newPrimary);
     await undo?.();
     undo = undefined;
     await subject.waitForRejoin(before.primary, HEALTHY_TIMEOUT_MS);
-    return { at: injected.at, after, backAt: Date.now(), marks };
+    return { faultAt: injected.at, newPrimary, rejoinedAt: Date.now(), phaseBoundaries };
   } finally {
     await undo?.();
   }
@@ -152,12 +152,12 @@ type OutageMeasurements = Pick<
 
 async function measureOutage(
   { clients }: FailoverTrialOptions,
-  { at, backAt, marks }: Recovery,
+  { faultAt, rejoinedAt, phaseBoundaries }: Recovery,
 ): Promise<OutageMeasurements> {
   const entries = clients.entries();
-  const window = { from: at, to: Date.now() };
+  const window = { from: faultAt, to: Date.now() };
   const outage = findLongestWriteGap(entries, window);
-  const backMs = backAt - at;
+  const backMs = rejoinedAt - faultAt;
   if (!outage)
     return Promise.resolve({
       backMs,
@@ -167,10 +167,14 @@ async function measureOutage(
   const clientBoundaries =
     first === undefined ? [] : computeReconnectBoundaries(clients.connections(), first);
   return {
-    outageMs: outage.ms,
+    outageMs: outage.durationMs,
     worstWriterMs: Math.max(...measureWriteGapPerWriter(entries, window)),
     backMs,
-    phasesMs: splitOutageIntoPhases([...marks, ...clientBoundaries], outage.lastOkAt, outage.firstOkAt),
+    phasesMs: splitOutageIntoPhases(
+      [...phaseBoundaries, ...clientBoundaries],
+      outage.lastOkAt,
+      outage.firstOkAt,
+    ),
   };
 }
 
@@ -199,7 +203,7 @@ export async function verifyTrialData(
   };
   return waitFor(
     "all members to have the same data",
-    { deadlineMs: VERIFY_TIMEOUT_MS, everyMs: 50 },
+    { deadlineMs: VERIFY_TIMEOUT_MS, intervalMs: 50 },
     probe,
   ).catch((cause: unknown) => {
     if (!last) throw new Error(`failed to verify the data: ${getFirstErrorLine(cause)}`, { cause });

@@ -31,7 +31,7 @@ export interface FailoverTrialCluster {
   /** Returns when an endpoint of the cluster's Services last changed, in epoch milliseconds. */
   getLastEndpointChange(): number;
   /** Does the lookups for a fault in advance, and returns a function that injects it. */
-  prepare(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
+  prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
   /**
    * Throws on timeout, and throws UnexpectedElectionError if the new primary was elected before the fault.
    */

@@ -29,7 +29,7 @@ export interface FailoverTrialRecord extends ScheduledTrial {
 
 /** Without `resume`, an existing log is renamed and kept. */
 export class TrialLog<Trial> {
-  protected readonly lines: Trial[];
+  protected readonly trials: Trial[];
 
   constructor(
     private readonly path: string,
@@ -38,15 +38,15 @@ export class TrialLog<Trial> {
     mkdirSync(dirname(path), { recursive: true });
     if (!resume && existsSync(path))
       renameSync(path, `${path}.${new Date().toISOString().replace(/\W/g, "")}`);
-    this.lines = existsSync(path) ? parseTrialLog<Trial>(readFileSync(path, "utf8")) : [];
+    this.trials = existsSync(path) ? parseTrialLog<Trial>(readFileSync(path, "utf8")) : [];
   }
 
   all(): readonly Trial[] {
-    return this.lines;
+    return this.trials;
   }
 
   add(raw: Trial): void {
-    this.lines.push(raw);
+    this.trials.push(raw);
     appendFileSync(this.path, `${JSON.stringify(raw)}\n`);
   }
 }
@@ -54,14 +54,14 @@ export class TrialLog<Trial> {
 export class FailoverTrialLog extends TrialLog<FailoverTrialRecord> {
   /** Counts the successful trials of a scenario on a cluster. */
   count(pair: ScheduledTrial): number {
-    return this.lines.filter(
+    return this.trials.filter(
       (one) => formatTrialKey(one) === formatTrialKey(pair) && one.outageMs !== undefined,
     ).length;
   }
 
   /** Counts the failures since the last successful trial of a scenario on a cluster. */
   countConsecutiveFailures(pair: ScheduledTrial): number {
-    const own = this.lines.filter((one) => formatTrialKey(one) === formatTrialKey(pair)).reverse();
+    const own = this.trials.filter((one) => formatTrialKey(one) === formatTrialKey(pair)).reverse();
     const good = own.findIndex(({ outageMs }) => outageMs !== undefined);
     return good < 0 ? own.length : good;
   }

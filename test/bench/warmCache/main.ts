@@ -101,8 +101,8 @@ async function main(): Promise<void> {
     innodb_redo_log_capacity: "256M",
   };
   const cluster = await LoopbackCluster.start({
-    net: 171,
-    template: true,
+    subnet: 171,
+    usesCachedData: true,
     config,
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -127,26 +127,26 @@ async function main(): Promise<void> {
     };
     const compare = async (layout: string, target: LoopbackInstance): Promise<void> => {
       for (const [name, workload] of Object.entries(WORKLOADS)) {
-        const pairs: { cold: number; warm: number }[] = [];
+        const pairs: { coldReads: number; warmReads: number }[] = [];
         for (let seed = 1; seed <= rounds; seed += 1)
           pairs.push({
-            cold: await measure(target, workload, seed, false),
-            warm: await measure(target, workload, seed, true),
+            coldReads: await measure(target, workload, seed, false),
+            warmReads: await measure(target, workload, seed, true),
           });
         const label = `${layout}, ${name}`;
         printCompletedStep(
-          `${label}: ${pairs.map(({ cold, warm }) => `${warm} reads instead of ${cold}`).join(", ")}`,
+          `${label}: ${pairs.map(({ coldReads, warmReads }) => `${warmReads} reads instead of ${coldReads}`).join(", ")}`,
         );
         rows.push(
           ...summariseMeasurements(
             `${label}: without warming`,
             "pages",
-            pairs.map(({ cold }) => cold),
+            pairs.map(({ coldReads }) => coldReads),
           ),
           ...summariseMeasurements(
             `${label}: with / without`,
             "",
-            pairs.map(({ cold, warm }) => warm / cold),
+            pairs.map(({ coldReads, warmReads }) => warmReads / coldReads),
           ),
         );
       }

@@ -110,6 +110,6 @@ export class DefaultClient {
   /** Adds the client's commits to those that the drill verifies. */
   stop(): void {
     this.child.kill("SIGKILL");
-    this.drill.written = [...this.drill.written, { run: this.driver, entries: this.entries }];
+    this.drill.writerLogs = [...this.drill.writerLogs, { run: this.driver, entries: this.entries }];
   }
 }

@@ -16,7 +16,7 @@ export const ACCOUNT_DRILLS: readonly Drill[] = [
           await drill.kubectl("delete", "mysqluser", "orders");
           await drill.apply(buildResource("MySQLUser", { name: "renamed" }, { name: "orders" }));
         },
-        alerts: ["PorpoiseAccountFailed"],
+        expectedAlerts: ["PorpoiseAccountFailed"],
       },
     ],
     async recover(drill) {
@@ -46,7 +46,7 @@ export const ACCOUNT_DRILLS: readonly Drill[] = [
           await drill.waitUntilHealthy();
           await drill.startWriter();
         },
-        alerts: [],
+        expectedAlerts: [],
       },
     ],
   },

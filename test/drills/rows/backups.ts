@@ -47,7 +47,7 @@ export const BACKUP_DRILLS: readonly Drill[] = [
           );
           breakStore(drill);
         },
-        alerts: ["PorpoiseArchiveBehind"],
+        expectedAlerts: ["PorpoiseArchiveBehind"],
         extraWaitMs: ARCHIVE_LAG_LIMIT_MS,
       },
     ],
@@ -74,7 +74,7 @@ export const BACKUP_DRILLS: readonly Drill[] = [
           });
           await drill.patchSpec({ backup: { encryption: { secretName: "backup-key" } } });
         },
-        alerts: ["PorpoiseArchiveGap"],
+        expectedAlerts: ["PorpoiseArchiveGap"],
       },
     ],
     recover: (drill) => drill.runRunbook("PorpoiseArchiveGap", "Remedy"),
@@ -96,7 +96,7 @@ export const BACKUP_DRILLS: readonly Drill[] = [
                 .length >= 2,
           );
         },
-        alerts: ["PorpoiseBackupFailed"],
+        expectedAlerts: ["PorpoiseBackupFailed"],
       },
     ],
     async recover(drill) {
@@ -116,11 +116,11 @@ export const BACKUP_DRILLS: readonly Drill[] = [
           applySchedule(drill, "weekly", {
             schedule: `0 3 * * ${(new Date().getUTCDay() + 3) % 7}`,
           }),
-        alerts: [],
+        expectedAlerts: [],
       },
-      { act: applyBlockedSchedule, alerts: ["PorpoiseNeverBackedUp"], extraWaitMs: TWO_RUNS_MS },
+      { act: applyBlockedSchedule, expectedAlerts: ["PorpoiseNeverBackedUp"], extraWaitMs: TWO_RUNS_MS },
       // The weekly schedule remains, and the cluster still has no backup.
-      { act: deleteSchedule, alerts: [] },
+      { act: deleteSchedule, expectedAlerts: [] },
     ],
   },
   {
@@ -135,7 +135,7 @@ export const BACKUP_DRILLS: readonly Drill[] = [
           await takeBackup(drill, "first");
           await applyBlockedSchedule(drill);
         },
-        alerts: ["PorpoiseBackupOverdue"],
+        expectedAlerts: ["PorpoiseBackupOverdue"],
         extraWaitMs: TWO_RUNS_MS,
       },
     ],

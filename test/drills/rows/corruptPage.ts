@@ -80,7 +80,7 @@ export const CORRUPT_PAGE_DRILLS: readonly Drill[] = [
     instances: [3],
     // Otherwise the restarted replica might read the page, and never become the primary.
     spec: () => ({ config: { ...BASE_SPEC.config, innodb_buffer_pool_load_at_startup: "OFF" } }),
-    stages: [{ act: corruptPrimary, alerts: ["PorpoiseDataCorrupt"] }],
+    stages: [{ act: corruptPrimary, expectedAlerts: ["PorpoiseDataCorrupt"] }],
     // Members are down or behind while they are fenced, restarted or rebuilt.
     possibleAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter", "PorpoiseReplicaBehind"],
     async recover(drill) {

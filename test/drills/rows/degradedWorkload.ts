@@ -74,7 +74,7 @@ export const DEGRADED_WORKLOAD_DRILLS: readonly Drill[] = [
     stages: [
       {
         act: degradeWorkload,
-        alerts: [AUTO_INCREMENT_ALERT, THREADS_ALERT, UNDO_ALERT],
+        expectedAlerts: [AUTO_INCREMENT_ALERT, THREADS_ALERT, UNDO_ALERT],
         // The pause between two scans of the AUTO_INCREMENT columns is not shortened.
         extraWaitMs: 120_000,
       },

@@ -124,7 +124,7 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
     name: "oom-loop",
     instances: [1, 3],
     spec: () => ({ resources: { ...BASE_SPEC.resources, limits: { memory: "1Gi" } } }),
-    stages: [{ act: crashUntilAlerted, alerts: ["PorpoiseMemberRestarting"] }],
+    stages: [{ act: crashUntilAlerted, expectedAlerts: ["PorpoiseMemberRestarting"] }],
     async recover(drill) {
       expect(await drill.runRunbook("PorpoiseMemberRestarting", "Diagnosis")).toContain("OOM kill");
       await drill.runRunbook("PorpoiseMemberRestarting", "Remedy", "patch");
@@ -141,7 +141,7 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
       resources: { ...BASE_SPEC.resources, limits: { memory: "1Gi" } },
       config: { innodb_redo_log_capacity: "64M" },
     }),
-    stages: [{ act: retryMemoryHungryQuery, alerts: ["PorpoiseMemberRestarting"] }],
+    stages: [{ act: retryMemoryHungryQuery, expectedAlerts: ["PorpoiseMemberRestarting"] }],
     possibleAlerts: ["PorpoiseManyFailovers", "PorpoiseWritesMissTheirGoal"],
     recover: applyRecommendedLimit,
   },
@@ -152,8 +152,11 @@ export const EXHAUSTED_RESOURCE_DRILLS: readonly Drill[] = [
     spec: () => ({ storage: { size: "1Gi", storageClass: CSI_STORAGE_CLASSES.growing } }),
     hasOwnFileSystems: true,
     stages: [
-      { act: (drill) => fillVolumes(drill, "/data/filler", 60 * MIB), alerts: ["PorpoiseVolumeNearlyFull"] },
-      { act: fillVolumesUnderLoad, alerts: ["PorpoiseNobodyWrites"] },
+      {
+        act: (drill) => fillVolumes(drill, "/data/filler", 60 * MIB),
+        expectedAlerts: ["PorpoiseVolumeNearlyFull"],
+      },
+      { act: fillVolumesUnderLoad, expectedAlerts: ["PorpoiseNobodyWrites"] },
     ],
     // mysqld usually waits for space. If it aborts instead, every start fails until the volume has grown.
     possibleAlerts: ["PorpoiseMemberRestarting"],

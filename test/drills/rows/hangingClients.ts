@@ -12,7 +12,7 @@ import type { Drill } from "../drill";
 import { placePrimary } from "../members";
 
 /** Set by the first stage. The drill runs alone. */
-let scene: { readonly primary: string; readonly node: string; readonly clients: readonly DefaultClient[] };
+let state: { readonly primary: string; readonly node: string; readonly clients: readonly DefaultClient[] };
 
 /** Waits until the status and the proxies' objects are as expected. */
 function waitForProxies(drill: DrillContext, expected: string): Promise<void> {
@@ -38,7 +38,7 @@ function waitForProxyPods(drill: DrillContext, count: number, isNew = (_: string
 async function observeClients(occasion: string, action: () => Promise<unknown>): Promise<void> {
   const sinceMs = Date.now();
   await action();
-  for (const client of scene.clients) await client.waitForEveryWriter(occasion, sinceMs);
+  for (const client of state.clients) await client.waitForEveryWriter(occasion, sinceMs);
 }
 
 async function moveProxiesToEveryNode(drill: DrillContext): Promise<void> {
@@ -46,7 +46,7 @@ async function moveProxiesToEveryNode(drill: DrillContext): Promise<void> {
   const { primary, node } = await placePrimary(drill);
   const clientNode = SANDBOX_NODES.find(({ name }) => name !== node)?.name ?? "";
   drill.log(`the primary ${primary} runs on ${node}, and the clients on ${clientNode}`);
-  scene = { primary, node, clients: await DefaultClient.startAll(drill, clientNode) };
+  state = { primary, node, clients: await DefaultClient.startAll(drill, clientNode) };
   await observeClients("at the start", async () => undefined);
   await observeClients("after the change to perNode", async () => {
     await drill.patchSpec({ proxy: { placement: "perNode" } });
@@ -56,7 +56,7 @@ async function moveProxiesToEveryNode(drill: DrillContext): Promise<void> {
 }
 
 async function losePrimaryNode(drill: DrillContext): Promise<void> {
-  const { primary, node } = scene;
+  const { primary, node } = state;
   expect((await readCluster(drill.cluster))?.status?.primary).toBe(primary);
   drill.cleanups.push(() => reconnectNode(node));
   await observeClients("after the loss of the node", async () => {
@@ -72,8 +72,8 @@ async function losePrimaryNode(drill: DrillContext): Promise<void> {
 
 /** Also covers the routing for older Kubernetes versions, a surge update and the change back. */
 async function restoreNodeAndPlacement(drill: DrillContext): Promise<void> {
-  expect(drill.alerts.flatMap(({ labels }) => labels["instance"] ?? [])).toEqual([scene.primary]);
-  await reconnectNode(scene.node);
+  expect(drill.alerts.flatMap(({ labels }) => labels["instance"] ?? [])).toEqual([state.primary]);
+  await reconnectNode(state.node);
   await waitForProxies(drill, "DaemonSet: 3 of 3 ready, routing PreferSameNode");
   await drill.waitUntilHealthy();
   await observeClients("after an update with Local routing", async () => {
@@ -87,7 +87,7 @@ async function restoreNodeAndPlacement(drill: DrillContext): Promise<void> {
     await waitForProxies(drill, "Deployment PodDisruptionBudget: 2 of 2 ready, routing any");
     await waitForProxyPods(drill, 2);
   });
-  for (const client of scene.clients) client.stop();
+  for (const client of state.clients) client.stop();
 }
 
 export const HANGING_CLIENTS_DRILL: Drill = {
@@ -97,8 +97,8 @@ export const HANGING_CLIENTS_DRILL: Drill = {
   // The clients' recovery time is measured with the default failure detection.
   spec: () => ({ proxy: { type: "haproxy" }, failover: {}, pod: { antiAffinity: "required" } }),
   stages: [
-    { act: moveProxiesToEveryNode, alerts: [] },
-    { act: losePrimaryNode, alerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"] },
+    { act: moveProxiesToEveryNode, expectedAlerts: [] },
+    { act: losePrimaryNode, expectedAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"] },
   ],
   possibleAlerts: ["PorpoiseWritesMissTheirGoal"],
   recover: restoreNodeAndPlacement,

@@ -16,7 +16,10 @@ export const TOTAL_LOSS_DRILL: Drill = {
   name: "total-loss",
   instances: [1, 3],
   stages: [
-    { act: (drill) => losePods(drill, `${LABEL.component}=instance`), alerts: ["PorpoiseNobodyWrites"] },
+    {
+      act: (drill) => losePods(drill, `${LABEL.component}=instance`),
+      expectedAlerts: ["PorpoiseNobodyWrites"],
+    },
   ],
   async recover(drill) {
     await drill.waitForSeries(`porpoise:writable:ratio_1h{namespace="${drill.namespace}"} < 1`);
@@ -60,7 +63,7 @@ export const LOST_MEMBER_DRILLS: readonly Drill[] = [
     stages: [
       {
         act: async (drill) => partitionPod(await findReplicaPod(drill), { direction: "both" }),
-        alerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
+        expectedAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
       },
     ],
     async recover(drill) {
@@ -80,7 +83,7 @@ export const LOST_MEMBER_DRILLS: readonly Drill[] = [
           await losePods(drill, `${LABEL.member}=${(await findMember(drill, "replica")).instance}`);
           await drill.waitForSeries(`ALERTS{namespace="${drill.namespace}",reason="Unschedulable"}`);
         },
-        alerts: (instances) =>
+        expectedAlerts: (instances) =>
           instances === 1
             ? ["PorpoiseNobodyWrites"]
             : ["PorpoiseClusterStalled", "PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
@@ -98,7 +101,7 @@ export const LOST_MEMBER_DRILLS: readonly Drill[] = [
     stages: [
       {
         act: (drill) => losePods(drill, `${LABEL.component}=${EXPORTER_COMPONENT}`),
-        alerts: ["PorpoiseNoMetrics"],
+        expectedAlerts: ["PorpoiseNoMetrics"],
       },
     ],
     recover: provideNodePool,
@@ -107,7 +110,7 @@ export const LOST_MEMBER_DRILLS: readonly Drill[] = [
   {
     name: "lost-majority",
     instances: [3],
-    stages: [{ act: destroyMajority, alerts: ["PorpoiseNobodyWrites"] }],
+    stages: [{ act: destroyMajority, expectedAlerts: ["PorpoiseNobodyWrites"] }],
     async recover(drill) {
       await drill.runRunbook("PorpoiseNobodyWrites", "Remedy", "recover", (command) => `${command} --yes`);
       await drill.startWriter();
@@ -122,7 +125,7 @@ export const LOST_MEMBER_DRILLS: readonly Drill[] = [
           drill.cleanups.push(() => scaleController(1));
           return scaleController(0);
         },
-        alerts: ["PorpoiseControllerSilent"],
+        expectedAlerts: ["PorpoiseControllerSilent"],
       },
     ],
     recover: () => scaleController(1),

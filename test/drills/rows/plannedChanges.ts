@@ -3,7 +3,7 @@ import { deleteCluster } from "../../kit/cluster/create";
 import type { DrillContext } from "../context";
 import type { Drill, DrillStage } from "../drill";
 
-const quiet = (act: DrillStage["act"]): readonly DrillStage[] => [{ act, alerts: [] }];
+const quiet = (act: DrillStage["act"]): readonly DrillStage[] => [{ act, expectedAlerts: [] }];
 
 const waitUntilExporterIsGone = (drill: DrillContext): Promise<void> =>
   drill.waitForSeries(`absent(porpoise_agent_up{namespace="${drill.namespace}"})`);
@@ -51,7 +51,7 @@ export const PLANNED_CHANGE_DRILLS: readonly Drill[] = [
       }),
       ...quiet(async (drill) => {
         await drill.verifyRows();
-        drill.survivors = [];
+        drill.survivingClusters = [];
         await deleteCluster(drill.cluster);
         await waitUntilExporterIsGone(drill);
       }),

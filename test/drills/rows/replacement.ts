@@ -28,10 +28,12 @@ async function expectUndisturbedWrites(drill: DrillContext, action: () => Promis
   await action();
   await drill.waitUntilHealthy();
   await drill.startWriter(); // Ends the log of the previous client.
-  const entries = drill.written.at(-1)?.entries ?? [];
+  const entries = drill.writerLogs.at(-1)?.entries ?? [];
   const failed = entries.filter(({ outcome }) => outcome !== "ok").length;
   const gap = findLongestWriteGap(entries, { from, to: Date.now() });
-  drill.log(`${entries.length} writes, ${failed} of them unacknowledged; the longest gap was ${gap?.ms} ms`);
+  drill.log(
+    `${entries.length} writes, ${failed} of them unacknowledged; the longest gap was ${gap?.durationMs} ms`,
+  );
   expect(entries.some(({ outcome, at }) => outcome === "ok" && at > from)).toBe(true);
   expect(await readStatus(drill)).toMatchObject({ primary, term, quorum: { voters: 3, alive: 3 } });
 }
@@ -118,8 +120,8 @@ export const REPLACEMENT_DRILLS: readonly Drill[] = [
       failover: { ...BASE_SPEC.failover, replaceAfter: "1m" },
     }),
     stages: [
-      { act: losePrimaryNode, alerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"] },
-      { act: allowReplacement, alerts: [] },
+      { act: losePrimaryNode, expectedAlerts: ["PorpoiseMemberDown", "PorpoiseNoSpareVoter"] },
+      { act: allowReplacement, expectedAlerts: [] },
     ],
     possibleAlerts: ["PorpoiseWritesMissTheirGoal"],
     recover: returnOldNode,
@@ -132,7 +134,7 @@ export const REPLACEMENT_DRILLS: readonly Drill[] = [
       config: { ...BASE_SPEC.config, innodb_buffer_pool_load_at_startup: "OFF" },
       failover: { ...BASE_SPEC.failover, replaceAfter: "1h" },
     }),
-    stages: [{ act: corruptReplica, alerts: [] }],
+    stages: [{ act: corruptReplica, expectedAlerts: [] }],
     possibleAlerts: ["PorpoiseDataCorrupt", "PorpoiseMemberDown", "PorpoiseNoSpareVoter"],
   },
 ];

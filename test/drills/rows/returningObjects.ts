@@ -41,7 +41,7 @@ async function replaceNamespace(drill: DrillContext): Promise<ClusterRef> {
   drill.lostNamespace = drill.namespace;
   const ref = { ...drill.cluster, namespace: await drill.createNamespace("new") };
   await provideStore(drill, ref.namespace);
-  drill.survivors = [ref];
+  drill.survivingClusters = [ref];
   return ref;
 }
 
@@ -137,14 +137,14 @@ export const RETURNING_OBJECT_DRILLS: readonly Drill[] = [
     instances: [1, 3],
     prepare: provideStoreAndAccount,
     spec: () => WITH_ARCHIVE,
-    stages: [{ act: restoreNamespaceFromStore, alerts: [] }],
+    stages: [{ act: restoreNamespaceFromStore, expectedAlerts: [] }],
   },
   {
     name: "velero-from-store",
     instances: [1, 3],
     prepare: provideStoreAndAccount,
     spec: () => WITHOUT_ARCHIVE,
-    stages: [{ act: restoreObjectsWithDataFromStore, alerts: [] }],
+    stages: [{ act: restoreObjectsWithDataFromStore, expectedAlerts: [] }],
   },
   {
     name: "velero-from-volumes",
@@ -152,8 +152,8 @@ export const RETURNING_OBJECT_DRILLS: readonly Drill[] = [
     prepare: declareAccount,
     spec: () => ({}),
     stages: [
-      { act: restoreObjectsOnVolumes, alerts: [] },
-      { act: pruneAndReapplyOperations, alerts: [] },
+      { act: restoreObjectsOnVolumes, expectedAlerts: [] },
+      { act: pruneAndReapplyOperations, expectedAlerts: [] },
     ],
   },
 ];

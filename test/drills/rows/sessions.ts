@@ -100,7 +100,7 @@ function defineBlockedAlterDrill(): Drill {
     name: "blocked-alter",
     instances: [3],
     spec: () => ({ config: { ...BASE_SPEC.config, max_connections: String(MAX_CONNECTIONS) } }),
-    stages: [{ act, alerts: ["PorpoiseLocksHoldUp"] }],
+    stages: [{ act, expectedAlerts: ["PorpoiseLocksHoldUp"] }],
     // These are true, and can be delivered just before the alert that inhibits them.
     possibleAlerts: ["PorpoiseConnectionsNearlyUsedUp", "PorpoiseThreadsPileUp"],
     recover,
@@ -112,13 +112,13 @@ export const SESSION_DRILLS: readonly Drill[] = [
   {
     name: "lock-contention",
     instances: [1, 3],
-    stages: [{ act: contendForRow, alerts: [] }],
+    stages: [{ act: contendForRow, expectedAlerts: [] }],
     isClusterReusable: true,
   },
   {
     name: "abandoned-transaction",
     instances: [1, 3],
-    stages: [{ act: abandonTransaction, alerts: ["PorpoiseLocksHoldUp"] }],
+    stages: [{ act: abandonTransaction, expectedAlerts: ["PorpoiseLocksHoldUp"] }],
     async recover(drill) {
       const tree = await drill.runRunbook("PorpoiseLocksHoldUp", "Diagnosis");
       const [, holder = ""] = /^(\d+) .*idle in transaction.*\n└─ /m.exec(tree) ?? [];
@@ -135,7 +135,7 @@ export const SESSION_DRILLS: readonly Drill[] = [
       {
         act: async (drill) =>
           writeErrantTransaction(drill.namespace, (await findMember(drill, "replica")).instance),
-        alerts: ["PorpoiseDiverged"],
+        expectedAlerts: ["PorpoiseDiverged"],
       },
     ],
     recover: (drill) => drill.runRunbook("PorpoiseDiverged", "Remedy"),

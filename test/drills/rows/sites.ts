@@ -24,13 +24,13 @@ const cutLink = async (drill: DrillContext): Promise<void> =>
 const CREATE_REPLICA_CLUSTER: DrillStage = {
   async act(drill) {
     const west = getWest(drill);
-    drill.survivors = [drill.cluster, west];
+    drill.survivingClusters = [drill.cluster, west];
     await drill.applyCluster({ replicaOf: { cluster: drill.cluster.name } }, west);
     await drill.waitUntilHealthy(west);
     await waitUntilReplicating(west);
     await drill.waitUntilMonitored(west);
   },
-  alerts: [],
+  expectedAlerts: [],
 };
 
 async function loseSiteWithUnreplicatedCommit(drill: DrillContext): Promise<void> {
@@ -72,9 +72,9 @@ export const SITE_DRILLS: readonly Drill[] = [
     hasSecondSite: true,
     stages: [
       CREATE_REPLICA_CLUSTER,
-      { act: loseSiteWithUnreplicatedCommit, alerts: ["PorpoiseNobodyWrites", STALLED] },
-      { act: forcePromotion, alerts: ["PorpoiseNobodyWrites"] },
-      { act: provideNodePool, alerts: [DISCARDED], extraWaitMs: 60_000 },
+      { act: loseSiteWithUnreplicatedCommit, expectedAlerts: ["PorpoiseNobodyWrites", STALLED] },
+      { act: forcePromotion, expectedAlerts: ["PorpoiseNobodyWrites"] },
+      { act: provideNodePool, expectedAlerts: [DISCARDED], extraWaitMs: 60_000 },
     ],
     recover: reviewDiscardedTransactions,
   },
@@ -82,7 +82,7 @@ export const SITE_DRILLS: readonly Drill[] = [
     name: "stalled-replica-cluster",
     instances: [1, 3],
     hasSecondSite: true,
-    stages: [CREATE_REPLICA_CLUSTER, { act: cutLink, alerts: [STALLED] }],
+    stages: [CREATE_REPLICA_CLUSTER, { act: cutLink, expectedAlerts: [STALLED] }],
     async recover(drill) {
       const zeroLag = `max(porpoise_site_lag_seconds{namespace="${drill.namespace}"}) == 0`;
       expect(await drill.prometheus.queryInstant(zeroLag)).toEqual([]);

@@ -47,7 +47,7 @@ async function startBusyWriters(drill: DrillContext): Promise<WriteLoadGenerator
   const writers = await WriteLoadGenerator.start(drill.cluster, { writers: 4, pauseMs: 100 });
   drill.cleanups.push(async () => {
     await writers.stop();
-    drill.written = [...drill.written, { run: writers.run, entries: writers.entries() }];
+    drill.writerLogs = [...drill.writerLogs, { run: writers.run, entries: writers.entries() }];
     writers.deleteLog();
   });
   return writers;
@@ -72,7 +72,7 @@ function watchUntil(
   isDone: (observation: Awaited<ReturnType<typeof observe>>) => boolean,
   deadlineMs = 240_000,
 ) {
-  return waitFor(what, { deadlineMs, everyMs: 3_000 }, async () => {
+  return waitFor(what, { deadlineMs, intervalMs: 3_000 }, async () => {
     const observation = await observe(drill);
     return isDone(observation) ? { value: observation } : observation.message;
   });
@@ -107,7 +107,9 @@ async function slowDownPrimary(drill: DrillContext): Promise<void> {
   const slowRate = (1_000 * slowCommits) / (reportedAt - slowAt);
   const recoveredRate = (1_000 * countCommits(switchedAt, Infinity)) / (Date.now() - switchedAt);
   const gap = findLongestWriteGap(writers.entries(), { from: slowAt, to: Date.now() });
-  drill.log(`commits per second: ${slowRate} before, ${recoveredRate} after; longest gap: ${gap?.ms} ms`);
+  drill.log(
+    `commits per second: ${slowRate} before, ${recoveredRate} after; longest gap: ${gap?.durationMs} ms`,
+  );
   expect(recoveredRate).toBeGreaterThan(slowRate);
   await throttle.revert();
   await drill.waitUntilHealthy();
@@ -159,8 +161,8 @@ export const SLOW_DISK_DRILLS: readonly Drill[] = [
     ...ON_OWN_DISKS,
     name: "slow-disk",
     stages: [
-      { act: slowDownPrimary, alerts: [] },
-      { act: slowDownNextPrimary, alerts: [ALERT] },
+      { act: slowDownPrimary, expectedAlerts: [] },
+      { act: slowDownNextPrimary, expectedAlerts: [ALERT] },
     ],
     async recover(drill) {
       expect((await observe(drill)).slowDisks).toHaveLength(1);
@@ -172,7 +174,7 @@ export const SLOW_DISK_DRILLS: readonly Drill[] = [
     ...ON_OWN_DISKS,
     name: "saturated-disks",
     prepare: installSysbench,
-    stages: [{ act: saturateEqualDisks, alerts: [] }],
+    stages: [{ act: saturateEqualDisks, expectedAlerts: [] }],
     // The cluster really is overloaded.
     possibleAlerts: [ALERT, "PorpoiseReplicaBehind"],
   },

@@ -53,15 +53,15 @@ async function restoreSnapshots(drill: DrillContext): Promise<void> {
 
   const asTaken = { ...drill.cluster, name: "as-taken" };
   const recovered = { ...drill.cluster, name: "recovered" };
-  drill.survivors = [asTaken, recovered];
+  drill.survivingClusters = [asTaken, recovered];
   // The first volume is requested smaller than its snapshot, and the second one larger.
   await drill.applyCluster({ storage, bootstrap: { restore: { backup: "grown" } } }, asTaken);
   const bootstrap = { restore: { backup: "base", to: { time } } };
   await drill.applyCluster({ storage: { ...storage, size: GROWN_SIZE }, bootstrap }, recovered);
-  for (const ref of drill.survivors) await drill.waitUntilHealthy(ref);
+  for (const ref of drill.survivingClusters) await drill.waitUntilHealthy(ref);
   expect(await queryPrimary(asTaken, "SHOW TABLES LIKE 'mistake'")).toHaveLength(1);
   expect(await queryPrimary(recovered, "SHOW TABLES LIKE 'mistake'")).toHaveLength(0);
-  for (const ref of drill.survivors) await drill.waitUntilMonitored(ref);
+  for (const ref of drill.survivingClusters) await drill.waitUntilMonitored(ref);
 }
 
 /** Concurrent drills must not start the driver twice. */
@@ -74,6 +74,6 @@ export const SNAPSHOT_DRILLS: readonly Drill[] = [
     hasOwnFileSystems: true,
     prepare: (drill) => Promise.all([(csiDriver ??= startCsiDriver()), provideStore(drill)]),
     spec: () => ({ ...WITH_ARCHIVE, storage, deletion: { volumes: "delete" } }),
-    stages: [{ act: restoreSnapshots, alerts: [] }],
+    stages: [{ act: restoreSnapshots, expectedAlerts: [] }],
   },
 ];

@@ -62,14 +62,14 @@ async function cutOffClients(drill: DrillContext): Promise<void> {
   expect(await drill.shell("kubectl porpoise status shop || true")).toMatch(/Problems[^]*ServiceUnreachable/);
   await drill.stopWriter();
   // A commit that was acknowledged just before the fault may be logged just after it.
-  const commits = drill.written.at(-1)?.entries.filter(({ outcome }) => outcome === "ok") ?? [];
+  const commits = drill.writerLogs.at(-1)?.entries.filter(({ outcome }) => outcome === "ok") ?? [];
   expect(commits.at(-1)?.at, "the client's last commit").toBeLessThan(blockedAtMs + 5_000);
 }
 
 export const UNREACHABLE_PRIMARY_DRILL: Drill = {
   name: "unreachable-primary",
   instances: [3],
-  stages: [{ act: cutOffClients, alerts: [ALERT] }],
+  stages: [{ act: cutOffClients, expectedAlerts: [ALERT] }],
   async recover(drill) {
     const { pod, primary, term } = blocked;
     expect(await readStatus(drill), "no failover").toMatchObject({ phase: "Ready", primary, term });

@@ -12,7 +12,7 @@ export interface PathPrefixProxy {
   /** The path of a kubeconfig file that points at the proxy. */
   readonly kubeconfig: string;
   /** Requests that lacked the path prefix or the token. */
-  readonly astray: readonly string[];
+  readonly misdirectedRequests: readonly string[];
   readonly close: () => void;
 }
 
@@ -20,7 +20,7 @@ const PREFIX = "/k8s/clusters/c-m-1";
 const TOKEN = "token-of-the-proxy";
 
 export async function startPathPrefixProxy(): Promise<PathPrefixProxy> {
-  const astray: string[] = [];
+  const misdirectedRequests: string[] = [];
   const client = {
     cert: readFileSync(SANDBOX_PKI_FILES.cert("admin")),
     key: readFileSync(SANDBOX_PKI_FILES.key("admin")),
@@ -34,7 +34,7 @@ export async function startPathPrefixProxy(): Promise<PathPrefixProxy> {
     const path = incoming.url ?? "";
     const isKnown = incoming.headers.authorization === `Bearer ${TOKEN}`;
     if (!path.startsWith(`${PREFIX}/`) || !isKnown) {
-      astray.push(`${incoming.method} ${path}`);
+      misdirectedRequests.push(`${incoming.method} ${path}`);
       response.writeHead(isKnown ? 404 : 401).end();
       return;
     }
@@ -55,7 +55,7 @@ export async function startPathPrefixProxy(): Promise<PathPrefixProxy> {
   writeFileSync(kubeconfig, buildKubeconfig(`https://127.0.0.1:${port}${PREFIX}`, ca), { mode: 0o600 });
   return {
     kubeconfig,
-    astray,
+    misdirectedRequests,
     close: () => {
       server.close();
       server.closeAllConnections();

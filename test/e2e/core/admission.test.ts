@@ -26,18 +26,18 @@ const buildManifest = (kind: string, spec: object): object => ({
 const INVALID_RESOURCES: readonly {
   readonly kind: string;
   readonly spec: object;
-  readonly says: readonly string[];
+  readonly expectedMessages: readonly string[];
 }[] = [
   {
     kind: MYSQLCLUSTER_KIND,
     spec: { instances: 0 },
-    says: ["spec.instances: must be 1 to 9; got 0. Set stopped: true to keep data without pods."],
+    expectedMessages: ["spec.instances: must be 1 to 9; got 0. Set stopped: true to keep data without pods."],
   },
   {
     kind: MYSQLCLUSTER_KIND,
     spec: { version: "9.8", config: { log_bin: "OFF" } },
     // One response reports all problems.
-    says: [
+    expectedMessages: [
       "denied the request",
       "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
       "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
@@ -46,38 +46,40 @@ const INVALID_RESOURCES: readonly {
   {
     kind: "MySQLUser",
     spec: { cluster: "shop", grants: [{ scope: "*.*", privileges: ["SUPER"] }] },
-    says: [
+    expectedMessages: [
       "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
     ],
   },
   {
     kind: "MySQLDatabase",
     spec: { cluster: "shop", name: "mysql" },
-    says: [
+    expectedMessages: [
       "spec.name: the name is reserved; got mysql. Avoid mysql, sys, information_schema, performance_schema and porpoise*.",
     ],
   },
   {
     kind: "MySQLBackup",
     spec: { cluster: "shop", databases: ["app"] },
-    says: ["spec.databases: requires method dump; got clone. Remove it, or set method: dump."],
+    expectedMessages: ["spec.databases: requires method dump; got clone. Remove it, or set method: dump."],
   },
   {
     kind: "MySQLBackupSchedule",
     spec: { cluster: "shop", schedule: "30 2 * * *", timeZone: "Europe/Berlim" },
-    says: ["spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin."],
+    expectedMessages: [
+      "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
+    ],
   },
   {
     kind: "MySQLRestore",
     spec: { cluster: "shop", backup: "nightly" },
-    says: [
+    expectedMessages: [
       'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
     ],
   },
   {
     kind: "MySQLOperation",
     spec: { cluster: "shop", type: "promote" },
-    says: [
+    expectedMessages: [
       "spec.type: shop is not a replica cluster; got promote. Choose a cluster that has spec.replicaOf.",
     ],
   },
@@ -90,10 +92,10 @@ beforeAll(async () => {
 describe("admission rejects an invalid resource", () => {
   test.each(INVALID_RESOURCES.map((one) => ({ ...one, title: `${one.kind} ${JSON.stringify(one.spec)}` })))(
     "$title",
-    async ({ kind, spec, says }) => {
+    async ({ kind, spec, expectedMessages }) => {
       const input = JSON.stringify(buildManifest(kind, spec));
       const text = await captureRejection(kubectl(["apply", "--dry-run=server", "-f", "-"], { input }));
-      for (const line of says) expect(text).toContain(line);
+      for (const line of expectedMessages) expect(text).toContain(line);
     },
   );
 });

@@ -19,7 +19,7 @@ import {
 const waitForEvictedPrimary = (): Promise<string> =>
   waitFor(
     "the evicted primary to report that it is still serving",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
     async () => {
       const { phase = "there is no primary" } = findWritablePrimary(await readSharedClusterView()) ?? {};
       return phase.includes("evicted") ? { value: phase } : phase;
@@ -38,7 +38,7 @@ clusterTest("draining the primary's node causes a switchover, and the member ret
     await expectFailover("node-drained", result);
     expect(await readFirstPrimaryChangeReason(SHOP_CLUSTER, at)).toBe("SwitchedOver");
     // Writes were blocked first, so there were no unacknowledged transactions to discard.
-    expect(result.comeback.how).toBe("kept");
+    expect(result.rejoin.method).toBe("kept");
     const now = await readSharedClusterView();
     const recreated = now.pods.filter(({ uid }) => !pods.some((pod) => pod.uid === uid));
     expect(recreated.map(({ instance }) => instance)).toEqual([result.before.primary]);

@@ -56,7 +56,7 @@ export async function createBackupAndWait(
   const ref = buildBackupRef(name, namespace);
   const { apiVersion, kind, ...metadata } = ref;
   await applyManifests([{ apiVersion, kind, metadata, spec }]);
-  return waitFor(`backup ${name}`, { deadlineMs: BACKUP_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  return waitFor(`backup ${name}`, { deadlineMs: BACKUP_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const backup = await getSandboxKubeClient().get<MySQLBackup & KubeObject>(ref);
     const { phase = "", conditions = [] } = backup?.status ?? {};
     const messages = conditions.map(({ message }) => message).join(" ");
@@ -67,7 +67,7 @@ export async function createBackupAndWait(
 
 /** Waits until the binary log archive covers the time `at` (epoch ms). */
 export const waitForArchiveToReach = (ref: ClusterRef, at: number): Promise<void> =>
-  waitFor("the archive", { deadlineMs: ARCHIVE_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  waitFor("the archive", { deadlineMs: ARCHIVE_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const { restorableTo = "not set" } = (await readCluster(ref))?.status?.backup ?? {};
     return Date.parse(restorableTo) >= at ? { value: undefined } : `restorableTo is ${restorableTo}`;
   });

@@ -68,33 +68,36 @@ export class HelmRelease implements Release {
 
 export class FluxRelease implements Release {
   /** Like Flux's inventory, these are the objects that the next revision may prune. */
-  private previous: readonly KubeObject[] = [];
+  private inventory: readonly KubeObject[] = [];
 
   constructor(private readonly namespace: string) {}
 
   /** Uses the health rules of the example Kustomization, unless `hasRules` is false. */
   async deploy(
     objects: readonly KubeObject[],
-    { waitSeconds = 600, hasRules = true }: DeployOptions & { readonly hasRules?: boolean } = {},
+    {
+      waitSeconds = 600,
+      usesHealthRules = true,
+    }: DeployOptions & { readonly usesHealthRules?: boolean } = {},
   ): Promise<string> {
     const { wait, healthCheckExprs } = readFluxSpec();
     const request = {
       name: "shop",
       namespace: this.namespace,
       objects,
-      previous: this.previous,
+      previous: this.inventory,
       wait: wait && waitSeconds > 0,
-      healthCheckExprs: hasRules ? healthCheckExprs : [],
+      healthCheckExprs: usesHealthRules ? healthCheckExprs : [],
       timeoutSeconds: waitSeconds,
     };
     // A failed revision may have created some of its objects, and may have pruned nothing.
-    this.previous = [...this.previous, ...objects];
+    this.inventory = [...this.inventory, ...objects];
     const changes = await runHostCommand(await buildGoTestTool("flux"), [], {
       input: JSON.stringify(request),
       env: { KUBECONFIG: getKubectlTarget().kubeconfig },
       timeoutMs: COMMAND_TIMEOUT_MS,
     });
-    this.previous = objects;
+    this.inventory = objects;
     return changes;
   }
 

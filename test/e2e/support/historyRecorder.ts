@@ -24,7 +24,7 @@ interface RecorderSettings extends ApplicationCredentials {
   /** The address of the primary Service, which is the only one that the clients use. */
   readonly host: string;
   /** Makes the keys unique to this run. */
-  readonly incident: number;
+  readonly incidentNumber: number;
   readonly seed: number;
 }
 
@@ -37,21 +37,28 @@ const READY = "ready";
 
 async function main(): Promise<void> {
   const [first, ended] = readStdin();
-  const { host, incident, seed, ...access } = await first;
+  const { host, incidentNumber, seed, ...access } = await first;
   const connect: PrimaryConnector = () => connectWithCredentials(access, host, CONNECT_MS);
   const queryWithRetry = (statement: string): Promise<Record<string, unknown>[]> =>
-    waitFor(`a response to ${statement.slice(0, 40)}`, { deadlineMs: PRIMARY_MS, everyMs: 200 }, async () => {
-      const connection = await connect();
-      const [rows] = await connection.query(statement).finally(() => connection.destroy());
-      return { value: rows as Record<string, unknown>[] };
-    });
+    waitFor(
+      `a response to ${statement.slice(0, 40)}`,
+      { deadlineMs: PRIMARY_MS, intervalMs: 200 },
+      async () => {
+        const connection = await connect();
+        const [rows] = await connection.query(statement).finally(() => connection.destroy());
+        return { value: rows as Record<string, unknown>[] };
+      },
+    );
   for (const statement of CLIENT_SCHEMA_SQL) await queryWithRetry(statement);
   const history: HistoryOperation[] = [];
-  const clients = startHistoryClients({ incident, random: createSeededRandom(seed), history }, () => connect);
+  const clients = startHistoryClients(
+    { incident: incidentNumber, random: createSeededRandom(seed), history },
+    () => connect,
+  );
   console.log(READY);
   await ended;
   await Promise.all(clients.map((client) => client.stop()));
-  await appendFinalReads(history, incident, { sql: queryWithRetry });
+  await appendFinalReads(history, incidentNumber, { sql: queryWithRetry });
   for (const operation of history) console.log(JSON.stringify(operation));
 }
 
@@ -67,22 +74,22 @@ function readStdin(): readonly [Promise<RecorderSettings>, Promise<void>] {
 /** Runs this file as a child process. */
 export class HistoryRecorderProcess {
   private output = "";
-  private errors = "";
-  private readonly exit: Promise<number | null>;
+  private stderr = "";
+  private readonly exitCode: Promise<number | null>;
 
   private constructor(private readonly child: ChildProcess) {
     child.stdout?.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
-    child.stderr?.on("data", (chunk: Buffer) => (this.errors += chunk.toString()));
-    this.exit = new Promise((done) => child.once("close", done));
+    child.stderr?.on("data", (chunk: Buffer) => (this.stderr += chunk.toString()));
+    this.exitCode = new Promise((done) => child.once("close", done));
   }
 
-  static async start(ref: ClusterRef, incident: number): Promise<HistoryRecorderProcess> {
+  static async start(ref: ClusterRef, incidentNumber: number): Promise<HistoryRecorderProcess> {
     const host = await readServiceIp(ref.namespace, resourceNames.primaryService(ref.name));
     const sent: RecorderSettings = {
       ...(await readApplicationCredentials(ref)),
       host,
-      incident,
-      seed: incident,
+      incidentNumber,
+      seed: incidentNumber,
     };
     const child = spawnInNetns(
       SANDBOX_CONTROL_PLANE.netns,
@@ -95,7 +102,7 @@ export class HistoryRecorderProcess {
     const started = new HistoryRecorderProcess(child);
     await waitFor("the recording clients", { deadlineMs: 2 * PRIMARY_MS }, () => {
       if (child.exitCode !== null)
-        throw new Error(`the recording clients exited: ${started.errors.slice(0, 500)}`);
+        throw new Error(`the recording clients exited: ${started.stderr.slice(0, 500)}`);
       return started.output.startsWith(READY) ? { value: undefined } : "they are not ready";
     });
     return started;
@@ -104,8 +111,8 @@ export class HistoryRecorderProcess {
   /** Stops the clients and returns their history. Throws if they hit an unexpected error. */
   async stop(): Promise<HistoryOperation[]> {
     this.child.stdin?.end();
-    if ((await this.exit) !== 0)
-      throw new Error(`the recording clients failed: ${this.errors.slice(0, 500)}`);
+    if ((await this.exitCode) !== 0)
+      throw new Error(`the recording clients failed: ${this.stderr.slice(0, 500)}`);
     return this.output
       .trim()
       .split("\n")

@@ -27,7 +27,7 @@ export const listClusterClaims = (ref: ClusterRef): Promise<string[]> => listObj
 export const waitForRemainingObjects = (ref: ClusterRef, expected: readonly string[]): Promise<void> =>
   waitFor(
     `only the retained objects of ${ref.name} to remain`,
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const left = await listObjects(ref, `${OWNED},${CLAIMS}`);
       return left.join() === [...expected].sort().join() ? { value: undefined } : left.join(", ");

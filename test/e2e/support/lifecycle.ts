@@ -83,8 +83,8 @@ export async function verifyClusterLifecycle(): Promise<void> {
     run: writers.run,
     entries: writers.entries(),
   }));
-  const judged = await checkDataConsistency(SHOP_CLUSTER, written);
-  expect(isDataConsistent(judged), formatConsistencyReport(judged)).toBe(true);
+  const consistency = await checkDataConsistency(SHOP_CLUSTER, written);
+  expect(isDataConsistent(consistency), formatConsistencyReport(consistency)).toBe(true);
 
   await patchClusterSpec(SHOP_CLUSTER, { deletion: { volumes: "delete" } });
   await deleteCluster(SHOP_CLUSTER);

@@ -53,7 +53,7 @@ export async function switchPrimaryTo(ref: ClusterRef, to: string): Promise<void
     authority: secret["ca.crt"] ?? "",
   };
   const agents = new HttpAgentClient();
-  await waitFor(`${to} to become the primary`, { deadlineMs: 120_000, everyMs: 500 }, async () => {
+  await waitFor(`${to} to become the primary`, { deadlineMs: 120_000, intervalMs: 500 }, async () => {
     const leader = await readPrimaryStatus(ref).catch(() => undefined);
     if (leader?.name === to) return { value: undefined };
     const ip = (await readInstancePods(ref)).find(({ instance }) => instance === leader?.name)?.ip;
@@ -73,7 +73,7 @@ export function waitForClusterMembers(
   { members, voters = members }: { readonly members: readonly string[]; readonly voters?: readonly string[] },
   deadlineMs = HEALTHY_TIMEOUT_MS,
 ): Promise<void> {
-  return waitFor(`members ${members.join(", ")}`, { deadlineMs, everyMs: 500 }, async () => {
+  return waitFor(`members ${members.join(", ")}`, { deadlineMs, intervalMs: 500 }, async () => {
     const cluster = await readCluster(ref);
     const { status, metadata } = cluster ?? {};
     if (status?.observedGeneration !== metadata?.generation)

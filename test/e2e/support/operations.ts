@@ -15,12 +15,16 @@ export async function waitForOperationSuccess(
   name: string,
   deadlineMs = HEALTHY_TIMEOUT_MS,
 ): Promise<MySQLOperation> {
-  const operation = await waitFor(`operation ${name} to finish`, { deadlineMs, everyMs: 500 }, async () => {
-    const one = await readOperation(name);
-    const { phase = "", conditions } = one.status ?? {};
-    if (["Succeeded", "Failed", "Cancelled"].includes(phase)) return { value: one };
-    return `${phase}: ${conditions?.[0]?.message ?? "not reconciled yet"}`;
-  });
+  const operation = await waitFor(
+    `operation ${name} to finish`,
+    { deadlineMs, intervalMs: 500 },
+    async () => {
+      const one = await readOperation(name);
+      const { phase = "", conditions } = one.status ?? {};
+      if (["Succeeded", "Failed", "Cancelled"].includes(phase)) return { value: one };
+      return `${phase}: ${conditions?.[0]?.message ?? "not reconciled yet"}`;
+    },
+  );
   expect(operation.status, operation.status?.result).toMatchObject({ phase: "Succeeded" });
   return operation;
 }

@@ -17,13 +17,13 @@ interface Pods {
 
 /** A cluster's pods, container restart counts and Raft term at the time `at` (epoch ms). */
 export interface ClusterPodSnapshot {
-  readonly at: number;
+  readonly takenAtMs: number;
   readonly pods: readonly object[];
   readonly term: number;
 }
 
 export async function snapshotClusterPods(ref: ClusterRef): Promise<ClusterPodSnapshot> {
-  const at = Date.now();
+  const takenAtMs = Date.now();
   const selector = `${LABEL.cluster}=${ref.name}`;
   const { items } = await kubectlJson<Pods>(["-n", ref.namespace, "get", "pods", "-l", selector]);
   const pods = items.map(({ metadata, status }) => ({
@@ -32,13 +32,13 @@ export async function snapshotClusterPods(ref: ClusterRef): Promise<ClusterPodSn
     restarts: (status.containerStatuses ?? []).map(({ restartCount }) => restartCount),
   }));
   expect(pods).toHaveLength(3);
-  return { at, pods, term: (await readCluster(ref))?.status?.term ?? NaN };
+  return { takenAtMs, pods, term: (await readCluster(ref))?.status?.term ?? NaN };
 }
 
 export async function expectNoRestartOrFailover(ref: ClusterRef, before: ClusterPodSnapshot): Promise<void> {
   const now = await snapshotClusterPods(ref);
   expect(now.pods).toEqual(before.pods);
-  await expectNoSpuriousElections(now.term - before.term, ref, before.at);
+  await expectNoSpuriousElections(now.term - before.term, ref, before.takenAtMs);
 }
 
 /** Changes the spec, and waits until the controller has seen it. */
@@ -46,7 +46,7 @@ export async function expectControllerReconciles(ref: ClusterRef): Promise<void>
   await patchClusterSpec(ref, { config: { long_query_time: Math.ceil(Math.random() * 1_000) } });
   await waitFor(
     "the controller to see the spec",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const { status, metadata } = (await readCluster(ref)) ?? {};
       const isSeen = status?.observedGeneration === metadata?.generation;

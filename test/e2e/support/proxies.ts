@@ -20,7 +20,7 @@ const readServiceTarget = async (): Promise<string> =>
 export async function waitForServiceTarget(expected: string): Promise<void> {
   await waitFor(
     `Service ${SHOP_CLUSTER.name} to point to ${expected}`,
-    { deadlineMs: 240_000, everyMs: 1_000 },
+    { deadlineMs: 240_000, intervalMs: 1_000 },
     async () => {
       const found = await readServiceTarget();
       const { conditions, proxy } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
@@ -30,7 +30,7 @@ export async function waitForServiceTarget(expected: string): Promise<void> {
 }
 
 export async function waitForReadyProxies(ready: number): Promise<void> {
-  await waitFor(`${ready} proxies`, { deadlineMs: 240_000, everyMs: 1_000 }, async () => {
+  await waitFor(`${ready} proxies`, { deadlineMs: 240_000, intervalMs: 1_000 }, async () => {
     const { proxy } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
     return proxy?.ready === ready ? { value: undefined } : JSON.stringify(proxy);
   });

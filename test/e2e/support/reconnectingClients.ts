@@ -13,11 +13,11 @@ export interface ClientEndpoint {
   readonly host: string;
   readonly port: number;
   /** True if the endpoint must route to the primary. */
-  readonly writes: boolean;
+  readonly isWritable: boolean;
 }
 
 export interface ReconnectingClientSettings {
-  readonly doors: readonly ClientEndpoint[];
+  readonly endpoints: readonly ClientEndpoint[];
   readonly user: string;
   readonly password: string;
   readonly database: string;
@@ -27,13 +27,13 @@ export interface ReconnectingClientSettings {
 export interface EndpointStatistics {
   /** The number of connections that logged in and ran a query. */
   connections: number;
-  written: number;
+  rowsWritten: number;
   /** Connection counts by pod. */
-  readonly pods: Record<string, number>;
+  readonly connectionsByPod: Record<string, number>;
   /** The time and pod of each write that reached a read-only member. */
-  readonly wrong: string[];
+  readonly misroutedWrites: string[];
   /** Error counts by code. */
-  readonly errors: Record<string, number>;
+  readonly errorsByCode: Record<string, number>;
 }
 
 const READ_ONLY_ERRORS = [
@@ -57,16 +57,16 @@ async function probeEndpoint(
   try {
     const [{ pod }] = (await query("SELECT @@hostname pod")) as [{ pod: string }];
     statistics.connections += 1;
-    statistics.pods[pod] = (statistics.pods[pod] ?? 0) + 1;
-    if (!endpoint.writes) return;
+    statistics.connectionsByPod[pod] = (statistics.connectionsByPod[pod] ?? 0) + 1;
+    if (!endpoint.isWritable) return;
     await query(`INSERT INTO doors (door, pod) VALUES ('${name}', @@hostname)`).catch(
       (error: { code?: string }) => {
         if (READ_ONLY_ERRORS.includes(error.code ?? ""))
-          statistics.wrong.push(`${new Date().toISOString()} ${pod}`);
+          statistics.misroutedWrites.push(`${new Date().toISOString()} ${pod}`);
         throw error;
       },
     );
-    statistics.written += 1;
+    statistics.rowsWritten += 1;
   } finally {
     connection.destroy();
   }
@@ -78,12 +78,18 @@ async function main(): Promise<void> {
   const settings = JSON.parse(line) as ReconnectingClientSettings;
   let isOver = false;
   const over = once(input, "close").then(() => (isOver = true));
-  const all = settings.doors.map(async (endpoint): Promise<[string, EndpointStatistics]> => {
-    const statistics: EndpointStatistics = { connections: 0, written: 0, pods: {}, wrong: [], errors: {} };
+  const all = settings.endpoints.map(async (endpoint): Promise<[string, EndpointStatistics]> => {
+    const statistics: EndpointStatistics = {
+      connections: 0,
+      rowsWritten: 0,
+      connectionsByPod: {},
+      misroutedWrites: [],
+      errorsByCode: {},
+    };
     while (!isOver) {
       await probeEndpoint(endpoint, settings, statistics).catch((error: { code?: string }) => {
         const code = error.code ?? String(error);
-        statistics.errors[code] = (statistics.errors[code] ?? 0) + 1;
+        statistics.errorsByCode[code] = (statistics.errorsByCode[code] ?? 0) + 1;
       });
       await sleep(PAUSE_MS);
     }

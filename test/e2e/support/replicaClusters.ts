@@ -24,7 +24,7 @@ export const readReplicaClusterStatus = async (ref: ClusterRef) =>
 
 /** Waits until the replica cluster has caught up with its source. */
 export const waitUntilReplicating = (ref: ClusterRef, deadlineMs = HEALTHY_TIMEOUT_MS): Promise<void> =>
-  waitFor(`${ref.name} to replicate from its source`, { deadlineMs, everyMs: 500 }, async () => {
+  waitFor(`${ref.name} to replicate from its source`, { deadlineMs, intervalMs: 500 }, async () => {
     const now = await readReplicaClusterStatus(ref);
     return now?.state === "Following"
       ? { value: undefined }
@@ -76,7 +76,7 @@ export async function tryPluginCommand(
   const type = await (plugin ??= createPluginCommandRunner(getKubectlTarget(), HEALTHY_TIMEOUT_MS));
   const { out, err, code } = await type(command, name, "-n", namespace, ...args);
   if (command !== "link") console.log(`${command} ${name} ${args.join(" ")}\n${err}${out}`);
-  return { out, said: `${err}${out}`, isDone: code === 0 };
+  return { out, output: `${err}${out}`, isDone: code === 0 };
 }
 
 export async function runPluginCommand(
@@ -84,8 +84,8 @@ export async function runPluginCommand(
   command: string,
   ...args: readonly string[]
 ): Promise<string> {
-  const { said, out, isDone } = await tryPluginCommand(ref, command, ...args);
-  if (!isDone) throw new Error(`${command} ${ref.name}: ${said}`);
+  const { output, out, isDone } = await tryPluginCommand(ref, command, ...args);
+  if (!isDone) throw new Error(`${command} ${ref.name}: ${output}`);
   return out;
 }
 
@@ -113,10 +113,10 @@ export async function runWithWritersOnBothSites(
   const written = [{ run: writers.run, entries: writers.entries() }];
   for (const [ref, instances] of both) {
     let summary = "";
-    await waitFor(`${ref.name} to have every row`, { deadlineMs: 30_000, everyMs: 1_000 }, async () => {
-      const judged = await checkDataConsistency(ref, written, { instances });
-      summary = formatConsistencyReport(judged);
-      return isDataConsistent(judged) ? { value: undefined } : summary;
+    await waitFor(`${ref.name} to have every row`, { deadlineMs: 30_000, intervalMs: 1_000 }, async () => {
+      const consistency = await checkDataConsistency(ref, written, { instances });
+      summary = formatConsistencyReport(consistency);
+      return isDataConsistent(consistency) ? { value: undefined } : summary;
     });
     console.log(`${ref.name}: ${summary}`);
   }
@@ -160,6 +160,6 @@ export async function forcePromotionWithDataLoss(
   // The link pod's open connections would deliver the remaining transactions once the network heals.
   await kubectl(["-n", follower.namespace, "delete", "pod", pod, "--grace-period=0", "--force"]);
   await healPodPartitions(link).catch(() => undefined);
-  expect((await tryPluginCommand(follower, "promote", "--forced")).said).toContain("Possible data loss");
+  expect((await tryPluginCommand(follower, "promote", "--forced")).output).toContain("Possible data loss");
   await runPluginCommand(follower, "promote", "--forced", "--accept-data-loss");
 }

@@ -76,15 +76,19 @@ export async function runUnderWriteLoad(
   run: (writers: WriteLoadGenerator) => Promise<void>,
 ): Promise<void> {
   await ensureHealthyCluster();
-  await runWithWriters({ ref: SHOP_CLUSTER, copies: 3, settled: ensureHealthyCluster }, run, options);
+  await runWithWriters(
+    { ref: SHOP_CLUSTER, instanceCount: 3, waitUntilSettled: ensureHealthyCluster },
+    run,
+    options,
+  );
 }
 
 interface WriteTarget {
   readonly ref: ClusterRef;
   /** The number of instances that hold the data. */
-  readonly copies: number;
+  readonly instanceCount: number;
   /** Awaited after the last write, before the data is verified. */
-  readonly settled?: () => Promise<unknown>;
+  readonly waitUntilSettled?: () => Promise<unknown>;
 }
 
 /**
@@ -92,7 +96,7 @@ interface WriteTarget {
  * row.
  */
 export async function runWithWriters(
-  { ref, copies, settled }: WriteTarget,
+  { ref, instanceCount, waitUntilSettled }: WriteTarget,
   run: (writers: WriteLoadGenerator) => Promise<void>,
   options: WriteLoadOptions = {},
 ): Promise<void> {
@@ -102,34 +106,34 @@ export async function runWithWriters(
   } finally {
     await writers.stop();
   }
-  await settled?.();
+  await waitUntilSettled?.();
   const written = [{ run: writers.run, entries: writers.entries() }];
-  const judged = await checkDataConsistency(ref, written, { instances: copies });
-  expect(isDataConsistent(judged), formatConsistencyReport(judged)).toBe(true);
+  const consistency = await checkDataConsistency(ref, written, { instances: instanceCount });
+  expect(isDataConsistent(consistency), formatConsistencyReport(consistency)).toBe(true);
   writers.deleteLog();
 }
 
 /** Checks a failover, and records its write gap. */
 export async function expectFailover(row: string, incident: FaultImpact): Promise<void> {
-  const { before, after, outage, furtherElections, wholeAfterMs } = incident;
+  const { before, after, outage, unexplainedElections, healthyAfterMs } = incident;
   expect(after.term).toBeGreaterThan(before.term);
   expect(outage, "clients wrote before and after").toBeDefined();
-  recordWriteGap(row, outage?.ms ?? NaN);
-  expect(outage?.ms).toBeLessThan(MAX_WRITE_OUTAGE_MS);
-  await expectNoSpuriousElections(furtherElections, SHOP_CLUSTER, Date.now() - wholeAfterMs - 1_000);
+  recordWriteGap(row, outage?.durationMs ?? NaN);
+  expect(outage?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+  await expectNoSpuriousElections(unexplainedElections, SHOP_CLUSTER, Date.now() - healthyAfterMs - 1_000);
 }
 
 /** Waits until the cluster is healthy in a later term than `before`, or in any term if `sameTerm` is set. */
 export async function waitForClusterRecovery(
   before: ClusterStateSnapshot,
-  { sameTerm }: { sameTerm: boolean },
+  { allowSameTerm }: { allowSameTerm: boolean },
 ): Promise<ClusterStateSnapshot> {
   const { term } = getPrimaryAndTerm(before);
   const deadlineMs = HEALTHY_TIMEOUT_MS;
-  return waitFor("the cluster to become healthy again", { deadlineMs, everyMs: 500 }, async () => {
+  return waitFor("the cluster to become healthy again", { deadlineMs, intervalMs: 500 }, async () => {
     const view = await waitForHealthyCluster(SHOP_CLUSTER, { deadlineMs });
     const now = getPrimaryAndTerm(view).term;
-    return now > term || sameTerm ? { value: view } : `still term ${term}`;
+    return now > term || allowSameTerm ? { value: view } : `still term ${term}`;
   });
 }
 

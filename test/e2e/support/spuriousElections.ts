@@ -13,8 +13,8 @@ export async function expectNoSpuriousElections(
   since: number,
 ): Promise<void> {
   if (elections === 0) return;
-  const why = `unexplained elections: ${elections}; longest time that an agent waited for CPU, in ms`;
-  expect(await readLongestCpuWaitMs(ref, since), why).toBeGreaterThan(STARVED_MS);
+  const reason = `unexplained elections: ${elections}; longest time that an agent waited for CPU, in ms`;
+  expect(await readLongestCpuWaitMs(ref, since), reason).toBeGreaterThan(STARVED_MS);
 }
 
 /** Reads the scheduling delays that the agents log (agent/runtime/stalls.ts). */

@@ -17,7 +17,7 @@ export function checkWriteGap(
 ): number {
   const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
   expect(silence, `${row}: clients wrote before and after`).toBeDefined();
-  const ms = silence?.ms ?? NaN;
+  const ms = silence?.durationMs ?? NaN;
   console.log(`${row}: longest write gap ${ms} ms`);
   recordWriteGap(row, ms);
   expect(ms).toBeLessThan(maxMs);

@@ -53,7 +53,7 @@ describe("the change plan", () => {
       const uids = new Set(before.pods.map(({ uid }) => uid));
       await waitFor(
         "every pod to be recreated",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const old = (await readInstancePods(SHOP_CLUSTER)).filter(({ uid }) => uids.has(uid));
           return old.length === 0 ? { value: undefined } : old.map(({ name }) => name).join(", ");
@@ -73,8 +73,8 @@ describe("the change plan", () => {
       ).toEqual(["SwitchedOver"]);
       // The switchover falls between the restarts of the last replica and of the old primary. Event times
       // have a resolution of one second.
-      expect(switchovers[0]?.at).toBeGreaterThanOrEqual(restarts[1]?.at ?? NaN);
-      expect(switchovers[0]?.at).toBeLessThanOrEqual(restarts[2]?.at ?? NaN);
+      expect(switchovers[0]?.atMs).toBeGreaterThanOrEqual(restarts[1]?.atMs ?? NaN);
+      expect(switchovers[0]?.atMs).toBeLessThanOrEqual(restarts[2]?.atMs ?? NaN);
       expect(await readDryRunPlan(CHANGE)).toEqual(["plan: nothing changes"]);
       await kubectl(["-n", E2E_NAMESPACE, "annotate", "mysqlcluster", "shop", "porpoise.dev/quiet="]);
       expect(await readDryRunPlan({ config: { max_connections: 178 } })).toEqual([]);

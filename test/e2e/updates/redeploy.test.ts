@@ -51,7 +51,7 @@ async function redeployOperator(): Promise<void> {
   // The old pods keep serving until they have been removed from the Service.
   await waitFor(
     "the old operator pods to terminate",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
     async () => {
       const left = (await listOperatorPods()).filter((name) => before.includes(name));
       return left.length === 0 ? { value: undefined } : left.join(", ");
@@ -72,9 +72,9 @@ clusterTest("redeploying the operator fails no admission request and disrupts no
   } finally {
     await writes.stop();
   }
-  const { answered, refused } = await writes.stop();
-  expect(refused).toEqual([]);
-  expect(answered).toBeGreaterThan(100);
+  const { expectedCount, unexpectedResponses } = await writes.stop();
+  expect(unexpectedResponses).toEqual([]);
+  expect(expectedCount).toBeGreaterThan(100);
   expect(await kubectl(secret)).toBe(certificate);
   await expectNoRestartOrFailover(SHOP_CLUSTER, cluster);
 });

@@ -13,24 +13,24 @@ const RESTART_MS = 500;
 
 export class ArchivePod {
   private shouldRun = true;
-  private readonly running: Promise<void>;
-  private readonly reported = { jobs: 0, to: "" };
+  private readonly runLoop: Promise<void>;
+  private readonly finishedJobs = { jobs: 0, to: "" };
   /** How often the archiver reported each problem message. */
-  readonly problems = new Map<string, number>();
+  readonly problemCounts = new Map<string, number>();
 
   constructor(
     readonly pod: BackupJobPod,
     private readonly config: ArchiverConfig,
   ) {
-    this.running = this.run();
+    this.runLoop = this.run();
   }
 
   private async run(): Promise<void> {
     while (this.shouldRun) {
       const job = this.pod.start("archive", this.config);
-      await job.ended;
+      await job.exit;
       this.recordFinishedJob(job);
-      this.reported.jobs += 1;
+      this.finishedJobs.jobs += 1;
       await sleep(RESTART_MS);
     }
   }
@@ -38,10 +38,10 @@ export class ArchivePod {
   /** The latest time that the archiver has ever reported as restorable, or "" if there is none yet. */
   get restorableTo(): string {
     const { jobs } = this.pod;
-    const current = jobs.length > this.reported.jobs ? jobs.at(-1) : undefined;
+    const current = jobs.length > this.finishedJobs.jobs ? jobs.at(-1) : undefined;
     return current
-      ? findLatestRestorableTime(listArchiveStates(current), this.reported.to)
-      : this.reported.to;
+      ? findLatestRestorableTime(listArchiveStates(current), this.finishedJobs.to)
+      : this.finishedJobs.to;
   }
 
   /** The last state that the archiver reported. */
@@ -53,14 +53,14 @@ export class ArchivePod {
   async close(): Promise<void> {
     this.shouldRun = false;
     this.pod.signal("SIGKILL");
-    await this.running;
+    await this.runLoop;
   }
 
   private recordFinishedJob(job: BackupJobProcess): void {
     const states = listArchiveStates(job);
-    this.reported.to = findLatestRestorableTime(states, this.reported.to);
+    this.finishedJobs.to = findLatestRestorableTime(states, this.finishedJobs.to);
     for (const { problem } of states)
-      if (problem !== undefined) this.problems.set(problem, (this.problems.get(problem) ?? 0) + 1);
+      if (problem !== undefined) this.problemCounts.set(problem, (this.problemCounts.get(problem) ?? 0) + 1);
   }
 }
 

@@ -3,17 +3,17 @@ import { createSeededRandom } from "../../kit/random";
 import { getBackupFault, type BackupFaultContext } from "./faults";
 import type { BackupIncidentPlan, PlannedBackupFault } from "./plan";
 
-const isEarly = ({ fault }: PlannedBackupFault): boolean => getBackupFault(fault).isEarly === true;
+const isEarly = ({ fault }: PlannedBackupFault): boolean => getBackupFault(fault).startsBeforeTask === true;
 
 export class FaultInjector {
-  private readonly workFinished = new AbortController();
+  private readonly taskFinished = new AbortController();
   private readonly injections: Promise<void>[] = [];
 
   /** `usualMs` is the duration of the task without faults. */
   constructor(
-    private readonly scene: Omit<BackupFaultContext, "random">,
+    private readonly context: Omit<BackupFaultContext, "random">,
     private readonly plan: Pick<BackupIncidentPlan, "faults">,
-    private readonly usualMs: number,
+    private readonly usualDurationMs: number,
   ) {}
 
   /** Injects the faults that must be in effect before the task starts. */
@@ -34,7 +34,7 @@ export class FaultInjector {
     try {
       return await work;
     } finally {
-      this.workFinished.abort();
+      this.taskFinished.abort();
       const failed = (await ends).find((end) => end.status === "rejected");
       // oxlint-disable-next-line no-unsafe-finally -- A fault that could not be injected invalidates the result.
       if (failed) throw failed.reason;
@@ -42,20 +42,20 @@ export class FaultInjector {
   }
 
   private async injectAndUndo(
-    { fault, at, lastsMs, stays, seed }: PlannedBackupFault,
+    { fault, startFraction, durationMs, isPersistent, seed }: PlannedBackupFault,
     inEffect: () => void,
   ): Promise<void> {
-    await this.pause(at * this.usualMs);
-    if (this.workFinished.signal.aborted) return; // The task has already finished.
-    const undo = await getBackupFault(fault).inject({ ...this.scene, random: createSeededRandom(seed) });
+    await this.pause(startFraction * this.usualDurationMs);
+    if (this.taskFinished.signal.aborted) return; // The task has already finished.
+    const undo = await getBackupFault(fault).inject({ ...this.context, random: createSeededRandom(seed) });
     inEffect();
-    await this.pause(stays ? undefined : lastsMs);
+    await this.pause(isPersistent ? undefined : durationMs);
     await undo();
   }
 
   /** Waits for `ms`, or until the task finishes. */
   private pause(ms: number | undefined): Promise<void> {
-    const { signal } = this.workFinished;
+    const { signal } = this.taskFinished;
     return new Promise((resolve) => {
       if (signal.aborted) return resolve();
       const timer = ms === undefined ? undefined : setTimeout(resolve, ms);

@@ -14,7 +14,7 @@ import type { StoreFault } from "./storeProxy";
 export type BackupTaskKind = "backup" | "archive" | "restore";
 
 export interface BackupFaultContext {
-  readonly lab: BackupTestbed;
+  readonly testbed: BackupTestbed;
   /** The pod that runs the task. */
   readonly pod: BackupJobPod;
   /** The member that the task reads from, or the primary for a restore. */
@@ -22,31 +22,31 @@ export interface BackupFaultContext {
   readonly random: RandomNumberSource;
 }
 
-interface Fault {
+interface BackupFault {
   /** The tasks to which the fault applies. Defaults to all tasks. */
-  readonly works?: readonly BackupTaskKind[];
+  readonly taskKinds?: readonly BackupTaskKind[];
   /** The fault is injected before the task starts. */
-  readonly isEarly?: boolean;
+  readonly startsBeforeTask?: boolean;
   /** The cluster's members need time to recover from the fault. */
-  readonly hitsCluster?: boolean;
+  readonly disruptsCluster?: boolean;
   /** The fault may last until the task finishes. */
-  readonly mayStay?: boolean;
-  readonly inject: (scene: BackupFaultContext) => Promise<UndoFault> | UndoFault;
+  readonly mayPersist?: boolean;
+  readonly inject: (context: BackupFaultContext) => Promise<UndoFault> | UndoFault;
 }
 
 const noUndo: UndoFault = () => undefined;
 const TASKS_WITH_SOURCE: readonly BackupTaskKind[] = ["backup", "archive"];
 
-const createSignalFault = (name: NodeJS.Signals): Fault => ({
+const createSignalFault = (name: NodeJS.Signals): BackupFault => ({
   inject({ pod }) {
     pod.signal(name);
     return noUndo;
   },
 });
 
-const createStoreFault = (storeFault: StoreFault): Fault => ({
-  mayStay: true,
-  inject: ({ lab }) => lab.store.injectFault(storeFault),
+const createStoreFault = (storeFault: StoreFault): BackupFault => ({
+  mayPersist: true,
+  inject: ({ testbed }) => testbed.store.injectFault(storeFault),
 });
 
 /** Kills a member's pod. Undoing the fault restarts it. */
@@ -69,66 +69,66 @@ export const BACKUP_FAULTS = {
     },
   },
   "own-mysqld-killed": {
-    works: ["backup", "restore"],
+    taskKinds: ["backup", "restore"],
     inject({ pod }) {
       pod.killMysqld();
       return noUndo;
     },
   },
   "source-killed": {
-    works: TASKS_WITH_SOURCE,
-    hitsCluster: true,
+    taskKinds: TASKS_WITH_SOURCE,
+    disruptsCluster: true,
     inject({ source }) {
       source.signal("mysqld", "SIGKILL");
       return noUndo;
     },
   },
   "source-agent-killed": {
-    works: TASKS_WITH_SOURCE,
-    hitsCluster: true,
+    taskKinds: TASKS_WITH_SOURCE,
+    disruptsCluster: true,
     inject({ source }) {
       source.signal("agent", "SIGKILL");
       return noUndo;
     },
   },
   "source-pod-killed": {
-    works: TASKS_WITH_SOURCE,
-    hitsCluster: true,
+    taskKinds: TASKS_WITH_SOURCE,
+    disruptsCluster: true,
     inject: ({ source }) => killPod(source),
   },
   "source-cut-off": {
-    works: TASKS_WITH_SOURCE,
-    hitsCluster: true,
+    taskKinds: TASKS_WITH_SOURCE,
+    disruptsCluster: true,
     async inject({ source }) {
-      await setLinkDown(source.cable);
-      return () => setLinkUp(source.cable);
+      await setLinkDown(source.veth);
+      return () => setLinkUp(source.veth);
     },
   },
   failover: {
-    hitsCluster: true,
-    async inject({ lab, source }) {
-      return killPod((await lab.cluster.primary()) ?? source);
+    disruptsCluster: true,
+    async inject({ testbed, source }) {
+      return killPod((await testbed.cluster.primary()) ?? source);
     },
   },
   switchover: {
-    hitsCluster: true,
-    async inject({ lab }) {
-      const primary = await lab.cluster.primary();
-      if (primary) await lab.cluster.transfer(primary);
+    disruptsCluster: true,
+    async inject({ testbed }) {
+      const primary = await testbed.cluster.primary();
+      if (primary) await testbed.cluster.requestSwitchover(primary);
       return noUndo;
     },
   },
   /** A freshly cloned member, which has no older binary logs, becomes the primary. */
   "copied-member-leads": {
-    works: ["archive"],
-    hitsCluster: true,
-    inject: ({ lab }) => lab.promoteClonedMember(),
+    taskKinds: ["archive"],
+    disruptsCluster: true,
+    inject: ({ testbed }) => testbed.promoteClonedMember(),
   },
   "link-cut": {
-    mayStay: true,
+    mayPersist: true,
     async inject({ pod }) {
-      await setLinkDown(pod.cable);
-      return () => setLinkUp(pod.cable);
+      await setLinkDown(pod.veth);
+      return () => setLinkUp(pod.veth);
     },
   },
   "store-away": createStoreFault("away"),
@@ -137,34 +137,37 @@ export const BACKUP_FAULTS = {
   "store-full": createStoreFault("full"),
   "store-read-only": createStoreFault("read-only"),
   "store-slow": {
-    async inject({ lab, pod }) {
-      if (lab.store.config.kind === "s3") return lab.store.injectFault("slow");
+    async inject({ testbed, pod }) {
+      if (testbed.store.config.kind === "s3") return testbed.store.injectFault("slow");
       pod.shim.slowFsync(500);
       return () => pod.shim.slowFsync(0);
     },
   },
   "disk-full": {
-    mayStay: true,
+    mayPersist: true,
     async inject({ pod, random }) {
       await pod.disk.fill(random() * MAX_FREE_BYTES_WHEN_FULL);
       return () => pod.disk.restoreSize();
     },
   },
   "wrong-key": {
-    isEarly: true,
-    mayStay: true,
-    inject({ lab, pod, random }) {
-      writeFileSync(lab.key.file, random() < 0.5 ? lab.key.text.slice(1) : "swordfish");
+    startsBeforeTask: true,
+    mayPersist: true,
+    inject({ testbed, pod, random }) {
+      writeFileSync(
+        testbed.encryptionKey.file,
+        random() < 0.5 ? testbed.encryptionKey.text.slice(1) : "swordfish",
+      );
       // The archiver reads the key only at startup.
-      if (pod === lab.archive.pod) pod.signal("SIGKILL");
-      return () => writeFileSync(lab.key.file, lab.key.text);
+      if (pod === testbed.archive.pod) pod.signal("SIGKILL");
+      return () => writeFileSync(testbed.encryptionKey.file, testbed.encryptionKey.text);
     },
   },
-} as const satisfies Readonly<Record<string, Fault>>;
+} as const satisfies Readonly<Record<string, BackupFault>>;
 
 export type BackupFaultName = keyof typeof BACKUP_FAULTS;
 
-export const getBackupFault = (name: BackupFaultName): Fault => BACKUP_FAULTS[name];
+export const getBackupFault = (name: BackupFaultName): BackupFault => BACKUP_FAULTS[name];
 
 export const faultAppliesToTask = (name: BackupFaultName, work: BackupTaskKind): boolean =>
-  getBackupFault(name).works?.includes(work) ?? true;
+  getBackupFault(name).taskKinds?.includes(work) ?? true;

@@ -23,12 +23,12 @@ export interface BackupIncident {
   readonly outcome: "succeeded" | "failed" | "killed" | "went on";
   /** The error that the task reported. */
   readonly reason?: string;
-  readonly ms: number;
+  readonly durationMs: number;
   /** The failed checks. Empty if the incident passed. */
-  readonly wrong: readonly string[];
+  readonly problems: readonly string[];
 }
 
-type TaskVerdict = Omit<BackupIncident, "plan" | "ms">;
+type TaskVerdict = Omit<BackupIncident, "plan" | "durationMs">;
 type SuccessfulJobResult = Extract<BackupJobResult, { path: string }>;
 
 /** A Job waits 2 minutes for a store, and 30 s for each of three requests. A busy machine needs longer. */
@@ -40,7 +40,7 @@ const WATCHED_MS = 5_000;
 /** Estimates how long each task takes without faults, so that faults can start while it runs. */
 export class TaskDurationEstimator {
   private readonly averageMs: Record<"backup" | "restore", number> = { backup: 8_000, restore: 8_000 };
-  estimateMs = (work: BackupIncidentPlan["work"]): number =>
+  estimateMs = (work: BackupIncidentPlan["task"]): number =>
     work === "archive" ? WATCHED_MS : this.averageMs[work];
   record(work: "backup" | "restore", ms: number): void {
     this.averageMs[work] = (this.averageMs[work] + ms) / 2;
@@ -48,152 +48,162 @@ export class TaskDurationEstimator {
 }
 
 export async function runBackupIncident(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   plan: BackupIncidentPlan,
   durations: TaskDurationEstimator,
 ): Promise<BackupIncident> {
   const from = performance.now();
-  const judged = await TASK_RUNNERS[plan.work](lab, plan, durations);
-  const archive = await verifyArchive(lab);
-  const ms = Math.round(performance.now() - from);
-  return { ...judged, plan, ms, wrong: [...judged.wrong, ...archive] };
+  const taskResult = await TASK_RUNNERS[plan.task](testbed, plan, durations);
+  const archive = await verifyArchive(testbed);
+  const durationMs = Math.round(performance.now() - from);
+  return { ...taskResult, plan, durationMs, problems: [...taskResult.problems, ...archive] };
 }
 
 const TASK_RUNNERS: Readonly<
   Record<
-    BackupIncidentPlan["work"],
-    (lab: BackupTestbed, plan: BackupIncidentPlan, durations: TaskDurationEstimator) => Promise<TaskVerdict>
+    BackupIncidentPlan["task"],
+    (
+      testbed: BackupTestbed,
+      plan: BackupIncidentPlan,
+      durations: TaskDurationEstimator,
+    ) => Promise<TaskVerdict>
   >
 > = { backup: runBackupWithFaults, restore: runRestoreWithFaults, archive: runArchiverWithFaults };
 
 async function runBackupWithFaults(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   plan: BackupIncidentPlan,
   durations: TaskDurationEstimator,
 ): Promise<TaskVerdict> {
-  const source = await lab.chooseSource(seeded(plan.seed));
-  const config = lab.backupConfig(source);
-  const faults = new FaultInjector({ lab, pod: lab.job, source }, plan, durations.estimateMs(plan.work));
+  const source = await testbed.chooseSource(seeded(plan.seed));
+  const config = testbed.backupConfig(source);
+  const faults = new FaultInjector(
+    { testbed, pod: testbed.jobPod, source },
+    plan,
+    durations.estimateMs(plan.task),
+  );
   await faults.injectEarlyFaults();
-  const answer = await faults.injectDuring(awaitJobResult(lab.job.start("backup", config)));
-  if (isSuccess(answer)) {
-    lab.made.push({ path: config.path, result: answer, isProven: false });
-    const { fullBecause } = answer;
+  const jobResult = await faults.injectDuring(awaitJobResult(testbed.jobPod.start("backup", config)));
+  if (isSuccess(jobResult)) {
+    testbed.succeededBackups.push({ path: config.path, result: jobResult, isVerified: false });
+    const { fullBecause } = jobResult;
     // No fault damages a stored backup, although some make it unreadable for a while.
     const blamesBase = fullBecause?.reason === "BaseMissing" || fullBecause?.reason === "BaseDamaged";
     return {
       outcome: "succeeded",
       reason: fullBecause?.message,
-      wrong: blamesBase ? ["an intact base was reported as lost"] : [],
+      problems: blamesBase ? ["an intact base was reported as lost"] : [],
     };
   }
-  const wrong = checkJobError(answer);
+  const problems = checkJobError(jobResult);
   if (
-    extractBackupPaths((await listStoreObjects(lab.store.eyes, config.path)).map(({ key }) => key)).length > 0
+    extractBackupPaths(
+      (await listStoreObjects(testbed.store.directAccess, config.path)).map(({ key }) => key),
+    ).length > 0
   )
-    wrong.push(`backup ${config.path} failed, but the store lists it as a backup`);
+    problems.push(`backup ${config.path} failed, but the store lists it as a backup`);
   // Delete the failed backup before taking the next one, as the controller does.
   const { store, path } = config;
-  const deletion = await awaitJobResult(lab.job.start("delete", { store, path }));
+  const deletion = await awaitJobResult(testbed.jobPod.start("delete", { store, path }));
   if (deletion === undefined || "error" in deletion)
-    wrong.push(`failed to delete the backup: ${JSON.stringify(deletion)}`);
+    problems.push(`failed to delete the backup: ${JSON.stringify(deletion)}`);
   return {
-    ...toFailureOutcome(answer),
-    wrong: [...wrong, ...(await runBackupWithoutFaults(lab, plan.seed, durations))],
+    ...toFailureOutcome(jobResult),
+    problems: [...problems, ...(await runBackupWithoutFaults(testbed, plan.seed, durations))],
   };
 }
 
 /** Takes a backup and returns the failed checks. */
 export async function runBackupWithoutFaults(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   seed: number,
   durations: TaskDurationEstimator,
 ): Promise<string[]> {
-  const config = lab.backupConfig(await lab.chooseSource(seeded(seed)));
+  const config = testbed.backupConfig(await testbed.chooseSource(seeded(seed)));
   const from = performance.now();
-  const result = await awaitJobResult(lab.job.start("backup", config));
+  const result = await awaitJobResult(testbed.jobPod.start("backup", config));
   if (!isSuccess(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
   durations.record("backup", performance.now() - from);
-  lab.made.push({ path: config.path, result, isProven: false });
+  testbed.succeededBackups.push({ path: config.path, result, isVerified: false });
   return result.base === config.base
     ? []
     : [`a backup without faults did not use its base: ${JSON.stringify(result.fullBecause)}`];
 }
 
 async function runRestoreWithFaults(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   plan: BackupIncidentPlan,
   durations: TaskDurationEstimator,
 ): Promise<TaskVerdict> {
   const random = seeded(plan.seed);
-  const restorePlan = await planRestore(lab, plan.goal, random);
+  const restorePlan = await planRestore(testbed, plan.restoreTarget, random);
   const faults = new FaultInjector(
-    { lab, pod: lab.job, source: await lab.chooseSource(random) },
+    { testbed, pod: testbed.jobPod, source: await testbed.chooseSource(random) },
     plan,
-    durations.estimateMs(plan.work),
+    durations.estimateMs(plan.task),
   );
   await faults.injectEarlyFaults();
-  const config = lab.restoreConfig({
-    path: restorePlan.made.path,
-    ...(restorePlan.to && { to: restorePlan.to }),
+  const config = testbed.restoreConfig({
+    path: restorePlan.backup.path,
+    ...(restorePlan.target && { to: restorePlan.target }),
   });
-  const answer = await faults.injectDuring(awaitJobResult(lab.job.start("restore", config)));
-  if (isSuccess(answer))
-    return { outcome: "succeeded", wrong: await verifyRestoredData(lab, restorePlan, answer) };
-  const wrong = checkJobError(answer);
-  if (existsSync(join(lab.volume, "restored.json")))
-    wrong.push("the restore failed, but its volume is marked as restored");
+  const jobResult = await faults.injectDuring(awaitJobResult(testbed.jobPod.start("restore", config)));
+  if (isSuccess(jobResult))
+    return { outcome: "succeeded", problems: await verifyRestoredData(testbed, restorePlan, jobResult) };
+  const problems = checkJobError(jobResult);
+  if (existsSync(join(testbed.restoreDirectory, "restored.json")))
+    problems.push("the restore failed, but its volume is marked as restored");
   return {
-    ...toFailureOutcome(answer),
-    wrong: [...wrong, ...(await runRestoreWithoutFaults(lab, restorePlan, durations))],
+    ...toFailureOutcome(jobResult),
+    problems: [...problems, ...(await runRestoreWithoutFaults(testbed, restorePlan, durations))],
   };
 }
 
 /** Restores onto the volume without clearing it first, and returns the failed checks. */
 export async function runRestoreWithoutFaults(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   restorePlan: PlannedRestore,
   durations: TaskDurationEstimator,
 ): Promise<string[]> {
   const from = performance.now();
-  const config = lab.restoreConfig({
-    path: restorePlan.made.path,
-    ...(restorePlan.to && { to: restorePlan.to }),
+  const config = testbed.restoreConfig({
+    path: restorePlan.backup.path,
+    ...(restorePlan.target && { to: restorePlan.target }),
   });
-  const result = await awaitJobResult(lab.job.start("restore", config));
+  const result = await awaitJobResult(testbed.jobPod.start("restore", config));
   if (!isSuccess(result)) return [`a restore without faults failed: ${JSON.stringify(result)}`];
   durations.record("restore", performance.now() - from);
-  return verifyRestoredData(lab, restorePlan, result);
+  return verifyRestoredData(testbed, restorePlan, result);
 }
 
 async function runArchiverWithFaults(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   plan: BackupIncidentPlan,
   durations: TaskDurationEstimator,
 ): Promise<TaskVerdict> {
-  const { primary } = await lab.cluster.waitUntilHealthy(ARCHIVE_TIMEOUT_MS);
+  const { primary } = await testbed.cluster.waitUntilHealthy(ARCHIVE_TIMEOUT_MS);
   const faults = new FaultInjector(
-    { lab, pod: lab.archive.pod, source: primary },
+    { testbed, pod: testbed.archive.pod, source: primary },
     plan,
-    durations.estimateMs(plan.work),
+    durations.estimateMs(plan.task),
   );
   await faults.injectEarlyFaults();
   await faults.injectDuring(sleep(WATCHED_MS));
-  const reason = lab.archive.state?.problem;
-  const wrong = reason === undefined ? [] : checkErrorMessageQuality(reason);
-  return { outcome: "went on", ...(reason !== undefined && { reason }), wrong };
+  const reason = testbed.archive.state?.problem;
+  const problems = reason === undefined ? [] : checkErrorMessageQuality(reason);
+  return { outcome: "went on", ...(reason !== undefined && { reason }), problems };
 }
 
 /**
  * Checks that every commit acknowledged so far is archived soon, and that the archive contains everything
  * that it has ever reported as restorable.
  */
-async function verifyArchive(lab: BackupTestbed): Promise<string[]> {
-  const { archive, writers } = lab;
-  const [now, promised] = [Date.now(), archive.restorableTo];
-  const segments = new BinlogSegmentStore(lab.store.eyes, lab.cluster.intent.clusterId);
+async function verifyArchive(testbed: BackupTestbed): Promise<string[]> {
+  const { archive, writers } = testbed;
+  const [now, reportedRestorableTo] = [Date.now(), archive.restorableTo];
+  const segments = new BinlogSegmentStore(testbed.store.directAccess, testbed.cluster.intent.clusterId);
   try {
-    await waitFor("the archive to catch up", { deadlineMs: ARCHIVE_TIMEOUT_MS, everyMs: 250 }, () =>
+    await waitFor("the archive to catch up", { deadlineMs: ARCHIVE_TIMEOUT_MS, intervalMs: 250 }, () =>
       Date.parse(archive.restorableTo) > now
         ? { value: undefined }
         : `the archive is restorable up to ${archive.restorableTo}: ${archive.state?.problem ?? "no problem reported"}`,
@@ -201,33 +211,37 @@ async function verifyArchive(lab: BackupTestbed): Promise<string[]> {
   } catch (error) {
     return [formatThrownValue(error)];
   }
-  const { held, lost } = await readArchivedGtids(segments);
+  const { archivedGtids, problems } = await readArchivedGtids(segments);
   return [
-    ...lost,
-    ...checkEarlierCommitsPresent(writers.written, promised === "" ? 0 : promised, held),
-    ...checkEarlierCommitsPresent(writers.written, now, held),
+    ...problems,
+    ...checkEarlierCommitsPresent(
+      writers.writtenRows,
+      reportedRestorableTo === "" ? 0 : reportedRestorableTo,
+      archivedGtids,
+    ),
+    ...checkEarlierCommitsPresent(writers.writtenRows, now, archivedGtids),
   ];
 }
 
 async function readArchivedGtids(
   segments: BinlogSegmentStore,
-): Promise<{ readonly held: GtidSet; readonly lost: readonly string[] }> {
+): Promise<{ readonly archivedGtids: GtidSet; readonly problems: readonly string[] }> {
   const numbers = listSegmentNumbers(await segments.list());
   const last = await segments.read(numbers.at(-1) ?? 0);
   const reached = await segments.readCheckpoint();
   const isContiguous = numbers.every((number, at) => number === (numbers[0] ?? 0) + at);
-  const lost = [
+  const problems = [
     ...(isContiguous ? [] : [`the archive's segment numbers have a gap: ${numbers.join(" ")}`]),
     ...(last?.gaps ?? []).map(
       ({ gtids, after, until }) => `the archive is missing ${gtids}, from ${after} to ${until}`,
     ),
   ];
   return {
-    held: unionGtidSets(
+    archivedGtids: unionGtidSets(
       last ? getGtidsAfterSegment(last) : EMPTY_GTID_SET,
       parseGtidSet(reached?.gtids ?? ""),
     ),
-    lost,
+    problems,
   };
 }
 
@@ -236,14 +250,14 @@ const isSuccess = (result: BackupJobResult | undefined): result is SuccessfulJob
 
 /** Returns the result that the Job's pod would report, or undefined if the Job was killed. */
 async function awaitJobResult(job: BackupJobProcess): Promise<BackupJobResult | undefined> {
-  const { code, result } = await awaitWithTimeout(JOB_TIMEOUT_MS, job.ended);
+  const { code, result } = await awaitWithTimeout(JOB_TIMEOUT_MS, job.exit);
   return code === 0 || (result !== undefined && "error" in result) ? result : undefined;
 }
 
-const checkJobError = (answer: BackupJobResult | undefined): string[] =>
-  answer !== undefined && "error" in answer ? checkErrorMessageQuality(answer.error) : [];
+const checkJobError = (jobResult: BackupJobResult | undefined): string[] =>
+  jobResult !== undefined && "error" in jobResult ? checkErrorMessageQuality(jobResult.error) : [];
 
-const toFailureOutcome = (answer: BackupJobResult | undefined): Pick<TaskVerdict, "outcome" | "reason"> =>
-  answer !== undefined && "error" in answer
-    ? { outcome: "failed", reason: answer.error }
+const toFailureOutcome = (jobResult: BackupJobResult | undefined): Pick<TaskVerdict, "outcome" | "reason"> =>
+  jobResult !== undefined && "error" in jobResult
+    ? { outcome: "failed", reason: jobResult.error }
     : { outcome: "killed" };

@@ -34,7 +34,7 @@ const BUNDLES = {
   backup: "workloads/main.ts",
 };
 
-function readLaneSettings(lane: number): BackupFaultLaneSettings {
+function readLaneSettings(laneIndex: number): BackupFaultLaneSettings {
   const name = process.env["NAME"] || "backup-faults";
   const fault = process.env["FAULT"]
     ? readChoiceFromEnv<BackupFaultName>("FAULT", "program-killed", BACKUP_FAULTS)
@@ -44,14 +44,14 @@ function readLaneSettings(lane: number): BackupFaultLaneSettings {
     : undefined;
   return {
     seed: readPositiveNumberFromEnv("SEED", 1),
-    from: readPositiveNumberFromEnv("FROM", 1),
-    to: readPositiveNumberFromEnv("N", 20),
-    lane,
-    lanes: readPositiveNumberFromEnv("LANES", 2),
-    ...(fault && { only: fault }),
+    firstIncident: readPositiveNumberFromEnv("FROM", 1),
+    lastIncident: readPositiveNumberFromEnv("N", 20),
+    laneIndex,
+    laneCount: readPositiveNumberFromEnv("LANES", 2),
+    ...(fault && { onlyFault: fault }),
     ...(store && { store }),
-    records: join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`),
-    failure: join(TEST_OUTPUT_DIRECTORY, `${name}-failure`),
+    recordsFile: join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`),
+    failureDirectory: join(TEST_OUTPUT_DIRECTORY, `${name}-failure`),
   };
 }
 
@@ -60,28 +60,32 @@ async function main(): Promise<void> {
   if (directory !== undefined)
     return runLaneInNamespaces(directory, readLaneSettings(Number(process.env[LANE_VARIABLE])));
   const settings = readLaneSettings(0);
-  const { from, to, lanes, records, failure } = settings;
-  if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
+  const { firstIncident, lastIncident, laneCount, recordsFile, failureDirectory } = settings;
+  if (firstIncident > lastIncident)
+    throw new Error(`FROM=${firstIncident} is after the last incident, N=${lastIncident}`);
   // Download these first, because the namespaces have no external network access.
   await buildGoTestTool("versitygw");
   await installMysqlPackage();
   mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
-  rmSync(failure, { recursive: true, force: true });
-  writeFileSync(records, "");
+  rmSync(failureDirectory, { recursive: true, force: true });
+  writeFileSync(recordsFile, "");
   const command = [process.execPath, "--import", "tsx", __filename];
-  const all = Array.from({ length: lanes }, (_, lane) =>
+  const all = Array.from({ length: laneCount }, (_, lane) =>
     runInNamespaces(command, { [LANE_VARIABLE]: String(lane), ...SUPPRESS_SDK_WARNING }),
   );
   const codes = await Promise.all(all);
-  const incidents = readFileSync(records, "utf8")
+  const incidents = readFileSync(recordsFile, "utf8")
     .split("\n")
     .flatMap((line) => (line === "" ? [] : [JSON.parse(line) as BackupIncidentRecord]));
   console.log(
-    ["", ...formatBackupFaultTable(incidents), "", formatBackupRunTotals(incidents, to - from + 1)].join(
-      "\n",
-    ),
+    [
+      "",
+      ...formatBackupFaultTable(incidents),
+      "",
+      formatBackupRunTotals(incidents, lastIncident - firstIncident + 1),
+    ].join("\n"),
   );
-  if (existsSync(failure)) console.log(`diagnostics saved in ${failure}`);
+  if (existsSync(failureDirectory)) console.log(`diagnostics saved in ${failureDirectory}`);
   process.exitCode = codes.every((code) => code === 0) ? 0 : 1;
 }
 
@@ -92,17 +96,17 @@ async function runLaneInNamespaces(directory: string, settings: BackupFaultLaneS
   const electionTimeoutMs = readPositiveNumberFromEnv("ELECTION_MS", 4_000);
   const shared: BackupTestbedSettings = {
     directory,
-    bundles: directory,
-    node: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
+    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
-    disk: "memory",
+    volumeBacking: "memory",
     electionTimeoutMs,
     // On a busy machine, agents stall for seconds. That alone must not cause a failover.
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
-    program: join(directory, "backup.js"),
-    fullEvery: readPositiveNumberFromEnv("FULL_EVERY", 3),
+    backupBundlePath: join(directory, "backup.js"),
+    fullBackupEvery: readPositiveNumberFromEnv("FULL_EVERY", 3),
   };
   const isGood = await runBackupFaultLane(shared, settings);
   // Exiting destroys the namespaces and every process in them.

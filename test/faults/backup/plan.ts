@@ -15,18 +15,18 @@ export type RestoreTargetKind = "backup" | "latest" | "time" | "gtid" | "beforeG
 export interface PlannedBackupFault {
   readonly fault: BackupFaultName;
   /** The start time, as a fraction of the task's usual duration. */
-  readonly at: number;
-  readonly lastsMs: number;
+  readonly startFraction: number;
+  readonly durationMs: number;
   /** The fault lasts until the task finishes. */
-  readonly stays: boolean;
+  readonly isPersistent: boolean;
   /** The seed for the fault's own random choices. */
   readonly seed: number;
 }
 
 export interface BackupIncidentPlan {
   readonly number: number;
-  readonly work: BackupTaskKind;
-  readonly goal: RestoreTargetKind;
+  readonly task: BackupTaskKind;
+  readonly restoreTarget: RestoreTargetKind;
   readonly seed: number;
   /** One fault, or two in a quarter of the incidents. */
   readonly faults: readonly PlannedBackupFault[];
@@ -50,13 +50,13 @@ export function planBackupIncident(seed: number, number: number, only?: BackupFa
   const random = seeded(seed * 1_000_003 + number);
   random(); // Adjacent seeds produce similar first values.
   const works = WEIGHTED_TASKS.filter((work) => only === undefined || faultAppliesToTask(only, work));
-  const work = pickRandomElement(works, random);
-  const first = drawFault(work, random, only);
-  const second = random() < 0.25 && only === undefined ? [drawFault(work, random)] : [];
+  const task = pickRandomElement(works, random);
+  const first = drawFault(task, random, only);
+  const second = random() < 0.25 && only === undefined ? [drawFault(task, random)] : [];
   return {
     number,
-    work,
-    goal: pickRandomElement(WEIGHTED_TARGETS, random),
+    task,
+    restoreTarget: pickRandomElement(WEIGHTED_TARGETS, random),
     seed: drawSeed(random),
     faults: [first, ...second],
   };
@@ -71,17 +71,17 @@ function drawFault(
     faultAppliesToTask(name, work),
   );
   const fault = only ?? pickRandomElement(candidates, random);
-  const { isEarly = false, mayStay = false } = getBackupFault(fault);
-  const [at, lastsMs, stays] = [
+  const { startsBeforeTask = false, mayPersist = false } = getBackupFault(fault);
+  const [at, durationMs, stays] = [
     random(),
     Math.round(300 + random() * 4_000),
     random() < PERSISTENT_FAULT_PROBABILITY,
   ];
   return {
     fault,
-    at: isEarly ? 0 : at,
-    lastsMs,
-    stays: (mayStay && stays) || isEarly,
+    startFraction: startsBeforeTask ? 0 : at,
+    durationMs,
+    isPersistent: (mayPersist && stays) || startsBeforeTask,
     seed: drawSeed(random),
   };
 }

@@ -17,13 +17,13 @@ import { PreloadShimControl } from "../members/shim";
 import { TmpfsVolume } from "./volume";
 
 export interface BackupJobPodOptions {
-  readonly cable: VethLink;
+  readonly veth: VethLink;
   /** The directory for the pod's configuration, log and disk. */
   readonly directory: string;
-  readonly megabytes: number;
+  readonly diskMegabytes: number;
   readonly shimLibrary: string;
   /** Path of the backup.js bundle. */
-  readonly program: string;
+  readonly bundlePath: string;
 }
 
 export class BackupJobPod {
@@ -37,24 +37,24 @@ export class BackupJobPod {
   ) {}
 
   static async create(options: BackupJobPodOptions): Promise<BackupJobPod> {
-    const { directory, cable, megabytes, shimLibrary } = options;
+    const { directory, veth, diskMegabytes, shimLibrary } = options;
     mkdirSync(directory);
-    await createVethLink(cable);
-    const disk = await TmpfsVolume.mount(join(directory, "disk"), megabytes);
+    await createVethLink(veth);
+    const disk = await TmpfsVolume.mount(join(directory, "disk"), diskMegabytes);
     return new BackupJobPod(options, disk, new PreloadShimControl(shimLibrary, join(directory, "shim")));
   }
 
-  get cable(): VethLink {
-    return this.options.cable;
+  get veth(): VethLink {
+    return this.options.veth;
   }
 
   start(command: string, config: object): BackupJobProcess {
-    const { directory, program } = this.options;
+    const { directory, bundlePath } = this.options;
     const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
-    const leading = ["nsenter", `--net=/run/netns/${this.cable.netns}`, ...namespaces];
+    const commandPrefix = ["nsenter", `--net=/run/netns/${this.veth.netns}`, ...namespaces];
     const job = startBackupJobProcess(directory, command, config, {
-      leading,
-      program,
+      commandPrefix,
+      bundle: bundlePath,
       env: { ...DISABLE_CLOUD_METADATA_ENV, ...this.shim.env },
     });
     this.jobs.push(job);
@@ -80,8 +80,8 @@ export class BackupJobPod {
 
   async close(): Promise<void> {
     this.signal("SIGKILL");
-    await this.jobs.at(-1)?.ended;
-    await deleteVethLink(this.cable);
+    await this.jobs.at(-1)?.exit;
+    await deleteVethLink(this.veth);
     await this.disk.close();
     this.shim.close();
   }

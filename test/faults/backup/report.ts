@@ -9,9 +9,11 @@ export interface BackupIncidentRecord extends BackupIncident {
   readonly store: string;
 }
 
-export const describeBackupIncidentPlan = ({ work, goal, faults }: BackupIncidentPlan): string => {
-  const named = faults.map(({ fault, stays }) => `${fault}${stays ? " (persistent)" : ""}`).join(" + ");
-  return `${work}${work === "restore" ? ` to ${goal}` : ""}: ${named}`;
+export const describeBackupIncidentPlan = ({ task, restoreTarget, faults }: BackupIncidentPlan): string => {
+  const named = faults
+    .map(({ fault, isPersistent }) => `${fault}${isPersistent ? " (persistent)" : ""}`)
+    .join(" + ");
+  return `${task}${task === "restore" ? ` to ${restoreTarget}` : ""}: ${named}`;
 };
 
 const COLUMNS = [4, 7, 62, 10] as const;
@@ -20,8 +22,8 @@ export function formatBackupIncident({
   plan,
   store,
   outcome,
-  ms,
-  wrong,
+  durationMs,
+  problems,
   reason,
 }: BackupIncidentRecord): string {
   const cells = [
@@ -29,10 +31,10 @@ export function formatBackupIncident({
     store,
     describeBackupIncidentPlan(plan),
     outcome,
-    `${(ms / 1_000).toFixed(0)} s`,
+    `${(durationMs / 1_000).toFixed(0)} s`,
   ];
   const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 6)).join(" ");
-  const verdict = wrong.length === 0 ? "passed" : `FAILED: ${wrong.join("; ")}`;
+  const verdict = problems.length === 0 ? "passed" : `FAILED: ${problems.join("; ")}`;
   return `${line} ${verdict}${reason === undefined ? "" : `\n       ${reason}`}`;
 }
 
@@ -40,7 +42,7 @@ const TASK_KINDS: readonly BackupTaskKind[] = ["backup", "archive", "restore"];
 
 export function formatBackupFaultTable(incidents: readonly BackupIncidentRecord[]): readonly string[] {
   const faults = incidents.flatMap(({ plan }) =>
-    plan.faults.map(({ fault }) => ({ fault, work: plan.work })),
+    plan.faults.map(({ fault }) => ({ fault, work: plan.task })),
   );
   const names = [...new Set(faults.map(({ fault }) => fault))].sort();
   const count = (name: BackupFaultName | undefined, work: BackupTaskKind | undefined): string =>
@@ -57,7 +59,7 @@ export function formatBackupFaultTable(incidents: readonly BackupIncidentRecord[
 
 /** Formats the last line of a run, which counts the incidents by outcome. */
 export function formatBackupRunTotals(incidents: readonly BackupIncidentRecord[], planned: number): string {
-  const bad = incidents.filter(({ wrong }) => wrong.length > 0).length;
+  const bad = incidents.filter(({ problems }) => problems.length > 0).length;
   const countOutcome = (outcome: BackupIncident["outcome"]): number =>
     incidents.filter((one) => one.outcome === outcome).length;
   const works = `${countOutcome("succeeded")} succeeded despite the fault, ${countOutcome("failed")} reported an error, ${countOutcome("killed")} killed, ${countOutcome("went on")} continued archiving`;

@@ -27,18 +27,18 @@ const INCIDENTS_PER_CLUSTER = 20;
 export interface BackupFaultLaneSettings {
   readonly seed: number;
   /** First and last incident of the run. */
-  readonly from: number;
-  readonly to: number;
-  readonly only?: BackupFaultName;
+  readonly firstIncident: number;
+  readonly lastIncident: number;
+  readonly onlyFault?: BackupFaultName;
   /** Defaults to alternating between the store kinds. */
   readonly store?: TestStoreKind;
   /** The index of this lane, out of `lanes`. */
-  readonly lane: number;
-  readonly lanes: number;
+  readonly laneIndex: number;
+  readonly laneCount: number;
   /** The file to which a line is appended for each incident. */
-  readonly records: string;
+  readonly recordsFile: string;
   /** The directory that a failed incident creates. Once it exists, no lane starts another incident. */
-  readonly failure: string;
+  readonly failureDirectory: string;
 }
 
 /** Returns true if every incident passed. */
@@ -46,113 +46,117 @@ export async function runBackupFaultLane(
   shared: BackupTestbedSettings,
   settings: BackupFaultLaneSettings,
 ): Promise<boolean> {
-  const { seed, from, to, only, lane, lanes } = settings;
-  const numbers = Array.from({ length: to - from + 1 }, (_, at) => from + at);
-  const groups = Math.max(lanes, Math.ceil(numbers.length / INCIDENTS_PER_CLUSTER));
-  for (let group = lane; group < groups; group += lanes) {
-    const own = numbers.filter((_, at) => at % groups === group);
-    const plans = own.map((number) => planBackupIncident(seed, number, only));
-    const kind = settings.store ?? (group % 2 === 0 ? "volume" : "s3");
-    if (plans.length > 0 && !(await runGroup(shared, settings, { group, kind, plans }))) return false;
+  const { seed, firstIncident, lastIncident, onlyFault, laneIndex, laneCount } = settings;
+  const numbers = Array.from({ length: lastIncident - firstIncident + 1 }, (_, at) => firstIncident + at);
+  const groups = Math.max(laneCount, Math.ceil(numbers.length / INCIDENTS_PER_CLUSTER));
+  for (let index = laneIndex; index < groups; index += laneCount) {
+    const own = numbers.filter((_, at) => at % groups === index);
+    const plans = own.map((number) => planBackupIncident(seed, number, onlyFault));
+    const storeKind = settings.store ?? (index % 2 === 0 ? "volume" : "s3");
+    if (plans.length > 0 && !(await runGroup(shared, settings, { index, storeKind, plans }))) return false;
   }
   return true;
 }
 
-interface Group {
-  readonly group: number;
-  readonly kind: TestStoreKind;
+interface IncidentGroup {
+  readonly index: number;
+  readonly storeKind: TestStoreKind;
   readonly plans: readonly BackupIncidentPlan[];
 }
 
 async function runGroup(
   shared: BackupTestbedSettings,
   settings: BackupFaultLaneSettings,
-  incidentGroup: Group,
+  incidentGroup: IncidentGroup,
 ): Promise<boolean> {
-  const { group, kind, plans } = incidentGroup;
-  const lab = await BackupTestbed.open(shared, group, kind);
+  const { index, storeKind, plans } = incidentGroup;
+  const testbed = await BackupTestbed.open(shared, index, storeKind);
   const durations = new TaskDurationEstimator();
   try {
-    const wrong = await runBackupWithoutFaults(lab, settings.seed, durations);
+    const problems = await runBackupWithoutFaults(testbed, settings.seed, durations);
     // The first restore already needs a differential backup.
-    if (shared.fullEvery > 1) wrong.push(...(await runBackupWithoutFaults(lab, settings.seed, durations)));
-    if (wrong.length > 0) {
-      console.log(`FAILED before any fault: ${wrong.join("; ")}`);
-      await saveBackupDiagnostics(lab, { wrong }, settings.failure);
+    if (shared.fullBackupEvery > 1)
+      problems.push(...(await runBackupWithoutFaults(testbed, settings.seed, durations)));
+    if (problems.length > 0) {
+      console.log(`FAILED before any fault: ${problems.join("; ")}`);
+      await saveBackupDiagnostics(testbed, { problems }, settings.failureDirectory);
       return false;
     }
     for (const plan of plans) {
-      if (existsSync(settings.failure)) return false;
-      const record: BackupIncidentRecord = { ...(await tryRunIncident(lab, plan, durations)), store: kind };
+      if (existsSync(settings.failureDirectory)) return false;
+      const record: BackupIncidentRecord = {
+        ...(await tryRunIncident(testbed, plan, durations)),
+        store: storeKind,
+      };
       console.log(formatBackupIncident(record));
-      appendFileSync(settings.records, `${JSON.stringify(record)}\n`);
-      if (record.wrong.length > 0) {
-        await saveBackupDiagnostics(lab, record, settings.failure);
+      appendFileSync(settings.recordsFile, `${JSON.stringify(record)}\n`);
+      if (record.problems.length > 0) {
+        await saveBackupDiagnostics(testbed, record, settings.failureDirectory);
         return false;
       }
     }
-    return await verifyRemainingBackups(lab, settings, durations);
+    return await verifyRemainingBackups(testbed, settings, durations);
   } finally {
-    await lab.close();
+    await testbed.close();
   }
 }
 
 async function tryRunIncident(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   plan: BackupIncidentPlan,
   durations: TaskDurationEstimator,
 ): Promise<BackupIncident> {
   const from = performance.now();
   try {
-    return await runBackupIncident(lab, plan, durations);
+    return await runBackupIncident(testbed, plan, durations);
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : formatThrownValue(error);
-    return { plan, outcome: "failed", ms: Math.round(performance.now() - from), wrong: [text] };
+    return { plan, outcome: "failed", durationMs: Math.round(performance.now() - from), problems: [text] };
   }
 }
 
 /** Restores the backups that no incident has restored, because every successful backup must be restorable. */
 async function verifyRemainingBackups(
-  lab: BackupTestbed,
-  { failure }: BackupFaultLaneSettings,
+  testbed: BackupTestbed,
+  { failureDirectory }: BackupFaultLaneSettings,
   durations: TaskDurationEstimator,
 ): Promise<boolean> {
-  for (const made of lab.made.filter(({ isProven }) => !isProven)) {
-    const wrong = await runRestoreWithoutFaults(lab, { made, restorableTo: "" }, durations);
-    if (wrong.length === 0) continue;
-    console.log(`FAILED: ${wrong.join("; ")}`);
-    await saveBackupDiagnostics(lab, { wrong }, failure);
+  for (const backup of testbed.succeededBackups.filter(({ isVerified }) => !isVerified)) {
+    const problems = await runRestoreWithoutFaults(testbed, { backup, restorableTo: "" }, durations);
+    if (problems.length === 0) continue;
+    console.log(`FAILED: ${problems.join("; ")}`);
+    await saveBackupDiagnostics(testbed, { problems }, failureDirectory);
     return false;
   }
-  const differentials = lab.made.filter(({ result }) => result.base !== undefined).length;
+  const differentials = testbed.succeededBackups.filter(({ result }) => result.base !== undefined).length;
   console.log(
-    `     restored every backup of this cluster (${lab.made.length}, ${differentials} differential)`,
+    `     restored every backup of this cluster (${testbed.succeededBackups.length}, ${differentials} differential)`,
   );
   return true;
 }
 
 /** Saves the members' merged log, the Jobs' output, the archive's manifests and the writers' records. */
 async function saveBackupDiagnostics(
-  lab: BackupTestbed,
-  { plan, wrong }: { readonly plan?: BackupIncidentPlan; readonly wrong: readonly string[] },
-  to: string,
+  testbed: BackupTestbed,
+  { plan, problems }: { readonly plan?: BackupIncidentPlan; readonly problems: readonly string[] },
+  directory: string,
 ): Promise<void> {
-  mkdirSync(to, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   const put = (name: string, lines: readonly unknown[]): void =>
-    writeFileSync(join(to, name), lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
-  for (const [name, pod] of Object.entries({ job: lab.job, archive: lab.archive.pod }))
+    writeFileSync(join(directory, name), lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+  for (const [name, pod] of Object.entries({ job: testbed.jobPod, archive: testbed.archive.pod }))
     put(
       `${name}.jsonl`,
       pod.jobs.slice(-20).flatMap((job) => [{ command: job.child.spawnargs.slice(-2) }, ...job.lines()]),
     );
-  put("rows.jsonl", lab.writers.written);
-  put("backups.jsonl", lab.made);
-  const { clusterId } = lab.cluster.intent;
-  const pieces = new BinlogSegmentStore(lab.store.eyes, clusterId);
-  put("objects.jsonl", await listStoreObjects(lab.store.eyes, clusterId));
+  put("rows.jsonl", testbed.writers.writtenRows);
+  put("backups.jsonl", testbed.succeededBackups);
+  const { clusterId } = testbed.cluster.intent;
+  const segments = new BinlogSegmentStore(testbed.store.directAccess, clusterId);
+  put("objects.jsonl", await listStoreObjects(testbed.store.directAccess, clusterId));
   put(
     "pieces.jsonl",
-    await Promise.all(listSegmentNumbers(await pieces.list()).map((number) => pieces.read(number))),
+    await Promise.all(listSegmentNumbers(await segments.list()).map((number) => segments.read(number))),
   );
-  await saveIncidentDiagnostics(lab.cluster, { plan, wrong, to });
+  await saveIncidentDiagnostics(testbed.cluster, { plan, problems, directory });
 }

@@ -28,7 +28,7 @@ export class StoreFaultProxy {
   private readonly server: Server;
   private fault: StoreFault | undefined;
 
-  private constructor(private readonly to: number) {
+  private constructor(private readonly upstreamPort: number) {
     this.server = createServer((client) => this.handleConnection(client));
   }
 
@@ -62,7 +62,7 @@ export class StoreFaultProxy {
   private handleConnection(client: Socket): void {
     this.trackSocket(client);
     if (this.fault === "away") return void client.resetAndDestroy();
-    const upstream = connect(this.to, "127.0.0.1");
+    const upstream = connect(this.upstreamPort, "127.0.0.1");
     this.trackSocket(upstream);
     client.on("close", () => upstream.destroy());
     upstream.on("close", () => client.destroy());

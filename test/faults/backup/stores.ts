@@ -16,7 +16,7 @@ export interface TestStore {
   /** The configuration that Jobs use. */
   readonly config: BackupStoreConfig;
   /** Direct access to the store for the harness, unaffected by faults. */
-  readonly eyes: BackupObjectStore;
+  readonly directAccess: BackupObjectStore;
   /** Resolves when the fault is in effect, with a function that undoes it. */
   injectFault(fault: StoreFault): Promise<() => Promise<void>>;
   close(): Promise<void>;
@@ -37,7 +37,7 @@ async function openS3TestStore(directory: string): Promise<TestStore> {
   const own = server.config();
   return {
     config: { ...own, endpoint: `http://${HARNESS_BRIDGE_IP}:${proxy.port}` } as BackupStoreConfig,
-    eyes: await openBackupStore(own),
+    directAccess: await openBackupStore(own),
     injectFault(fault) {
       proxy.setFault(fault);
       return Promise.resolve(() => Promise.resolve(proxy.setFault(undefined)));
@@ -79,7 +79,7 @@ async function openVolumeTestStore(directory: string): Promise<TestStore> {
   };
   return {
     config: { kind: "directory", path },
-    eyes: await openBackupStore({ kind: "directory", path: real }),
+    directAccess: await openBackupStore({ kind: "directory", path: real }),
     injectFault,
     close: () => volume.close(),
   };

@@ -26,16 +26,16 @@ import { WRITER_SCHEMA_SQL, GtidTrackingWriters } from "./writers";
 
 export interface BackupTestbedSettings extends FaultHarnessSettings {
   /** Path of the backup.js bundle. */
-  readonly program: string;
+  readonly backupBundlePath: string;
   /** Every nth backup is a full one, and the others are differential. */
-  readonly fullEvery: number;
+  readonly fullBackupEvery: number;
 }
 
 export interface SucceededBackup {
   readonly path: string;
   readonly result: Extract<BackupJobResult, { path: string }>;
   /** The backup has been verified by restoring it. */
-  isProven: boolean;
+  isVerified: boolean;
 }
 
 const ARCHIVE_INTERVAL_MS = 5_000;
@@ -44,22 +44,22 @@ const HEALTHY_TIMEOUT_MS = 300_000;
 const [JOB_ORDINAL, ARCHIVE_ORDINAL] = [8, 9];
 const KEY = "0123456789abcdef".repeat(4);
 
-interface Parts {
+interface BackupTestbedParts {
   readonly cluster: FaultTestCluster;
   readonly store: TestStore;
   readonly service: LoopbackService;
-  readonly job: BackupJobPod;
+  readonly jobPod: BackupJobPod;
   readonly archive: ArchivePod;
   readonly writers: GtidTrackingWriters;
   readonly mysqld: JobMysqldConfig;
-  readonly fullEvery: number;
+  readonly fullBackupEvery: number;
 }
 
 export class BackupTestbed {
-  readonly made: SucceededBackup[] = [];
-  private backups = 0;
+  readonly succeededBackups: SucceededBackup[] = [];
+  private backupCount = 0;
 
-  private constructor(private readonly parts: Parts) {}
+  private constructor(private readonly parts: BackupTestbedParts) {}
 
   get cluster(): FaultTestCluster {
     return this.parts.cluster;
@@ -78,15 +78,15 @@ export class BackupTestbed {
   }
 
   /** The pod that runs Jobs, one at a time. */
-  get job(): BackupJobPod {
-    return this.parts.job;
+  get jobPod(): BackupJobPod {
+    return this.parts.jobPod;
   }
 
   get mysqld(): JobMysqldConfig {
     return this.parts.mysqld;
   }
 
-  get key(): { readonly file: string; readonly text: string } {
+  get encryptionKey(): { readonly file: string; readonly text: string } {
     return { file: join(this.cluster.directory, "key"), text: KEY };
   }
 
@@ -97,8 +97,12 @@ export class BackupTestbed {
   ): Promise<BackupTestbed> {
     const cluster = await FaultTestCluster.create(shared, number, { members: 3, witness: false });
     const { directory } = cluster;
-    for (const { data } of cluster.members)
-      await copyDataDirectoryTemplate(join(data, "mysql"), TEST_MYSQL_ACCOUNTS, prepareMysqlPackage());
+    for (const { dataDirectory } of cluster.members)
+      await copyDataDirectoryTemplate(
+        join(dataDirectory, "mysql"),
+        TEST_MYSQL_ACCOUNTS,
+        prepareMysqlPackage(),
+      );
     await cluster.start();
     await cluster.onPrimary(async (primary) => {
       const hasDatabase = async () => (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
@@ -111,16 +115,16 @@ export class BackupTestbed {
       const endpoint = await cluster.endpoint();
       return endpoint && { host: endpoint.ip, port: MEMBER_POD_PORTS.mysql };
     }, HARNESS_BRIDGE_IP);
-    const { program, shimLibrary, fullEvery } = shared;
-    const pod = (name: string, ordinal: number, megabytes: number): Promise<BackupJobPod> =>
+    const { backupBundlePath, shimLibrary, fullBackupEvery } = shared;
+    const pod = (name: string, ordinal: number, diskMegabytes: number): Promise<BackupJobPod> =>
       BackupJobPod.create({
-        cable: getMemberLink(number, ordinal),
+        veth: getMemberLink(number, ordinal),
         directory: join(directory, name),
-        megabytes,
+        diskMegabytes,
         shimLibrary,
-        program,
+        bundlePath: backupBundlePath,
       });
-    const job = await pod("job", JOB_ORDINAL, 1_500);
+    const jobPod = await pod("job", JOB_ORDINAL, 1_500);
     const archivePod = await pod("archive", ARCHIVE_ORDINAL, 200);
     const source = { host: HARNESS_BRIDGE_IP, port: service.port };
     const archive = new ArchivePod(archivePod, {
@@ -136,27 +140,27 @@ export class BackupTestbed {
     });
     const writers = new GtidTrackingWriters(cluster, createSeededRandom(number + 1));
     const mysqld = await createMysqldWrapper(shared, directory);
-    return new BackupTestbed({ cluster, store, service, job, archive, writers, mysqld, fullEvery });
+    return new BackupTestbed({ cluster, store, service, jobPod, archive, writers, mysqld, fullBackupEvery });
   }
 
   /** Chooses a healthy replica as the backup source, as the controller does. */
-  async chooseSource(by: RandomNumberSource): Promise<FaultTestMember> {
+  async chooseSource(random: RandomNumberSource): Promise<FaultTestMember> {
     const { primary } = await this.cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
-    const replicas = this.cluster.data.filter((member) => member !== primary);
-    return replicas[Math.floor(by() * replicas.length)] ?? primary;
+    const replicas = this.cluster.dataMembers.filter((member) => member !== primary);
+    return replicas[Math.floor(random() * replicas.length)] ?? primary;
   }
 
   /** Builds the configuration that the controller would write for a backup Job. */
   backupConfig({ name, host }: FaultTestMember): BackupJobConfig {
-    const { cluster, store, key, job, mysqld } = this;
+    const { cluster, store, encryptionKey, jobPod, mysqld } = this;
     const { clusterId } = cluster.intent;
-    this.backups += 1;
-    const uid = String(10_000_000 + this.backups);
-    const scratch = join(job.disk.path, "scratch");
+    this.backupCount += 1;
+    const uid = String(10_000_000 + this.backupCount);
+    const scratch = join(jobPod.disk.path, "scratch");
     mkdirSync(scratch, { recursive: true });
     return {
       store: store.config,
-      key: key.file,
+      key: encryptionKey.file,
       clusterId,
       cluster: cluster.name,
       namespace: "test",
@@ -172,26 +176,32 @@ export class BackupTestbed {
 
   /** Returns the path of the latest full backup, or undefined if another full backup is due. */
   private chooseBase(): string | undefined {
-    if (this.made.length % this.parts.fullEvery === 0) return undefined;
-    return this.made.filter(({ result }) => result.base === undefined).at(-1)?.path;
+    if (this.succeededBackups.length % this.parts.fullBackupEvery === 0) return undefined;
+    return this.succeededBackups.filter(({ result }) => result.base === undefined).at(-1)?.path;
   }
 
   restoreConfig(more: Pick<RestoreJobConfig, "path" | "to">): RestoreJobConfig {
-    const { store, key, mysqld } = this;
-    mkdirSync(this.volume, { recursive: true });
-    return { store: store.config, key: key.file, data: this.volume, mysqld: mysqld.command, ...more };
+    const { store, encryptionKey, mysqld } = this;
+    mkdirSync(this.restoreDirectory, { recursive: true });
+    return {
+      store: store.config,
+      key: encryptionKey.file,
+      data: this.restoreDirectory,
+      mysqld: mysqld.command,
+      ...more,
+    };
   }
 
   /** The target directory of restores. */
-  get volume(): string {
-    return join(this.job.disk.path, "volume");
+  get restoreDirectory(): string {
+    return join(this.jobPod.disk.path, "volume");
   }
 
   /** Wipes a replica so that it clones another member, then switches over to it. */
   async promoteClonedMember(): Promise<UndoFault> {
     const { cluster } = this;
     const { primary } = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
-    const follower = cluster.data.find((member) => member !== primary) ?? primary;
+    const follower = cluster.dataMembers.find((member) => member !== primary) ?? primary;
     // Pause the archiver, so that the following commits are not archived.
     this.archive.pod.signal("SIGSTOP");
     await follower.kill();
@@ -201,7 +211,7 @@ export class BackupTestbed {
     // Retry as the controller does, because a switchover to a member that does not vote yet is rejected.
     const trySwitchover = async (): Promise<boolean> => {
       if ((await cluster.primary()) === follower) return true;
-      await cluster.transfer(primary, follower.name);
+      await cluster.requestSwitchover(primary, follower.name);
       return false;
     };
     await waitUntil(`${follower.name} to become the primary`, trySwitchover, { everyMs: 1_000 });
@@ -212,7 +222,7 @@ export class BackupTestbed {
     await this.writers.stop();
     await this.archive.close();
     await this.archive.pod.close();
-    await this.job.close();
+    await this.jobPod.close();
     this.parts.service.close();
     await this.store.close();
     await this.cluster.close();

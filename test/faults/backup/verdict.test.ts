@@ -22,8 +22,8 @@ const row = (seq: number): WrittenRow => ({
 const written: readonly WrittenRow[] = [row(1), row(2), row(3), { writer: 1, seq: 4, sentAt: 40 }];
 const restored = (gtids: string, rows: readonly number[], total = rows.length) => ({
   gtids: parseGtidSet(`${UUID}:${gtids}`),
-  rows: new Set(rows.map((seq) => `1/${seq}`)),
-  totals: new Map([[1, total]]),
+  rowKeys: new Set(rows.map((seq) => `1/${seq}`)),
+  rowCountByWriter: new Map([[1, total]]),
 });
 
 describe("comparing restored rows with the GTID set", () => {
@@ -33,7 +33,9 @@ describe("comparing restored rows with the GTID set", () => {
     ["reports a missing row", restored("1-3", [1, 3]), /^missing rows whose .* \(1\): 1\/2$/],
     ["reports a row without its GTID", restored("1", [1, 3]), /^restored rows whose .* \(1\): 1\/3$/],
     ["reports a row applied twice", restored("1-2", [1, 2], 3), /is 2, but its stored total is 3/],
-  ])("%s", (_, of, says) => expect(checkRowsMatchGtids(written, of).join()).toMatch(says));
+  ])("%s", (_, restoredRows, expectedMessage) =>
+    expect(checkRowsMatchGtids(written, restoredRows).join()).toMatch(expectedMessage),
+  );
 });
 
 test("requires the commits acknowledged before the target time, and rejects those sent after it", () => {
@@ -62,8 +64,8 @@ test("incident plans depend only on seed and number, and use every fault only on
   const all = Array.from({ length: 400 }, (_, at) => planBackupIncident(1, at + 1));
   expect(planBackupIncident(1, 77)).toEqual(all[76]);
   expect(planBackupIncident(2, 77)).not.toEqual(all[76]);
-  for (const { work, faults } of all)
-    for (const { fault } of faults) expect(faultAppliesToTask(fault, work)).toBe(true);
+  for (const { task, faults } of all)
+    for (const { fault } of faults) expect(faultAppliesToTask(fault, task)).toBe(true);
   expect(new Set(all.flatMap(({ faults }) => faults.map(({ fault }) => fault)))).toEqual(
     new Set(Object.keys(BACKUP_FAULTS)),
   );

@@ -16,9 +16,9 @@ export interface WrittenRow {
 export interface RestoredRows {
   readonly gtids: GtidSet;
   /** Row keys in the form "writer/seq". */
-  readonly rows: ReadonlySet<string>;
+  readonly rowKeys: ReadonlySet<string>;
   /** The row count per writer, as maintained by the trigger. */
-  readonly totals: ReadonlyMap<number, number>;
+  readonly rowCountByWriter: ReadonlyMap<number, number>;
 }
 
 const formatRowKey = ({ writer, seq }: Pick<WrittenRow, "writer" | "seq">): string => `${writer}/${seq}`;
@@ -30,30 +30,32 @@ const reportRows = (what: string, rows: readonly string[]): string[] =>
 /** Checks that the restored rows are exactly those of the restored GTID set. */
 export function checkRowsMatchGtids(
   written: readonly WrittenRow[],
-  { gtids, rows, totals }: RestoredRows,
+  { gtids, rowKeys, rowCountByWriter }: RestoredRows,
 ): string[] {
   const acked = written.filter(({ gtid }) => gtid !== undefined);
   const held = acked.filter(({ gtid = "" }) => hasGtid(gtids, gtid));
   const heldNames = new Set(held.map(formatRowKey));
   const unsure = new Set(written.filter(({ gtid }) => gtid === undefined).map(formatRowKey));
   const counted = new Map<number, number>();
-  for (const name of rows) {
+  for (const name of rowKeys) {
     const writer = Number(name.split("/")[0]);
     counted.set(writer, (counted.get(writer) ?? 0) + 1);
   }
   return [
     ...reportRows(
       "missing rows whose GTIDs were restored",
-      [...heldNames].filter((name) => !rows.has(name)),
+      [...heldNames].filter((name) => !rowKeys.has(name)),
     ),
     ...reportRows(
       "restored rows whose GTIDs are missing",
-      [...rows].filter((name) => !heldNames.has(name) && !unsure.has(name)),
+      [...rowKeys].filter((name) => !heldNames.has(name) && !unsure.has(name)),
     ),
     ...[...counted].flatMap(([writer, n]) =>
-      totals.get(writer) === n
+      rowCountByWriter.get(writer) === n
         ? []
-        : [`the row count of writer ${writer} is ${n}, but its stored total is ${totals.get(writer)}`],
+        : [
+            `the row count of writer ${writer} is ${n}, but its stored total is ${rowCountByWriter.get(writer)}`,
+          ],
     ),
   ];
 }

@@ -24,10 +24,10 @@ import {
 
 /** A restore to perform, and the facts needed to verify it. */
 export interface PlannedRestore {
-  readonly made: SucceededBackup;
-  readonly to?: RestoreTarget;
+  readonly backup: SucceededBackup;
+  readonly target?: RestoreTarget;
   /** The row from which `to` is derived. */
-  readonly mark?: WrittenRow;
+  readonly targetRow?: WrittenRow;
   /** The latest restorable time that the archiver had reported when the restore was planned. */
   readonly restorableTo: string;
 }
@@ -37,30 +37,32 @@ const ARCHIVE_TIMEOUT_MS = 180_000;
 
 /** Chooses a backup and a target. For PITR, waits until a commit after the backup has been archived. */
 export async function planRestore(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   goal: RestoreTargetKind,
   random: RandomNumberSource,
 ): Promise<PlannedRestore> {
   // The first backup is always a full one. It is restored at the end, so that FULL_EVERY decides the mix.
-  const made = lab.made.slice(1).find(({ isProven }) => !isProven) ?? lab.made.at(-1);
-  if (made === undefined) throw new Error("there is no backup to restore");
-  if (goal === "backup") return { made, restorableTo: "" };
-  const ended = Date.parse(made.result.endedAt);
-  const mark = await waitFor(
+  const backup =
+    testbed.succeededBackups.slice(1).find(({ isVerified }) => !isVerified) ??
+    testbed.succeededBackups.at(-1);
+  if (backup === undefined) throw new Error("there is no backup to restore");
+  if (goal === "backup") return { backup, restorableTo: "" };
+  const ended = Date.parse(backup.result.endedAt);
+  const targetRow = await waitFor(
     "a row that is archived after the backup",
     { deadlineMs: ARCHIVE_TIMEOUT_MS },
     () => {
-      const until = Date.parse(lab.archive.restorableTo);
-      const candidates = lab.writers.written.filter(
+      const until = Date.parse(testbed.archive.restorableTo);
+      const candidates = testbed.writers.writtenRows.filter(
         ({ sentAt, ackedAt = Infinity }) => sentAt > ended && ackedAt + 1 < until,
       );
       return candidates.length > 0
         ? { value: pickRandomElement(candidates, random) }
-        : `the archive is restorable up to ${lab.archive.restorableTo}: ${lab.archive.state?.problem ?? "no problem"}`;
+        : `the archive is restorable up to ${testbed.archive.restorableTo}: ${testbed.archive.state?.problem ?? "no problem"}`;
     },
   );
-  const { restorableTo } = lab.archive;
-  return { made, mark, restorableTo, to: buildRestoreTarget(goal, mark) };
+  const { restorableTo } = testbed.archive;
+  return { backup, targetRow, restorableTo, target: buildRestoreTarget(goal, targetRow) };
 }
 
 function buildRestoreTarget(
@@ -81,51 +83,51 @@ function buildRestoreTarget(
 
 /** Reads, checks and deletes the restored data. Returns the failed checks. */
 export async function verifyRestoredData(
-  lab: BackupTestbed,
+  testbed: BackupTestbed,
   restorePlan: PlannedRestore,
   result: Extract<BackupJobResult, { path: string }>,
 ): Promise<string[]> {
-  const { written } = lab.writers;
-  const restored = await readRestoredRows(lab.mysqld, lab.volume);
-  rmSync(lab.volume, { recursive: true, force: true });
+  const { writtenRows } = testbed.writers;
+  const restored = await readRestoredRows(testbed.mysqld, testbed.restoreDirectory);
+  rmSync(testbed.restoreDirectory, { recursive: true, force: true });
   const held = formatGtidSet(restored.gtids);
-  const wrong = [
+  const problems = [
     ...(result.gtids === held
       ? []
       : [`the Job reported GTIDs ${result.gtids}, but the restored data contains ${held}`]),
-    ...checkRowsMatchGtids(written, restored),
-    ...checkRestoreTarget(written, restorePlan, restored),
+    ...checkRowsMatchGtids(writtenRows, restored),
+    ...checkRestoreTarget(writtenRows, restorePlan, restored),
   ];
-  restorePlan.made.isProven ||= wrong.length === 0;
-  return wrong.map(
+  restorePlan.backup.isVerified ||= problems.length === 0;
+  return problems.map(
     (what) =>
-      `${restorePlan.made.path} restored to ${JSON.stringify(restorePlan.to ?? "the end of the backup")}: ${what}`,
+      `${restorePlan.backup.path} restored to ${JSON.stringify(restorePlan.target ?? "the end of the backup")}: ${what}`,
   );
 }
 
 function checkRestoreTarget(
   written: readonly WrittenRow[],
-  { made, to, mark, restorableTo }: PlannedRestore,
+  { backup, target, targetRow, restorableTo }: PlannedRestore,
   { gtids }: RestoredRows,
 ): string[] {
-  if (to === undefined || mark === undefined) {
-    const reported = formatGtidSet(parseGtidSet(made.result.gtids ?? ""));
+  if (target === undefined || targetRow === undefined) {
+    const reported = formatGtidSet(parseGtidSet(backup.result.gtids ?? ""));
     return reported === formatGtidSet(gtids)
       ? []
       : [`the restored GTIDs differ from those that the backup reported (${reported})`];
   }
-  const { gtid = "", sentAt, ackedAt = 0 } = mark;
-  if (to.latest === true) return checkEarlierCommitsPresent(written, restorableTo, gtids);
-  if (to.time !== undefined)
+  const { gtid = "", sentAt, ackedAt = 0 } = targetRow;
+  if (target.latest === true) return checkEarlierCommitsPresent(written, restorableTo, gtids);
+  if (target.time !== undefined)
     return [
       ...checkEarlierCommitsPresent(written, ackedAt + 1, gtids),
       ...checkLaterCommitsAbsent(written, ackedAt + 1, gtids),
     ];
-  const isThere = hasGtid(gtids, gtid);
+  const isPresent = hasGtid(gtids, gtid);
   return [
-    ...(isThere === (to.gtid !== undefined)
+    ...(isPresent === (target.gtid !== undefined)
       ? []
-      : [`${gtid} is ${isThere ? "unexpectedly present" : "missing"}`]),
+      : [`${gtid} is ${isPresent ? "unexpectedly present" : "missing"}`]),
     ...checkEarlierCommitsPresent(written, sentAt, gtids),
     ...checkLaterCommitsAbsent(written, ackedAt + 1, gtids),
   ];
@@ -143,8 +145,8 @@ async function readRestoredRows(program: JobMysqldConfig, volume: string): Promi
     const [executed] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
     return {
       gtids: parseGtidSet(String(executed?.["gtids"])),
-      rows: new Set(rows.map(({ writer, seq }) => `${String(writer)}/${String(seq)}`)),
-      totals: new Map(totals.map(({ writer, n }) => [Number(writer), Number(n)])),
+      rowKeys: new Set(rows.map(({ writer, seq }) => `${String(writer)}/${String(seq)}`)),
+      rowCountByWriter: new Map(totals.map(({ writer, n }) => [Number(writer), Number(n)])),
     };
   } finally {
     await server.kill();

@@ -25,7 +25,7 @@ const STATEMENT_MS = 3_000;
 const LARGE = { each: 100, bytes: 200_000 };
 
 export class GtidTrackingWriters {
-  readonly written: WrittenRow[] = [];
+  readonly writtenRows: WrittenRow[] = [];
   private isRunning = true;
   private readonly loops: Promise<unknown>;
 
@@ -55,10 +55,10 @@ export class GtidTrackingWriters {
         const values = [writer, seq, Buffer.alloc(bytes, seq % 256)];
         const sql = "INSERT INTO app.entries VALUES (?, ?, ?)";
         const [answer] = await connection.query<ResultSetHeader>({ sql, values, timeout: STATEMENT_MS });
-        this.written.push({ writer, seq, sentAt, ackedAt: Date.now(), gtid: readCommitGtid(answer) });
+        this.writtenRows.push({ writer, seq, sentAt, ackedAt: Date.now(), gtid: readCommitGtid(answer) });
         await sleep(PAUSE_MS);
       } catch (error) {
-        if (!statementHadNoEffect(error)) this.written.push({ writer, seq, sentAt });
+        if (!statementHadNoEffect(error)) this.writtenRows.push({ writer, seq, sentAt });
         toPrimary.drop();
         await sleep(PAUSE_MS);
       }

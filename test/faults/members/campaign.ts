@@ -15,7 +15,7 @@ import { usesGroupReplication } from "./topologies";
 export interface ClusterFaultRun {
   readonly shape: FaultClusterShape;
   /** The number of the cluster's first incident in the entire run, starting at 1. */
-  readonly first: number;
+  readonly firstIncident: number;
   readonly incidents: readonly FaultIncidentPlan[];
 }
 
@@ -24,9 +24,9 @@ export interface FaultCampaign {
   readonly name: string;
   readonly seed: number;
   /** The `make test-faults` variables that reproduce the run. */
-  readonly words: string;
+  readonly makeVariables: string;
   readonly runs: readonly ClusterFaultRun[];
-  readonly largeMegabytes: number;
+  readonly largeTransactionMb: number;
   readonly idleConnections: number;
 }
 
@@ -71,17 +71,17 @@ type Variables = Readonly<Record<string, string | undefined>>;
  */
 export function readFaultCampaign(env: Variables): FaultCampaign {
   const seed = readInteger(env, "SEED", Date.now() % 1_000_000);
-  const count = readInteger(env, "N", 20);
+  const incidentCount = readInteger(env, "N", 20);
   const shapes = (env["MEMBERS"] || "3")
     .split(",")
     .map((name) => lookUpChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES));
-  const only = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
+  const onlyFault = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
   const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
   const isGroup = usesGroupReplication(env["TOPOLOGY"]);
   // Group Replication has no lease, and rejects the table without a key that makes replicas lag.
-  const omitsStalls = isGroup || RUNS_PUBLISHED_WITHOUT_STALLS.has(`N=${count} SEED=${seed}`);
+  const omitsStalls = isGroup || RUNS_PUBLISHED_WITHOUT_STALLS.has(`N=${incidentCount} SEED=${seed}`);
   const stallsEvery = readInteger(env, "STALLS_EVERY", omitsStalls ? 0 : DEFAULT_STALLS_EVERY);
-  const drawn = divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery });
+  const drawn = divideAmongClusters({ seed, incidentCount, shapes, onlyFault, loads, stallsEvery });
   const adaptToGroup = (run: ClusterFaultRun): ClusterFaultRun => ({
     ...run,
     incidents: run.incidents.map(adaptPlanToGroupReplication),
@@ -89,14 +89,19 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
   return {
     name: env["NAME"] || "faults",
     seed,
-    words: formatVariables({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
+    makeVariables: formatVariables({
+      ...env,
+      N: String(incidentCount),
+      SEED: String(seed),
+      MEMBERS: env["MEMBERS"] || "3",
+    }),
     runs: skipIncidentsBefore(readInteger(env, "FROM", 1), isGroup ? drawn.map(adaptToGroup) : drawn),
-    largeMegabytes: readInteger(env, "LARGE_MB", 16),
+    largeTransactionMb: readInteger(env, "LARGE_MB", 16),
     idleConnections: readInteger(env, "IDLE", 200),
   };
 }
 
-type NamedFault = Pick<PlannedFault, "fault" | "on" | "lastsMs" | "deposes">;
+type NamedFault = Pick<PlannedFault, "fault" | "targetRole" | "durationMs" | "forcesFailover">;
 
 /**
  * The fault lasts long enough for an isolated or full primary to keep its clients while the new primary
@@ -104,9 +109,9 @@ type NamedFault = Pick<PlannedFault, "fault" | "on" | "lastsMs" | "deposes">;
  */
 const planLeaderFault = (fault: ClusterFaultName): NamedFault => ({
   fault,
-  on: "leader",
-  lastsMs: 3_000,
-  deposes: true,
+  targetRole: "leader",
+  durationMs: 3_000,
+  forcesFailover: true,
 });
 
 /** One fault of each kind: process, network, pod, node, disk, data and power. */
@@ -117,8 +122,8 @@ const CI_FAULTS: readonly NamedFault[] = [
   planLeaderFault("pod-frozen"),
   planLeaderFault("node-lost"),
   planLeaderFault("disk-full"),
-  { fault: "volume-lost", on: "follower", lastsMs: 500 },
-  { fault: "power-lost-everywhere", on: "leader", lastsMs: 500 },
+  { fault: "volume-lost", targetRole: "follower", durationMs: 500 },
+  { fault: "power-lost-everywhere", targetRole: "leader", durationMs: 500 },
   planLeaderFault("external-acknowledger"),
 ];
 
@@ -127,13 +132,13 @@ const CI_FAULTS: readonly NamedFault[] = [
  */
 const CI_GROUP_FAULTS: readonly NamedFault[] = [
   planLeaderFault("mysqld-sigkill"),
-  { fault: "transfer", on: "leader", lastsMs: 500, deposes: true },
-  { ...planLeaderFault("isolated"), lastsMs: 20_000 },
-  { fault: "all-killed", on: "leader", lastsMs: 500 },
-  { fault: "majority-killed", on: "leader", lastsMs: 500 },
+  { fault: "transfer", targetRole: "leader", durationMs: 500, forcesFailover: true },
+  { ...planLeaderFault("isolated"), durationMs: 20_000 },
+  { fault: "all-killed", targetRole: "leader", durationMs: 500 },
+  { fault: "majority-killed", targetRole: "leader", durationMs: 500 },
   planLeaderFault("pod-deleted"),
-  { fault: "purged-while-away", on: "follower", lastsMs: 500 },
-  { fault: "volume-lost", on: "follower", lastsMs: 500 },
+  { fault: "purged-while-away", targetRole: "follower", durationMs: 500 },
+  { fault: "volume-lost", targetRole: "follower", durationMs: 500 },
 ];
 
 /**
@@ -146,8 +151,8 @@ export function buildCiFaultCampaign({ isGroup = false, count = Infinity } = {})
     const seed = at + 1;
     return { number: seed, seed, load: "none", first: { ...named, delayMs: 300, seed } };
   });
-  const runs = [{ shape: { members: 3, witness: false }, first: 1, incidents }];
-  return { ...readFaultCampaign({ SEED: "1" }), words: isGroup ? "ci group" : "ci", runs };
+  const runs = [{ shape: { members: 3, witness: false }, firstIncident: 1, incidents }];
+  return { ...readFaultCampaign({ SEED: "1" }), makeVariables: isGroup ? "ci group" : "ci", runs };
 }
 
 const REPRODUCTION_VARIABLES = [
@@ -168,11 +173,11 @@ const REPRODUCTION_VARIABLES = [
 const formatVariables = (env: Variables): string =>
   REPRODUCTION_VARIABLES.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
 
-interface Division {
+interface IncidentDistribution {
   readonly seed: number;
-  readonly count: number;
+  readonly incidentCount: number;
   readonly shapes: readonly FaultClusterShape[];
-  readonly only?: ClusterFaultName;
+  readonly onlyFault?: ClusterFaultName;
   readonly loads?: readonly BackgroundLoadName[];
   readonly stallsEvery: number;
 }
@@ -180,23 +185,33 @@ interface Division {
 /**
  * Spreads the incidents over as many clusters as needed, cycling through the shapes. Each has its own plan.
  */
-function divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery }: Division): ClusterFaultRun[] {
-  const clusters = Math.max(Math.ceil(count / MAX_INCIDENTS_PER_CLUSTER), Math.min(shapes.length, count));
+function divideAmongClusters({
+  seed,
+  incidentCount,
+  shapes,
+  onlyFault,
+  loads,
+  stallsEvery,
+}: IncidentDistribution): ClusterFaultRun[] {
+  const clusters = Math.max(
+    Math.ceil(incidentCount / MAX_INCIDENTS_PER_CLUSTER),
+    Math.min(shapes.length, incidentCount),
+  );
   const seeds = createSeededRandom(seed);
   const runs: ClusterFaultRun[] = [];
-  let left = count;
+  let left = incidentCount;
   for (let at = 0; at < clusters; at++) {
     const share = Math.ceil(left / (clusters - at));
     const shape = shapes[at % shapes.length] ?? { members: 3, witness: false };
     const own = Math.floor(seeds() * 2 ** 31);
     runs.push({
       shape,
-      first: count - left + 1,
+      firstIncident: incidentCount - left + 1,
       incidents: planFaultIncidents({
         seed: own,
-        count: share,
+        incidentCount: share,
         members: countShapeMembers(shape),
-        only,
+        onlyFault,
         loads,
         stallsEvery,
       }),
@@ -207,9 +222,11 @@ function divideAmongClusters({ seed, count, shapes, only, loads, stallsEvery }: 
 }
 
 const skipIncidentsBefore = (from: number, runs: readonly ClusterFaultRun[]): ClusterFaultRun[] =>
-  runs.flatMap(({ first, incidents, shape }) => {
-    const left = incidents.slice(Math.max(0, from - first));
-    return left.length === 0 ? [] : [{ shape, first: Math.max(first, from), incidents: left }];
+  runs.flatMap(({ firstIncident, incidents, shape }) => {
+    const left = incidents.slice(Math.max(0, from - firstIncident));
+    return left.length === 0
+      ? []
+      : [{ shape, firstIncident: Math.max(firstIncident, from), incidents: left }];
   });
 
 function readInteger(env: Variables, name: string, fallback: number): number {

@@ -38,19 +38,19 @@ const nowNs = (): number => Math.round(performance.now() * 1_000_000);
 /** Runs statements sequentially until it is stopped. */
 abstract class Client {
   /** The number of occurrences of each error message. */
-  readonly errors = new Map<string, number>();
-  protected readonly toPrimary: LazyClientConnection;
-  private running = true;
+  readonly errorCounts = new Map<string, number>();
+  protected readonly primaryConnection: LazyClientConnection;
+  private isRunning = true;
   private retryMs = 10;
-  private readonly done: Promise<void>;
+  private readonly loopFinished: Promise<void>;
 
   constructor(
     connect: PrimaryConnector,
     private pauseMs: number,
   ) {
-    this.toPrimary = new LazyClientConnection(connect);
+    this.primaryConnection = new LazyClientConnection(connect);
     // Defer the loop, because subclass fields are initialised after this constructor returns.
-    this.done = Promise.resolve().then(() => this.loop());
+    this.loopFinished = Promise.resolve().then(() => this.loop());
   }
 
   /** Sets the pause between statements and after errors. */
@@ -59,22 +59,22 @@ abstract class Client {
   }
 
   async stop(): Promise<void> {
-    this.running = false;
-    await this.done;
-    this.toPrimary.drop();
+    this.isRunning = false;
+    await this.loopFinished;
+    this.primaryConnection.drop();
   }
 
   protected abstract runStatement(): Promise<void>;
 
   private async loop(): Promise<void> {
-    while (this.running) {
+    while (this.isRunning) {
       try {
         await this.runStatement();
         await sleep(this.pauseMs);
       } catch (error) {
         const text = formatThrownValue(error);
-        this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
-        this.toPrimary.drop();
+        this.errorCounts.set(text, (this.errorCounts.get(text) ?? 0) + 1);
+        this.primaryConnection.drop();
         await sleep(this.retryMs);
       }
     }
@@ -84,10 +84,10 @@ abstract class Client {
 /** Inserts each ID once. */
 export class UniqueIdWriter extends Client {
   /** The sequence numbers of the acknowledged inserts. */
-  readonly acknowledged: number[] = [];
+  readonly acknowledgedSeqs: number[] = [];
   /** The monotonic time of each acknowledgement, in milliseconds. */
-  readonly times: number[] = [];
-  unknown = 0;
+  readonly ackTimesMs: number[] = [];
+  unknownOutcomes = 0;
   private seq = 0;
 
   constructor(
@@ -101,7 +101,7 @@ export class UniqueIdWriter extends Client {
   }
 
   protected async runStatement(): Promise<void> {
-    const connection = await this.toPrimary.open();
+    const connection = await this.primaryConnection.open();
     const seq = ++this.seq;
     const sql = "INSERT INTO app.ids VALUES (?, ?, ?, @@server_id)";
     try {
@@ -110,10 +110,10 @@ export class UniqueIdWriter extends Client {
         values: [this.options.incident, this.options.writer, seq],
         timeout: STATEMENT_MS,
       });
-      this.acknowledged.push(seq);
-      this.times.push(performance.now());
+      this.acknowledgedSeqs.push(seq);
+      this.ackTimesMs.push(performance.now());
     } catch (error) {
-      if (!statementHadNoEffect(error)) this.unknown++;
+      if (!statementHadNoEffect(error)) this.unknownOutcomes++;
       throw error;
     }
   }
@@ -143,7 +143,7 @@ abstract class HistoryClient extends Client {
     values: readonly unknown[],
     toResult: (response: unknown) => OperationResult,
   ): Promise<void> {
-    const connection = await this.toPrimary.open();
+    const connection = await this.primaryConnection.open();
     const base = { found: false, ...request, client: this.options.client, call: nowNs() };
     try {
       const [response] = await connection.query({ sql, values: [...values], timeout: STATEMENT_MS });
@@ -155,16 +155,16 @@ abstract class HistoryClient extends Client {
   }
 
   protected nextUniqueValue(): string {
-    return `${this.options.client}.${++this.count}`;
+    return `${this.options.client}.${++this.valueCount}`;
   }
-  private count = 0;
+  private valueCount = 0;
 }
 
 const firstValue = (response: unknown): string => String((response as RowDataPacket[])[0]?.["v"] ?? "");
 
 /** Reads, writes and compare-and-swaps a few registers. An unwritten register contains "". */
 export class RegisterClient extends HistoryClient {
-  private last = "";
+  private lastReadValue = "";
 
   protected async runStatement(): Promise<void> {
     const { random, incident } = this.options;
@@ -174,19 +174,19 @@ export class RegisterClient extends HistoryClient {
     if (choice < 0.5) {
       const request: OperationRequest = { object, key, kind: "read", value: "", expected: "" };
       return this.record(request, "SELECT v FROM app.registers WHERE k = ?", [key], (response) => {
-        this.last = firstValue(response);
-        return { value: this.last, found: false };
+        this.lastReadValue = firstValue(response);
+        return { value: this.lastReadValue, found: false };
       });
     }
     const value = this.nextUniqueValue();
-    if (choice < 0.85 || this.last === "") {
+    if (choice < 0.85 || this.lastReadValue === "") {
       const sql = "INSERT INTO app.registers VALUES (?, ?) ON DUPLICATE KEY UPDATE v = VALUES(v)";
       return this.record({ object, key, kind: "write", value, expected: "" }, sql, [key, value], () => ({
         value,
         found: false,
       }));
     }
-    const expected = this.last;
+    const expected = this.lastReadValue;
     const sql = "UPDATE app.registers SET v = ? WHERE k = ? AND v = ?";
     return this.record(
       { object, key, kind: "cas", value, expected },
@@ -202,11 +202,11 @@ export class RegisterClient extends HistoryClient {
 
 /** Appends to a list and reads the entire list. */
 export class ListClient extends HistoryClient {
-  private appended = 0;
+  private appendCount = 0;
 
   protected async runStatement(): Promise<void> {
     const { random, incident, client } = this.options;
-    const key = incident * KEYS_PER_INCIDENT + 100 + Math.floor(this.appended / MAX_APPENDS_PER_LIST);
+    const key = incident * KEYS_PER_INCIDENT + 100 + Math.floor(this.appendCount / MAX_APPENDS_PER_LIST);
     const object = "list";
     if (random() < 0.5) {
       const request: OperationRequest = { object, key, kind: "read", value: "", expected: "" };
@@ -216,8 +216,8 @@ export class ListClient extends HistoryClient {
       });
       return this.record(request, "SELECT v FROM app.lists WHERE k = ?", [key], toResult);
     }
-    this.appended++;
-    const value = `${client}:${this.appended}`;
+    this.appendCount++;
+    const value = `${client}:${this.appendCount}`;
     const sql = "INSERT INTO app.lists VALUES (?, ?) ON DUPLICATE KEY UPDATE v = CONCAT(v, ',', VALUES(v))";
     return this.record({ object, key, kind: "append", value, expected: "" }, sql, [key, value], () => ({
       value,
@@ -228,13 +228,17 @@ export class ListClient extends HistoryClient {
 
 /** Starts three register clients and two list clients. */
 export function startHistoryClients(
-  by: Omit<HistoryClientOptions, "client" | "connect">,
+  commonOptions: Omit<HistoryClientOptions, "client" | "connect">,
   connect: (client: number) => PrimaryConnector,
 ): readonly HistoryClient[] {
-  const of = (client: number): HistoryClientOptions => ({ ...by, client, connect: connect(client) });
+  const buildOptions = (client: number): HistoryClientOptions => ({
+    ...commonOptions,
+    client,
+    connect: connect(client),
+  });
   return [
-    ...[1, 2, 3].map((client) => new RegisterClient(of(client))),
-    ...[4, 5].map((client) => new ListClient(of(client))),
+    ...[1, 2, 3].map((client) => new RegisterClient(buildOptions(client))),
+    ...[4, 5].map((client) => new ListClient(buildOptions(client))),
   ];
 }
 
@@ -263,7 +267,7 @@ export async function appendFinalReads(
 export class IncidentClients {
   readonly history: HistoryOperation[] = [];
   readonly writers: readonly UniqueIdWriter[];
-  private readonly recording: readonly HistoryClient[];
+  private readonly historyClients: readonly HistoryClient[];
 
   constructor(cluster: FaultTestCluster, incident: number, random: RandomNumberSource) {
     const connect = (at: number): PrimaryConnector =>
@@ -271,23 +275,23 @@ export class IncidentClients {
     this.writers = [0, 1, 2, 3].map(
       (writer) => new UniqueIdWriter({ incident, writer, connect: connect(writer) }),
     );
-    this.recording = startHistoryClients({ incident, random, history: this.history }, connect);
+    this.historyClients = startHistoryClients({ incident, random, history: this.history }, connect);
     if (cluster.isGroup) this.setPause(GROUP_PAUSE_MS);
   }
 
-  get acknowledged(): number {
-    return this.writers.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
+  get acknowledgedCount(): number {
+    return this.writers.reduce((sum, { acknowledgedSeqs }) => sum + acknowledgedSeqs.length, 0);
   }
 
   /** Returns the sorted monotonic times of all acknowledged writes, in milliseconds. */
-  times(): number[] {
-    return this.writers.flatMap(({ times }) => times).sort((a, b) => a - b);
+  ackTimesMs(): number[] {
+    return this.writers.flatMap(({ ackTimesMs }) => ackTimesMs).sort((a, b) => a - b);
   }
 
-  errors(): Record<string, number> {
+  errorCounts(): Record<string, number> {
     const all: Record<string, number> = {};
-    for (const { errors } of [...this.writers, ...this.recording])
-      for (const [text, count] of errors) all[text] = (all[text] ?? 0) + count;
+    for (const { errorCounts } of [...this.writers, ...this.historyClients])
+      for (const [text, count] of errorCounts) all[text] = (all[text] ?? 0) + count;
     return all;
   }
 
@@ -296,10 +300,10 @@ export class IncidentClients {
   }
 
   private setPause(ms: number): void {
-    for (const client of [...this.writers, ...this.recording]) client.setPause(ms);
+    for (const client of [...this.writers, ...this.historyClients]) client.setPause(ms);
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.writers, ...this.recording].map((client) => client.stop()));
+    await Promise.all([...this.writers, ...this.historyClients].map((client) => client.stop()));
   }
 }

@@ -27,14 +27,14 @@ export interface FaultHarnessSettings {
   readonly directory: string;
   readonly shimLibrary: string;
   /** Path of the image's Node.js binary. */
-  readonly node: string;
+  readonly nodeBinary: string;
   /**
    * The directory of agent.js and supervisor.js. They are built once, so the checkout may change during a
    * run.
    */
-  readonly bundles: string;
+  readonly bundleDirectory: string;
   readonly dataMegabytes: number;
-  readonly disk: DataVolumeBacking;
+  readonly volumeBacking: DataVolumeBacking;
   /** The product's default is 1,000. A busy machine needs more. */
   readonly electionTimeoutMs: number;
   /** Defaults to raft. */
@@ -70,14 +70,14 @@ export class FaultTestCluster {
   readonly name = "shop";
   readonly members: FaultTestMember[] = [];
   /** A message for each unexpected exit of a pod's PID 1. */
-  readonly unexpectedEnds: string[] = [];
+  readonly unexpectedExits: string[] = [];
   intent!: ClusterIntent;
   private nextEndpoint = 0;
   private certificates!: CertificateSource;
-  private readonly installation: MysqlPackage = prepareMysqlPackage();
+  private readonly mysqlPackage: MysqlPackage = prepareMysqlPackage();
 
   private constructor(
-    private readonly shared: FaultHarnessSettings,
+    private readonly settings: FaultHarnessSettings,
     readonly number: number,
     readonly shape: FaultClusterShape,
     readonly directory: string,
@@ -122,26 +122,26 @@ export class FaultTestCluster {
   }
 
   private async createMember(ordinal: number, count: number): Promise<FaultTestMember> {
-    const { shared, directory, shape, number } = this;
+    const { settings, directory, shape, number } = this;
     const name = `${this.name}-${ordinal}`;
     const own = join(directory, name);
     mkdirSync(own);
-    const cable = getMemberLink(number, ordinal);
-    await createVethLink(cable);
+    const veth = getMemberLink(number, ordinal);
+    await createVethLink(veth);
     const witness = shape.witness && ordinal === count - 1;
     const env = this.environment(ordinal, own, count);
     return FaultTestMember.create({
       name,
       witness,
-      cable,
+      veth,
       directory: own,
-      shimLibrary: shared.shimLibrary,
-      dataMegabytes: shared.dataMegabytes,
-      disk: shared.disk,
-      command: [shared.node, join(shared.bundles, "supervisor.js")],
+      shimLibrary: settings.shimLibrary,
+      dataMegabytes: settings.dataMegabytes,
+      volumeBacking: settings.volumeBacking,
+      command: [settings.nodeBinary, join(settings.bundleDirectory, "supervisor.js")],
       env: witness ? { ...env, PORPOISE_ROLE: "witness" } : env,
-      onUnexpectedEnd: (how) => {
-        this.unexpectedEnds.push(`PID 1 of ${name} exited unexpectedly: ${how}`);
+      onUnexpectedExit: (reason) => {
+        this.unexpectedExits.push(`PID 1 of ${name} exited unexpectedly: ${reason}`);
         this.members[ordinal]?.start();
       },
     });
@@ -154,11 +154,11 @@ export class FaultTestCluster {
   }
 
   get isGroup(): boolean {
-    return usesGroupReplication(this.shared.topology);
+    return usesGroupReplication(this.settings.topology);
   }
 
   /** The members that run mysqld. */
-  get data(): FaultTestMember[] {
+  get dataMembers(): FaultTestMember[] {
     return this.members.filter(({ witness }) => !witness);
   }
 
@@ -171,8 +171,12 @@ export class FaultTestCluster {
 
   /** Returns false if the agent does not accept the intent. */
   private async sendIntent({ host }: FaultTestMember): Promise<boolean> {
-    const names = [getAgentCertificateName(this.name)];
-    const client = createPeerClient({ port: MEMBER_POD_PORTS.agent, certificates: this.certificates, names });
+    const subjectAltNames = [getAgentCertificateName(this.name)];
+    const client = createPeerClient({
+      port: MEMBER_POD_PORTS.agent,
+      certificates: this.certificates,
+      subjectAltNames,
+    });
     // Every intent includes the dynamic options from my.cnf.
     const onlineConfig = { ...selectDynamicOptions(USER_CONFIG), ...this.intent.onlineConfig };
     const body = JSON.stringify({ ...this.intent, onlineConfig });
@@ -187,9 +191,13 @@ export class FaultTestCluster {
   }
 
   /** Requests a switchover. Returns the HTTP status code, or 0 if there is no response. */
-  async transfer(from: FaultTestMember, to?: string, { spare = false } = {}): Promise<number> {
-    const names = [getAgentCertificateName(this.name)];
-    const client = createPeerClient({ port: MEMBER_POD_PORTS.agent, certificates: this.certificates, names });
+  async requestSwitchover(from: FaultTestMember, to?: string, { spare = false } = {}): Promise<number> {
+    const subjectAltNames = [getAgentCertificateName(this.name)];
+    const client = createPeerClient({
+      port: MEMBER_POD_PORTS.agent,
+      certificates: this.certificates,
+      subjectAltNames,
+    });
     const body = JSON.stringify({ to, reason: "requested by a test", spare });
     try {
       const request = { method: "POST", path: "/v1/transfer", body, timeoutMs: 2_000 } as const;
@@ -223,16 +231,16 @@ export class FaultTestCluster {
    * Waits until all members are ready and agree on the term. On timeout, throws with each member's status.
    */
   async waitUntilHealthy(limitMs = 90_000): Promise<{ primary: FaultTestMember; term: number }> {
-    let seen: (MemberStatus | undefined)[] = [];
+    let lastStatuses: (MemberStatus | undefined)[] = [];
     const describeMembers = (): string =>
-      this.members.map(({ name }, at) => `${name}: ${describeStatus(seen[at])}`).join("; ");
-    const holds = async (): Promise<boolean> => {
-      seen = await this.statuses(RESPONSE_TIMEOUT_MS);
-      await this.sendIntentToNewMembers(seen);
-      const primaries = seen.filter((status) => status?.role === "primary");
+      this.members.map(({ name }, at) => `${name}: ${describeStatus(lastStatuses[at])}`).join("; ");
+    const isHealthy = async (): Promise<boolean> => {
+      lastStatuses = await this.statuses(RESPONSE_TIMEOUT_MS);
+      await this.sendIntentToNewMembers(lastStatuses);
+      const primaries = lastStatuses.filter((status) => status?.role === "primary");
       const term = primaries[0]?.term ?? -1;
       const voters = primaries[0]?.configuration?.voters.length;
-      const agree = seen.every((status) => status?.ready === true && status.term === term);
+      const agree = lastStatuses.every((status) => status?.ready === true && status.term === term);
       return (
         primaries.length === 1 &&
         agree &&
@@ -241,11 +249,11 @@ export class FaultTestCluster {
         (await this.allServersRespond())
       );
     };
-    await waitUntil(() => `the cluster to become healthy: ${describeMembers()}`, holds, {
+    await waitUntil(() => `the cluster to become healthy: ${describeMembers()}`, isHealthy, {
       limitMs,
       everyMs: this.isGroup ? 250 : 50,
     });
-    const primary = seen.find((status) => status?.role === "primary");
+    const primary = lastStatuses.find((status) => status?.role === "primary");
     return { primary: this.member(primary?.name ?? ""), term: primary?.term ?? 0 };
   }
 
@@ -265,15 +273,15 @@ export class FaultTestCluster {
   }
 
   /** Sends the intent to members with a new volume, as the controller does. */
-  private async sendIntentToNewMembers(seen: readonly (MemberStatus | undefined)[]): Promise<void> {
+  private async sendIntentToNewMembers(lastStatuses: readonly (MemberStatus | undefined)[]): Promise<void> {
     const { generation } = this.intent;
-    const behind = this.members.filter((_, at) => (seen[at]?.generation ?? generation) < generation);
+    const behind = this.members.filter((_, at) => (lastStatuses[at]?.generation ?? generation) < generation);
     await Promise.all(behind.map((member) => this.sendIntent(member)));
   }
 
   /** Queries every mysqld directly, regardless of what its agent reports. */
   private async allServersRespond(): Promise<boolean> {
-    const queries = this.data.map((member) => member.sql("SELECT 1", RESPONSE_TIMEOUT_MS));
+    const queries = this.dataMembers.map((member) => member.sql("SELECT 1", RESPONSE_TIMEOUT_MS));
     return Promise.all(queries).then(
       () => true,
       () => false,
@@ -312,7 +320,7 @@ export class FaultTestCluster {
 
   async close(): Promise<void> {
     await Promise.all(this.members.map((member) => member.destroy()));
-    for (const { cable } of this.members) await deleteVethLink(cable);
+    for (const { veth } of this.members) await deleteVethLink(veth);
     this.certificates.close();
     rmSync(this.directory, { recursive: true, force: true });
   }
@@ -329,7 +337,7 @@ export class FaultTestCluster {
       for (const [key, value] of Object.entries(keys)) writeFileSync(at("secrets", account, key), value);
     }
     const adminPort = this.isGroup && { admin_port: MYSQL_ADMIN_PORT };
-    const lines = Object.entries({ ...USER_CONFIG, ...adminPort, ...this.installation.config });
+    const lines = Object.entries({ ...USER_CONFIG, ...adminPort, ...this.mysqlPackage.config });
     mkdirSync(at("config"));
     writeFileSync(
       at("config", "my.cnf"),
@@ -342,7 +350,7 @@ export class FaultTestCluster {
     const ordinals = Array.from({ length: count }, (_, each) => each);
     const hosts = ordinals.map((each) => [`${this.name}-${each}`, getMemberLink(this.number, each).ip]);
     return {
-      ...this.shared.env,
+      ...this.settings.env,
       ...(this.isGroup && { [POD_ENV.topology]: "group" }),
       [POD_ENV.cluster]: this.name,
       [POD_ENV.namespace]: "test",
@@ -358,7 +366,7 @@ export class FaultTestCluster {
       [AGENT_OVERRIDE_ENV.secrets]: at("secrets"),
       [AGENT_OVERRIDE_ENV.hosts]: JSON.stringify(Object.fromEntries(hosts)),
       [AGENT_OVERRIDE_ENV.publishDir]: this.publishDirectory,
-      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.installation.command]),
+      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.mysqlPackage.command]),
     };
   }
 }

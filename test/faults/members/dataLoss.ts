@@ -5,8 +5,8 @@ import type { AcknowledgedWrites, MemberDataSnapshot } from "./verdict";
 
 export interface AcknowledgedWriteLosses {
   /** The surviving IDs, which must still be verified. */
-  readonly rest: readonly AcknowledgedWrites[];
-  readonly lost: number;
+  readonly survivingWrites: readonly AcknowledgedWrites[];
+  readonly lostCount: number;
 }
 
 /** Removes the IDs that are missing on the primary, whose snapshot comes first. Pure. */
@@ -14,14 +14,14 @@ export function excludeLostWrites(
   [primary]: readonly MemberDataSnapshot[],
   acknowledged: readonly AcknowledgedWrites[],
 ): AcknowledgedWriteLosses {
-  const rest = acknowledged.map(({ incident, writer, seqs }) => ({
+  const survivingWrites = acknowledged.map(({ incident, writer, seqs }) => ({
     incident,
     writer,
     seqs: seqs.filter((seq) => primary?.ids.has(`${incident}/${writer}/${seq}`)),
   }));
   const count = (list: readonly AcknowledgedWrites[]): number =>
     list.reduce((sum, { seqs }) => sum + seqs.length, 0);
-  return { rest, lost: count(acknowledged) - count(rest) };
+  return { survivingWrites, lostCount: count(acknowledged) - count(survivingWrites) };
 }
 
 /** Counts the transactions that events have reported as discarded so far. */

@@ -18,24 +18,27 @@ const readText = (file: string): string => (existsSync(file) ? readFileSync(file
 
 export async function saveIncidentDiagnostics(
   cluster: FaultTestCluster,
-  { plan, wrong, to }: { plan: object | undefined; wrong: readonly string[]; to: string },
+  { plan, problems, directory }: { plan: object | undefined; problems: readonly string[]; directory: string },
 ): Promise<void> {
-  mkdirSync(to, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   const put = (name: string, content: unknown): void =>
-    writeFileSync(join(to, name), typeof content === "string" ? content : JSON.stringify(content, null, 2));
-  put("incident.json", { cluster: formatClusterShape(cluster.shape), plan, wrong });
+    writeFileSync(
+      join(directory, name),
+      typeof content === "string" ? content : JSON.stringify(content, null, 2),
+    );
+  put("incident.json", { cluster: formatClusterShape(cluster.shape), plan, wrong: problems });
   put("statuses.json", await cluster.statuses());
   put("events.jsonl", cluster.events().slice(-200).join("\n"));
   for (const name of readdirSync(cluster.directory).filter((each) => /\.(html|jsonl)$/.test(each)))
-    copyFileSync(join(cluster.directory, name), join(to, name));
+    copyFileSync(join(cluster.directory, name), join(directory, name));
   const logs = cluster.members.map(
-    ({ name, log }) => [name, readText(`${log}.before`) + readText(log)] as const,
+    ({ name, logFile }) => [name, readText(`${logFile}.before`) + readText(logFile)] as const,
   );
   put("story.txt", mergeMemberLogs(Object.fromEntries(logs)));
-  for (const member of cluster.members) await saveMemberDiagnostics(member, to, wrong.length > 0);
-  if (wrong.length > 0)
+  for (const member of cluster.members) await saveMemberDiagnostics(member, directory, problems.length > 0);
+  if (problems.length > 0)
     console.log(
-      `diagnostics saved in ${to}: story.txt (merged log), logs, states, binary logs and query results`,
+      `diagnostics saved in ${directory}: story.txt (merged log), logs, states, binary logs and query results`,
     );
 }
 
@@ -58,13 +61,13 @@ async function saveMemberDiagnostics(
     if (existsSync(file) && statSync(file).size <= MAX_FILE_BYTES)
       copyFileSync(file, join(to, `${member.name}.${name}`));
   };
-  for (const suffix of ["", ".before"]) copy(member.log + suffix, `log${suffix}`);
-  copy(join(member.data, "agent/state.json"), "state.json");
+  for (const suffix of ["", ".before"]) copy(member.logFile + suffix, `log${suffix}`);
+  copy(join(member.dataDirectory, "agent/state.json"), "state.json");
   if (!includeMysql || member.witness) return;
   const results: Record<string, unknown> = {};
   for (const query of DIAGNOSTIC_QUERIES) results[query] = await member.sql(query, 2_000).catch(String);
   writeFileSync(join(to, `${member.name}.sql.json`), JSON.stringify(results, null, 2));
-  const datadir = join(member.data, "mysql");
+  const datadir = join(member.dataDirectory, "mysql");
   const names = existsSync(datadir) ? readdirSync(datadir) : [];
   for (const name of names.filter((each) => /^(binlog|relay)\.\d+$/.test(each)))
     copy(join(datadir, name), name);

@@ -22,7 +22,7 @@ export async function discoverPrimary(
     if (!endpoint) throw new StatementNotSentError("no primary endpoint is published");
     return cluster.member(endpoint.instance);
   }
-  const probes = cluster.data.map(async (member) => {
+  const probes = cluster.dataMembers.map(async (member) => {
     if (!(await member.servesPrimary())) throw new StatementNotSentError(`${member.name} is not the primary`);
     return member;
   });

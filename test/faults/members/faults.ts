@@ -22,9 +22,9 @@ import {
 export interface FaultContext {
   readonly cluster: FaultTestCluster;
   readonly victim: FaultTestMember;
-  readonly others: readonly FaultTestMember[];
+  readonly otherMembers: readonly FaultTestMember[];
   /** The time until the fault is undone. */
-  readonly lastsMs: number;
+  readonly durationMs: number;
   readonly random: RandomNumberSource;
 }
 
@@ -48,19 +48,19 @@ const freezeProcess =
     victim.freeze(kind);
 
 const killPods = (members: readonly FaultTestMember[]): UndoFault => {
-  const gone = members.map((member) => member.kill());
+  const exited = members.map((member) => member.kill());
   return async () => {
-    await Promise.all(gone);
+    await Promise.all(exited);
     for (const member of members) if (!member.isRunning) member.start();
   };
 };
 
 /** Purges the binary logs that the victim needs while it is down, which forces it to clone. */
 const purgeLogsWhileDown: InjectClusterFault = ({ cluster, victim }) => {
-  const gone = victim.kill();
+  const exited = victim.kill();
   return async () => {
-    await gone;
-    for (const other of cluster.data.filter((member) => member !== victim))
+    await exited;
+    for (const other of cluster.dataMembers.filter((member) => member !== victim))
       await purgeLogs(other).catch(() => undefined);
     if (!victim.isRunning) victim.start();
   };
@@ -68,9 +68,9 @@ const purgeLogsWhileDown: InjectClusterFault = ({ cluster, victim }) => {
 
 /** Destroys the volume with the pod, so that a new member starts under the same name. */
 const wipe: InjectClusterFault = ({ victim }) => {
-  const gone = victim.kill();
+  const exited = victim.kill();
   return async () => {
-    await gone;
+    await exited;
     await victim.wipe();
     if (!victim.isRunning) victim.start();
   };
@@ -83,35 +83,34 @@ async function purgeLogs(member: FaultTestMember): Promise<void> {
   await member.sql(`PURGE BINARY LOGS TO '${String(logs.at(-1)?.["Log_name"])}'`, 3_000);
 }
 
-const cables = (members: readonly FaultTestMember[]) => members.map(({ cable }) => cable);
+const cables = (members: readonly FaultTestMember[]) => members.map(({ veth }) => veth);
 
 /** Puts the victim and a random number of other members on one side, and the rest on the other. */
 function choosePartitionSides({
   cluster,
   victim,
-  others,
+  otherMembers,
   random,
 }: FaultContext): [FaultTestMember[], FaultTestMember[]] {
   const count = Math.floor(random() * (cluster.members.length - 1));
-  const shuffled = [...others].sort(() => random() - 0.5);
+  const shuffled = [...otherMembers].sort(() => random() - 0.5);
   return [[victim, ...shuffled.slice(0, count)], shuffled.slice(count)];
 }
 
 async function split([one, other]: [FaultTestMember[], FaultTestMember[]]): Promise<UndoFault> {
   await Promise.all([
-    ...one.map((member) => partitionFromPeers(member.cable, cables(other))),
-    ...other.map((member) => partitionFromPeers(member.cable, cables(one))),
+    ...one.map((member) => partitionFromPeers(member.veth, cables(other))),
+    ...other.map((member) => partitionFromPeers(member.veth, cables(one))),
   ]);
-  return async () =>
-    void (await Promise.all([...one, ...other].map((member) => healPartition(member.cable))));
+  return async () => void (await Promise.all([...one, ...other].map((member) => healPartition(member.veth))));
 }
 
-async function flap({ victim, others, random, lastsMs }: FaultContext): Promise<UndoFault> {
-  const endsAt = performance.now() + lastsMs;
+async function flap({ victim, otherMembers, random, durationMs }: FaultContext): Promise<UndoFault> {
+  const endsAt = performance.now() + durationMs;
   while (performance.now() < endsAt) {
-    await partitionFromPeers(victim.cable, cables(others));
+    await partitionFromPeers(victim.veth, cables(otherMembers));
     await sleep(100 + random() * 900);
-    await healPartition(victim.cable);
+    await healPartition(victim.veth);
     await sleep(50 + random() * 400);
   }
   return NO_UNDO_NEEDED;
@@ -132,14 +131,14 @@ const slowFsync = (members: readonly FaultTestMember[], { random }: FaultContext
 /** Moves the wall clock forwards or backwards by seconds to hours. */
 function jumpClock({ victim, random }: FaultContext): UndoFault {
   const ms = 10 ** (3 + random() * 4) * (random() < 0.5 ? -1 : 1);
-  victim.shim.moveClock(ms);
-  return () => victim.shim.moveClock(0);
+  victim.shim.setClockOffset(ms);
+  return () => victim.shim.setClockOffset(0);
 }
 
 function freezeAndUnplug({ victim }: FaultContext): Promise<UndoFault> {
   const thaw = victim.freeze();
-  return setLinkDown(victim.cable).then(() => async () => {
-    await setLinkUp(victim.cable);
+  return setLinkDown(victim.veth).then(() => async () => {
+    await setLinkUp(victim.veth);
     thaw();
   });
 }
@@ -148,10 +147,10 @@ function freezeAndUnplug({ victim }: FaultContext): Promise<UndoFault> {
 function deletePod({ victim }: FaultContext): UndoFault {
   victim.signal("supervisor", "SIGTERM");
   // Start waiting now, because another fault of the incident may restart the pod.
-  const gone = victim.waitForExit();
-  gone.catch(() => undefined); // Reported where it is awaited.
+  const exited = victim.waitForExit();
+  exited.catch(() => undefined); // Reported where it is awaited.
   return async () => {
-    await gone;
+    await exited;
     if (!victim.isRunning) victim.start();
   };
 }
@@ -161,7 +160,7 @@ async function transfer({ cluster, victim }: FaultContext): Promise<UndoFault> {
   const primary = await cluster.primary();
   if (primary === undefined) return NO_UNDO_NEEDED;
   const before = await cluster.highestTerm();
-  if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200)
+  if ((await cluster.requestSwitchover(primary, victim === primary ? undefined : victim.name)) !== 200)
     return NO_UNDO_NEEDED;
   // The cluster still appears healthy while it prepares the switchover, which a second fault may prevent.
   const isOver = async (): Promise<boolean> => (await cluster.highestTerm()) > before;
@@ -177,10 +176,10 @@ async function transfer({ cluster, victim }: FaultContext): Promise<UndoFault> {
 async function isolateWithExternalAcknowledger({
   cluster,
   victim,
-  others,
+  otherMembers,
   random,
 }: FaultContext): Promise<UndoFault> {
-  const isolate = (): Promise<UndoFault> => split([[victim], [...others]]);
+  const isolate = (): Promise<UndoFault> => split([[victim], [...otherMembers]]);
   if (cluster.isGroup) return isolate();
   const user = `external${Math.floor(random() * 1e9)}`;
   const primary = (await cluster.primary()) ?? victim;
@@ -211,22 +210,22 @@ export const CLUSTER_FAULTS = {
   "pod-frozen": ({ victim }) => victim.freeze(),
   "node-lost": freezeAndUnplug,
   "cable-pulled": async ({ victim }) => {
-    await setLinkDown(victim.cable);
-    return () => setLinkUp(victim.cable);
+    await setLinkDown(victim.veth);
+    return () => setLinkUp(victim.veth);
   },
-  isolated: async ({ victim, others }) => split([[victim], [...others]]),
-  deaf: async ({ victim, others }) => {
-    await partitionFromPeers(victim.cable, cables(others), "in");
-    return () => healPartition(victim.cable);
+  isolated: async ({ victim, otherMembers }) => split([[victim], [...otherMembers]]),
+  deaf: async ({ victim, otherMembers }) => {
+    await partitionFromPeers(victim.veth, cables(otherMembers), "in");
+    return () => healPartition(victim.veth);
   },
-  mute: async ({ victim, others }) => {
-    await partitionFromPeers(victim.cable, cables(others), "out");
-    return () => healPartition(victim.cable);
+  mute: async ({ victim, otherMembers }) => {
+    await partitionFromPeers(victim.veth, cables(otherMembers), "out");
+    return () => healPartition(victim.veth);
   },
-  "pair-cut": async ({ victim, others, random }) => {
-    const other = others[Math.floor(random() * others.length)] ?? victim;
-    await partitionFromPeers(victim.cable, [other.cable]);
-    return () => healPartition(victim.cable);
+  "pair-cut": async ({ victim, otherMembers, random }) => {
+    const other = otherMembers[Math.floor(random() * otherMembers.length)] ?? victim;
+    await partitionFromPeers(victim.veth, [other.veth]);
+    return () => healPartition(victim.veth);
   },
   split: (context) => split(choosePartitionSides(context)),
   flapping: flap,
@@ -237,10 +236,10 @@ export const CLUSTER_FAULTS = {
   "purged-while-away": purgeLogsWhileDown,
   "volume-lost": wipe,
   "all-killed": ({ cluster }) => killPods(cluster.members),
-  "majority-killed": ({ cluster, victim, others }) =>
-    killPods([victim, ...others].slice(0, Math.floor(cluster.members.length / 2) + 1)),
+  "majority-killed": ({ cluster, victim, otherMembers }) =>
+    killPods([victim, ...otherMembers].slice(0, Math.floor(cluster.members.length / 2) + 1)),
   "all-mysqlds-killed": ({ cluster }) => {
-    for (const member of cluster.data) member.signal("mysqld", "SIGKILL");
+    for (const member of cluster.dataMembers) member.signal("mysqld", "SIGKILL");
     return NO_UNDO_NEEDED;
   },
   transfer,
@@ -252,9 +251,9 @@ export const CLUSTER_FAULTS = {
     await isolateAll(cables(cluster.members));
     return async () => void (await Promise.all(cables(cluster.members).map(healPartition)));
   },
-  "mysql-port-blocked": async ({ victim, others }) => {
-    await blockPortForPeers(victim.cable, cables(others), MYSQL_PORT);
-    return () => healPartition(victim.cable);
+  "mysql-port-blocked": async ({ victim, otherMembers }) => {
+    await blockPortForPeers(victim.veth, cables(otherMembers), MYSQL_PORT);
+    return () => healPartition(victim.veth);
   },
 } as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;
 

@@ -44,8 +44,8 @@ export async function buildLinearizabilityChecker(): Promise<string> {
   if (existsSync(program)) return program;
   mkdirSync(TEST_CACHE_DIRECTORY, { recursive: true });
   const partial = `${program}.${process.pid}`;
-  const { code, errors } = await run("go", ["build", "-o", partial, "."], { cwd: SOURCES });
-  if (code !== 0) throw new Error(`go build in ${SOURCES}: ${errors}`);
+  const { exitCode, stderr } = await run("go", ["build", "-o", partial, "."], { cwd: SOURCES });
+  if (exitCode !== 0) throw new Error(`go build in ${SOURCES}: ${stderr}`);
   renameSync(partial, program);
   return program;
 }
@@ -60,19 +60,19 @@ export async function checkLinearizability(
   diagramDirectory?: string,
 ): Promise<LinearizabilityResult> {
   const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
-  const { code, output, errors } = await run(
+  const { exitCode, stdout, stderr } = await run(
     program,
     diagramDirectory === undefined ? [] : [diagramDirectory],
     { input },
   );
-  if (code !== 0) throw new Error(`the linearizability checker failed: ${errors || output}`);
-  return JSON.parse(output) as LinearizabilityResult;
+  if (exitCode !== 0) throw new Error(`the linearizability checker failed: ${stderr || stdout}`);
+  return JSON.parse(stdout) as LinearizabilityResult;
 }
 
 interface ProcessResult {
-  readonly code: number | null;
-  readonly output: string;
-  readonly errors: string;
+  readonly exitCode: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
 }
 
 function run(
@@ -82,12 +82,12 @@ function run(
 ): Promise<ProcessResult> {
   return new Promise((done, failed) => {
     const child = spawn(program, [...args], { cwd, stdio: ["pipe", "pipe", "pipe"] });
-    let [output, errors] = ["", ""];
-    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
-    child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
+    let [stdout, stderr] = ["", ""];
+    child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
+    child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
     child.stdin.on("error", () => undefined); // The exit code reports the failure.
     child.once("error", failed);
-    child.once("close", (code) => done({ code, output, errors }));
+    child.once("close", (exitCode) => done({ exitCode, stdout, stderr }));
     child.stdin.end(input);
   });
 }

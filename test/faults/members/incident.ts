@@ -26,15 +26,15 @@ import { LeadershipMonitor } from "./watch";
 import { formatThrownValue } from "../../kit/errors";
 
 export interface FaultIncidentOptions {
-  readonly checker: string;
-  readonly largeMegabytes: number;
+  readonly checkerPath: string;
+  readonly largeTransactionMb: number;
   readonly idleConnections: number;
   /** How long to wait for the cluster to become healthy. */
-  readonly wholeMs: number;
+  readonly recoveryTimeoutMs: number;
   /** The directory for the checker's visualisations of non-linearizable histories. */
-  readonly pictures: string;
+  readonly reportDirectory: string;
   /** IDs acknowledged in earlier incidents, which must still be present. */
-  readonly earlier: readonly AcknowledgedWrites[];
+  readonly earlierWrites: readonly AcknowledgedWrites[];
 }
 
 export interface FaultIncidentResult {
@@ -42,7 +42,7 @@ export interface FaultIncidentResult {
   /** The members into which faults were injected. */
   readonly victims: readonly string[];
   /** False if the second fault's trigger did not occur in time. */
-  readonly met: boolean;
+  readonly triggerOccurred: boolean;
   /**
    * The longest gap between acknowledged writes after the first fault, or undefined if there were no writes.
    */
@@ -51,13 +51,13 @@ export interface FaultIncidentResult {
   /** The leader changed although no fault was injected into it. */
   readonly falseFailover: boolean;
   /** The time from the first fault until the cluster was healthy. */
-  readonly backMs: number;
+  readonly recoveryMs: number;
   readonly acknowledged: readonly AcknowledgedWrites[];
   /** The number of acknowledged rows lost in a topology that permits data loss. */
-  readonly lost: number;
+  readonly lostRows: number;
   readonly history: LinearizabilityResult;
   /** The failed checks. Empty if the incident passed. */
-  readonly wrong: readonly string[];
+  readonly problems: readonly string[];
 }
 
 /** An incident failed before its data could be verified. */
@@ -97,52 +97,59 @@ export async function runFaultIncident(
 ): Promise<FaultIncidentResult> {
   const { primary: leader, term: termBefore } = await runStage(
     "before the fault",
-    cluster.waitUntilHealthy(options.wholeMs),
+    cluster.waitUntilHealthy(options.recoveryTimeoutMs),
   );
-  const namedBefore = countDiscardedTransactions(cluster);
+  const discardedBefore = countDiscardedTransactions(cluster);
   const watch = new LeadershipMonitor(cluster);
   const clients = new IncidentClients(cluster, plan.number, seeded(plan.seed));
   let load: BackgroundLoad | undefined;
   try {
-    const wrote = (): boolean => clients.writers.every(({ acknowledged }) => acknowledged.length > 2);
-    const errors = (): string => `the writers to commit; client errors: ${JSON.stringify(clients.errors())}`;
+    const wrote = (): boolean => clients.writers.every(({ acknowledgedSeqs }) => acknowledgedSeqs.length > 2);
+    const errors = (): string =>
+      `the writers to commit; client errors: ${JSON.stringify(clients.errorCounts())}`;
     await runStage("before the fault", waitUntil(errors, wrote));
-    const { largeMegabytes, idleConnections } = options;
-    const replicas = cluster.data.filter((member) => member !== leader);
+    const { largeTransactionMb, idleConnections } = options;
+    const replicas = cluster.dataMembers.filter((member) => member !== leader);
     const servers = { leader, replicas, table: "app.ids" };
-    const setting = { ...servers, incident: plan.number, largeMegabytes, idleConnections };
+    const setting = { ...servers, incident: plan.number, largeTransactionMb, idleConnections };
     load = await runStage(`the load ${plan.load}`, BACKGROUND_LOADS[plan.load](setting));
     const before = { leader, term: termBefore };
-    const injected = await runStage("injecting the faults", injectAll(cluster, plan, before, load.spread));
-    await runStage("releasing the load", load.release());
-    const { term } = await runStage("after the faults", waitForRecovery(clients, cluster, options.wholeMs));
-    const backMs = Math.round(performance.now() - injected.at);
-    const written = clients.acknowledged;
-    const writesResumed = (): boolean => clients.acknowledged > written + 4;
+    const injected = await runStage(
+      "injecting the faults",
+      injectAll(cluster, plan, before, load.faultDelayFactor),
+    );
+    await runStage("releasing the load", load.stop());
+    const { term } = await runStage(
+      "after the faults",
+      waitForRecovery(clients, cluster, options.recoveryTimeoutMs),
+    );
+    const recoveryMs = Math.round(performance.now() - injected.injectedAt);
+    const written = clients.acknowledgedCount;
+    const writesResumed = (): boolean => clients.acknowledgedCount > written + 4;
     await runStage(
       "after the faults",
       waitUntil(errors, writesResumed, getWriteResumeTimeout(plan, cluster)),
     );
     await clients.stop();
     await watch.stop();
-    const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
+    const problems = [...watch.problems, ...cluster.unexpectedExits.splice(0)];
     const verified = await runStage(
       "verifying the data",
-      verifyIncident({ cluster, plan, options, clients, load, namedBefore }),
+      verifyIncident({ cluster, plan, options, clients, load, discardedBefore }),
     );
-    wrong.push(...verified.wrong);
+    problems.push(...verified.problems);
     return {
       plan,
       victims: injected.victims,
-      met: injected.met,
-      outageMs: findLongestWriteGap(clients.times(), injected.at),
+      triggerOccurred: injected.triggerOccurred,
+      outageMs: findLongestWriteGap(clients.ackTimesMs(), injected.injectedAt),
       term,
       falseFailover: term !== termBefore && mustKeepLeader(plan) && !injected.victims.includes(leader.name),
-      backMs,
+      recoveryMs,
       acknowledged: verified.acknowledged,
-      lost: verified.lost,
+      lostRows: verified.lostRows,
       history: verified.history,
-      wrong,
+      problems,
     };
   } finally {
     await clients.stop();
@@ -168,13 +175,13 @@ async function waitForRecovery(
 }
 
 const mustKeepLeader = ({ first, second }: FaultIncidentPlan): boolean =>
-  second === undefined && first.on === "follower" && TOLERATED_FOLLOWER_FAULTS.has(first.fault);
+  second === undefined && first.targetRole === "follower" && TOLERATED_FOLLOWER_FAULTS.has(first.fault);
 
 interface InjectedFaults {
   /** The monotonic time of the first fault, in milliseconds. */
-  readonly at: number;
+  readonly injectedAt: number;
   readonly victims: readonly string[];
-  readonly met: boolean;
+  readonly triggerOccurred: boolean;
 }
 
 /** The leader when the faults begin. */
@@ -191,14 +198,14 @@ async function injectAll(
   spread = 1,
 ): Promise<InjectedFaults> {
   await sleep(first.delayMs * spread);
-  const at = performance.now();
+  const injectedAt = performance.now();
   const victims: string[] = [];
-  let met = true;
+  let triggerOccurred = true;
   const one = inject(cluster, first, { leader, term });
   victims.push(one.victim.name);
   const other = async (): Promise<void> => {
     if (!second) return;
-    met = await waitForTrigger(cluster, second.moment, leader);
+    triggerOccurred = await waitForTrigger(cluster, second.trigger, leader);
     await sleep(second.delayMs);
     const currentLeader = (await cluster.primary()) ?? (await findCandidate(cluster)) ?? leader;
     const two = inject(cluster, second, { leader: currentLeader, term });
@@ -209,7 +216,7 @@ async function injectAll(
   const results = await Promise.allSettled([one.undone, other()]);
   const failed = results.find((result) => result.status === "rejected");
   if (failed) throw failed.reason;
-  return { at, victims, met };
+  return { injectedAt, victims, triggerOccurred };
 }
 
 function inject(
@@ -221,14 +228,20 @@ function inject(
   const eligible = cluster.members.filter((member) => faultAppliesToMember(planned.fault, member));
   const followers = eligible.filter((member) => member !== leader);
   const victim =
-    planned.on === "leader" || followers.length === 0 ? leader : pickRandomElement(followers, random);
-  const others = cluster.members.filter((member) => member !== victim);
-  const { lastsMs, deposes = false } = planned;
+    planned.targetRole === "leader" || followers.length === 0 ? leader : pickRandomElement(followers, random);
+  const otherMembers = cluster.members.filter((member) => member !== victim);
+  const { durationMs, forcesFailover = false } = planned;
   const undone = (async () => {
-    const undo: UndoFault = await CLUSTER_FAULTS[planned.fault]({ cluster, victim, others, lastsMs, random });
+    const undo: UndoFault = await CLUSTER_FAULTS[planned.fault]({
+      cluster,
+      victim,
+      otherMembers,
+      durationMs,
+      random,
+    });
     const over: Promise<void>[] = [];
-    if (undo !== NO_UNDO_NEEDED) over.push(sleep(lastsMs));
-    if (deposes) over.push(waitForNewerPrimary(cluster, term));
+    if (undo !== NO_UNDO_NEEDED) over.push(sleep(durationMs));
+    if (forcesFailover) over.push(waitForNewerPrimary(cluster, term));
     // Always undo the fault, so that the members can respond even if no failover happened.
     await Promise.all(over).finally(undo);
   })();
@@ -311,7 +324,7 @@ interface VerificationInput {
   readonly clients: IncidentClients;
   readonly load: BackgroundLoad;
   /** The number of transactions that events had reported as discarded before the incident. */
-  readonly namedBefore: number;
+  readonly discardedBefore: number;
 }
 
 /** Performs the final reads, then checks the data and the history. */
@@ -321,43 +334,50 @@ async function verifyIncident({
   options,
   clients,
   load,
-  namedBefore,
+  discardedBefore,
 }: VerificationInput): Promise<{
-  wrong: string[];
-  lost: number;
+  problems: string[];
+  lostRows: number;
   acknowledged: readonly AcknowledgedWrites[];
   history: LinearizabilityResult;
 }> {
-  const found = await cluster.onPrimary((primary) => load.inspect(primary), options.wholeMs);
-  const wrong = found.filter((one) => !(cluster.intent.lossy && one.endsWith(LOST_TRANSACTION_SUFFIX)));
+  const found = await cluster.onPrimary((primary) => load.verify(primary), options.recoveryTimeoutMs);
+  const problems = found.filter((one) => !(cluster.intent.lossy && one.endsWith(LOST_TRANSACTION_SUFFIX)));
   await cluster.onPrimary(
     (primary) => appendFinalReads(clients.history, plan.number, primary),
-    options.wholeMs,
+    options.recoveryTimeoutMs,
   );
-  const acknowledged = clients.writers.map(({ acknowledged: seqs }, writer) => ({
+  const acknowledged = clients.writers.map(({ acknowledgedSeqs: seqs }, writer) => ({
     incident: plan.number,
     writer,
     seqs,
   }));
-  const all = [...options.earlier, ...acknowledged];
+  const all = [...options.earlierWrites, ...acknowledged];
   const since = Math.min(...all.map(({ incident }) => incident));
-  const [copies, history] = await Promise.all([
-    cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.wholeMs),
-    checkLinearizability(options.checker, clients.history, options.pictures),
+  const [snapshots, history] = await Promise.all([
+    cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.recoveryTimeoutMs),
+    checkLinearizability(options.checkerPath, clients.history, options.reportDirectory),
   ]);
-  const { rest, lost: ids } = cluster.intent.lossy ? excludeLostWrites(copies, all) : { rest: all, lost: 0 };
-  const lost = ids + found.length - wrong.length;
-  const reported = cluster.intent.lossy ? countDiscardedTransactions(cluster) - namedBefore : 0;
-  if (lost > reported)
-    wrong.push(`more acknowledged commits were lost (${lost}) than events reported (${reported})`);
-  wrong.push(...checkDataConsistency(copies, rest));
+  const { survivingWrites, lostCount: ids } = cluster.intent.lossy
+    ? excludeLostWrites(snapshots, all)
+    : { survivingWrites: all, lostCount: 0 };
+  const lostRows = ids + found.length - problems.length;
+  const reported = cluster.intent.lossy ? countDiscardedTransactions(cluster) - discardedBefore : 0;
+  if (lostRows > reported)
+    problems.push(`more acknowledged commits were lost (${lostRows}) than events reported (${reported})`);
+  problems.push(...checkDataConsistency(snapshots, survivingWrites));
   // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
   if (history.result !== "ok" && reported === 0) {
     const lines = clients.history.map((operation) => `${JSON.stringify(operation)}\n`);
-    writeFileSync(join(options.pictures, "history.jsonl"), lines.join(""));
-    wrong.push(
+    writeFileSync(join(options.reportDirectory, "history.jsonl"), lines.join(""));
+    problems.push(
       `history ${history.result}: ${[...(history.illegal ?? []), ...(history.undecided ?? [])].join(", ")}`,
     );
   }
-  return { wrong, lost, acknowledged: rest.filter(({ incident }) => incident === plan.number), history };
+  return {
+    problems,
+    lostRows,
+    acknowledged: survivingWrites.filter(({ incident }) => incident === plan.number),
+    history,
+  };
 }

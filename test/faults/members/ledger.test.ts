@@ -12,7 +12,7 @@ import {
 import type { FaultIncidentPlan } from "./plan";
 
 const origin = { run: "N=2 SEED=1 MEMBERS=3,5", n: 7, commit: "abc", cluster: "2+witness" };
-const planned = { on: "leader", delayMs: 1, lastsMs: 1, seed: 1 } as const;
+const planned = { targetRole: "leader", delayMs: 1, durationMs: 1, seed: 1 } as const;
 const plan: FaultIncidentPlan = {
   number: 1,
   seed: 1,
@@ -21,19 +21,19 @@ const plan: FaultIncidentPlan = {
 };
 const incident = {
   plan,
-  met: true,
+  triggerOccurred: true,
   outageMs: 300,
   falseFailover: false,
-  backMs: 2_000.4,
+  recoveryMs: 2_000.4,
   history: { operations: 40 },
-  wrong: [],
+  problems: [],
 };
-const second = { fault: "isolated", moment: "drain", ...planned } as const;
+const second = { fault: "isolated", trigger: "drain", ...planned } as const;
 const bad = {
   ...incident,
   plan: { ...plan, second },
   outageMs: undefined,
-  wrong: ["2 acknowledged ids, gone"],
+  problems: ["2 acknowledged ids, gone"],
 };
 
 test("a fault ledger line records how to reproduce the incident and its result", () => {
@@ -60,12 +60,12 @@ test("the fault ledger sums runs, with one row per single fault regardless of lo
       ["two faults: whole after", 1, 2_000],
     ]);
     const [first, second, unfinished] = parseFaultLedger(readFileSync(join(directory, "faults.csv"), "utf8"));
-    expect(first).toMatchObject({ ...origin, outageMs: 300, wrong: "", faults: 1 });
-    expect(second).toMatchObject({ outageMs: undefined, wrong: "2 acknowledged ids  gone", faults: 2 });
+    expect(first).toMatchObject({ ...origin, outageMs: 300, problems: "", faults: 1 });
+    expect(second).toMatchObject({ outageMs: undefined, problems: "2 acknowledged ids  gone", faults: 2 });
     expect(unfinished).toMatchObject({
       n: 9,
-      backMs: undefined,
-      wrong: "no verdict: no primary  after 120 s",
+      recoveryMs: undefined,
+      problems: "no verdict: no primary  after 120 s",
     });
   } finally {
     rmSync(directory, { recursive: true });

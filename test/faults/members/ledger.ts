@@ -24,12 +24,12 @@ export interface FaultLedgerEntry extends IncidentTimings {
   /** The number of faults: 1 or 2. */
   readonly faults: number;
   /** False if the second fault's trigger did not occur in time. */
-  readonly met: boolean;
+  readonly triggerOccurred: boolean;
   readonly falseFailover: boolean;
   /** The number of client operations checked for linearizability. */
   readonly operations: number;
   /** The failed checks. Empty if the incident passed. */
-  readonly wrong: string;
+  readonly problems: string;
 }
 
 type IncidentOrigin = Pick<FaultLedgerEntry, "run" | "n" | "commit" | "cluster">;
@@ -37,25 +37,28 @@ type IncidentOrigin = Pick<FaultLedgerEntry, "run" | "n" | "commit" | "cluster">
 const CSV_HEADER =
   "run,n,commit,cluster,faults,what,met,outage_ms,whole_after_ms,false_failover,operations,wrong" as const;
 
-type IncidentSummary = Pick<FaultIncidentResult, "plan" | "met" | "outageMs" | "falseFailover" | "wrong"> & {
-  readonly backMs: number | undefined;
+type IncidentSummary = Pick<
+  FaultIncidentResult,
+  "plan" | "triggerOccurred" | "outageMs" | "falseFailover" | "problems"
+> & {
+  readonly recoveryMs: number | undefined;
   readonly history: Pick<FaultIncidentResult["history"], "operations">;
 };
 
 export function buildFaultLedgerEntry(
-  { plan, met, outageMs, backMs, falseFailover, history, wrong }: IncidentSummary,
+  { plan, triggerOccurred, outageMs, recoveryMs, falseFailover, history, problems }: IncidentSummary,
   origin: IncidentOrigin,
 ): FaultLedgerEntry {
   return {
     ...origin,
     name: describeIncidentFaults({ plan }),
     faults: plan.second ? 2 : 1,
-    met,
+    triggerOccurred,
     outageMs,
-    backMs,
+    recoveryMs,
     falseFailover,
     operations: history.operations,
-    wrong: wrong.join("; "),
+    problems: problems.join("; "),
   };
 }
 
@@ -67,12 +70,12 @@ export function buildUnfinishedLedgerEntry(
 ): FaultLedgerEntry {
   const nothing = {
     outageMs: undefined,
-    backMs: undefined,
+    recoveryMs: undefined,
     falseFailover: false,
     history: { operations: 0 },
   };
   return buildFaultLedgerEntry(
-    { plan, met: false, ...nothing, wrong: [`no verdict: ${reason.slice(0, 200)}`] },
+    { plan, triggerOccurred: false, ...nothing, problems: [`no verdict: ${reason.slice(0, 200)}`] },
     origin,
   );
 }
@@ -85,15 +88,16 @@ const parseCells = (line: string): string[] =>
 
 /** Returns a CSV line, including its newline. */
 export function formatFaultLedgerLine(entry: FaultLedgerEntry): string {
-  const { run, n, commit, cluster, faults, name, met, outageMs, backMs, falseFailover } = entry;
-  const what = [quoteCell(run), n, commit, cluster, faults, stripCsvSyntax(name), Number(met)];
+  const { run, n, commit, cluster, faults, name, triggerOccurred, outageMs, recoveryMs, falseFailover } =
+    entry;
+  const what = [quoteCell(run), n, commit, cluster, faults, stripCsvSyntax(name), Number(triggerOccurred)];
   const results = [
     outageMs ?? "",
-    backMs === undefined ? "" : Math.round(backMs),
+    recoveryMs === undefined ? "" : Math.round(recoveryMs),
     Number(falseFailover),
     entry.operations,
   ];
-  return `${[...what, ...results, stripCsvSyntax(entry.wrong)].join(",")}\n`;
+  return `${[...what, ...results, stripCsvSyntax(entry.problems)].join(",")}\n`;
 }
 
 /** @throws Error if the header or a line is malformed. */
@@ -101,17 +105,17 @@ export function parseFaultLedger(text: string): FaultLedgerEntry[] {
   const [head, ...lines] = text.trim().split("\n");
   if (head !== CSV_HEADER) throw new Error(`unexpected header in the fault ledger: ${head}`);
   return lines.map((line) => {
-    const [run, n, commit, cluster, faults, name, met, outage, back, falseFailover, operations, wrong] =
+    const [run, n, commit, cluster, faults, name, met, outage, back, falseFailover, operations, problems] =
       parseCells(line);
-    if (wrong === undefined) throw new Error(`truncated line in the fault ledger: ${line}`);
+    if (problems === undefined) throw new Error(`truncated line in the fault ledger: ${line}`);
     return {
       ...({ run, n: Number(n), commit, cluster, faults: Number(faults), name } as FaultLedgerEntry),
-      met: met === "1",
+      triggerOccurred: met === "1",
       outageMs: outage === "" ? undefined : Number(outage),
-      backMs: back === "" ? undefined : Number(back),
+      recoveryMs: back === "" ? undefined : Number(back),
       falseFailover: falseFailover === "1",
       operations: Number(operations),
-      wrong,
+      problems,
     };
   });
 }
@@ -137,7 +141,7 @@ export function sumFaultLedger(entries: readonly FaultLedgerEntry[], onMachine: 
     incidents: entries.length,
     faults: sum(({ faults }) => faults),
     operations: sum(({ operations }) => operations),
-    bad: sum(({ wrong }) => (wrong === "" ? 0 : 1)),
+    bad: sum(({ problems }) => (problems === "" ? 0 : 1)),
     falseFailovers: sum(({ falseFailover }) => (falseFailover ? 1 : 0)),
     rows: summariseIncidentTimings(entries),
   };

@@ -27,17 +27,17 @@ export interface BackgroundLoadOptions {
   /** A table to which clients write continuously. */
   readonly table: string;
   readonly incident: number;
-  readonly largeMegabytes: number;
+  readonly largeTransactionMb: number;
   readonly idleConnections: number;
 }
 
 export interface BackgroundLoad {
   /** Multiplies the first fault's delay, so that it can occur at any point of a long load. Defaults to 1. */
-  readonly spread?: number;
+  readonly faultDelayFactor?: number;
   /** Stops the load. Called after the faults are undone and before waiting for recovery. */
-  release(): Promise<void>;
+  stop(): Promise<void>;
   /** Verifies the load's effects on the final primary, cleans up and returns the failed checks. */
-  inspect(primary: LoadTargetServer): Promise<string[]>;
+  verify(primary: LoadTargetServer): Promise<string[]>;
 }
 
 export const LOAD_SCHEMA_SQL = [
@@ -48,18 +48,18 @@ export const LOAD_SCHEMA_SQL = [
 /** The suffix of an `inspect` failure that represents exactly one lost transaction. */
 export const LOST_TRANSACTION_SUFFIX = "was acknowledged but is missing";
 
-const NO_LOAD: BackgroundLoad = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
+const NO_LOAD: BackgroundLoad = { stop: () => Promise.resolve(), verify: () => Promise.resolve([]) };
 
 /** The server's response to a statement so far. */
 interface Outcome {
-  told: "ok" | "error" | "nothing";
+  response: "ok" | "error" | "nothing";
 }
 
 function trackOutcome(work: Promise<unknown>): Outcome {
-  const outcome: Outcome = { told: "nothing" };
+  const outcome: Outcome = { response: "nothing" };
   work.then(
-    () => (outcome.told = "ok"),
-    () => (outcome.told = "error"),
+    () => (outcome.response = "ok"),
+    () => (outcome.response = "error"),
   );
   return outcome;
 }
@@ -79,15 +79,15 @@ async function backlog({ leader, replicas, table }: BackgroundLoadOptions): Prom
       return reader;
     }),
   );
-  const release = (): Promise<void> => Promise.resolve(readers.forEach((reader) => reader.destroy()));
+  const stop = (): Promise<void> => Promise.resolve(readers.forEach((reader) => reader.destroy()));
   const before = await countExecutedTransactions(leader);
   const isLong = async (): Promise<boolean> => (await countExecutedTransactions(leader)) - before >= BACKLOG;
   const long = waitUntil(`a backlog of ${BACKLOG} transactions`, isLong, { limitMs: 60_000, everyMs: 100 });
   await long.catch(async (cause: unknown) => {
-    await release();
+    await stop();
     throw cause;
   });
-  return { ...NO_LOAD, release };
+  return { ...NO_LOAD, stop };
 }
 
 /**
@@ -114,7 +114,7 @@ async function updateKeylessTable(
   }
   return {
     ...NO_LOAD,
-    async inspect(primary) {
+    async verify(primary) {
       const [row] = await primary.sql("SELECT COUNT(*) updated FROM app.keyless WHERE n = 1");
       return Number(row?.["updated"]) === KEYLESS_ROWS
         ? []
@@ -148,16 +148,16 @@ async function startLongTransaction({ leader, incident }: BackgroundLoadOptions)
   const session = await leader.connect(CONNECT_MS);
   await session.query("START TRANSACTION");
   await session.query("INSERT INTO app.loads VALUES (?, 0, 'long')", [incident]);
-  let outcome: Outcome = { told: "nothing" };
+  let outcome: Outcome = { response: "nothing" };
   return {
-    async release() {
+    async stop() {
       const commit = session.query({ sql: "COMMIT", timeout: 3_000 });
       outcome = trackOutcome(commit);
       await commit.catch(() => undefined);
       session.destroy();
     },
-    async inspect(primary) {
-      const lost = outcome.told === "ok" && (await countLoadRows(primary, incident)) !== 1;
+    async verify(primary) {
+      const lost = outcome.response === "ok" && (await countLoadRows(primary, incident)) !== 1;
       return lost ? [`a long transaction ${LOST_TRANSACTION_SUFFIX}`] : [];
     },
   };
@@ -167,25 +167,25 @@ async function startLongTransaction({ leader, incident }: BackgroundLoadOptions)
 async function startLargeTransaction({
   leader,
   incident,
-  largeMegabytes,
+  largeTransactionMb,
 }: BackgroundLoadOptions): Promise<BackgroundLoad> {
   const session = await leader.connect(CONNECT_MS);
-  await session.query(`SET SESSION cte_max_recursion_depth = ${largeMegabytes + 10}`);
-  const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${largeMegabytes})`;
+  await session.query(`SET SESSION cte_max_recursion_depth = ${largeTransactionMb + 10}`);
+  const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${largeTransactionMb})`;
   const values = `SELECT ${incident}, i, REPEAT(CHAR(64 + i % 26), 1000000) FROM n`;
   const outcome = trackOutcome(session.query(`INSERT INTO app.loads ${rows} ${values}`));
   return {
-    spread: Math.max(1, largeMegabytes / 16),
-    async release() {
-      for (let waited = 0; outcome.told === "nothing" && waited < 60_000; waited += 50) await sleep(50);
+    faultDelayFactor: Math.max(1, largeTransactionMb / 16),
+    async stop() {
+      for (let waited = 0; outcome.response === "nothing" && waited < 60_000; waited += 50) await sleep(50);
       session.destroy();
     },
-    async inspect(primary) {
+    async verify(primary) {
       const found = await countLoadRows(primary, incident);
-      if (outcome.told === "ok" && found === 0) return [`a large transaction ${LOST_TRANSACTION_SUFFIX}`];
-      return found === 0 || found === largeMegabytes
+      if (outcome.response === "ok" && found === 0) return [`a large transaction ${LOST_TRANSACTION_SUFFIX}`];
+      return found === 0 || found === largeTransactionMb
         ? []
-        : [`a large transaction was partially applied: ${found} of ${largeMegabytes} rows`];
+        : [`a large transaction was partially applied: ${found} of ${largeTransactionMb} rows`];
     },
   };
 }
@@ -205,7 +205,7 @@ async function ddl({ leader, incident }: BackgroundLoadOptions): Promise<Backgro
   })().catch(() => undefined);
   return {
     ...NO_LOAD,
-    async release() {
+    async stop() {
       running = false;
       await Promise.race([loop, sleep(3_000)]); // A statement whose session is destroyed may never return.
       session.destroy();
@@ -229,11 +229,11 @@ async function xa({ leader, incident }: BackgroundLoadOptions): Promise<Backgrou
   const outcome = trackOutcome(prepare);
   await Promise.race([prepare.catch(() => undefined), sleep(10)]);
   return {
-    async release() {
+    async stop() {
       await prepare.catch(() => undefined);
       session.destroy();
     },
-    inspect: (primary) => finishXa(primary, { id, incident, acknowledged: outcome.told === "ok" }),
+    verify: (primary) => finishXa(primary, { id, incident, acknowledged: outcome.response === "ok" }),
   };
 }
 
@@ -266,7 +266,7 @@ async function idleConnections({
     );
     held.push(...(await Promise.all(batch)));
   }
-  return { ...NO_LOAD, release: () => Promise.resolve(held.forEach((connection) => connection.destroy())) };
+  return { ...NO_LOAD, stop: () => Promise.resolve(held.forEach((connection) => connection.destroy())) };
 }
 
 export const BACKGROUND_LOADS = {

@@ -53,10 +53,10 @@ async function main(): Promise<void> {
   const shared: FaultHarnessSettings = {
     directory,
     shimLibrary: await buildPreloadShim(directory),
-    node: POD_NODEJS_BINARY,
-    bundles: directory,
+    nodeBinary: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
     dataMegabytes: readPositiveNumberFromEnv("DATA_MB", 1_000),
-    disk: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", {
+    volumeBacking: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", {
       memory: true,
       loop: true,
       "memory-loop": true,
@@ -68,9 +68,9 @@ async function main(): Promise<void> {
     topology,
   };
   await buildBundles(directory);
-  const good = await runFaultCampaign(shared, runs, await buildLinearizabilityChecker());
+  const passed = await runFaultCampaign(shared, runs, await buildLinearizabilityChecker());
   // Exiting destroys the namespaces and every process in them.
-  process.exit(good ? 0 : 1);
+  process.exit(passed ? 0 : 1);
 }
 
 /**

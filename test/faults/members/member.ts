@@ -40,18 +40,18 @@ export type DataVolumeBacking = "memory" | "loop" | "memory-loop";
 export interface FaultTestMemberOptions {
   readonly name: string;
   readonly witness: boolean;
-  readonly cable: VethLink;
+  readonly veth: VethLink;
   /** Contains the member's data (a separate file system), run directory and log. */
   readonly directory: string;
   readonly shimLibrary: string;
   readonly dataMegabytes: number;
   /** Whether the data volume is backed by memory or by a file on the host's disk. */
-  readonly disk: DataVolumeBacking;
+  readonly volumeBacking: DataVolumeBacking;
   /** The image's Node.js binary and the supervisor bundle. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** Called when PID 1 exits without a request from the harness. */
-  readonly onUnexpectedEnd: (how: string) => void;
+  readonly onUnexpectedExit: (reason: string) => void;
 }
 
 const FILLER = ".fill";
@@ -64,30 +64,31 @@ const COMMAND_SUFFIXES: Readonly<Record<MysqlPodProcess, string>> = {
 export class FaultTestMember {
   readonly name: string;
   readonly witness: boolean;
-  readonly cable: VethLink;
-  readonly data: string;
-  readonly run: string;
-  readonly log: string;
+  readonly veth: VethLink;
+  readonly dataDirectory: string;
+  readonly runDirectory: string;
+  readonly logFile: string;
   readonly shim: PreloadShimControl;
   /** The file that overrides the kernel's boot ID. Until it exists, the member sees the host's ID. */
-  private readonly bootId: string;
+  private readonly bootIdFile: string;
   private readonly imageDirectory: string;
   private volume: Ext4Volume | undefined;
-  private wrapper: ChildProcess | undefined;
+  private wrapperProcess: ChildProcess | undefined;
   /** Ends each freeze that is in effect. */
-  private readonly thaws: (() => void)[] = [];
+  private readonly thawCallbacks: (() => void)[] = [];
   private isExitExpected = false;
 
   private constructor(private readonly options: FaultTestMemberOptions) {
     this.name = options.name;
     this.witness = options.witness;
-    this.cable = options.cable;
-    this.data = join(options.directory, "data");
-    this.run = join(options.directory, "run");
-    this.log = join(options.directory, "log");
-    this.imageDirectory = join(options.directory, options.disk === "memory-loop" ? "disk" : "");
-    this.bootId = join(options.directory, "boot_id");
-    for (const directory of [this.data, this.run]) mkdirSync(directory, { recursive: true });
+    this.veth = options.veth;
+    this.dataDirectory = join(options.directory, "data");
+    this.runDirectory = join(options.directory, "run");
+    this.logFile = join(options.directory, "log");
+    this.imageDirectory = join(options.directory, options.volumeBacking === "memory-loop" ? "disk" : "");
+    this.bootIdFile = join(options.directory, "boot_id");
+    for (const directory of [this.dataDirectory, this.runDirectory])
+      mkdirSync(directory, { recursive: true });
     this.shim = new PreloadShimControl(options.shimLibrary, join(options.directory, "shim"));
   }
 
@@ -95,28 +96,28 @@ export class FaultTestMember {
   static async create(options: FaultTestMemberOptions): Promise<FaultTestMember> {
     const member = new FaultTestMember(options);
     const size = `${options.dataMegabytes}M`;
-    if (options.disk === "memory")
-      await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.data]);
+    if (options.volumeBacking === "memory")
+      await runHostCommand("mount", ["-t", "tmpfs", "-o", `size=${size}`, "none", member.dataDirectory]);
     else {
-      if (options.disk === "memory-loop") {
+      if (options.volumeBacking === "memory-loop") {
         mkdirSync(member.imageDirectory);
         await runHostCommand("mount", ["-t", "tmpfs", "none", member.imageDirectory]);
       }
       const image = join(member.imageDirectory, "disk.img");
-      member.volume = await Ext4Volume.create(image, member.data, options.dataMegabytes);
+      member.volume = await Ext4Volume.create(image, member.dataDirectory, options.dataMegabytes);
     }
     return member;
   }
 
   get host(): string {
-    return this.cable.ip;
+    return this.veth.ip;
   }
 
   /** Starts PID 1 in new namespaces. As in a container, the other processes exit with it. */
   start(): void {
     const { options } = this;
-    const out = openSync(this.log, "a");
-    const net = [`--net=/run/netns/${this.cable.netns}`];
+    const out = openSync(this.logFile, "a");
+    const net = [`--net=/run/netns/${this.veth.netns}`];
     const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
     const child = spawn(
       "nsenter",
@@ -127,13 +128,13 @@ export class FaultTestMember {
       },
     );
     closeSync(out);
-    this.wrapper = child;
+    this.wrapperProcess = child;
     this.isExitExpected = false;
     child.once("exit", (code, signal) => {
-      if (this.wrapper !== child) return;
-      this.wrapper = undefined;
+      if (this.wrapperProcess !== child) return;
+      this.wrapperProcess = undefined;
       this.thaw();
-      if (!this.isExitExpected) options.onUnexpectedEnd(signal ?? `code ${code}`);
+      if (!this.isExitExpected) options.onUnexpectedExit(signal ?? `code ${code}`);
     });
   }
 
@@ -147,21 +148,21 @@ export class FaultTestMember {
   /** Mounts what survived the power loss, and changes the boot ID. */
   async reboot(): Promise<void> {
     await this.volume?.remount();
-    writeFileSync(this.bootId, `${randomUUID()}\n`);
+    writeFileSync(this.bootIdFile, `${randomUUID()}\n`);
   }
 
   private buildBootIdWrapper(): string[] {
     const shown = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"';
-    return existsSync(this.bootId) ? ["sh", "-c", shown, this.bootId] : [];
+    return existsSync(this.bootIdFile) ? ["sh", "-c", shown, this.bootIdFile] : [];
   }
 
   get isRunning(): boolean {
-    return this.wrapper !== undefined;
+    return this.wrapperProcess !== undefined;
   }
 
   /** Returns the pod's PIDs in the harness's namespace, PID 1 first, or none if the pod is not running. */
   pids(): number[] {
-    const wrapper = this.wrapper?.pid;
+    const wrapper = this.wrapperProcess?.pid;
     return wrapper === undefined
       ? []
       : listChildPids(wrapper).flatMap((pid) => [pid, ...listDescendantPids(pid)]);
@@ -183,12 +184,12 @@ export class FaultTestMember {
   /** Freezes one process, or by default the entire pod. Returns a function that ends this freeze. */
   freeze(kind?: MysqlPodProcess): () => void {
     const thaw = freezeInCgroup(kind === undefined ? this.pids() : [this.pid(kind) ?? []].flat());
-    this.thaws.push(thaw);
+    this.thawCallbacks.push(thaw);
     return thaw;
   }
 
   private thaw(): void {
-    for (const thaw of this.thaws.splice(0)) thaw();
+    for (const thaw of this.thawCallbacks.splice(0)) thaw();
   }
 
   /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */
@@ -227,7 +228,7 @@ export class FaultTestMember {
 
   async connectAsAgent(): Promise<Connection> {
     const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    const socketPath = join(this.run, "mysqld.sock");
+    const socketPath = join(this.runDirectory, "mysqld.sock");
     const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
     connection.on("error", () => undefined);
     return connection;
@@ -249,7 +250,7 @@ export class FaultTestMember {
   async fillVolume(leaveBytes: number): Promise<void> {
     if (this.volume !== undefined) return this.allocate(leaveBytes);
     for (let tries = 1; ; tries++) {
-      const { blocks, bfree, bsize } = statfsSync(this.data);
+      const { blocks, bfree, bsize } = statfsSync(this.dataDirectory);
       const used = (Number(blocks) - Number(bfree)) * Number(bsize);
       try {
         return await this.resize(`${Math.ceil((used + leaveBytes * tries) / 1024)}k`);
@@ -260,39 +261,40 @@ export class FaultTestMember {
   }
 
   async restoreFreeSpace(): Promise<void> {
-    if (this.volume !== undefined) await rm(join(this.data, FILLER), { force: true });
+    if (this.volume !== undefined) await rm(join(this.dataDirectory, FILLER), { force: true });
     else await this.resize(`${this.options.dataMegabytes}M`);
   }
 
   private async allocate(leaveBytes: number): Promise<void> {
-    const { bavail, bsize } = statfsSync(this.data);
+    const { bavail, bsize } = statfsSync(this.dataDirectory);
     const bytes = Number(bavail) * Number(bsize) - leaveBytes;
-    if (bytes > 0) await runHostCommand("fallocate", ["-l", String(bytes), join(this.data, FILLER)]);
+    if (bytes > 0) await runHostCommand("fallocate", ["-l", String(bytes), join(this.dataDirectory, FILLER)]);
   }
 
   private async resize(size: string): Promise<void> {
-    await runHostCommand("mount", ["-o", `remount,size=${size}`, this.data]);
+    await runHostCommand("mount", ["-o", `remount,size=${size}`, this.dataDirectory]);
   }
 
   /** Deletes all data, as if the volume had been replaced. */
   async wipe(): Promise<void> {
-    for (const name of readdirSync(this.data))
-      await rm(join(this.data, name), { recursive: true, force: true });
+    for (const name of readdirSync(this.dataDirectory))
+      await rm(join(this.dataDirectory, name), { recursive: true, force: true });
   }
 
   /** Keeps only the previous incident's log, to bound its size. */
   rotateLog(): void {
-    if (!existsSync(this.log)) return;
-    copyFileSync(this.log, `${this.log}.before`);
-    truncateSync(this.log);
+    if (!existsSync(this.logFile)) return;
+    copyFileSync(this.logFile, `${this.logFile}.before`);
+    truncateSync(this.logFile);
   }
 
   /** Releases the member's resources at the end of a run. */
   async destroy(): Promise<void> {
     this.thaw();
     await this.kill();
-    await runHostCommand("umount", ["-l", this.data]);
-    if (this.options.disk === "memory-loop") await runHostCommand("umount", ["-l", this.imageDirectory]);
+    await runHostCommand("umount", ["-l", this.dataDirectory]);
+    if (this.options.volumeBacking === "memory-loop")
+      await runHostCommand("umount", ["-l", this.imageDirectory]);
     this.shim.close();
   }
 }

@@ -16,14 +16,14 @@ import { faultAppliesToMember, planFaultIncidents } from "./plan";
 import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
 
 test("fault plans are determined by the seed, and a shorter plan is a prefix of a longer one", () => {
-  const once = planFaultIncidents({ seed: 7, count: 30, members: 3 });
-  expect(planFaultIncidents({ seed: 7, count: 30, members: 3 })).toEqual(once);
-  expect(planFaultIncidents({ seed: 8, count: 30, members: 3 })).not.toEqual(once);
-  expect(planFaultIncidents({ seed: 7, count: 60, members: 3 }).slice(0, 30)).toEqual(once);
+  const once = planFaultIncidents({ seed: 7, incidentCount: 30, members: 3 });
+  expect(planFaultIncidents({ seed: 7, incidentCount: 30, members: 3 })).toEqual(once);
+  expect(planFaultIncidents({ seed: 8, incidentCount: 30, members: 3 })).not.toEqual(once);
+  expect(planFaultIncidents({ seed: 7, incidentCount: 60, members: 3 }).slice(0, 30)).toEqual(once);
 });
 
 test("1,000 incidents cover every fault, load, trigger and role", () => {
-  const all = planFaultIncidents({ seed: 1, count: 1_000, members: 5, stallsEvery: 3 });
+  const all = planFaultIncidents({ seed: 1, incidentCount: 1_000, members: 5, stallsEvery: 3 });
   const faults = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
   const drawn = (Object.keys(CLUSTER_FAULTS) as (keyof typeof CLUSTER_FAULTS)[]).filter(
     (name) => !EXPLICIT_ONLY_FAULTS.has(name),
@@ -32,9 +32,9 @@ test("1,000 incidents cover every fault, load, trigger and role", () => {
     new Set([...drawn, "external-acknowledger", "all-isolated", "mysql-port-blocked"]),
   );
   expect(new Set(all.map(({ load }) => load))).toEqual(new Set(Object.keys(BACKGROUND_LOADS)));
-  expect(new Set(faults.map(({ on }) => on))).toEqual(new Set(["leader", "follower"]));
-  const moments = all.flatMap(({ second }) => second?.moment ?? []);
-  expect(new Set(moments)).toEqual(new Set(["at once", "election", "drain", "rewind", "clone"]));
+  expect(new Set(faults.map(({ targetRole }) => targetRole))).toEqual(new Set(["leader", "follower"]));
+  const triggers = all.flatMap(({ second }) => second?.trigger ?? []);
+  expect(new Set(triggers)).toEqual(new Set(["at once", "election", "drain", "rewind", "clone"]));
 });
 
 const listIncidents = (env: Record<string, string>) =>
@@ -59,7 +59,7 @@ test.each(["1", "7", "123456"])(
       const selected = stalls.filter(({ second }) => (second !== undefined) === hasSecond);
       expect(new Set(selected.map(({ first, load }) => `${first.fault} ${load}`))).toEqual(new Set(kinds));
     }
-    expect(stalls.filter(({ first }) => first.on !== "leader")).toEqual([]);
+    expect(stalls.filter(({ first }) => first.targetRole !== "leader")).toEqual([]);
   },
 );
 
@@ -85,8 +85,9 @@ test("the commands in the published ledger still give the faults that it records
 });
 
 test("the first fault of an incident causes the trigger of the second", () => {
-  const waiting = planFaultIncidents({ seed: 1, count: 500, members: 3 }).flatMap(({ first, second }) =>
-    second === undefined ? [] : [`${second.moment} after ${first.fault}@${first.on}`],
+  const waiting = planFaultIncidents({ seed: 1, incidentCount: 500, members: 3 }).flatMap(
+    ({ first, second }) =>
+      second === undefined ? [] : [`${second.trigger} after ${first.fault}@${first.targetRole}`],
   );
   expect(waiting).toContain("clone after volume-lost@follower");
   expect(waiting).toContain("rewind after mysqld-sigkill@leader");
@@ -98,18 +99,17 @@ test("the CI plan injects each fault once into one cluster, and keeps leader fau
   expect(runs.map(({ shape }) => shape)).toEqual([{ members: 3, witness: false }]);
   const faults = runs.flatMap(({ incidents }) => incidents.map(({ first }) => first));
   expect(new Set(faults.map(({ fault }) => fault)).size).toBe(faults.length);
-  const deposing = faults.filter(({ deposes }) => deposes);
+  const deposing = faults.filter(({ forcesFailover }) => forcesFailover);
   expect(deposing).toEqual(
-    faults.filter(({ fault, on }) => on === "leader" && TOLERATED_FOLLOWER_FAULTS.has(fault)),
+    faults.filter(({ fault, targetRole }) => targetRole === "leader" && TOLERATED_FOLLOWER_FAULTS.has(fault)),
   );
   expect(deposing.length).toBeGreaterThan(0);
 });
 
 test("a single-member cluster gets no fault that requires peers", () => {
-  const faults = planFaultIncidents({ seed: 1, count: 500, members: 1 }).flatMap(({ first, second }) => [
-    first,
-    second ?? first,
-  ]);
+  const faults = planFaultIncidents({ seed: 1, incidentCount: 500, members: 1 }).flatMap(
+    ({ first, second }) => [first, second ?? first],
+  );
   expect(faults.filter(({ fault }) => FAULTS_REQUIRING_PEERS.has(fault))).toEqual([]);
 });
 
@@ -130,7 +130,7 @@ test("divides a run among the requested cluster shapes, each with its own plan",
   ]);
   expect(runs[0]?.incidents.slice(0, 5)).not.toEqual(runs[2]?.incidents.slice(0, 5));
   const rest = readFaultCampaign({ N: "130", SEED: "5", MEMBERS: "3,2+witness", FROM: "50" }).runs;
-  expect(rest.map(({ first, incidents }) => [first, incidents.length])).toEqual([
+  expect(rest.map(({ firstIncident, incidents }) => [firstIncident, incidents.length])).toEqual([
     [50, 38],
     [88, 43],
   ]);

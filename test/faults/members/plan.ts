@@ -21,11 +21,11 @@ export type * from "./planTypes";
 
 export interface FaultPlanOptions {
   readonly seed: number;
-  readonly count: number;
+  readonly incidentCount: number;
   /** The number of members, including the witness. */
   readonly members: number;
   /** Restricts the run to one fault. Defaults to all faults that the cluster's size allows. */
-  readonly only?: ClusterFaultName;
+  readonly onlyFault?: ClusterFaultName;
   /**
    * Gives every incident one of these loads. By default, about a third of the incidents have a random load.
    */
@@ -55,15 +55,15 @@ const withExternalAcknowledger = ({ number, seed, first }: FaultIncidentPlan): F
   number,
   seed,
   load: "none",
-  first: { ...first, fault: "external-acknowledger", on: "leader", deposes: true },
+  first: { ...first, fault: "external-acknowledger", targetRole: "leader", forcesFailover: true },
 });
 
 /** Plans a run. The same options give the same list, and a shorter list is a prefix of a longer one. */
 export function planFaultIncidents({
   seed,
-  count,
+  incidentCount,
   members,
-  only,
+  onlyFault,
   loads,
   stallsEvery = 0,
 }: FaultPlanOptions): FaultIncidentPlan[] {
@@ -71,21 +71,21 @@ export function planFaultIncidents({
   const allowed = (Object.keys(CLUSTER_FAULTS) as ClusterFaultName[]).filter(
     (name) => !EXPLICIT_ONLY_FAULTS.has(name) && (members > 1 || !FAULTS_REQUIRING_PEERS.has(name)),
   );
-  const faults = only === undefined ? allowed : [only];
+  const faults = onlyFault === undefined ? allowed : [onlyFault];
   const busy = (Object.keys(BACKGROUND_LOADS) as BackgroundLoadName[]).filter(
     (name) => name !== "none" && !EXPLICIT_ONLY_LOADS.has(name),
   );
-  return Array.from({ length: count }, (_, at) => {
+  return Array.from({ length: incidentCount }, (_, at) => {
     const load = loads
       ? pickRandomElement(loads, random)
       : random() < 0.3
         ? pickRandomElement(busy, random)
         : "none";
     const any = drawFault(faults, random);
-    const second = random() < 0.3 && only === undefined ? drawSecondFault(faults, random) : undefined;
-    const first = second === undefined ? any : chooseTriggeringFault(second.moment, any, faults);
+    const second = random() < 0.3 && onlyFault === undefined ? drawSecondFault(faults, random) : undefined;
+    const first = second === undefined ? any : chooseTriggeringFault(second.trigger, any, faults);
     const drawn = { number: at + 1, seed: drawSeed(random), load, first, second };
-    if (only !== undefined || loads !== undefined || members <= 2) return drawn;
+    if (onlyFault !== undefined || loads !== undefined || members <= 2) return drawn;
     if (drawn.number % EXTERNAL_ACKNOWLEDGER_EVERY === 0) return withExternalAcknowledger(drawn);
     const isStall = stallsEvery > 0 && drawn.number % stallsEvery === 0;
     return isStall ? planStallIncident(drawn, seed + drawn.number / stallsEvery) : drawn;
@@ -96,40 +96,40 @@ export function planFaultIncidents({
 const CAUSES: Readonly<
   Record<
     Exclude<SecondFaultTrigger, "at once">,
-    { readonly faults: readonly ClusterFaultName[]; readonly on: FaultTargetRole }
+    { readonly faults: readonly ClusterFaultName[]; readonly targetRole: FaultTargetRole }
   >
 > = {
-  election: { faults: ["mysqld-sigkill", "pod-killed", "isolated", "node-lost"], on: "leader" },
-  drain: { faults: ["mysqld-sigkill", "pod-killed", "transfer"], on: "leader" },
-  rewind: { faults: ["mysqld-sigkill", "pod-killed"], on: "leader" },
-  clone: { faults: ["volume-lost", "purged-while-away"], on: "follower" },
+  election: { faults: ["mysqld-sigkill", "pod-killed", "isolated", "node-lost"], targetRole: "leader" },
+  drain: { faults: ["mysqld-sigkill", "pod-killed", "transfer"], targetRole: "leader" },
+  rewind: { faults: ["mysqld-sigkill", "pod-killed"], targetRole: "leader" },
+  clone: { faults: ["volume-lost", "purged-while-away"], targetRole: "follower" },
 };
 
 function chooseTriggeringFault(
-  moment: SecondFaultTrigger,
+  trigger: SecondFaultTrigger,
   first: PlannedFault,
   allowed: readonly ClusterFaultName[],
 ): PlannedFault {
-  if (moment === "at once") return first;
-  const { faults, on } = CAUSES[moment];
+  if (trigger === "at once") return first;
+  const { faults, targetRole } = CAUSES[trigger];
   const candidates = faults.filter((name) => allowed.includes(name));
   return candidates.length === 0
     ? first
-    : { ...first, fault: pickRandomElement(candidates, seeded(first.seed)), on };
+    : { ...first, fault: pickRandomElement(candidates, seeded(first.seed)), targetRole };
 }
 
 function drawFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): PlannedFault {
   const fault = pickWeightedFault(faults, random);
   // Faults on the leader reveal the most bugs.
-  const on = random() < 0.65 ? "leader" : "follower";
-  const lastsMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
-  return { fault, on, delayMs: between(0, 800, random), lastsMs, seed: drawSeed(random) };
+  const targetRole = random() < 0.65 ? "leader" : "follower";
+  const durationMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
+  return { fault, targetRole, delayMs: between(0, 800, random), durationMs, seed: drawSeed(random) };
 }
 
 function drawSecondFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): SecondFault {
-  const moment = pickRandomElement(["at once", "election", "drain", "rewind", "clone"] as const, random);
+  const trigger = pickRandomElement(["at once", "election", "drain", "rewind", "clone"] as const, random);
   const short = random() < 0.6;
-  return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), moment };
+  return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), trigger };
 }
 
 export const faultAppliesToMember = (
@@ -161,7 +161,10 @@ const between = (low: number, high: number, random: RandomNumberSource): number 
 const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);
 
 /** Group Replication expels a member after five seconds, so faults must last both less and more than that. */
-const tripleDuration = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
+const tripleDuration = <T extends PlannedFault>(fault: T): T => ({
+  ...fault,
+  durationMs: 3 * fault.durationMs,
+});
 
 /**
  * A group that loses its majority together with a volume needs manual recovery. A lost volume is therefore
@@ -173,7 +176,7 @@ export function adaptPlanToGroupReplication({
   ...plan
 }: FaultIncidentPlan): FaultIncidentPlan {
   const needsManualRecovery =
-    second?.fault === "volume-lost" || (first.fault === "volume-lost" && second?.moment !== "clone");
+    second?.fault === "volume-lost" || (first.fault === "volume-lost" && second?.trigger !== "clone");
   return {
     ...plan,
     first: tripleDuration(first),

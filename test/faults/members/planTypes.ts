@@ -10,19 +10,19 @@ export type SecondFaultTrigger = "at once" | "election" | "drain" | "rewind" | "
 
 export interface PlannedFault {
   readonly fault: ClusterFaultName;
-  readonly on: FaultTargetRole;
+  readonly targetRole: FaultTargetRole;
   /** The delay after the trigger. */
   readonly delayMs: number;
   /** The time until the fault is undone. */
-  readonly lastsMs: number;
+  readonly durationMs: number;
   /** The fault lasts until a newer term has a primary. The incident fails if no failover happens. */
-  readonly deposes?: boolean;
+  readonly forcesFailover?: boolean;
   /** Seeds the choice of member within the role, and the fault's own random choices. */
   readonly seed: number;
 }
 
 export interface SecondFault extends PlannedFault {
-  readonly moment: SecondFaultTrigger;
+  readonly trigger: SecondFaultTrigger;
 }
 
 export interface FaultIncidentPlan {

@@ -41,11 +41,11 @@ export async function cutPowerTwice(
 
 /** The kernel may have written any file early. This puts the logs ahead of InnoDB in about half of the cuts. */
 async function writeBackSomeLogs(
-  { data, witness }: FaultTestMember,
+  { dataDirectory, witness }: FaultTestMember,
   random: RandomNumberSource,
 ): Promise<void> {
   if (witness) return;
-  const datadir = join(data, "mysql");
+  const datadir = join(dataDirectory, "mysql");
   const prefixes = ["binlog.", "relay."].filter(() => random() < 0.5);
   for (const name of await readdir(datadir))
     if (prefixes.some((prefix) => name.startsWith(prefix))) await fsyncPath(join(datadir, name));

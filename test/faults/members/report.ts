@@ -15,28 +15,29 @@ const COLUMNS = [5, 10, 58, 16, 10, 10, 17] as const;
 
 /** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */
 export function formatIncidentLine(incident: FaultIncidentResult, number: number, shape: string): string {
-  const { victims, outageMs, term, backMs, wrong, met, falseFailover, lost } = incident;
+  const { victims, outageMs, term, recoveryMs, problems, triggerOccurred, falseFailover, lostRows } =
+    incident;
   const cells = [
     String(number),
     shape,
-    `${describeIncidentFaults(incident)}${met ? "" : " (trigger missed)"}`,
+    `${describeIncidentFaults(incident)}${triggerOccurred ? "" : " (trigger missed)"}`,
     victims.join(" "),
     outageMs === undefined ? "-" : `${outageMs} ms`,
     `term ${term}${falseFailover ? "!" : ""}`,
-    `recovery ${(backMs / 1000).toFixed(1)} s`,
+    `recovery ${(recoveryMs / 1000).toFixed(1)} s`,
   ];
   const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 0)).join(" ");
-  const good = lost === 0 ? "passed" : `passed, lost rows reported in events: ${lost}`;
-  return `${line} ${wrong.length === 0 ? good : `FAILED: ${wrong.join("; ")}`}`;
+  const good = lostRows === 0 ? "passed" : `passed, lost rows reported in events: ${lostRows}`;
+  return `${line} ${problems.length === 0 ? good : `FAILED: ${problems.join("; ")}`}`;
 }
 
-const faultText = ({ fault, on }: PlannedFault): string => `${fault}@${on}`;
+const faultText = ({ fault, targetRole }: PlannedFault): string => `${fault}@${targetRole}`;
 
 /** The format is stored in the fault ledger. */
 export function describeIncidentFaults({
   plan: { first, second, load },
 }: Pick<FaultIncidentResult, "plan">): string {
-  const then = second ? ` + ${faultText(second)} at ${second.moment.replace("at ", "")}` : "";
+  const then = second ? ` + ${faultText(second)} at ${second.trigger.replace("at ", "")}` : "";
   return `${faultText(first)}${then}${load === "none" ? "" : ` under ${load}`}`;
 }
 
@@ -44,7 +45,7 @@ export interface IncidentTimings {
   /** The result of `describeIncidentFaults`. */
   readonly name: string;
   readonly outageMs: number | undefined;
-  readonly backMs: number | undefined;
+  readonly recoveryMs: number | undefined;
 }
 
 /** Each single fault has its own row, regardless of load. All double faults share one row. */
@@ -57,7 +58,7 @@ export function summariseIncidentTimings(outcomes: readonly IncidentTimings[]): 
   return names.flatMap((name) => {
     const own = outcomes.filter((one) => name === "all" || rowName(one) === name);
     const outages = own.flatMap(({ outageMs }) => outageMs ?? []);
-    const recoveryTimes = own.flatMap(({ backMs }) => backMs ?? []);
+    const recoveryTimes = own.flatMap(({ recoveryMs }) => recoveryMs ?? []);
     return [
       ...summariseMeasurements(`${name}: outage`, "ms", outages),
       ...summariseMeasurements(`${name}: whole after`, "ms", recoveryTimes),
@@ -77,18 +78,29 @@ export const formatOutageTable = (rows: readonly BenchmarkResultRow[]): string =
 
 /** Returns a line of out/<name>.jsonl, with enough detail to describe and reproduce the incident. */
 export function serialiseIncident(incident: FaultIncidentResult, number: number, shape: string): string {
-  const { plan, victims, met, outageMs, term, falseFailover, backMs, lost, history, wrong } = incident;
+  const {
+    plan,
+    victims,
+    triggerOccurred,
+    outageMs,
+    term,
+    falseFailover,
+    recoveryMs,
+    lostRows,
+    history,
+    problems,
+  } = incident;
   const { operations, unknown, result } = history;
   const results = {
     outageMs,
     term,
     falseFailover,
-    backMs,
-    lost,
-    wrong,
+    recoveryMs,
+    lost: lostRows,
+    wrong: problems,
     history: { operations, unknown, result },
   };
-  return `${JSON.stringify({ number, shape, plan, victims, met, ...results })}\n`;
+  return `${JSON.stringify({ number, shape, plan, victims, met: triggerOccurred, ...results })}\n`;
 }
 
 /** Prints the summary and writes out/<name>.json. */
@@ -104,14 +116,15 @@ export function reportFaultRun(run: {
   );
   console.log(`\n${formatOutageTable(rows)}`);
   const faults = incidents.reduce((sum, { plan }) => sum + (plan.second ? 2 : 1), 0);
-  const bad = incidents.filter(({ wrong }) => wrong.length > 0).length + (incidents.length < total ? 1 : 0);
-  const wrong = incidents.flatMap((incident) => incident.wrong);
+  const bad =
+    incidents.filter(({ problems }) => problems.length > 0).length + (incidents.length < total ? 1 : 0);
+  const problems = incidents.flatMap((incident) => incident.problems);
   const path = writeBenchmarkResult({
     name: runName,
     seed,
     rows,
-    lost: wrong.filter((text) => /acknowledged/.test(text)).length,
-    divergent: wrong.filter((text) => /checksum|errant GTIDs|is missing GTIDs/.test(text)).length,
+    lost: problems.filter((text) => /acknowledged/.test(text)).length,
+    divergent: problems.filter((text) => /checksum|errant GTIDs|is missing GTIDs/.test(text)).length,
     falseFailovers: incidents.filter(({ falseFailover }) => falseFailover).length,
     faults,
   });

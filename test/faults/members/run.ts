@@ -29,41 +29,42 @@ const RECOVERY_MS_PER_MEGABYTE = 500;
 /** Returns false if an incident failed. */
 export async function runFaultCampaign(
   shared: FaultHarnessSettings,
-  { name, seed, words, runs, ...sizes }: FaultCampaign,
-  checker: string,
+  { name, seed, makeVariables, runs, ...sizes }: FaultCampaign,
+  checkerPath: string,
 ): Promise<boolean> {
   const incidents: FaultIncidentResult[] = [];
   const total = runs.reduce((sum, run) => sum + run.incidents.length, 0);
   console.log(formatFaultRunHeader(seed, total));
-  const failure = join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
-  rmSync(failure, { recursive: true, force: true });
+  const failureDirectory = join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
+  rmSync(failureDirectory, { recursive: true, force: true });
   mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
-  const records = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
-  writeFileSync(records, "");
+  const recordsFile = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
+  writeFileSync(recordsFile, "");
   for (const [number, run] of runs.entries()) {
     const cutsPower = run.incidents.some(({ first }) => POWER_FAULTS.has(first.fault));
-    const disk = cutsPower && shared.disk === "memory" ? "memory-loop" : shared.disk;
-    const cluster = await FaultTestCluster.create({ ...shared, disk }, number, run.shape);
+    const volumeBacking =
+      cutsPower && shared.volumeBacking === "memory" ? "memory-loop" : shared.volumeBacking;
+    const cluster = await FaultTestCluster.create({ ...shared, volumeBacking }, number, run.shape);
     try {
       await cluster.start().catch(async (cause: unknown) => {
         await saveIncidentDiagnostics(cluster, {
           plan: run.incidents[0],
-          wrong: [String(cause)],
-          to: failure,
+          problems: [String(cause)],
+          directory: failureDirectory,
         });
         throw cause;
       });
       const done = await runClusterIncidents(cluster, run, {
         ...sizes,
-        checker,
-        before: run.first - 1,
-        failure,
-        records,
-        words,
+        checkerPath,
+        earlierIncidents: run.firstIncident - 1,
+        failureDirectory,
+        recordsFile,
+        makeVariables,
       });
       if (cutsPower) console.log(summariseRejoins(cluster.events()));
       incidents.push(...done.incidents);
-      if (!done.good) {
+      if (!done.passed) {
         reportFaultRun({ name, seed, incidents, total });
         return false;
       }
@@ -83,69 +84,73 @@ function summariseRejoins(events: readonly string[]): string {
 }
 
 interface ClusterRunOptions {
-  readonly largeMegabytes: number;
+  readonly largeTransactionMb: number;
   readonly idleConnections: number;
-  readonly checker: string;
+  readonly checkerPath: string;
   /** The number of incidents on earlier clusters. */
-  readonly before: number;
+  readonly earlierIncidents: number;
   /** The directory for the diagnostics of a failed incident. */
-  readonly failure: string;
+  readonly failureDirectory: string;
   /** The file to which a line is appended for each incident. */
-  readonly records: string;
+  readonly recordsFile: string;
   /** The `make test-faults` variables that reproduce the run. */
-  readonly words: string;
+  readonly makeVariables: string;
 }
 
 async function runClusterIncidents(
   cluster: FaultTestCluster,
   { incidents: plans, shape }: ClusterFaultRun,
-  { before, failure, records, words, ...sizes }: ClusterRunOptions,
-): Promise<{ good: boolean; incidents: FaultIncidentResult[] }> {
+  { earlierIncidents, failureDirectory, recordsFile, makeVariables, ...sizes }: ClusterRunOptions,
+): Promise<{ passed: boolean; incidents: FaultIncidentResult[] }> {
   await createTables(cluster);
-  const wholeMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeMegabytes;
+  const recoveryTimeoutMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeTransactionMb;
   const describeOrigin = (n: number) => ({
-    run: words,
+    run: makeVariables,
     n,
     commit: describeCurrentCommit(),
     cluster: formatClusterShape(shape),
   });
   const incidents: FaultIncidentResult[] = [];
-  let earlier: AcknowledgedWrites[] = [];
+  let earlierWrites: AcknowledgedWrites[] = [];
   for (const plan of plans) {
-    const options = { ...sizes, wholeMs, pictures: cluster.directory, earlier };
+    const options = { ...sizes, recoveryTimeoutMs, reportDirectory: cluster.directory, earlierWrites };
     try {
       const incident = await runFaultIncident(cluster, plan, options);
       incidents.push(incident);
-      const n = before + incidents.length;
+      const n = earlierIncidents + incidents.length;
       console.log(formatIncidentLine(incident, n, formatClusterShape(shape)));
-      appendFileSync(records, serialiseIncident(incident, n, formatClusterShape(shape)));
+      appendFileSync(recordsFile, serialiseIncident(incident, n, formatClusterShape(shape)));
       if (process.env["LEDGER"]) appendToFaultLedger([buildFaultLedgerEntry(incident, describeOrigin(n))]);
       if (process.env["KEEP"])
         await saveIncidentDiagnostics(cluster, {
           plan,
-          wrong: [],
-          to: join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)),
+          problems: [],
+          directory: join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)),
         });
-      if (incident.wrong.length > 0) {
-        await saveIncidentDiagnostics(cluster, { plan, wrong: incident.wrong, to: failure });
-        return { good: false, incidents };
+      if (incident.problems.length > 0) {
+        await saveIncidentDiagnostics(cluster, {
+          plan,
+          problems: incident.problems,
+          directory: failureDirectory,
+        });
+        return { passed: false, incidents };
       }
-      earlier = [...earlier, ...incident.acknowledged].filter(
+      earlierWrites = [...earlierWrites, ...incident.acknowledged].filter(
         ({ incident: n }) => n > plan.number - RETAINED_INCIDENTS,
       );
       await pruneOldIncidents(cluster, plan.number);
     } catch (cause) {
       const text =
         cause instanceof UnfinishedIncidentError ? cause.message : String((cause as Error).stack ?? cause);
-      const n = before + incidents.length + 1;
+      const n = earlierIncidents + incidents.length + 1;
       console.log(`${n} ${formatClusterShape(shape)} FAILED: ${text}`);
       if (process.env["LEDGER"])
         appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(n), text)]);
-      await saveIncidentDiagnostics(cluster, { plan, wrong: [text], to: failure });
-      return { good: false, incidents };
+      await saveIncidentDiagnostics(cluster, { plan, problems: [text], directory: failureDirectory });
+      return { passed: false, incidents };
     }
   }
-  return { good: true, incidents };
+  return { passed: true, incidents };
 }
 
 async function createTables(cluster: FaultTestCluster): Promise<void> {
@@ -172,11 +177,11 @@ async function pruneOldIncidents(cluster: FaultTestCluster, number: number): Pro
   });
   for (const member of cluster.members) member.rotateLog();
   if (number % CLEAN_EVERY !== 0) return;
-  for (const member of cluster.data) {
+  for (const member of cluster.dataMembers) {
     await member.sql("FLUSH BINARY LOGS");
     const logs = (await member.sql("SHOW BINARY LOGS")).map((row) => String(row["Log_name"]));
     // Keep the second-newest log, because a replica may still be reading its end.
     await member.sql(`PURGE BINARY LOGS TO '${logs.at(-2) ?? logs.at(-1)}'`);
-    rmSync(join(member.data, "discarded"), { recursive: true, force: true });
+    rmSync(join(member.dataDirectory, "discarded"), { recursive: true, force: true });
   }
 }

@@ -13,14 +13,14 @@ export async function buildPreloadShim(directory: string): Promise<string> {
 
 /** One member's shim settings. All of its processes see a change immediately. */
 export class PreloadShimControl {
-  private readonly file: number;
+  private readonly fd: number;
 
   constructor(
     private readonly library: string,
     readonly path: string,
   ) {
-    this.file = openSync(path, "w+");
-    writeSync(this.file, Buffer.alloc(4096), 0, 4096, 0);
+    this.fd = openSync(path, "w+");
+    writeSync(this.fd, Buffer.alloc(4096), 0, 4096, 0);
   }
 
   /** The environment variables that load the shim. */
@@ -30,26 +30,26 @@ export class PreloadShimControl {
 
   /** Delays every fsync and fdatasync by `ms`. 0 disables the delay. */
   slowFsync(ms: number): void {
-    this.put(0, BigInt(Math.round(ms * 1_000)));
+    this.writeSlot(0, BigInt(Math.round(ms * 1_000)));
   }
 
   /** Sets the wall clock's offset. A negative value puts the clock behind. */
-  moveClock(ms: number): void {
-    this.put(1, BigInt(Math.round(ms)) * 1_000_000n);
+  setClockOffset(ms: number): void {
+    this.writeSlot(1, BigInt(Math.round(ms)) * 1_000_000n);
   }
 
   /** Delays each fsync to emulate a disk that writes `megabytes` per second. 0 removes the limit. */
   limitDisk(megabytes: number): void {
-    this.put(2, BigInt(Math.round(megabytes * 1e6)));
+    this.writeSlot(2, BigInt(Math.round(megabytes * 1e6)));
   }
 
   close(): void {
-    closeSync(this.file);
+    closeSync(this.fd);
   }
 
-  private put(index: number, value: bigint): void {
+  private writeSlot(index: number, value: bigint): void {
     const bytes = Buffer.alloc(8);
     bytes.writeBigInt64LE(value);
-    writeSync(this.file, bytes, 0, 8, index * 8);
+    writeSync(this.fd, bytes, 0, 8, index * 8);
   }
 }

@@ -6,10 +6,10 @@ import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger }
 
 interface StallKind {
   readonly fault: ClusterFaultName;
-  readonly lastsMs: readonly [min: number, max: number];
+  readonly durationRangeMs: readonly [min: number, max: number];
   readonly load?: BackgroundLoadName;
   /** Without a second fault, the fault lasts until another member is the primary. */
-  readonly deposes?: boolean;
+  readonly forcesFailover?: boolean;
   /** The events that the fault can cause, for a second fault to wait for. */
   readonly triggers: readonly SecondFaultTrigger[];
 }
@@ -17,7 +17,7 @@ interface StallKind {
 const defineLagKinds = (load: BackgroundLoadName): StallKind[] =>
   (["mysqld-sigkill", "node-lost"] as const).map((fault) => ({
     fault,
-    lastsMs: [800, 3_000],
+    durationRangeMs: [800, 3_000],
     load,
     triggers: ["election", "drain"],
   }));
@@ -28,13 +28,13 @@ const defineLagKinds = (load: BackgroundLoadName): StallKind[] =>
  * other round.
  */
 const STALL_KINDS: readonly StallKind[] = [
-  { fault: "pod-frozen", lastsMs: [700, 3_500], triggers: ["at once"] },
-  { fault: "all-isolated", lastsMs: [700, 5_000], triggers: ["at once"] },
+  { fault: "pod-frozen", durationRangeMs: [700, 3_500], triggers: ["at once"] },
+  { fault: "all-isolated", durationRangeMs: [700, 5_000], triggers: ["at once"] },
   ...defineLagKinds("one-replica-lags"),
-  { fault: "deaf", lastsMs: [700, 5_000], deposes: true, triggers: ["at once", "election"] },
-  { fault: "mute", lastsMs: [700, 5_000], deposes: true, triggers: ["at once", "election"] },
+  { fault: "deaf", durationRangeMs: [700, 5_000], forcesFailover: true, triggers: ["at once", "election"] },
+  { fault: "mute", durationRangeMs: [700, 5_000], forcesFailover: true, triggers: ["at once", "election"] },
   ...defineLagKinds("all-replicas-lag"),
-  { fault: "mysql-port-blocked", lastsMs: [11_000, 16_000], triggers: ["at once"] },
+  { fault: "mysql-port-blocked", durationRangeMs: [11_000, 16_000], triggers: ["at once"] },
 ];
 
 /** These faults coincide with a suspension or a hand-over, and involve the processes that carry it out. */
@@ -62,10 +62,15 @@ export function planStallIncident(
 ): FaultIncidentPlan {
   const random = createSeededRandom(first.seed);
   const kind = STALL_KINDS[position % STALL_KINDS.length];
-  const { fault, load = "none", deposes } = kind;
-  const stall: PlannedFault = { ...first, fault, on: "leader", lastsMs: drawBetween(kind.lastsMs, random) };
+  const { fault, load = "none", forcesFailover } = kind;
+  const stall: PlannedFault = {
+    ...first,
+    fault,
+    targetRole: "leader",
+    durationMs: drawBetween(kind.durationRangeMs, random),
+  };
   return position % 2 === 0
-    ? { number, seed, load, first: { ...stall, deposes } }
+    ? { number, seed, load, first: { ...stall, forcesFailover } }
     : { number, seed, load, first: stall, second: drawSecondFault(kind, stall, random) };
 }
 
@@ -74,13 +79,13 @@ function drawSecondFault(
   first: PlannedFault,
   random: RandomNumberSource,
 ): SecondFault {
-  const moment = triggers[Math.floor(random() * triggers.length)];
+  const trigger = triggers[Math.floor(random() * triggers.length)];
   return {
     fault: SECOND_FAULTS[Math.floor(random() * SECOND_FAULTS.length)],
-    on: random() < 0.5 ? "leader" : "follower",
-    moment,
-    delayMs: drawBetween([0, moment === "at once" ? first.lastsMs : 1_500], random),
-    lastsMs: drawBetween([300, 3_000], random),
+    targetRole: random() < 0.5 ? "leader" : "follower",
+    trigger,
+    delayMs: drawBetween([0, trigger === "at once" ? first.durationMs : 1_500], random),
+    durationMs: drawBetween([300, 3_000], random),
     seed: Math.floor(random() * 2 ** 31),
   };
 }

@@ -37,8 +37,8 @@ test.each([
 });
 
 const buildSample = (name: string, term: number, at: number, serves = true): AgentStatusSample => ({
-  askedAt: at,
-  hadAt: at + 5,
+  requestedAt: at,
+  receivedAt: at + 5,
   status: { name, memberId: `${name}.1`, role: serves ? "primary" : "replica", ready: serves, term },
 });
 

@@ -29,33 +29,33 @@ export function checkDataConsistency(
 ): string[] {
   const [primary, ...replicas] = snapshots;
   if (primary === undefined) return ["there is no member to verify"];
-  const wrong: string[] = [];
+  const problems: string[] = [];
   for (const { name, ids } of snapshots) {
     const lost = acknowledged.flatMap(({ incident, writer, seqs }) =>
       seqs.map((seq) => `${incident}/${writer}/${seq}`).filter((id) => !ids.has(id)),
     );
     if (lost.length > 0)
-      wrong.push(`${name} is missing acknowledged IDs (${lost.length}): ${lost.slice(0, 5).join(", ")}`);
+      problems.push(`${name} is missing acknowledged IDs (${lost.length}): ${lost.slice(0, 5).join(", ")}`);
   }
   const primaryGtids = parseGtidSet(primary.executed);
   for (const replica of replicas) {
     if (!containsGtidSet(primaryGtids, parseGtidSet(replica.executed)))
-      wrong.push(
+      problems.push(
         `${replica.name} executed errant GTIDs: it has ${replica.executed}, but ${primary.name} has ${primary.executed}`,
       );
     if (!containsGtidSet(parseGtidSet(replica.executed), primaryGtids))
-      wrong.push(`${replica.name} is missing GTIDs from ${primary.name}`);
+      problems.push(`${replica.name} is missing GTIDs from ${primary.name}`);
     if (!containsGtidSet(primaryGtids, parseGtidSet(replica.received)))
-      wrong.push(
+      problems.push(
         `${replica.name} received errant GTIDs that ${primary.name} does not have: ${replica.received}`,
       );
     for (const table of new Set([...Object.keys(primary.checksums), ...Object.keys(replica.checksums)]))
       if (primary.checksums[table] !== replica.checksums[table])
-        wrong.push(
+        problems.push(
           `${table} has checksum ${replica.checksums[table] ?? "none"} on ${replica.name}, ${primary.checksums[table] ?? "none"} on ${primary.name}`,
         );
   }
-  return wrong;
+  return problems;
 }
 
 /**
@@ -68,7 +68,7 @@ export async function readMemberSnapshots(
   primary: FaultTestMember,
   since: number,
 ): Promise<MemberDataSnapshot[]> {
-  const members = [primary, ...cluster.data.filter((member) => member !== primary)];
+  const members = [primary, ...cluster.dataMembers.filter((member) => member !== primary)];
   for (let tries = 0; tries < 40; tries++) {
     const before = await readExecutedGtids(primary);
     for (const replica of members.slice(1)) await waitForCatchUp(replica, primary, before);

@@ -9,83 +9,85 @@ import { sleep } from "../../kit/waits";
  * A status response, with the monotonic times in milliseconds of request (`askedAt`) and receipt (`hadAt`).
  */
 export interface AgentStatusSample {
-  readonly askedAt: number;
-  readonly hadAt: number;
+  readonly requestedAt: number;
+  readonly receivedAt: number;
   readonly status: Pick<MemberStatus, "name" | "memberId" | "role" | "ready" | "term">;
 }
 
 /** Checks each sample against the earlier ones. */
 export class LeadershipChecker {
   /** The highest term that each member ID has reported, and when that response arrived. */
-  private readonly terms = new Map<string, { term: number; hadAt: number }>();
+  private readonly highestTerms = new Map<string, { term: number; receivedAt: number }>();
   /** The newest primary that has served, and when its first response arrived. */
-  private newest: { term: number; name: string; hadAt: number } | undefined;
+  private newestPrimary: { term: number; name: string; receivedAt: number } | undefined;
 
   /**
    * Returns the sample's violations of I3 and I7. A sample is compared only with responses that arrived
    * before its request was sent.
    */
-  check({ askedAt, hadAt, status }: AgentStatusSample): string[] {
-    const wrong: string[] = [];
+  check({ requestedAt, receivedAt, status }: AgentStatusSample): string[] {
+    const problems: string[] = [];
     const { memberId, name, term } = status;
-    const before = this.terms.get(memberId);
-    if (before !== undefined && before.hadAt < askedAt && term < before.term)
-      wrong.push(`the term of ${name} went back from ${before.term} to ${term}`);
-    if (before === undefined || term > before.term) this.terms.set(memberId, { term, hadAt });
+    const before = this.highestTerms.get(memberId);
+    if (before !== undefined && before.receivedAt < requestedAt && term < before.term)
+      problems.push(`the term of ${name} went back from ${before.term} to ${term}`);
+    if (before === undefined || term > before.term) this.highestTerms.set(memberId, { term, receivedAt });
     return status.role === "primary" && status.ready
-      ? [...wrong, ...this.checkPrimary(name, term, { askedAt, hadAt })]
-      : wrong;
+      ? [...problems, ...this.checkPrimary(name, term, { requestedAt, receivedAt })]
+      : problems;
   }
 
   private checkPrimary(
     name: string,
     term: number,
-    { askedAt, hadAt }: Pick<AgentStatusSample, "askedAt" | "hadAt">,
+    { requestedAt, receivedAt }: Pick<AgentStatusSample, "requestedAt" | "receivedAt">,
   ): string[] {
-    const { newest } = this;
-    if (newest === undefined || term > newest.term) {
-      this.newest = { term, name, hadAt };
+    const { newestPrimary } = this;
+    if (newestPrimary === undefined || term > newestPrimary.term) {
+      this.newestPrimary = { term, name, receivedAt };
       return [];
     }
-    if (newest.hadAt < askedAt && term < newest.term)
-      return [`${name} serves as primary of term ${term} after ${newest.name} served in term ${newest.term}`];
-    if (newest.term === term && newest.name !== name)
-      return [`${name} and ${newest.name} both serve as primary of term ${term}`];
+    if (newestPrimary.receivedAt < requestedAt && term < newestPrimary.term)
+      return [
+        `${name} serves as primary of term ${term} after ${newestPrimary.name} served in term ${newestPrimary.term}`,
+      ];
+    if (newestPrimary.term === term && newestPrimary.name !== name)
+      return [`${name} and ${newestPrimary.name} both serve as primary of term ${term}`];
     return [];
   }
 }
 
 /** Polls all members until it is stopped. */
 export class LeadershipMonitor {
-  readonly wrong: string[] = [];
+  readonly problems: string[] = [];
   /** The last status of each member. */
-  readonly last = new Map<string, MemberStatus>();
+  readonly lastStatuses = new Map<string, MemberStatus>();
   private readonly checker = new LeadershipChecker();
-  private running = true;
+  private isRunning = true;
   private readonly loops: Promise<unknown>;
 
   constructor(
     private readonly cluster: FaultTestCluster,
-    private readonly everyMs = 150,
+    private readonly intervalMs = 150,
   ) {
     this.loops = Promise.all(cluster.members.map(({ name }) => this.pollMember(name)));
   }
 
   async stop(): Promise<void> {
-    this.running = false;
+    this.isRunning = false;
     await this.loops;
   }
 
   private async pollMember(name: string): Promise<void> {
     const member = this.cluster.member(name);
-    while (this.running) {
-      const askedAt = performance.now();
+    while (this.isRunning) {
+      const requestedAt = performance.now();
       const status = await member.status(3_000).catch(() => undefined);
       if (status !== undefined) {
-        this.wrong.push(...this.checker.check({ askedAt, hadAt: performance.now(), status }));
-        this.last.set(name, status);
+        this.problems.push(...this.checker.check({ requestedAt, receivedAt: performance.now(), status }));
+        this.lastStatuses.set(name, status);
       }
-      await sleep(this.everyMs);
+      await sleep(this.intervalMs);
     }
   }
 }

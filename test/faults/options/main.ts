@@ -32,10 +32,10 @@ import { groupOptionSettings, isChangeableAfterCreation, type MysqlOptionSetting
 const STATE_FILE = join(__dirname, "../../../out/sweep.json");
 
 interface Trial {
-  readonly way: OptionSweepMode;
+  readonly mode: OptionSweepMode;
   readonly settings: readonly MysqlOptionSetting[];
   /** This trial repeats a failed one, because a busy machine may have caused the failure. */
-  readonly again?: true;
+  readonly isRetry?: true;
   /** The state of the search for the responsible options. */
   readonly search?: DeltaDebugSearch<MysqlOptionSetting>;
 }
@@ -43,16 +43,16 @@ interface Trial {
 interface Sweep {
   readonly seed: number;
   readonly queue: Trial[];
-  readonly tried: string[];
+  readonly passedSettings: string[];
   /** Settings that failed on their own in one mode. Other modes skip them. */
-  readonly harmful: string[];
-  readonly stopped: string[];
+  readonly harmfulSettings: string[];
+  readonly clusterFailures: string[];
   /** Settings with which the cluster runs but rejects clients, which may be the option's purpose. */
-  readonly unusable: string[];
+  readonly clientFailures: string[];
   /** The members' reports of options that mysqld rejected. */
-  readonly refused: string[];
+  readonly rejectedOptions: string[];
   /** The duration of the longest trial, in seconds. */
-  longest: number;
+  longestTrialSeconds: number;
 }
 
 const env = (name: string): string | undefined => process.env[name] || undefined;
@@ -63,42 +63,54 @@ function planSweep(): Sweep {
   const seed = Number(env("SEED") ?? Math.floor(Date.now() / 1_000));
   const [size, only] = [env("GROUP"), env("ONLY")?.split(",")];
   // Run the cheapest mode first, so that its failures need not be repeated with three members.
-  const queue = OPTION_SWEEP_MODES.filter((way) => way === (env("WAY") ?? way)).flatMap((way) => {
+  const queue = OPTION_SWEEP_MODES.filter((mode) => mode === (env("WAY") ?? mode)).flatMap((mode) => {
     const isWanted = (setting: MysqlOptionSetting): boolean =>
-      (only?.includes(setting.name) ?? true) && appliesToMode(way, setting);
+      (only?.includes(setting.name) ?? true) && appliesToMode(mode, setting);
     const groups = groupOptionSettings(seed, { isWanted, ...(size !== undefined && { size: Number(size) }) });
-    return groups.slice(0, Number(env("N") ?? Infinity)).map((settings): Trial => ({ way, settings }));
+    return groups.slice(0, Number(env("N") ?? Infinity)).map((settings): Trial => ({ mode, settings }));
   });
-  return { seed, queue, tried: [], harmful: [], stopped: [], unusable: [], refused: [], longest: 0 };
+  return {
+    seed,
+    queue,
+    passedSettings: [],
+    harmfulSettings: [],
+    clusterFailures: [],
+    clientFailures: [],
+    rejectedOptions: [],
+    longestTrialSeconds: 0,
+  };
 }
 
 /**
  * The creation mode tests options that affect initialisation. The other modes test all changeable options.
  */
-const appliesToMode = (way: OptionSweepMode, setting: MysqlOptionSetting): boolean =>
-  way === "creation" ? isDataDirectoryOption(setting.name) : isChangeableAfterCreation(setting);
+const appliesToMode = (mode: OptionSweepMode, setting: MysqlOptionSetting): boolean =>
+  mode === "creation" ? isDataDirectoryOption(setting.name) : isChangeableAfterCreation(setting);
 
-async function runQueuedTrial(sweep: Sweep, { way, settings: all, again, search }: Trial): Promise<void> {
-  const settings = all.filter((one) => !sweep.harmful.includes(formatSettings([one])));
+async function runQueuedTrial(sweep: Sweep, { mode, settings: all, isRetry, search }: Trial): Promise<void> {
+  const settings = all.filter((one) => !sweep.harmfulSettings.includes(formatSettings([one])));
   const some = search === undefined ? settings : selectNextSubset(search);
-  if (search !== undefined && some === undefined) return recordFinding(sweep, { way, settings, search });
+  if (search !== undefined && some === undefined) return recordFinding(sweep, { mode, settings, search });
   if (some === undefined || some.length === 0) return;
   const startedAt = performance.now();
-  const { stopped, unusable, refused } = await runOptionTrial(way, some);
+  const { clusterFailure, clientFailure, rejectedOptions } = await runOptionTrial(mode, some);
   const seconds = (performance.now() - startedAt) / 1_000;
-  sweep.longest = Math.max(sweep.longest, seconds);
+  sweep.longestTrialSeconds = Math.max(sweep.longestTrialSeconds, seconds);
   const problem =
-    stopped === undefined ? unusable && `clients cannot write: ${unusable}` : `stopped: ${stopped}`;
+    clusterFailure === undefined
+      ? clientFailure && `clients cannot write: ${clientFailure}`
+      : `stopped: ${clusterFailure}`;
   const what = some.length <= 2 ? formatSettings(some) : `${some.length} options`;
-  console.log(`${way}, ${what}: ${problem ?? "passed"} (${seconds.toFixed(0)} s)`);
-  sweep.refused.push(...refused.filter((one) => !sweep.refused.includes(one)));
+  console.log(`${mode}, ${what}: ${problem ?? "passed"} (${seconds.toFixed(0)} s)`);
+  sweep.rejectedOptions.push(...rejectedOptions.filter((one) => !sweep.rejectedOptions.includes(one)));
   if (search !== undefined)
-    sweep.queue.unshift({ way, settings, search: advanceDeltaDebugSearch(search, problem) });
-  else if (problem === undefined) sweep.tried.push(...some.map((one) => `${way} ${formatSettings([one])}`));
-  else if (again === undefined && !MYSQLD_STARTUP_FAILURE.test(problem))
-    sweep.queue.unshift({ way, settings, again: true });
+    sweep.queue.unshift({ mode, settings, search: advanceDeltaDebugSearch(search, problem) });
+  else if (problem === undefined)
+    sweep.passedSettings.push(...some.map((one) => `${mode} ${formatSettings([one])}`));
+  else if (isRetry === undefined && !MYSQLD_STARTUP_FAILURE.test(problem))
+    sweep.queue.unshift({ mode, settings, isRetry: true });
   else
-    sweep.queue.unshift({ way, settings, search: startDeltaDebugSearch(some, problem, isNamedIn(problem)) });
+    sweep.queue.unshift({ mode, settings, search: startDeltaDebugSearch(some, problem, isNamedIn(problem)) });
 }
 
 /** Matches the option's name, or its value if that is too long to be a common word. */
@@ -109,30 +121,32 @@ const isNamedIn =
     (value.length > 5 && problem.includes(value));
 
 /** Records the result of a search, and queues the remaining settings again. */
-function recordFinding(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "again">>): void {
-  const { harmful, problem } = search;
-  const list = problem.startsWith("stopped") ? sweep.stopped : sweep.unusable;
-  const together = harmful.length > 1 ? " (only together)" : "";
-  list.push(`${way} ${formatSettings(harmful)}${together}: ${problem}`);
+function recordFinding(sweep: Sweep, { mode, settings, search }: Required<Omit<Trial, "isRetry">>): void {
+  const { failingSet, problem } = search;
+  const list = problem.startsWith("stopped") ? sweep.clusterFailures : sweep.clientFailures;
+  const together = failingSet.length > 1 ? " (only together)" : "";
+  list.push(`${mode} ${formatSettings(failingSet)}${together}: ${problem}`);
   console.log(`FOUND: ${list.at(-1)}`);
-  if (harmful.length === 1) sweep.harmful.push(formatSettings(harmful));
+  if (failingSet.length === 1) sweep.harmfulSettings.push(formatSettings(failingSet));
   // If the settings fail only in combination, removing one of them is enough.
-  const [first, ...others] = harmful;
+  const [first, ...others] = failingSet;
   if (first === undefined) return;
   sweep.queue.unshift({
-    way,
+    mode,
     settings: settings.filter((one) => formatSettings([one]) !== formatSettings([first])),
   });
-  if (others.length > 0) sweep.queue.push({ way, settings: [first] });
+  if (others.length > 0) sweep.queue.push({ mode, settings: [first] });
 }
 
-function printSummary({ tried, refused, unusable, stopped }: Sweep): void {
-  const values = new Set(tried.map((one) => one.slice(one.indexOf(" ") + 1)));
+function printSummary({ passedSettings, rejectedOptions, clientFailures, clusterFailures }: Sweep): void {
+  const values = new Set(passedSettings.map((one) => one.slice(one.indexOf(" ") + 1)));
   const options = new Set([...values].map((one) => one.split("=")[0]));
-  for (const one of refused) console.log(`rejected by mysqld: ${one}`);
-  for (const one of unusable) console.log(`clients are refused: ${one}`);
-  for (const one of stopped) console.log(`STOPPED: ${one}`);
-  console.log(`${options.size} options, ${values.size} values, clusters that stopped: ${stopped.length}`);
+  for (const one of rejectedOptions) console.log(`rejected by mysqld: ${one}`);
+  for (const one of clientFailures) console.log(`clients are refused: ${one}`);
+  for (const one of clusterFailures) console.log(`STOPPED: ${one}`);
+  console.log(
+    `${options.size} options, ${values.size} values, clusters that stopped: ${clusterFailures.length}`,
+  );
 }
 
 function save(sweep: Sweep): void {
@@ -147,7 +161,7 @@ async function main(): Promise<void> {
     process.once(signal, () => void abortOptionTrial().finally(() => process.exit(1)));
   console.log(`SEED=${sweep.seed}: ${sweep.queue.length} clusters to try`);
   const until = performance.now() + 60_000 * Number(env("MINUTES") ?? Infinity);
-  while (performance.now() + 1_000 * sweep.longest < until) {
+  while (performance.now() + 1_000 * sweep.longestTrialSeconds < until) {
     save(sweep); // An interruption then loses only the current trial.
     const trial = sweep.queue.shift();
     if (trial === undefined) break;
@@ -157,7 +171,7 @@ async function main(): Promise<void> {
   save(sweep);
   if (sweep.queue.length > 0)
     console.log(`${sweep.queue.length} clusters are left: make test-sweep RESUME=1`);
-  process.exitCode = sweep.stopped.length > 0 ? 1 : 0;
+  process.exitCode = sweep.clusterFailures.length > 0 ? 1 : 0;
 }
 
 void main();

@@ -15,7 +15,7 @@ function find(
     search = advanceDeltaDebugSearch(search, fails(some) ? "mysqld exited" : undefined);
     trials += 1;
   }
-  return { found: [...search.harmful], trials };
+  return { found: [...search.failingSet], trials };
 }
 
 test("finds any single culprit among 80 elements in fewer than 15 trials", () => {

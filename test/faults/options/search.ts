@@ -5,35 +5,41 @@
  */
 export interface DeltaDebugSearch<T> {
   /** The smallest set known to fail. */
-  readonly harmful: readonly T[];
+  readonly failingSet: readonly T[];
   readonly problem: string;
   /** The elements that the error message mentions. They are tried first, without the others. */
-  readonly named: readonly T[];
-  readonly parts: number;
+  readonly suspects: readonly T[];
+  readonly partCount: number;
   /** The part that is left out next. */
-  readonly at: number;
+  readonly nextOmittedPart: number;
 }
 
 export function startDeltaDebugSearch<T>(
-  harmful: readonly T[],
+  failingSet: readonly T[],
   problem: string,
   isNamed: (one: T) => boolean = () => false,
 ): DeltaDebugSearch<T> {
-  const named = harmful.filter(isNamed);
-  return { harmful, problem, named: named.length < harmful.length ? named : [], parts: 2, at: 0 };
+  const named = failingSet.filter(isNamed);
+  return {
+    failingSet,
+    problem,
+    suspects: named.length < failingSet.length ? named : [],
+    partCount: 2,
+    nextOmittedPart: 0,
+  };
 }
 
 /** Returns undefined when `harmful` is minimal. */
 export function selectNextSubset<T>({
-  harmful,
-  named,
-  parts,
-  at,
+  failingSet,
+  suspects,
+  partCount,
+  nextOmittedPart,
 }: DeltaDebugSearch<T>): readonly T[] | undefined {
-  if (harmful.length < 2 || at >= parts) return undefined;
-  if (named.length > 0) return named;
-  const size = harmful.length / parts;
-  return harmful.filter((_, index) => Math.floor(index / size) !== at);
+  if (failingSet.length < 2 || nextOmittedPart >= partCount) return undefined;
+  if (suspects.length > 0) return suspects;
+  const size = failingSet.length / partCount;
+  return failingSet.filter((_, index) => Math.floor(index / size) !== nextOmittedPart);
 }
 
 /** Records the result of trying the next subset. `problem` is undefined if it passed. */
@@ -41,18 +47,19 @@ export function advanceDeltaDebugSearch<T>(
   search: DeltaDebugSearch<T>,
   problem: string | undefined,
 ): DeltaDebugSearch<T> {
-  const { harmful, named, parts, at } = search;
+  const { failingSet, suspects, partCount, nextOmittedPart } = search;
   if (problem !== undefined) {
-    const fewer = selectNextSubset(search) ?? harmful;
+    const fewer = selectNextSubset(search) ?? failingSet;
     return {
-      harmful: fewer,
+      failingSet: fewer,
       problem,
-      named: [],
-      parts: named.length > 0 ? 2 : Math.max(2, parts - 1),
-      at: 0,
+      suspects: [],
+      partCount: suspects.length > 0 ? 2 : Math.max(2, partCount - 1),
+      nextOmittedPart: 0,
     };
   }
-  if (named.length > 0) return { ...search, named: [] };
-  if (at + 1 < parts || parts >= harmful.length) return { ...search, at: at + 1 };
-  return { ...search, parts: Math.min(2 * parts, harmful.length), at: 0 };
+  if (suspects.length > 0) return { ...search, suspects: [] };
+  if (nextOmittedPart + 1 < partCount || partCount >= failingSet.length)
+    return { ...search, nextOmittedPart: nextOmittedPart + 1 };
+  return { ...search, partCount: Math.min(2 * partCount, failingSet.length), nextOmittedPart: 0 };
 }

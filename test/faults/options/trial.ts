@@ -28,11 +28,11 @@ const CLIENT_MS = 45_000;
 
 export interface OptionTrialResult {
   /** The reason why the cluster stopped working, if it did. */
-  readonly stopped?: string;
+  readonly clusterFailure?: string;
   /** The reason why clients cannot use the running cluster. */
-  readonly unusable?: string;
+  readonly clientFailure?: string;
   /** The options that members reported as rejected. */
-  readonly refused: readonly string[];
+  readonly rejectedOptions: readonly string[];
 }
 
 type Config = Readonly<Record<string, string>>;
@@ -49,7 +49,7 @@ export async function runOptionTrial(
   const started = startCluster(mode, config);
   const cluster = await started.catch((error: unknown) => String(error).split("\n")[0] ?? "");
   return typeof cluster === "string"
-    ? { refused: [], stopped: cluster }
+    ? { rejectedOptions: [], clusterFailure: cluster }
     : exerciseCluster(cluster, mode, config);
 }
 
@@ -58,9 +58,9 @@ function startCluster(mode: OptionSweepMode, config: Config): Promise<LoopbackCl
   const isOnline = mode === "online";
   return LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 40,
+    subnet: 40,
     members: isOnline ? 3 : 1,
-    template: mode !== "creation",
+    usesCachedData: mode !== "creation",
     // This is the smallest buffer pool that the controller configures.
     config: { innodb_buffer_pool_size: "32M", ...(!isOnline && config) },
   });
@@ -72,7 +72,7 @@ async function exerciseCluster(
   config: Config,
 ): Promise<OptionTrialResult> {
   running = cluster;
-  let refused: readonly string[] = [];
+  let rejectedOptions: readonly string[] = [];
   try {
     await waitForPrimary(cluster);
     await cluster.putIntent({ initialised: true, onlineConfig: selectDynamicOptions(config) });
@@ -83,10 +83,10 @@ async function exerciseCluster(
       await loseVolume(cluster);
       await failOver(cluster);
     }
-    refused = await listRejectedOptions(cluster);
-    return { refused, unusable: await findClientError(cluster) };
+    rejectedOptions = await listRejectedOptions(cluster);
+    return { rejectedOptions, clientFailure: await findClientError(cluster) };
   } catch (error) {
-    return { refused, stopped: await describeFailure(cluster, error) };
+    return { rejectedOptions, clusterFailure: await describeFailure(cluster, error) };
   } finally {
     await cluster.close();
     running = undefined;
@@ -146,7 +146,7 @@ async function loseVolume(cluster: LoopbackCluster): Promise<void> {
   const lost = cluster.instances.find((instance) => instance !== primary);
   if (lost === undefined) throw new Error("no replica");
   const { memberId } = await lost.status();
-  await lost.end();
+  await lost.kill();
   await primary.sql("FLUSH BINARY LOGS");
   const logs = (): Promise<Record<string, unknown>[]> => primary.sql("SHOW BINARY LOGS");
   const last = String((await logs()).at(-1)?.["Log_name"]);
@@ -168,9 +168,9 @@ async function loseVolume(cluster: LoopbackCluster): Promise<void> {
 /** Lists the options that mysqld rejected. Throws if mysqld failed to start and the options were reverted. */
 async function listRejectedOptions(cluster: LoopbackCluster): Promise<string[]> {
   const each = (await readStatuses(cluster)).flatMap(({ options }) => Object.entries(options?.refused ?? {}));
-  const ended = each.find(([, why]) => MYSQLD_STARTUP_FAILURE.test(why));
+  const ended = each.find(([, reason]) => MYSQLD_STARTUP_FAILURE.test(reason));
   if (ended !== undefined) throw new Error(ended[1]);
-  return [...new Set(each.map(([name, why]) => `${name}: ${why}`))];
+  return [...new Set(each.map(([name, reason]) => `${name}: ${reason}`))];
 }
 
 /** Writes as the application, and returns the error if that keeps failing. */
@@ -194,9 +194,9 @@ async function findClientError(cluster: LoopbackCluster): Promise<string | undef
 /** Adds each member's phase and last logged error to the message. */
 async function describeFailure(cluster: LoopbackCluster, error: unknown): Promise<string> {
   const phases = (await readStatuses(cluster)).map(({ name, phase }) => `${name}: ${phase}`);
-  const complaints = (await cluster.logTails(60)).flatMap((tail) => {
+  const loggedErrors = (await cluster.logTails(60)).flatMap((tail) => {
     const all = [...tail.matchAll(/"(?:reason|error|why)":"(.*?[^\\])"/g)].map(([, text = ""]) => text);
     return all.slice(-1);
   });
-  return [String(error).split("\n")[0], ...new Set([...phases, ...complaints])].join("; ");
+  return [String(error).split("\n")[0], ...new Set([...phases, ...loggedErrors])].join("; ");
 }

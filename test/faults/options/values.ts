@@ -144,19 +144,25 @@ const isAdmitted = (
     facts: {},
   }).every(({ severity }) => severity !== "error");
 
-function listExtremeValues(name: string, { type, range, words = [] }: MysqlOptionInfo): readonly string[] {
+function listExtremeValues(
+  name: string,
+  { type, range, allowedValues = [] }: MysqlOptionInfo,
+): readonly string[] {
   const written = EXPLICIT_VALUES[name];
   if (written !== undefined) return written;
   if (type === "bool" || ON_OFF_OPTIONS.test(name)) return ["ON", "OFF"];
-  if (type === "enum") return words.length <= MAX_ENUM_VALUES ? words : [words[0] ?? "", words.at(-1) ?? ""];
-  if (type === "set") return ["", words.join(","), ...words.slice(0, 1)];
-  if (range !== undefined) return [...listMinimumValues(range.least), capMaximum(name, range.most)];
+  if (type === "enum")
+    return allowedValues.length <= MAX_ENUM_VALUES
+      ? allowedValues
+      : [allowedValues[0] ?? "", allowedValues.at(-1) ?? ""];
+  if (type === "set") return ["", allowedValues.join(","), ...allowedValues.slice(0, 1)];
+  if (range !== undefined) return [...listMinimumValues(range.min), capMaximum(name, range.max)];
   return SKIPPED_OPTIONS.test(name) ? [] : ["1"];
 }
 
 /** -1 and 0 often mean "automatic" or "none", so the next number is tested as the real minimum. */
-const listMinimumValues = (least: string): string[] =>
-  least === "-1" || least === "0" ? [least, String(Number(least) + 1)] : [least];
+const listMinimumValues = (minimum: string): string[] =>
+  minimum === "-1" || minimum === "0" ? [minimum, String(Number(minimum) + 1)] : [minimum];
 
 function capMaximum(name: string, maximum: string): string {
   const [, limit = 0n] = MAX_VALUES.find(([pattern]) => pattern.test(name)) ?? [];

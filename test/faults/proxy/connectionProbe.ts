@@ -18,8 +18,8 @@ export async function probeProxyBackend(host: string, listener: ProxyPortName): 
 }
 
 export class NewConnectionProbe {
-  answered = 0;
-  readonly wrong: string[] = [];
+  checkedConnections = 0;
+  readonly problems: string[] = [];
   private isStopped = false;
 
   constructor(
@@ -39,9 +39,9 @@ export class NewConnectionProbe {
       const found = await probeProxyBackend(this.pod.host, listener).catch(() => undefined);
       // A Service would not route connections to a pod that is not ready.
       if (found === undefined || startedAt < this.pod.readySince) continue;
-      this.answered += 1;
+      this.checkedConnections += 1;
       if (found.isReplica)
-        this.wrong.push(
+        this.problems.push(
           `a new connection to port ${PROXY_PORTS[listener]} was routed to replica ${found.uuid}`,
         );
     }

@@ -17,67 +17,67 @@ export interface ProxyUnderTest {
   readonly type: ProxyType;
   readonly pod: RestartableProxyPod;
   readonly drivers: DriverSuite;
-  readonly crowd: ProxyClientPool;
-  readonly newcomers: NewConnectionProbe;
+  readonly clientPool: ProxyClientPool;
+  readonly connectionProbe: NewConnectionProbe;
 }
 
 export interface ProxyTestbed {
   readonly cluster: FaultTestCluster;
-  readonly fronts: readonly ProxyUnderTest[];
+  readonly proxies: readonly ProxyUnderTest[];
   /** `topology: async`: a failover may lose acknowledged rows. */
   readonly isLossy: boolean;
 }
 
 export interface ProxyIncidentResult {
   /** The failed checks. Empty if the incident passed. */
-  readonly wrong: readonly string[];
+  readonly problems: readonly string[];
   /** The primary has changed. */
-  readonly hasMoved: boolean;
+  readonly primaryChanged: boolean;
 }
 
 /** On a machine with other work, mysqld alone can take a minute to start. */
 export const CLUSTER_RECOVERY_TIMEOUT_MS = 300_000;
 
 export async function runProxyIncident(
-  lab: ProxyTestbed,
+  testbed: ProxyTestbed,
   plan: ProxyIncidentPlan,
 ): Promise<ProxyIncidentResult> {
-  const { cluster, isLossy } = lab;
-  const wrong: string[] = [];
+  const { cluster, isLossy } = testbed;
+  const problems: string[] = [];
   try {
     const { primary: before } = await cluster.waitUntilHealthy(CLUSTER_RECOVERY_TIMEOUT_MS);
     // On a busy machine the primary may change without a fault.
-    for (const { crowd } of lab.fronts)
-      await waitUntil("the persistent connections to open", () => crowd.fill().then(() => true));
-    wrong.push(...(await runFault(lab, plan, before)));
+    for (const { clientPool } of testbed.proxies)
+      await waitUntil("the persistent connections to open", () => clientPool.fill().then(() => true));
+    problems.push(...(await runFault(testbed, plan, before)));
     const { primary } = await cluster.waitUntilHealthy(CLUSTER_RECOVERY_TIMEOUT_MS);
-    const found = await checkEachProxy(lab, async (front) => {
-      await front.drivers.waitForMoreRows(2);
+    const found = await checkEachProxy(testbed, async (proxy) => {
+      await proxy.drivers.waitForMoreRows(2);
       await waitUntil(
         "the read port to reach a replica",
-        async () => (await probeProxyBackend(front.pod.host, "read")).isReplica,
+        async () => (await probeProxyBackend(proxy.pod.host, "read")).isReplica,
       );
-      const lost = isLossy ? [] : await findLostRows(cluster, front);
+      const lost = isLossy ? [] : await findLostRows(cluster, proxy);
       return [
-        ...(await misplaced(cluster, front)),
-        ...front.newcomers.wrong.splice(0),
+        ...(await checkPersistentConnections(cluster, proxy)),
+        ...proxy.connectionProbe.problems.splice(0),
         ...(lost.length === 0 ? [] : [`acknowledged rows were lost: ${lost.slice(0, 10).join(", ")}`]),
       ];
     });
-    return { wrong: [...wrong, ...found], hasMoved: primary !== before };
+    return { problems: [...problems, ...found], primaryChanged: primary !== before };
   } catch (error) {
-    return { wrong: [...wrong, formatThrownValue(error)], hasMoved: false };
+    return { problems: [...problems, formatThrownValue(error)], primaryChanged: false };
   }
 }
 
 /** Checks each proxy, and prefixes each failure with the proxy's type. */
 async function checkEachProxy(
-  { fronts }: ProxyTestbed,
-  check: (front: ProxyUnderTest) => Promise<readonly string[]>,
+  { proxies }: ProxyTestbed,
+  check: (proxy: ProxyUnderTest) => Promise<readonly string[]>,
 ): Promise<string[]> {
-  const all = fronts.map(async (front) => {
-    const wrong = await check(front).catch((error: unknown) => [formatThrownValue(error)]);
-    return wrong.map((one) => `${front.type}: ${one}`);
+  const all = proxies.map(async (proxy) => {
+    const problems = await check(proxy).catch((error: unknown) => [formatThrownValue(error)]);
+    return problems.map((one) => `${proxy.type}: ${one}`);
   });
   return (await Promise.all(all)).flat();
 }
@@ -86,23 +86,26 @@ async function checkEachProxy(
  * Injects and undoes the fault. A failed primary stays down until its clients' connections have been checked.
  */
 async function runFault(
-  lab: ProxyTestbed,
+  testbed: ProxyTestbed,
   plan: ProxyIncidentPlan,
   primary: FaultTestMember,
 ): Promise<readonly string[]> {
-  const { cluster } = lab;
-  const { programs, awayMs, lastsMs, fault, victim } = plan;
-  const restarted = checkEachProxy(lab, async ({ type, pod }) => {
-    const program = programs[type];
-    if (program !== undefined) await pod.restart(program, awayMs);
+  const { cluster } = testbed;
+  const { containersToKill, restartDelayMs, durationMs, fault, victim } = plan;
+  const restarted = checkEachProxy(testbed, async ({ type, pod }) => {
+    const program = containersToKill[type];
+    if (program !== undefined) await pod.restart(program, restartDelayMs);
     return [];
   });
   const undo = await inject(cluster, plan, primary);
   try {
-    const [wrong] = await Promise.all([restarted, sleep(lastsMs)]);
-    if (victim !== 0 || !PROXY_FAULTS[fault]) return wrong;
+    const [problems] = await Promise.all([restarted, sleep(durationMs)]);
+    if (victim !== 0 || !PROXY_FAULTS[fault]) return problems;
     await waitUntil("the next primary", async () => ((await cluster.primary()) ?? primary) !== primary);
-    return [...wrong, ...(await checkEachProxy(lab, (front) => misplaced(cluster, front)))];
+    return [
+      ...problems,
+      ...(await checkEachProxy(testbed, (proxy) => checkPersistentConnections(cluster, proxy))),
+    ];
   } finally {
     await undo();
   }
@@ -113,16 +116,22 @@ async function inject(
   plan: ProxyIncidentPlan,
   primary: FaultTestMember,
 ): Promise<UndoFault> {
-  const { fault, lastsMs, number } = plan;
+  const { fault, durationMs, number } = plan;
   if (fault === "program-killed") return NO_UNDO_NEEDED;
   const victim = [primary, ...cluster.members.filter((one) => one !== primary)][plan.victim] ?? primary;
-  const { cable } = victim;
+  const { veth } = victim;
   if (fault === "unseen")
-    return partitionFromPeers(cable, [{ ...cable, ip: HARNESS_BRIDGE_IP }]).then(
-      () => () => healPartition(cable),
+    return partitionFromPeers(veth, [{ ...veth, ip: HARNESS_BRIDGE_IP }]).then(
+      () => () => healPartition(veth),
     );
-  const others = cluster.members.filter((one) => one !== victim);
-  return MEMBER_FAULTS[fault]({ cluster, victim, others, lastsMs, random: createSeededRandom(number) });
+  const otherMembers = cluster.members.filter((one) => one !== victim);
+  return MEMBER_FAULTS[fault]({
+    cluster,
+    victim,
+    otherMembers,
+    durationMs,
+    random: createSeededRandom(number),
+  });
 }
 
 interface Leader {
@@ -141,10 +150,13 @@ async function waitForLeader(cluster: FaultTestCluster): Promise<Leader> {
 }
 
 /** Checks the persistent connections. Retries if an election during the count made it meaningless. */
-async function misplaced(cluster: FaultTestCluster, { crowd }: ProxyUnderTest): Promise<readonly string[]> {
+async function checkPersistentConnections(
+  cluster: FaultTestCluster,
+  { clientPool }: ProxyUnderTest,
+): Promise<readonly string[]> {
   for (let tries = 0; tries < 3; tries += 1) {
     const { term, uuid } = await waitForLeader(cluster);
-    const counts = await crowd.count();
+    const counts = await clientPool.countConnections();
     if ((await waitForLeader(cluster)).term === term) return findMisroutedConnections(counts, uuid);
   }
   return ["elections keep occurring without a fault; try a higher ELECTION_MS"];
@@ -155,7 +167,7 @@ export async function findLostRows(
   cluster: FaultTestCluster,
   { drivers }: ProxyUnderTest,
 ): Promise<readonly string[]> {
-  const acknowledged = drivers.acknowledged();
+  const acknowledged = drivers.listAcknowledgedRows();
   const rows = await cluster.onPrimary(
     (primary) => primary.sql(SELECT_DRIVER_ROWS),
     CLUSTER_RECOVERY_TIMEOUT_MS,

@@ -44,19 +44,20 @@ function readProxyTypes(): readonly ProxyType[] {
 }
 
 async function readRun(): Promise<ProxyFaultRunOptions> {
-  const [types, seed, from, to] = [
+  const [proxyTypes, seed, firstIncident, lastIncident] = [
     readProxyTypes(),
     readPositiveNumberFromEnv("SEED", 1),
     readPositiveNumberFromEnv("FROM", 1),
     readPositiveNumberFromEnv("N", 50),
   ];
-  if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
-  const only = process.env["FAULT"]
+  if (firstIncident > lastIncident)
+    throw new Error(`FROM=${firstIncident} is after the last incident, N=${lastIncident}`);
+  const onlyFault = process.env["FAULT"]
     ? readChoiceFromEnv<ProxyFaultName>("FAULT", "transfer", PROXY_FAULTS)
     : undefined;
   const drivers = new Map<ProxyType, DriverSuite>();
-  for (const type of types) drivers.set(type, await DriverSuite.of(`proxy-faults-${type}`));
-  return { types, seed, from, to, only, drivers };
+  for (const type of proxyTypes) drivers.set(type, await DriverSuite.create(`proxy-faults-${type}`));
+  return { proxyTypes, seed, firstIncident, lastIncident, onlyFault, drivers };
 }
 
 async function main(): Promise<void> {
@@ -73,22 +74,22 @@ async function main(): Promise<void> {
     // Download these first, because the namespaces have no external network access.
     await installMysqlPackage();
     await HAPROXY_PACKAGES.install();
-    if (run.types.includes("router")) await MYSQL_ROUTER_PACKAGES.install();
+    if (run.proxyTypes.includes("router")) await MYSQL_ROUTER_PACKAGES.install();
     for (const drivers of run.drivers.values()) await drivers.prepare();
     process.exitCode = await runInNamespaces([process.execPath, "--import", "tsx", __filename]);
     return;
   }
-  console.log(`${run.types.join(" and ")}, topology ${topology}, seed ${run.seed}`);
+  console.log(`${run.proxyTypes.join(" and ")}, topology ${topology}, seed ${run.seed}`);
   await createNetworkBridge();
   for (const [name, source] of Object.entries(BUNDLES))
     await bundleEntryPoint(ROOT, source, join(directory, `${name}.js`));
   const shared: FaultHarnessSettings = {
     directory,
-    bundles: directory,
-    node: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
+    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
-    disk: "memory",
+    volumeBacking: "memory",
     electionTimeoutMs,
     topology,
     heartbeatMs: Math.round(electionTimeoutMs / 8),

@@ -22,10 +22,10 @@ test.each(["haproxy", "router", "proxysql"] as const)(
   "the default fault run for %s covers every fault and process",
   (type) => {
     const plans = Array.from({ length: 50 }, (_, at) =>
-      planProxyIncident(at + 1, { seed: 1, types: [type] }),
+      planProxyIncident(at + 1, { seed: 1, proxyTypes: [type] }),
     );
     expect(new Set(plans.map(({ fault }) => fault))).toEqual(new Set(Object.keys(PROXY_FAULTS)));
-    expect(new Set(plans.flatMap(({ programs }) => programs[type] ?? []))).toEqual(
+    expect(new Set(plans.flatMap(({ containersToKill }) => containersToKill[type] ?? []))).toEqual(
       new Set(CONTAINERS_BY_PROXY_TYPE[type]),
     );
   },

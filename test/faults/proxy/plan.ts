@@ -31,43 +31,52 @@ export interface ProxyIncidentPlan {
   readonly fault: ProxyFaultName;
   /** 0 is the primary, and 1 and 2 are the replicas. */
   readonly victim: 0 | 1 | 2;
-  readonly lastsMs: number;
+  readonly durationMs: number;
   /** The containers to kill when the fault starts and restart after `awayMs`. */
-  readonly programs: Readonly<Partial<Record<ProxyType, ProxyContainerName>>>;
-  readonly awayMs: number;
+  readonly containersToKill: Readonly<Partial<Record<ProxyType, ProxyContainerName>>>;
+  readonly restartDelayMs: number;
 }
 
 export interface ProxyFaultPlanOptions {
   readonly seed: number;
-  readonly types: readonly ProxyType[];
-  readonly only?: ProxyFaultName | undefined;
+  readonly proxyTypes: readonly ProxyType[];
+  readonly onlyFault?: ProxyFaultName | undefined;
 }
 
 export function planProxyIncident(
   number: number,
-  { seed, types, only }: ProxyFaultPlanOptions,
+  { seed, proxyTypes, onlyFault }: ProxyFaultPlanOptions,
 ): ProxyIncidentPlan {
   const next = createSeededRandom(seed * 100_003 + number);
   const pick = <T>(all: readonly [T, ...T[]]): T => all[Math.floor(next() * all.length)] ?? all[0];
   const drawn = pick(Object.keys(PROXY_FAULTS) as [ProxyFaultName, ...ProxyFaultName[]]);
-  const fault = only ?? drawn;
+  const fault = onlyFault ?? drawn;
   const victim = pick([0, 0, 0, 0, 0, 0, 1, 2] as const);
   // A freeze must last for more than 3 s to cause a failover.
   const spanMs = fault === "pod-frozen" ? 5_000 : 2_500;
-  const [lastsMs, awayMs] = [500 + Math.floor(next() * spanMs), Math.floor(next() * 1_500)];
+  const [durationMs, restartDelayMs] = [500 + Math.floor(next() * spanMs), Math.floor(next() * 1_500)];
   const [which, isKilled] = [next(), next() < 1 / 3 || fault === "program-killed"];
-  const programs = types.map(
+  const programs = proxyTypes.map(
     (type) =>
       [
         type,
         CONTAINERS_BY_PROXY_TYPE[type][Math.floor(which * CONTAINERS_BY_PROXY_TYPE[type].length)],
       ] as const,
   );
-  return { number, fault, victim, lastsMs, awayMs, programs: isKilled ? Object.fromEntries(programs) : {} };
+  return {
+    number,
+    fault,
+    victim,
+    durationMs,
+    restartDelayMs,
+    containersToKill: isKilled ? Object.fromEntries(programs) : {},
+  };
 }
 
-export function describeProxyIncident({ fault, victim, programs }: ProxyIncidentPlan): string {
+export function describeProxyIncident({ fault, victim, containersToKill }: ProxyIncidentPlan): string {
   const whose = fault === "transfer" ? "" : ` of ${victim === 0 ? "the primary" : "a replica"}`;
-  const killed = Object.entries(programs).map(([type, program]) => `${program} killed in pod ${type}`);
+  const killed = Object.entries(containersToKill).map(
+    ([type, program]) => `${program} killed in pod ${type}`,
+  );
   return [...(fault === "program-killed" ? [] : [fault + whose]), ...killed].join(", ");
 }

@@ -33,12 +33,12 @@ export class RestartableProxyPod {
     started: TestProcessGroup,
     cluster: FaultTestCluster,
     type: ProxyType,
-    program: string,
+    sidecarBundle: string,
   ): Promise<RestartableProxyPod> {
     const hosts = Object.fromEntries(cluster.members.map(({ name, host }) => [name, host]));
     const members = { hosts, intent: cluster.intent, directory: cluster.directory };
     const host = `127.0.1.${1 + Object.keys(CONTAINERS_BY_PROXY_TYPE).indexOf(type)}`;
-    const options = { host, proxy: { type }, ports: MEMBER_POD_PORTS, program };
+    const options = { host, proxy: { type }, ports: MEMBER_POD_PORTS, sidecarBundle };
     if (type === "proxysql") {
       await cluster.putIntent(buildProxyPoolIntent(options));
       const pod = await startProxysqlPod(started, members, options);
@@ -47,7 +47,7 @@ export class RestartableProxyPod {
       ]);
       const containers = {
         proxysql: { process: () => pod.proxysql, start: () => pod.startProxysql() },
-        guide: { process: () => pod.guide, start: () => pod.startGuide() },
+        guide: { process: () => pod.sidecar, start: () => pod.startSidecar() },
       };
       return new RestartableProxyPod(host, containers, () => pod.isReady()).waitUntilReady();
     }
@@ -55,7 +55,7 @@ export class RestartableProxyPod {
     const containers = {
       haproxy: { process: () => pod.haproxy, start: () => pod.startHaproxy() },
       router: { process: () => pod.router, start: () => pod.startRouter() },
-      guide: { process: () => pod.guide, start: () => pod.startGuide() },
+      guide: { process: () => pod.sidecar, start: () => pod.startSidecar() },
     };
     return new RestartableProxyPod(host, containers, () => pod.isReady()).waitUntilReady();
   }

@@ -30,8 +30,8 @@ import {
 import { RestartableProxyPod } from "./pod";
 
 export interface ProxyFaultRunOptions extends ProxyFaultPlanOptions {
-  readonly from: number;
-  readonly to: number;
+  readonly firstIncident: number;
+  readonly lastIncident: number;
   readonly drivers: ReadonlyMap<ProxyType, DriverSuite>;
 }
 
@@ -43,11 +43,14 @@ const PAUSE_MS = 600;
 async function openTestbed(shared: FaultHarnessSettings, run: ProxyFaultRunOptions): Promise<ProxyTestbed> {
   const cluster = await FaultTestCluster.create(shared, 0, { members: 3, witness: false });
   await cluster.start();
-  const [started, guide] = [new TestProcessGroup(shared.directory), join(shared.bundles, "guide.js")];
+  const [started, sidecarBundle] = [
+    new TestProcessGroup(shared.directory),
+    join(shared.bundleDirectory, "guide.js"),
+  ];
   const ca = readFileSync(join(cluster.directory, "tls/ca.crt"), "utf8");
-  const fronts: ProxyUnderTest[] = [];
+  const proxies: ProxyUnderTest[] = [];
   for (const [type, drivers] of run.drivers) {
-    const pod = await RestartableProxyPod.start(started, cluster, type, guide);
+    const pod = await RestartableProxyPod.start(started, cluster, type, sidecarBundle);
     // MySQL Router serves only the read/write splitting port of its pod.
     const listener = type === "router" ? "split" : "write";
     await waitUntil("the application's account", () =>
@@ -64,15 +67,15 @@ async function openTestbed(shared: FaultHarnessSettings, run: ProxyFaultRunOptio
     };
     await drivers.start(login, { prefix: `${type}-`, pauseMs: PAUSE_MS });
     const listeners = listProxyPortNames(type);
-    fronts.push({
+    proxies.push({
       type,
       pod,
       drivers,
-      crowd: new ProxyClientPool(pod.host, listeners, CONNECTIONS_PER_PORT),
-      newcomers: new NewConnectionProbe(pod, listeners),
+      clientPool: new ProxyClientPool(pod.host, listeners, CONNECTIONS_PER_PORT),
+      connectionProbe: new NewConnectionProbe(pod, listeners),
     });
   }
-  return { cluster, fronts, isLossy: shared.topology === "async" };
+  return { cluster, proxies, isLossy: shared.topology === "async" };
 }
 
 /** Returns true if every incident passed. */
@@ -81,46 +84,47 @@ export async function runProxyIncidents(
   run: ProxyFaultRunOptions,
 ): Promise<boolean> {
   rmSync(FAILURE, { recursive: true, force: true });
-  const lab = await openTestbed(shared, run);
+  const testbed = await openTestbed(shared, run);
   const verdicts: ProxyIncidentResult[] = [];
-  for (let number = run.from; number <= run.to; number += 1) {
-    const [plan, beganAt] = [planProxyIncident(number, run), performance.now()];
-    for (const member of lab.cluster.members) member.rotateLog();
-    const verdict = await runProxyIncident(lab, plan);
+  for (let number = run.firstIncident; number <= run.lastIncident; number += 1) {
+    const [plan, startedAt] = [planProxyIncident(number, run), performance.now()];
+    for (const member of testbed.cluster.members) member.rotateLog();
+    const verdict = await runProxyIncident(testbed, plan);
     verdicts.push(verdict);
-    const { wrong, hasMoved } = verdict;
-    const end = `${hasMoved ? "; primary changed" : ""}  ${formatMsAsSeconds(performance.now() - beganAt)}`;
+    const { problems, primaryChanged } = verdict;
+    const end = `${primaryChanged ? "; primary changed" : ""}  ${formatMsAsSeconds(performance.now() - startedAt)}`;
     console.log(
-      `${wrong.length === 0 ? styleGreen("  ok") : styleRed("fail")} ${number} ${describeProxyIncident(plan)}${end}`,
+      `${problems.length === 0 ? styleGreen("  ok") : styleRed("fail")} ${number} ${describeProxyIncident(plan)}${end}`,
     );
-    if (wrong.length === 0) continue;
-    console.log(wrong.join("\n"));
-    await saveProxyDiagnostics(lab, shared.directory, { plan, wrong });
+    if (problems.length === 0) continue;
+    console.log(problems.join("\n"));
+    await saveProxyDiagnostics(testbed, shared.directory, { plan, problems });
     break;
   }
-  const failed = verdicts.filter(({ wrong }) => wrong.length > 0).length;
-  if (failed === 0) for (const front of lab.fronts) console.log(await stopAndSummarise(lab.cluster, front));
-  console.log(`primary changes: ${verdicts.filter(({ hasMoved }) => hasMoved).length}`);
+  const failed = verdicts.filter(({ problems }) => problems.length > 0).length;
+  if (failed === 0)
+    for (const proxy of testbed.proxies) console.log(await stopAndSummarise(testbed.cluster, proxy));
+  console.log(`primary changes: ${verdicts.filter(({ primaryChanged }) => primaryChanged).length}`);
   console.log(`${verdicts.length - failed} passed, ${failed} failed`);
   return failed === 0;
 }
 
-async function stopAndSummarise(cluster: FaultTestCluster, front: ProxyUnderTest): Promise<string> {
-  const { type, drivers, newcomers } = front;
-  newcomers.stop();
+async function stopAndSummarise(cluster: FaultTestCluster, proxy: ProxyUnderTest): Promise<string> {
+  const { type, drivers, connectionProbe } = proxy;
+  connectionProbe.stop();
   drivers.stop();
-  const rows = `${drivers.acknowledged().length} rows acknowledged to ${drivers.writers.length} drivers`;
-  const lost = await findLostRows(cluster, front);
-  return `${type}: ${rows}, ${lost.length} lost; ${newcomers.answered} new connections checked`;
+  const rows = `${drivers.listAcknowledgedRows().length} rows acknowledged to ${drivers.writers.length} drivers`;
+  const lost = await findLostRows(cluster, proxy);
+  return `${type}: ${rows}, ${lost.length} lost; ${connectionProbe.checkedConnections} new connections checked`;
 }
 
 async function saveProxyDiagnostics(
   { cluster }: ProxyTestbed,
   directory: string,
-  incident: { readonly plan: ProxyIncidentPlan; readonly wrong: readonly string[] },
+  incident: { readonly plan: ProxyIncidentPlan; readonly problems: readonly string[] },
 ): Promise<void> {
   mkdirSync(FAILURE, { recursive: true });
   for (const name of readdirSync(directory).filter((one) => one.endsWith(".log")))
     cpSync(join(directory, name), join(FAILURE, name));
-  await saveIncidentDiagnostics(cluster, { ...incident, to: FAILURE });
+  await saveIncidentDiagnostics(cluster, { ...incident, directory: FAILURE });
 }

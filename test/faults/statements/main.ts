@@ -46,14 +46,14 @@ async function main(): Promise<void> {
   const shared = {
     directory,
     shimLibrary,
-    node: POD_NODEJS_BINARY,
-    bundles: directory,
+    nodeBinary: POD_NODEJS_BINARY,
+    bundleDirectory: directory,
     electionTimeoutMs: 1_000,
   };
-  const disk = { dataMegabytes: 3_000 + 12 * megabytes, disk: "loop" } as const;
+  const disk = { dataMegabytes: 3_000 + 12 * megabytes, volumeBacking: "loop" } as const;
   const cluster = await FaultTestCluster.create({ ...shared, ...disk }, 0, { members: 3, witness: false });
-  const good = await runScenarios(cluster, names, megabytes).finally(() => cluster.close());
-  process.exit(good ? 0 : 1);
+  const passed = await runScenarios(cluster, names, megabytes).finally(() => cluster.close());
+  process.exit(passed ? 0 : 1);
 }
 
 function readScenarioNames(): string[] {
@@ -79,83 +79,90 @@ async function runScenarios(
     await waitUntil("the application's database", hasAccount, { limitMs: 20_000 });
     await primary.sql("CREATE TABLE app.trickle (id INT AUTO_INCREMENT PRIMARY KEY)");
   });
-  const results: Result[] = [];
+  const results: ScenarioResult[] = [];
   for (const name of names) {
-    const to = join(TEST_OUTPUT_DIRECTORY, "statements", name);
-    const saveDiagnostics = (wrong: readonly string[]) =>
-      saveIncidentDiagnostics(cluster, { plan: { name }, wrong, to });
+    const directory = join(TEST_OUTPUT_DIRECTORY, "statements", name);
+    const saveDiagnostics = (problems: readonly string[]) =>
+      saveIncidentDiagnostics(cluster, { plan: { name }, problems, directory });
     const result = await runScenario(cluster, name, {
       megabytes,
-      holdMs: readPositiveNumberFromEnv("HOLD_S", 15) * 1_000,
+      lockHoldMs: readPositiveNumberFromEnv("HOLD_S", 15) * 1_000,
     }).catch(async (error: unknown) => {
       await saveDiagnostics([String(error)]);
       throw error;
     });
-    if (result.wrong.length > 0) await saveDiagnostics(result.wrong);
+    if (result.problems.length > 0) await saveDiagnostics(result.problems);
     results.push(result);
     console.log(
-      `${result.wrong.length === 0 ? "  ok" : "FAIL"} ${name}: ${[...result.wrong, result.said].join("; ")}`,
+      `${result.problems.length === 0 ? "  ok" : "FAIL"} ${name}: ${[...result.problems, result.reportedBlocker].join("; ")}`,
     );
   }
   const head = ["statement", "duration (s)", "others blocked (s)", "term before, after", "result"];
-  const rows = results.map(({ name, ms, gapMs, terms, wrong }) => [
-    ...[name, (ms / 1_000).toFixed(1), (gapMs / 1_000).toFixed(1), terms.join(", ")],
-    wrong.length === 0 ? "ok" : wrong.join("; "),
+  const rows = results.map(({ name, durationMs, longestWaitMs, terms, problems }) => [
+    ...[name, (durationMs / 1_000).toFixed(1), (longestWaitMs / 1_000).toFixed(1), terms.join(", ")],
+    problems.length === 0 ? "ok" : problems.join("; "),
   ]);
   console.log(["", ...formatTextTable(head, rows, [1, 2])].join("\n"));
-  return results.every(({ wrong }) => wrong.length === 0);
+  return results.every(({ problems }) => problems.length === 0);
 }
 
-interface Result {
+interface ScenarioResult {
   readonly name: string;
-  readonly ms: number;
+  readonly durationMs: number;
   /** The longest time that another client waited for a commit. */
-  readonly gapMs: number;
+  readonly longestWaitMs: number;
   readonly terms: readonly [before: number, after: number];
   /** The blocker that the primary's status reported. */
-  readonly said: string;
-  readonly wrong: readonly string[];
+  readonly reportedBlocker: string;
+  readonly problems: readonly string[];
 }
 
 async function runScenario(
   cluster: FaultTestCluster,
   name: string,
-  sizes: Pick<StatementScenarioContext, "megabytes" | "holdMs">,
-): Promise<Result> {
-  const { diskSeconds, terms = 0, prepare, run } = BLOCKING_STATEMENT_SCENARIOS[name];
+  sizes: Pick<StatementScenarioContext, "megabytes" | "lockHoldMs">,
+): Promise<ScenarioResult> {
+  const { commitWriteSeconds, maxElections = 0, prepare, run } = BLOCKING_STATEMENT_SCENARIOS[name];
   const context = async (): Promise<StatementScenarioContext> =>
     buildContext(cluster, (await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS)).primary, sizes);
   await prepare?.(await context());
   const { primary, term } = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
-  const trickle = new BackgroundWriter(primary);
-  const diskMegabytes = diskSeconds === undefined ? 0 : sizes.megabytes / diskSeconds;
+  const writer = new BackgroundWriter(primary);
+  const diskMegabytes = commitWriteSeconds === undefined ? 0 : sizes.megabytes / commitWriteSeconds;
   for (const { shim } of cluster.members) shim.limitDisk(diskMegabytes);
-  for (const { cable } of cluster.members)
-    await limitLinkBandwidth(cable, readPositiveNumberFromEnv("MBIT", 100));
+  for (const { veth } of cluster.members)
+    await limitLinkBandwidth(veth, readPositiveNumberFromEnv("MBIT", 100));
   const from = performance.now();
-  const wrong: string[] = [];
+  const problems: string[] = [];
   await run(buildContext(cluster, primary, sizes)).catch((error: unknown) =>
-    wrong.push(`the statement failed: ${String(error)}`),
+    problems.push(`the statement failed: ${String(error)}`),
   );
-  const ms = performance.now() - from;
+  const durationMs = performance.now() - from;
   for (const { shim } of cluster.members) shim.limitDisk(0);
-  for (const { cable } of cluster.members) await removeBandwidthLimit(cable);
+  for (const { veth } of cluster.members) await removeBandwidthLimit(veth);
   await sleep(2_000);
-  await trickle.stop();
+  await writer.stop();
   const after = await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
   const gained = after.term - term;
-  if (gained < Math.min(terms, 1) || gained > terms)
-    wrong.push(`the term went from ${term} to ${after.term}`);
-  if (terms === 0 && trickle.errors.length > 0)
-    wrong.push(`another client received an error: ${trickle.errors[0]}`);
+  if (gained < Math.min(maxElections, 1) || gained > maxElections)
+    problems.push(`the term went from ${term} to ${after.term}`);
+  if (maxElections === 0 && writer.errors.length > 0)
+    problems.push(`another client received an error: ${writer.errors[0]}`);
   await after.primary.sql("DROP TABLE IF EXISTS app.copy");
-  return { name, ms, gapMs: trickle.gapMs, terms: [term, after.term], said: trickle.said, wrong };
+  return {
+    name,
+    durationMs,
+    longestWaitMs: writer.longestWaitMs,
+    terms: [term, after.term],
+    reportedBlocker: writer.reportedBlocker,
+    problems,
+  };
 }
 
 const buildContext = (
   cluster: FaultTestCluster,
   primary: FaultTestMember,
-  sizes: Pick<StatementScenarioContext, "megabytes" | "holdMs">,
+  sizes: Pick<StatementScenarioContext, "megabytes" | "lockHoldMs">,
 ): StatementScenarioContext => ({
   cluster,
   primary,
@@ -163,14 +170,14 @@ const buildContext = (
   connect: () => primary.connect(5_000),
   async root() {
     const { username: user, password } = ROOT_ACCOUNT;
-    return createConnection({ socketPath: join(primary.run, "mysqld.sock"), user, password });
+    return createConnection({ socketPath: join(primary.runDirectory, "mysqld.sock"), user, password });
   },
 });
 
 /** An unrelated client that inserts one row at a time. */
 class BackgroundWriter {
-  gapMs = 0;
-  said = "the status reported no blocker";
+  longestWaitMs = 0;
+  reportedBlocker = "the status reported no blocker";
   readonly errors: string[] = [];
   private isRunning = true;
   private readonly loops: Promise<unknown>;
@@ -193,7 +200,7 @@ class BackgroundWriter {
         if (!statementHadNoEffect(error) || this.errors.length === 0) this.errors.push(String(error));
         if ((error as { fatal?: boolean }).fatal) break;
       }
-      this.gapMs = Math.max(this.gapMs, performance.now() - last);
+      this.longestWaitMs = Math.max(this.longestWaitMs, performance.now() - last);
       last = performance.now();
     }
     session.destroy();
@@ -203,7 +210,7 @@ class BackgroundWriter {
     for (; this.isRunning; await sleep(500)) {
       const status = await this.primary.status().catch(() => undefined);
       if (status?.writesBlocked !== undefined)
-        this.said = `writes were blocked by ${status.writesBlocked.by}`;
+        this.reportedBlocker = `writes were blocked by ${status.writesBlocked.by}`;
     }
   }
 }

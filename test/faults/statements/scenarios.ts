@@ -16,7 +16,7 @@ export interface StatementScenarioContext {
   /** The size of a large transaction. */
   readonly megabytes: number;
   /** How long a lock is held. */
-  readonly holdMs: number;
+  readonly lockHoldMs: number;
   /** Connects as the application. */
   connect(): Promise<Connection>;
   /** Connects as root through the pod's socket. */
@@ -29,9 +29,9 @@ export interface BlockingStatementScenario {
   /** Resolves when the statement has finished, and rejects with the client's error. */
   readonly run: (context: StatementScenarioContext) => Promise<void>;
   /** Limits the disk so that writing the commit takes this long. 15 s means 20 MB/s for 300 MB. */
-  readonly diskSeconds?: number;
+  readonly commitWriteSeconds?: number;
   /** The leader must change within this many terms. If unset, the term must not change. */
-  readonly terms?: number;
+  readonly maxElections?: number;
 }
 
 /** Each row is one kilobyte. */
@@ -69,7 +69,7 @@ const holdLock =
   async (context) => {
     const session = await context[account]();
     await session.query(lockSql);
-    await sleep(context.holdMs);
+    await sleep(context.lockHoldMs);
     await session.query(unlockSql);
     session.destroy();
   };
@@ -117,7 +117,7 @@ async function leaveXaPrepared(context: StatementScenarioContext): Promise<void>
     "XA END 'left'",
     "XA PREPARE 'left'",
   );
-  await sleep(context.holdMs);
+  await sleep(context.lockHoldMs);
   await context.primary.sql("XA COMMIT 'left'");
 }
 
@@ -129,7 +129,7 @@ async function switchover(context: StatementScenarioContext): Promise<void> {
   );
   await sleep(1_500);
   const requestSwitchover = (): Promise<number> =>
-    context.cluster.transfer(context.primary, undefined, { spare: true });
+    context.cluster.requestSwitchover(context.primary, undefined, { spare: true });
   if ((await requestSwitchover()) !== 409) throw new Error("the primary did not wait for the UPDATE");
   while ((await requestSwitchover()) !== 200) await sleep(500);
   const updateError = await update;
@@ -153,8 +153,8 @@ async function partitionDuringCommit(context: StatementScenarioContext): Promise
   );
   const others = cluster.members.filter((member) => member !== primary);
   await partitionFromPeers(
-    primary.cable,
-    others.map(({ cable }) => cable),
+    primary.veth,
+    others.map(({ veth }) => veth),
   );
   try {
     const serves = (member: FaultTestMember): Promise<boolean> => member.servesPrimary().catch(() => false);
@@ -164,7 +164,7 @@ async function partitionDuringCommit(context: StatementScenarioContext): Promise
     const isOther = async (): Promise<boolean> => (await Promise.all(others.map(serves))).includes(true);
     await waitUntil("another primary", isOther, { limitMs: 20_000 });
   } finally {
-    await healPartition(primary.cable);
+    await healPartition(primary.veth);
   }
   if ((await answer) === "OK")
     throw new Error("the client received OK for a commit that only the former primary has");
@@ -175,7 +175,7 @@ export const BLOCKING_STATEMENT_SCENARIOS: Readonly<Record<string, BlockingState
   "insert-select-slow-disk": {
     prepare: (context) => fillSourceTable(context, context.megabytes),
     run: largeInsert,
-    diskSeconds: 15,
+    commitWriteSeconds: 15,
   },
   "update-million": {
     prepare: createMillionRows,
@@ -195,11 +195,11 @@ export const BLOCKING_STATEMENT_SCENARIOS: Readonly<Record<string, BlockingState
   "get-lock": { run: holdLock("connect", "SELECT GET_LOCK('nightly', 1)", "SELECT RELEASE_LOCK('nightly')") },
   "xa-left": { run: leaveXaPrepared },
   connections: { run: runConnectionStorm },
-  switchover: { prepare: createMillionRows, run: switchover, terms: 1 },
+  switchover: { prepare: createMillionRows, run: switchover, maxElections: 1 },
   "cut-off": {
     prepare: (context) => fillSourceTable(context, context.megabytes),
     run: partitionDuringCommit,
-    terms: 5,
+    maxElections: 5,
   },
 };
 

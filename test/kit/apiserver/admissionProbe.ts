@@ -6,7 +6,7 @@ import { sleep } from "../waits";
 
 export interface AdmissionProbe {
   /** Stops the probe. Returns the number of expected responses and a list of the unexpected ones. */
-  stop(): Promise<{ readonly answered: number; readonly refused: readonly string[] }>;
+  stop(): Promise<{ readonly expectedCount: number; readonly unexpectedResponses: readonly string[] }>;
 }
 
 interface KubeconfigFile {
@@ -25,7 +25,7 @@ function readPemField(from: Readonly<Record<string, string>>, name: string): Buf
 }
 
 /** Sends a request every `everyMs`, alternating between a valid and an invalid cluster. */
-export function startAdmissionProbe(kubeconfig: string, everyMs = 50): AdmissionProbe {
+export function startAdmissionProbe(kubeconfig: string, intervalMs = 50): AdmissionProbe {
   const config = load(readFileSync(kubeconfig, "utf8")) as KubeconfigFile;
   const { cluster } = config.clusters[0] ?? { cluster: { server: "" } };
   const { user = {} } = config.users[0] ?? {};
@@ -36,16 +36,16 @@ export function startAdmissionProbe(kubeconfig: string, everyMs = 50): Admission
     key: readPemField(user, "client-key"),
   });
   const url = new URL("/apis/porpoise.dev/v1/namespaces/default/mysqlclusters?dryRun=All", cluster.server);
-  const refused: string[] = [];
-  let [answered, isStopped] = [0, false];
+  const unexpectedResponses: string[] = [];
+  let [expectedCount, isStopped] = [0, false];
   const loop = async () => {
     for (let i = 0; !isStopped; i++) {
       const isValid = i % 2 === 0;
       const { status, body } = await post(url, agent, isValid ? {} : { config: { log_bin: false } });
       const isExpected = isValid ? status === 201 : status === 422 && body.includes("spec.config.log_bin:");
-      if (isExpected) answered += 1;
-      else refused.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
-      await sleep(everyMs);
+      if (isExpected) expectedCount += 1;
+      else unexpectedResponses.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
+      await sleep(intervalMs);
     }
   };
   const running = loop();
@@ -54,7 +54,7 @@ export function startAdmissionProbe(kubeconfig: string, everyMs = 50): Admission
       isStopped = true;
       await running;
       agent.destroy();
-      return { answered, refused };
+      return { expectedCount, unexpectedResponses };
     },
   };
 }

@@ -10,7 +10,7 @@ export interface BackgroundProcess {
   readonly name: string;
   readonly pid: number;
   /** The path of the log file. */
-  readonly log: string;
+  readonly logFile: string;
   /** Returns the exit code, signal or spawn error, or undefined while the process is running. */
   readonly getExitStatus: () => string | undefined;
   /** Sends the signal, followed by SIGKILL after 5 s, and waits for the process to exit. */
@@ -37,8 +37,8 @@ export function startBackgroundProcess({
   command,
   env,
 }: BackgroundProcessOptions): BackgroundProcess {
-  const log = join(directory, `${name}.log`);
-  const file = openSync(log, "a");
+  const logFile = join(directory, `${name}.log`);
+  const file = openSync(logFile, "a");
   const child = spawn("setpriv", ["--pdeathsig", "KILL", "--", ...command], {
     cwd: directory,
     stdio: ["ignore", file, file],
@@ -47,9 +47,9 @@ export function startBackgroundProcess({
   closeSync(file);
   running.add(child);
   let ended: string | undefined;
-  const gone = new Promise<void>((resolve) => {
-    const end = (how: string): void => {
-      ended = how;
+  const exited = new Promise<void>((resolve) => {
+    const end = (exitStatus: string): void => {
+      ended = exitStatus;
       running.delete(child);
       resolve();
     };
@@ -59,12 +59,12 @@ export function startBackgroundProcess({
   return {
     name,
     pid: child.pid ?? 0,
-    log,
+    logFile,
     getExitStatus: () => ended,
     stop: async (signal = "SIGTERM") => {
       child.kill(signal);
       const limit = setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
-      await gone;
+      await exited;
       clearTimeout(limit);
     },
   };
@@ -84,7 +84,7 @@ export async function waitForProcessReady(
     const ended = child.getExitStatus();
     if (ended !== undefined || Date.now() > endMs) {
       const what = ended === undefined ? `was not ready after ${timeoutMs} ms` : `exited with ${ended}`;
-      throw new Error(`${child.name} ${what}:\n${readFileSync(child.log, "utf8").slice(-3_000)}`);
+      throw new Error(`${child.name} ${what}:\n${readFileSync(child.logFile, "utf8").slice(-3_000)}`);
     }
     await sleep(50);
   }

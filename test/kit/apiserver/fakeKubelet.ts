@@ -32,7 +32,7 @@ const contexts = new Map<string, Promise<SecureContext>>();
 const notifyParent = (message: FakeKubeletMessage): void => void process.send?.(message);
 
 let requests = 0;
-setInterval(() => notifyParent({ what: "requests", count: requests }), 500);
+setInterval(() => notifyParent({ type: "requests", count: requests }), 500);
 
 let nextAddress = first.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
 const allocateAddress = (): string => {
@@ -97,8 +97,8 @@ async function handleAgentRequest(request: IncomingMessage, response: ServerResp
     await publishPrimary(host, request.socket.localAddress ?? "");
     const { cluster, namespace } = parseHostName(host);
     notifyParent({
-      what: "intent",
-      at: Date.now(),
+      type: "intent",
+      atMs: Date.now(),
       key: `${namespace}/${cluster}`,
       generation: intent.generation,
     });
@@ -224,8 +224,8 @@ async function syncPod({ metadata, status, ...rest }: Pod): Promise<void> {
   const podIPs = [{ ip }, { ip: deriveIpv6Address(ip) }];
   await kube.patchStatus(ref, { phase: "Running", podIP: ip, podIPs, startTime: now, conditions });
   notifyParent({
-    what: "pod",
-    at: Date.now(),
+    type: "pod",
+    atMs: Date.now(),
     key: `${metadata.namespace}/${metadata.labels?.[LABEL.cluster]}`,
   });
 }
@@ -249,13 +249,13 @@ function processQueue(): void {
 
 const pods = new KubeInformer(
   kube,
-  { apiVersion: "v1", kind: "Pod", labelled: [LABEL.cluster] },
+  { apiVersion: "v1", kind: "Pod", requiredLabels: [LABEL.cluster] },
   {
-    changed: (pod) => {
+    onChange: (pod) => {
       waiting.push(pod);
       processQueue();
     },
-    failed: (_query, error) => console.error("pods:", error),
+    onError: (_query, error) => console.error("pods:", error),
   },
 );
 pods.start();

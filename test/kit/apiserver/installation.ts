@@ -43,9 +43,9 @@ export const buildNumberedCluster = (
 
 export interface TestInstallationOptions {
   /** Returns the URL at which the module reaches the API server, so that a test can insert a proxy. */
-  readonly through?: (api: TestApiServer) => Promise<string>;
+  readonly startProxy?: (api: TestApiServer) => Promise<string>;
   /** Runs the controller and the webhooks of this commit, with the CRDs and permissions of the checkout. */
-  readonly release?: string;
+  readonly releaseCommit?: string;
 }
 
 /** The address range of the fake pods depends on the PID, so that concurrent tests do not collide. */
@@ -59,23 +59,23 @@ export interface InstallationUsageSample {
   /** The process that simulates all nodes and agents. */
   readonly nodes: ProcessResourceUsage;
   readonly agentRequests: number;
-  readonly at: number;
+  readonly sampledAtMs: number;
   /** The size of the audit log in bytes. */
-  readonly log: number;
+  readonly auditLogBytes: number;
 }
 
 export class TestInstallation {
-  requests = 0;
+  agentRequestCount = 0;
   private readonly listeners = new Set<(message: FakeKubeletMessage) => void>();
 
   private constructor(
     readonly api: TestApiServer,
-    readonly module: OperatorProcesses,
+    readonly operator: OperatorProcesses,
     readonly kube: HttpKubeClient,
     private readonly kubelet: ChildProcess,
   ) {
     kubelet.on("message", (message: FakeKubeletMessage) => {
-      if (message.what === "requests") this.requests = message.count;
+      if (message.type === "requests") this.agentRequestCount = message.count;
       this.listeners.forEach((listener) => listener(message));
     });
   }
@@ -83,7 +83,7 @@ export class TestInstallation {
   /** Starts all processes and creates enough namespaces for `size` clusters. */
   static async start(
     size: number,
-    { through, release }: TestInstallationOptions = {},
+    { startProxy, releaseCommit }: TestInstallationOptions = {},
   ): Promise<TestInstallation> {
     const api = await startApiServer({ audit: true, controllers: ["statefulset-controller"] });
     try {
@@ -100,11 +100,12 @@ export class TestInstallation {
         stdio: ["ignore", "inherit", "inherit", "ipc"],
       });
       const module = await startOperatorProcesses(api.kubeconfig, {
-        webhooks: true,
-        controller: true,
+        startsWebhooks: true,
+        startsController: true,
         bundle:
-          release && (await bundlePeprModule(join(api.directory, "module.js"), extractRelease(release))),
-        server: await through?.(api),
+          releaseCommit &&
+          (await bundlePeprModule(join(api.directory, "module.js"), extractRelease(releaseCommit))),
+        serverUrl: await startProxy?.(api),
         env: { LOG_LEVEL: process.env["LOG_LEVEL"] ?? "info" },
       });
       return new TestInstallation(api, module, kube, kubelet);
@@ -116,7 +117,7 @@ export class TestInstallation {
 
   async stop(): Promise<void> {
     this.kubelet.kill("SIGKILL");
-    await this.module.stop();
+    await this.operator.stop();
     await this.api.stop();
   }
 
@@ -132,7 +133,7 @@ export class TestInstallation {
 
   /** Waits until `count` clusters are `Ready` at their current generation. */
   async waitForReadyClusters(count: number, limitMs: number): Promise<void> {
-    const options = { deadlineMs: limitMs, everyMs: Math.max(250, count * 2) };
+    const options = { deadlineMs: limitMs, intervalMs: Math.max(250, count * 2) };
     await waitFor(`${count} Ready clusters`, options, async () => {
       const ready = (await this.listClusters()).filter(isReadyAtCurrentGeneration).length;
       return ready >= count ? { value: ready } : `${ready} Ready`;
@@ -144,27 +145,27 @@ export class TestInstallation {
    * cluster has had a primary, and no reconcile is waiting for a worker.
    */
   async waitForCompletedCreation(count: number, limitMs: number): Promise<void> {
-    const options = { deadlineMs: limitMs, everyMs: Math.max(500, count * 10) };
+    const options = { deadlineMs: limitMs, intervalMs: Math.max(500, count * 10) };
     await waitFor(`the creation of ${count} clusters to finish`, options, async () => {
       const secrets = await this.kube.list({ apiVersion: "v1", kind: "Secret", metadataOnly: true });
       const done = secrets.filter(
         ({ metadata }) => metadata.annotations?.[ANNOTATION.initialised] === "true",
       );
       if (done.length < count) return `${done.length} have finished`;
-      const metrics = await (await fetch(this.module.metrics)).text();
+      const metrics = await (await fetch(this.operator.metricsUrl)).text();
       return /^porpoise_queue_depth 0$/m.test(metrics) ? { value: undefined } : "the work queue is not empty";
     });
   }
 
   sampleUsage(): InstallationUsageSample {
     return {
-      controller: readProcessUsage(this.module.controller?.pid ?? 0),
-      admission: readProcessUsage(this.module.admission?.pid ?? 0),
+      controller: readProcessUsage(this.operator.controller?.pid ?? 0),
+      admission: readProcessUsage(this.operator.admission?.pid ?? 0),
       apiserver: readProcessUsage(this.api.pids.apiserver),
       nodes: readProcessUsage(this.kubelet.pid ?? 0),
-      agentRequests: this.requests,
-      at: Date.now(),
-      log: statSync(join(this.api.directory, "audit.log")).size,
+      agentRequests: this.agentRequestCount,
+      sampledAtMs: Date.now(),
+      auditLogBytes: statSync(join(this.api.directory, "audit.log")).size,
     };
   }
 
@@ -175,8 +176,8 @@ export class TestInstallation {
     predicate: (event: AuditEvent) => boolean,
   ): AuditEvent[] {
     const file = openSync(join(this.api.directory, "audit.log"), "r");
-    const bytes = Buffer.alloc(after.log - before.log);
-    readSync(file, bytes, 0, bytes.length, before.log);
+    const bytes = Buffer.alloc(after.auditLogBytes - before.auditLogBytes);
+    readSync(file, bytes, 0, bytes.length, before.auditLogBytes);
     closeSync(file);
     const lines = bytes.toString().split("\n");
     const completeLines = lines.filter((line) => line.startsWith("{") && line.endsWith("}"));
@@ -185,7 +186,7 @@ export class TestInstallation {
 
   /** Reads the total number of reconciles from the controller's metrics. */
   async countReconciles(): Promise<number> {
-    const text = await (await fetch(this.module.metrics)).text();
+    const text = await (await fetch(this.operator.metricsUrl)).text();
     const values = [...text.matchAll(/^porpoise_reconciles_total\{.*?\} (\d+)/gm)];
     return values.reduce((sum, [, value]) => sum + Number(value), 0);
   }

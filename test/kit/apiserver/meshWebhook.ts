@@ -21,7 +21,7 @@ export interface MeshWebhook {
   /** The webhook configuration, named MESH_WEBHOOK_NAME. The caller applies and deletes it. */
   readonly configuration: KubeObject;
   /** Names of the StatefulSets that were written, in order. */
-  readonly written: readonly string[];
+  readonly writtenStatefulSets: readonly string[];
   close(): void;
 }
 
@@ -33,17 +33,17 @@ interface AdmissionRequest {
 export async function startMeshWebhook({ host, namespace, image }: MeshWebhookOptions): Promise<MeshWebhook> {
   const authority = await createTestCa("mesh");
   const keyPair = await authority.issue(["mesh"], [host]);
-  const written: string[] = [];
+  const writtenStatefulSets: string[] = [];
   const server = createServer({ cert: keyPair.certificate, key: keyPair.key }, (request, response) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     request.on("end", () => {
-      const { request: asked } = JSON.parse(Buffer.concat(chunks).toString()) as {
+      const { request: admissionRequest } = JSON.parse(Buffer.concat(chunks).toString()) as {
         request: AdmissionRequest;
       };
-      written.push(asked.object.metadata.name);
+      writtenStatefulSets.push(admissionRequest.object.metadata.name);
       response.setHeader("content-type", "application/json");
-      response.end(JSON.stringify(buildAdmissionResponse(asked, image)));
+      response.end(JSON.stringify(buildAdmissionResponse(admissionRequest, image)));
     });
   });
   await new Promise<void>((done) => server.listen(0, host, done));
@@ -77,7 +77,7 @@ export async function startMeshWebhook({ host, namespace, image }: MeshWebhookOp
     server.close();
     server.closeAllConnections();
   };
-  return { configuration, written, close };
+  return { configuration, writtenStatefulSets, close };
 }
 
 /** Adds a container and a label, and changes the image pull policy, a field that Porpoise itself applies. */

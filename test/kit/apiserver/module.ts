@@ -34,8 +34,8 @@ import { formatThrownValue } from "../errors";
 
 export interface OperatorProcessOptions {
   /** Start admission, and register its webhooks. */
-  readonly webhooks?: boolean;
-  readonly controller?: boolean;
+  readonly startsWebhooks?: boolean;
+  readonly startsController?: boolean;
   /** The installation manifests. Defaults to dist/porpoise.yaml. */
   readonly manifests?: readonly KubernetesManifest[];
   /** The path of the module's bundle. By default, it is built from the sources. */
@@ -43,7 +43,7 @@ export interface OperatorProcessOptions {
   /** Added to the environment of both processes. */
   readonly env?: Readonly<Record<string, string>>;
   /** Overrides the API server URL in the module's kubeconfig, so that a test can insert a proxy. */
-  readonly server?: string;
+  readonly serverUrl?: string;
 }
 
 export interface OperatorProcesses {
@@ -52,9 +52,9 @@ export interface OperatorProcesses {
   /** The kubeconfig of the controller's ServiceAccount. */
   readonly kubeconfig: string;
   /** The URL of the controller's metrics. */
-  readonly metrics: string;
+  readonly metricsUrl: string;
   /** The URL of the admission server's metrics. */
-  readonly admissionMetrics: string;
+  readonly admissionMetricsUrl: string;
   /** Stops the controller with the signal and starts a new one. */
   readonly restartController: (signal?: NodeJS.Signals) => Promise<BackgroundProcess>;
   readonly stop: () => Promise<void>;
@@ -75,28 +75,29 @@ export async function startOperatorProcesses(
   const manifests = options.manifests ?? (await loadInstallManifests());
   const bundle = options.bundle ?? (await bundlePeprModule(join(directory, "module.js")));
   await installServiceAccounts(kubeconfig, manifests, parseWatchedNamespaces(options.env ?? {}));
-  const account = {
-    admission: await writeServiceAccountKubeconfig(kubeconfig, "admission", options.server),
-    controller: await writeServiceAccountKubeconfig(kubeconfig, "controller", options.server),
+  const kubeconfigs = {
+    admission: await writeServiceAccountKubeconfig(kubeconfig, "admission", options.serverUrl),
+    controller: await writeServiceAccountKubeconfig(kubeconfig, "controller", options.serverUrl),
   };
-  const [https = 0, watcher = 0, metrics = 0, admissionMetrics = 0] = await findFreePorts(4);
+  const [httpsPort = 0, watcher = 0, metricsPort = 0, admissionMetrics = 0] = await findFreePorts(4);
   const children: { controller?: BackgroundProcess; admission?: BackgroundProcess } = {};
-  const base = { directory, bundle, account, manifests, env: options.env ?? {} };
-  const startController = () => startProcess({ ...base, name: "controller", https: watcher, metrics });
+  const base = { directory, bundle, kubeconfigs, manifests, env: options.env ?? {} };
+  const startController = () =>
+    startProcess({ ...base, name: "controller", httpsPort: watcher, metricsPort });
   const stop = async (): Promise<void> => {
     await Promise.all([children.controller?.stop("SIGKILL"), children.admission?.stop("SIGKILL")]);
   };
   try {
-    if (options.webhooks === true) {
+    if (options.startsWebhooks === true) {
       children.admission = await startProcess({
         ...base,
         name: "admission",
-        https,
-        metrics: admissionMetrics,
+        httpsPort,
+        metricsPort: admissionMetrics,
       });
-      await installWebhooks({ kubeconfig, manifests, https, bundle });
+      await installWebhooks({ kubeconfig, manifests, httpsPort, bundle });
     }
-    if (options.controller === true) children.controller = await startController();
+    if (options.startsController === true) children.controller = await startController();
   } catch (error) {
     await stop();
     throw error;
@@ -108,9 +109,9 @@ export async function startOperatorProcesses(
     get admission() {
       return children.admission;
     },
-    kubeconfig: account.controller,
-    metrics: `http://127.0.0.1:${metrics}/metrics`,
-    admissionMetrics: `http://127.0.0.1:${admissionMetrics}/metrics`,
+    kubeconfig: kubeconfigs.controller,
+    metricsUrl: `http://127.0.0.1:${metricsPort}/metrics`,
+    admissionMetricsUrl: `http://127.0.0.1:${admissionMetrics}/metrics`,
     restartController: async (signal = "SIGKILL") => {
       await children.controller?.stop(signal);
       return (children.controller = await startController());
@@ -187,15 +188,15 @@ interface ProcessInput {
   readonly name: "controller" | "admission";
   readonly directory: string;
   readonly bundle: string;
-  readonly account: Readonly<Record<keyof typeof SERVICE_ACCOUNTS, string>>;
+  readonly kubeconfigs: Readonly<Record<keyof typeof SERVICE_ACCOUNTS, string>>;
   readonly manifests: readonly KubernetesManifest[];
-  readonly https: number;
-  readonly metrics: number;
+  readonly httpsPort: number;
+  readonly metricsPort: number;
   readonly env: Readonly<Record<string, string>>;
 }
 
 async function startProcess(input: ProcessInput): Promise<BackgroundProcess> {
-  const { name, directory, bundle, account, https, metrics } = input;
+  const { name, directory, bundle, kubeconfigs, httpsPort, metricsPort } = input;
   const files = getPkiFilePaths(directory);
   const ca = readFileSync(files.cert("ca"), "utf8");
   const child = startBackgroundProcess({
@@ -207,21 +208,21 @@ async function startProcess(input: ProcessInput): Promise<BackgroundProcess> {
       // There is no kubelet to fetch the npm packages, so the generated pods use the Porpoise image.
       PORPOISE_IMAGE: LOCAL_IMAGE_NAMES.porpoise("test"),
       NODE_PATH: ROOT_MODULES,
-      KUBECONFIG: account[name],
+      KUBECONFIG: kubeconfigs[name],
       PEPR_WATCH_MODE: String(name === "controller"),
       PEPR_API_PATH: API_PATH,
       SSL_KEY_PATH: files.key("webhooks"),
       SSL_CERT_PATH: files.cert("webhooks"),
       PORPOISE_TEST_PORTS: JSON.stringify({
-        [input.env["PORPOISE_WEBHOOK_PORT"] ?? 3000]: https,
-        8081: metrics,
+        [input.env["PORPOISE_WEBHOOK_PORT"] ?? 3000]: httpsPort,
+        8081: metricsPort,
       }),
       ...input.env,
     },
   });
   // /healthz returns 404 until Pepr has read its store and is serving the webhooks.
   await waitForProcessReady(child, STARTUP_TIMEOUT_MS, () =>
-    isHttpsEndpointHealthy({ port: https, path: "/healthz", ca }),
+    isHttpsEndpointHealthy({ port: httpsPort, path: "/healthz", ca }),
   );
   return child;
 }
@@ -268,10 +269,10 @@ interface Webhook {
 async function installWebhooks(where: {
   readonly kubeconfig: string;
   readonly manifests: readonly KubernetesManifest[];
-  readonly https: number;
+  readonly httpsPort: number;
   readonly bundle: string;
 }): Promise<void> {
-  const { kubeconfig, manifests, https, bundle } = where;
+  const { kubeconfig, manifests, httpsPort, bundle } = where;
   const caBundle = Buffer.from(readFileSync(getPkiFilePaths(dirname(kubeconfig)).cert("ca"))).toString(
     "base64",
   );
@@ -279,7 +280,7 @@ async function installWebhooks(where: {
   const kube = createKubeClientFromFile(kubeconfig);
   for (const manifest of manifests.filter(({ kind }) => kind.endsWith("WebhookConfiguration"))) {
     const isMutating = manifest.kind.startsWith("Mutating");
-    const url = `https://127.0.0.1:${https}/${isMutating ? "mutate" : "validate"}/${API_PATH}`;
+    const url = `https://127.0.0.1:${httpsPort}/${isMutating ? "mutate" : "validate"}/${API_PATH}`;
     const rules = buildWebhookRules(
       bindings.filter((one) => (isMutating ? one.isMutate : one.isValidate) === true),
     );

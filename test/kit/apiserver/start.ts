@@ -47,7 +47,7 @@ export interface TestApiServer {
   readonly directory: string;
   readonly pids: { readonly apiserver: number; readonly etcd: number };
   /** Returns the requests so far. The list is empty unless the `audit` option is set. */
-  readonly audit: () => AuditEvent[];
+  readonly readAuditLog: () => AuditEvent[];
   readonly stop: () => Promise<void>;
 }
 
@@ -57,7 +57,7 @@ export interface ApiServerOptions {
   /** Runs kube-controller-manager with exactly these controllers, such as "garbage-collector-controller". */
   readonly controllers?: readonly string[];
   /** Admission plugins to enable in addition to the defaults. */
-  readonly plugins?: readonly string[];
+  readonly admissionPlugins?: readonly string[];
 }
 
 /** The fields of an audit.k8s.io/v1 Event that tests use. */
@@ -133,7 +133,7 @@ async function startOnce(options: ApiServerOptions): Promise<TestApiServer> {
       `--bind-address=${LOOPBACK}`,
       // Endpoints with a loopback address are invalid, so the reconciler would fail repeatedly.
       "--endpoint-reconciler-type=none",
-      ...(options.plugins ?? []).map((plugin) => `--enable-admission-plugins=${plugin}`),
+      ...(options.admissionPlugins ?? []).map((plugin) => `--enable-admission-plugins=${plugin}`),
       ...audit,
     ]);
     const ca = readFileSync(files.cert("ca"), "utf8");
@@ -146,7 +146,7 @@ async function startOnce(options: ApiServerOptions): Promise<TestApiServer> {
         buildControllerManagerCommand(directory, manager, options.controllers),
       );
     const pids = { apiserver: apiserver.pid, etcd: etcd.pid };
-    return { kubeconfig, url, directory, pids, audit: () => readAudit(directory), stop };
+    return { kubeconfig, url, directory, pids, readAuditLog: () => readAudit(directory), stop };
   } catch (error) {
     await stop();
     throw error;

@@ -23,9 +23,9 @@ const DEFAULT_NET = 61;
 const FROZEN_MS = 15_000;
 
 export async function startLoopbackTarget(
-  options: Pick<LoopbackClusterOptions, "timing" | "env" | "config" | "net"> = {},
+  options: Pick<LoopbackClusterOptions, "timing" | "env" | "config" | "subnet"> = {},
 ): Promise<ApplicationTestCluster> {
-  const cluster = await LoopbackCluster.start({ net: DEFAULT_NET, template: true, ...options });
+  const cluster = await LoopbackCluster.start({ subnet: DEFAULT_NET, usesCachedData: true, ...options });
   try {
     return await createTarget(cluster);
   } catch (error) {
@@ -54,16 +54,16 @@ async function createTarget(cluster: LoopbackCluster): Promise<ApplicationTestCl
   await waitUntil("the application's account", () => queryPrimary("SELECT 1").then(() => true));
   return {
     login: { ...TEST_MYSQL_ACCOUNTS.app, host: cluster.name, ip: "127.0.0.1", port: service.port, ca },
-    listen: "127.0.0.1",
+    listenAddress: "127.0.0.1",
     wrapCommand: (command) => [...command],
-    async mount(folder) {
+    async mountSecret(folder) {
       await mkdir(folder, { recursive: true });
       await writeFile(join(folder, "password"), password);
       await writeFile(join(folder, "ca.crt"), ca);
       return () => undefined;
     },
     waitUntilHealthy: async () => void (await cluster.waitForPrimary()),
-    inject: async (fault) => inject(await cluster.waitForPrimary(), fault),
+    injectFault: async (fault) => inject(await cluster.waitForPrimary(), fault),
     query: queryPrimary,
     async close() {
       service.close();

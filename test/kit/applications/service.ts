@@ -8,10 +8,10 @@ export interface ServiceEndpoint {
 }
 
 export class LoopbackService {
-  private readonly ends = new Set<Socket>();
+  private readonly sockets = new Set<Socket>();
   private readonly server: Server;
 
-  private constructor(private readonly endpoint: () => Promise<ServiceEndpoint | undefined>) {
+  private constructor(private readonly resolveEndpoint: () => Promise<ServiceEndpoint | undefined>) {
     this.server = createServer((client) => void this.forward(client));
   }
 
@@ -32,12 +32,12 @@ export class LoopbackService {
 
   close(): void {
     this.server.close();
-    for (const socket of this.ends) socket.destroy();
+    for (const socket of this.sockets) socket.destroy();
   }
 
   private async forward(client: Socket): Promise<void> {
     this.trackSocket(client);
-    const to = await this.endpoint();
+    const to = await this.resolveEndpoint();
     if (to === undefined) return void client.resetAndDestroy();
     const upstream = connect(to);
     this.trackSocket(upstream);
@@ -49,9 +49,9 @@ export class LoopbackService {
   }
 
   private trackSocket(socket: Socket): void {
-    this.ends.add(socket);
+    this.sockets.add(socket);
     socket.setNoDelay(true);
     socket.on("error", () => undefined);
-    socket.on("close", () => this.ends.delete(socket));
+    socket.on("close", () => this.sockets.delete(socket));
   }
 }

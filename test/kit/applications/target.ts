@@ -28,18 +28,18 @@ export type ApplicationFault = (typeof APPLICATION_FAULTS)[number] | typeof CRED
 export interface ApplicationTestCluster {
   readonly login: ApplicationLogin;
   /** The address that the applications listen on. */
-  readonly listen: string;
+  readonly listenAddress: string;
   /** Wraps a command so that it runs where the Service is reachable. */
   readonly wrapCommand: (command: readonly string[]) => string[];
   /**
    * Keeps `password` and `ca.crt` in the folder up to date, like a mounted Secret. Returns a function that
    * stops the updates.
    */
-  mount(folder: string): Promise<() => void>;
+  mountSecret(folder: string): Promise<() => void>;
   /** Waits until there is a primary and all members replicate from it. */
   waitUntilHealthy(): Promise<void>;
   /** Injects the fault into the current primary. */
-  inject(fault: ApplicationFault): Promise<RevertApplicationFault>;
+  injectFault(fault: ApplicationFault): Promise<RevertApplicationFault>;
   /** Runs a query on the primary as the application account. */
   query(statement: string): Promise<Record<string, unknown>[]>;
   close(): Promise<void>;

@@ -16,7 +16,7 @@ export interface ArchiverProcessOptions extends Partial<ArchiverConfig> {
   /** The archiver's working directory. */
   readonly directory: string;
   /** The parent of the `store` directory. */
-  readonly home: string;
+  readonly storeParentDirectory: string;
   readonly clusterId: string;
   readonly port: number;
   readonly password: string;
@@ -27,12 +27,12 @@ export interface ArchiverProcessOptions extends Partial<ArchiverConfig> {
 export class ArchiverProcess {
   private constructor(
     private readonly job: BackupJobProcess,
-    private readonly log: string,
+    private readonly archiveDirectory: string,
   ) {}
 
   static start({
     directory,
-    home,
+    storeParentDirectory,
     clusterId,
     port,
     password,
@@ -43,7 +43,7 @@ export class ArchiverProcess {
     for (const each of [account, scratch]) mkdirSync(each, { recursive: true });
     writeFileSync(join(account, "repl-username"), "porpoise_repl");
     writeFileSync(join(account, "repl-password"), password);
-    const store = join(home, "store");
+    const store = join(storeParentDirectory, "store");
     const config: ArchiverConfig = {
       store: { kind: "directory", path: store },
       clusterId,
@@ -67,14 +67,14 @@ export class ArchiverProcess {
 
   /** Waits until the latest reported state satisfies the predicate, and returns that state. */
   async waitForState(
-    what: string,
+    description: string,
     predicate: (state: ArchiveState) => boolean,
     limitMs = 120_000,
   ): Promise<ArchiveState> {
     const last = (): ArchiveState | undefined => this.states.at(-1);
     try {
       await waitUntil(
-        `archiver state: ${what}`,
+        `archiver state: ${description}`,
         () => last() !== undefined && predicate(last() as ArchiveState),
         limitMs,
       );
@@ -86,29 +86,29 @@ export class ArchiverProcess {
 
   async kill(): Promise<void> {
     this.job.child.kill("SIGKILL");
-    await this.job.ended;
+    await this.job.exit;
   }
 
   /** Stops the archiver gracefully, so that it uploads a final segment, and returns its exit code. */
   async stop(): Promise<number | null> {
     this.job.child.kill("SIGTERM");
-    return (await this.job.ended).code;
+    return (await this.job.exit).code;
   }
 
-  get reached(): ArchiveCheckpoint | undefined {
-    const file = join(this.log, ARCHIVE_CHECKPOINT_FILE);
+  get lastCheckpoint(): ArchiveCheckpoint | undefined {
+    const file = join(this.archiveDirectory, ARCHIVE_CHECKPOINT_FILE);
     return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ArchiveCheckpoint) : undefined;
   }
 
   /** The archived segments, in order. */
-  get pieces(): readonly ArchiveSegment[] {
-    return readdirSync(this.log)
+  get segments(): readonly ArchiveSegment[] {
+    return readdirSync(this.archiveDirectory)
       .filter((name) => /^\d+\.json$/.test(name))
       .sort()
-      .map((name) => JSON.parse(readFileSync(join(this.log, name), "utf8")) as ArchiveSegment);
+      .map((name) => JSON.parse(readFileSync(join(this.archiveDirectory, name), "utf8")) as ArchiveSegment);
   }
 
   get folder(): string {
-    return this.log;
+    return this.archiveDirectory;
   }
 }

@@ -30,13 +30,13 @@ export interface BackupJobExit {
 
 export class BackupJobProcess {
   readonly progress: JobProgress[] = [];
-  readonly ended: Promise<BackupJobExit>;
+  readonly exit: Promise<BackupJobExit>;
   private output = "";
 
   constructor(readonly child: ChildProcess) {
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding("utf8").on("data", (text: string) => (this.output += text));
-    this.ended = new Promise((resolve) => {
+    this.exit = new Promise((resolve) => {
       child.once("close", (code) => resolve({ code, result: this.lines().at(-1) as BackupJobResult }));
     });
   }
@@ -71,10 +71,10 @@ export function writeMysqldWrapperScript(directory: string, { command, config }:
 
 export interface BackupJobProcessOptions {
   /** A command prefix, such as the `nsenter …` in `nsenter … node backup.js`. */
-  readonly leading?: readonly string[];
+  readonly commandPrefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** The bundle to run. Defaults to that of this checkout. */
-  readonly program?: string;
+  readonly bundle?: string;
 }
 
 /** Starts `backup.js <command>`. Its configuration and temporary files go into `directory`. */
@@ -82,7 +82,7 @@ export function startBackupJobProcess(
   directory: string,
   command: string,
   config: object,
-  { leading = [], env: more = {}, program = PROGRAM }: BackupJobProcessOptions = {},
+  { commandPrefix = [], env: more = {}, bundle = PROGRAM }: BackupJobProcessOptions = {},
 ): BackupJobProcess {
   const temporary = join(directory, "tmp");
   mkdirSync(temporary, { recursive: true });
@@ -94,7 +94,7 @@ export function startBackupJobProcess(
     PORPOISE_TERMINATION_LOG: "/dev/null",
     ...more,
   };
-  const [first = POD_NODE_BINARY, ...rest] = [...leading, POD_NODE_BINARY, program, command, file];
+  const [first = POD_NODE_BINARY, ...rest] = [...commandPrefix, POD_NODE_BINARY, bundle, command, file];
   return new BackupJobProcess(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
 }
 
@@ -128,7 +128,7 @@ export function prepareBackupJobConfig(
     account,
     scratch,
     tls: join(cluster.directory, "agent-tls"),
-    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)],
+    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)],
     ...more,
   };
 }
@@ -148,11 +148,11 @@ export const buildJobEncryptionConfig = (
 });
 
 export function prepareRestoreJobConfig(
-  cluster: Pick<LoopbackCluster, "directory" | "install">,
+  cluster: Pick<LoopbackCluster, "directory" | "mysqlPackage">,
   more: Omit<RestoreJobConfig, "mysqld">,
 ): RestoreJobConfig {
   mkdirSync(more.data, { recursive: true });
-  return { mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)], ...more };
+  return { mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)], ...more };
 }
 
 export const listLeftoverFiles = (directory: string): string[] =>

@@ -36,7 +36,7 @@ export class BinlogHistoryServer {
   private server: JobMysqld | undefined;
 
   constructor(
-    private readonly program: JobMysqldConfig,
+    private readonly mysqldConfig: JobMysqldConfig,
     readonly datadir: string,
     private readonly options: JobMysqldOptions,
   ) {}
@@ -48,14 +48,14 @@ export class BinlogHistoryServer {
       () => false,
     );
     if (!isThere) {
-      await JobMysqld.initialise(this.program, this.datadir, {});
-      const server = await JobMysqld.start(this.program, this.datadir, {});
+      await JobMysqld.initialise(this.mysqldConfig, this.datadir, {});
+      const server = await JobMysqld.start(this.mysqldConfig, this.datadir, {});
       await server.query(REGISTER_HASHING_COMPONENT);
       await server.stop();
     }
     const own = { sql_mode: DEFAULT_SQL_MODE, disabled_storage_engines: DISABLED_STORAGE_ENGINES };
     const log = { ...own, disable_log_bin: "OFF", log_bin: "binlog", gtid_mode: "ON" };
-    this.server = await JobMysqld.start(this.program, this.datadir, { ...log, ...this.options });
+    this.server = await JobMysqld.start(this.mysqldConfig, this.datadir, { ...log, ...this.options });
     return this;
   }
 
@@ -65,7 +65,7 @@ export class BinlogHistoryServer {
     return rows;
   }
 
-  async executed(): Promise<GtidSet> {
+  async executedGtids(): Promise<GtidSet> {
     return parseGtidSet(String((await this.sql("SELECT @@GLOBAL.gtid_executed gtids"))[0]?.["gtids"]));
   }
 
@@ -143,14 +143,14 @@ export async function storeDatadirAsBackup(
 
 /** Archives the transactions that are not in `known`, in segments of `size` transactions. */
 export async function archiveNewTransactions(
-  shelf: TestBackupLocation,
+  location: TestBackupLocation,
   server: BinlogHistoryServer,
   known: GtidSet,
   size: number,
 ): Promise<GtidSet> {
-  const pieces = new BinlogSegmentStore(shelf.store, shelf.clusterId, shelf.key);
+  const segments = new BinlogSegmentStore(location.store, location.clusterId, location.key);
   const left = (await server.transactions()).filter(({ gtid }) => !hasGtid(known, gtid));
-  const have = (await pieces.list()).filter(({ key }) => /^\d+\.json$/.test(key)).length;
+  const have = (await segments.list()).filter(({ key }) => /^\d+\.json$/.test(key)).length;
   let before = known;
   for (let number = have + 1; left.length > 0; number += 1) {
     const file = left[0]?.file ?? "";
@@ -158,17 +158,17 @@ export async function archiveNewTransactions(
     const own = left.splice(0, Math.min(size, end < 0 ? left.length : end));
     const [first, last] = [own[0]!, own.at(-1)!];
     const gtids = parseGtidSet(own.map(({ gtid }) => gtid).join(","));
-    const facts = {
+    const metadata = {
       before: formatGtidSet(before),
       gtids: formatGtidSet(gtids),
       version: TESTED_MYSQL_VERSION,
       serverUuid: "",
-      firstCommit: formatCommitTime(first.committed),
-      lastCommit: formatCommitTime(last.committed),
+      firstCommit: formatCommitTime(first.committedMicros),
+      lastCommit: formatCommitTime(last.committedMicros),
     };
-    const data = readBinlogRange(file, first.offset, last.end);
-    const piece = await pieces.add(number, { data, facts });
-    if (piece) before = unionGtidSets(before, getGtidsAfterSegment(piece));
+    const data = readBinlogRange(file, first.offset, last.endOffset);
+    const segment = await segments.add(number, { data, metadata });
+    if (segment) before = unionGtidSets(before, getGtidsAfterSegment(segment));
   }
   return before;
 }

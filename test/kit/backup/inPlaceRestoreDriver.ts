@@ -8,42 +8,42 @@ import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
 import { waitUntil } from "../waits";
 
 export class InPlaceRestoreDriver {
-  private next = 0;
+  private swapCount = 0;
 
   constructor(
     private readonly cluster: LoopbackCluster,
     /** The instance whose volume holds the staged data. */
-    private readonly chosen: LoopbackInstance,
+    private readonly stagingInstance: LoopbackInstance,
   ) {}
 
   async sendRequest(
     request: InPlaceRestoreRequest,
-  ): Promise<{ readonly status: number; readonly answer: unknown }> {
-    const { status, body } = await this.chosen.requestAgent("POST", "/v1/restore", request, 60_000);
-    return { status, answer: JSON.parse(body) };
+  ): Promise<{ readonly status: number; readonly response: unknown }> {
+    const { status, body } = await this.stagingInstance.requestAgent("POST", "/v1/restore", request, 60_000);
+    return { status, response: JSON.parse(body) };
   }
 
   /** Stops the cluster, waits until it has no primary and requests the swap. Returns the new cluster ID. */
   async requestSwap(take: "prepared" | "former"): Promise<string> {
-    this.next += 1;
-    const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.next).padStart(2, "0")}`;
+    this.swapCount += 1;
+    const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.swapCount).padStart(2, "0")}`;
     await this.cluster.putIntent({ stopped: true });
     await waitUntil("every member to stop accepting writes", async () => {
       const all = await Promise.all(this.cluster.instances.map((each) => each.status()));
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
     const ordered = await this.sendRequest({ step: "swap", take, clusterId });
-    expect(ordered).toEqual({ status: 200, answer: { done: false, keepsAccounts: true } });
+    expect(ordered).toEqual({ status: 200, response: { done: false, keepsAccounts: true } });
     return clusterId;
   }
 
   /** Waits for the chosen member to become the new cluster's primary, then has the others clone it. */
   async completeSwap(clusterId: string): Promise<void> {
-    const { cluster, chosen } = this;
+    const { cluster, stagingInstance } = this;
     await waitUntil(
       "the restored cluster to accept writes",
       async () => {
-        const status = await chosen.status().catch(() => undefined);
+        const status = await stagingInstance.status().catch(() => undefined);
         return status?.clusterId === clusterId && status.role === "primary" && status.ready;
       },
       120_000,

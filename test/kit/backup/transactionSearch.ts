@@ -75,7 +75,7 @@ export async function runTransactionsCommand(
       return startPodCommand(searched.cluster, pod, words.slice(words.indexOf("--") + 1), input);
     },
     program: KUBECTL_PLUGIN_PROGRAM,
-    verbs: [transactionsCommand],
+    commands: [transactionsCommand],
   };
   const code = await runCommandLine(["transactions", searched.cluster.name, ...flags], host as CliHost);
   return { ...texts, code };

@@ -74,7 +74,7 @@ export interface BinlogAccess {
   readonly password: string;
   readonly ca: string;
   /** A command prefix that enters the network from which those addresses can be reached. */
-  readonly enterNetwork?: readonly string[];
+  readonly netnsCommand?: readonly string[];
 }
 
 type Change = Readonly<{ before?: Item | null; after?: Item | null }>;
@@ -207,9 +207,9 @@ export class ConsumerHost {
 
   /** Runs a shell script with a private hosts file, which resolves the Services' names. */
   private start(name: string, script: string): ChildProcess {
-    const { enterNetwork = [], password } = this.access;
+    const { netnsCommand = [], password } = this.access;
     const shell = ["unshare", "--mount", "sh", "-ec", `mount --bind hosts /etc/hosts\n${script}`];
-    const [program = "", ...args] = [...enterNetwork, ...shell];
+    const [program = "", ...args] = [...netnsCommand, ...shell];
     const child = spawn(program, args, {
       cwd: this.directory,
       env: { PATH: process.env["PATH"], MYSQL_PWD: password, PYTHONPATH: this.libraries },

@@ -13,7 +13,7 @@ const CATCH_UP_MS = 120_000;
 export interface CdcFailover {
   readonly name: string;
   /** Whether the fault leaves transactions on the primary that no other member has. */
-  readonly discards: boolean;
+  readonly discardsTransactions: boolean;
   /** Resolves when there is a new term and every member is back. */
   run(): Promise<void>;
 }
@@ -47,7 +47,8 @@ export async function runCdcScenario(
       console.log(
         `failover ${at + 1}, ${failover.name}; discarded transactions at the control: ${discarded ?? "not run"}`,
       );
-      if (failover.discards) expect.soft(discarded, `the control in failover ${at + 1}`).toBeGreaterThan(0);
+      if (failover.discardsTransactions)
+        expect.soft(discarded, `the control in failover ${at + 1}`).toBeGreaterThan(0);
     }
     stop.abort();
     const acknowledged = (await Promise.all(writers)).flat();
@@ -60,8 +61,8 @@ export async function runCdcScenario(
       ),
     ).toEqual([]);
     for (const consumer of consumers) {
-      const [held, wanted] = [formatItems(await consumer.readItems()), formatItems(items)];
-      const difference = { extra: subtract(held, wanted), missing: subtract(wanted, held) };
+      const [actual, expected] = [formatItems(await consumer.readItems()), formatItems(items)];
+      const difference = { extra: subtract(actual, expected), missing: subtract(expected, actual) };
       expect.soft(difference, consumer.name).toEqual({ extra: [], missing: [] });
     }
     expect(host.snapshotRows, "Debezium takes no second snapshot").toBe(snapshotRows);
@@ -78,7 +79,7 @@ async function runFailover(
   failover: CdcFailover,
   at: number,
 ): Promise<number | undefined> {
-  if (!failover.discards) return void (await failover.run());
+  if (!failover.discardsTransactions) return void (await failover.run());
   // Each control is new, because the GTIDs of discarded transactions can permanently stop an earlier one.
   const control = host.startPython("control", await readExecutedGtids(connect));
   await waitUntilCurrent(connect, [control], `before-${at}`);

@@ -30,7 +30,7 @@ export interface BinlogClientOptions {
 export interface BinlogStream {
   readonly requestedAtMs: number;
   endedAtMs?: number;
-  events: number;
+  eventCount: number;
 }
 
 const MAX_CONNECTIONS = 1_000;
@@ -77,7 +77,7 @@ export class BinlogClient {
     const [[row]] = await connection.query<RowDataPacket[]>("SELECT @@global.gtid_executed executed");
     socket.pause();
     socket.removeAllListeners("data");
-    const stream: BinlogStream = { requestedAtMs: performance.now(), events: 0 };
+    const stream: BinlogStream = { requestedAtMs: performance.now(), eventCount: 0 };
     this.streams.push(stream);
     writePacket(
       socket,
@@ -93,7 +93,7 @@ export class BinlogClient {
       const isFatal = packet[0] === ERROR_PACKET && packet.readUInt16LE(1) === FATAL_ERROR;
       if (isFatal && !ignoresFatalError) this.hasStopped = true;
       if (packet[0] !== 0) return;
-      stream.events += 1;
+      stream.eventCount += 1;
       if (!semiSync) continue;
       // After the status byte come the magic number and a flag that requests an acknowledgement.
       const event = packet.subarray(3);

@@ -119,7 +119,7 @@ const DEFINITE_FAILURE_CODES = new Set([
 ]);
 
 class WriterGroup {
-  private ended = false;
+  private isStopped = false;
   private readonly errors: Record<string, number> = {};
   private acknowledged = 0;
   private unknown = 0;
@@ -134,7 +134,7 @@ class WriterGroup {
   }
 
   stop(): void {
-    this.ended = true;
+    this.isStopped = true;
   }
 
   /** Writes until stop() is called. */
@@ -174,7 +174,7 @@ class WriterGroup {
     const code = getErrorCode(cause);
     this.errors[code] = (this.errors[code] ?? 0) + 1;
     const at = Date.now();
-    this.logConnection({ writer, at, what: "failed", why: `${code} after ${at - since} ms` });
+    this.logConnection({ writer, at, type: "failed", failureReason: `${code} after ${at - since} ms` });
   }
 
   /** Commits one row. If an error leaves the outcome unknown, that is logged before the error is rethrown. */
@@ -218,13 +218,13 @@ class WriterGroup {
   private async runWithReconnects(first: number, work: Work): Promise<void> {
     const { hosts } = this.settings;
     let state: Progress = "more";
-    for (let attempt = first; state === "more" && !this.ended; attempt++) {
+    for (let attempt = first; state === "more" && !this.isStopped; attempt++) {
       const connection = this.openConnection(hosts[attempt % hosts.length] ?? "", first);
       const since = Date.now();
       try {
         await callWithTimeout(this.settings.connectTimeoutMs, (callback) => connection.connect(callback));
-        this.logConnection({ writer: first, at: Date.now(), what: "greeted" });
-        while (state === "more" && !this.ended) state = await work(connection);
+        this.logConnection({ writer: first, at: Date.now(), type: "greeted" });
+        while (state === "more" && !this.isStopped) state = await work(connection);
       } catch (cause) {
         this.recordFailure(first, cause, since);
         await sleep((this.assignment.retryMs ?? RETRY_MS) * jitter());
@@ -244,7 +244,7 @@ class WriterGroup {
       socket.once("close", () => clearTimeout(timer));
       return socket.once("connect", () => {
         clearTimeout(timer);
-        this.logConnection({ writer, at: Date.now(), what: "reached" });
+        this.logConnection({ writer, at: Date.now(), type: "reached" });
       });
     };
     const connection = createConnection({ host, port, user, password, database, ssl: this.ssl, stream });
@@ -260,16 +260,16 @@ function getErrorCode(cause: unknown): string {
 
 /** Runs assignments in sequence. Each starts when all writers of the previous one have stopped. */
 class AssignmentQueue {
-  private current: WriterGroup | undefined;
-  private running: Promise<void> = Promise.resolve();
+  private currentGroup: WriterGroup | undefined;
+  private completion: Promise<void> = Promise.resolve();
 
   constructor(private readonly settings: WriterProcessSettings) {}
 
   begin(assignment: WriterAssignment): void {
-    this.current?.stop();
+    this.currentGroup?.stop();
     const writers = new WriterGroup(this.settings, assignment);
-    this.current = writers;
-    this.running = this.running
+    this.currentGroup = writers;
+    this.completion = this.completion
       .then(() => writers.run())
       .then((totals) => console.log(JSON.stringify(totals)))
       .catch((cause: unknown) => {
@@ -279,7 +279,7 @@ class AssignmentQueue {
   }
 
   end(): void {
-    this.current?.stop();
+    this.currentGroup?.stop();
   }
 }
 

@@ -6,7 +6,7 @@ import { isDataConsistent, evaluateDataConsistency, formatConsistencyReport } fr
 const A = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const copy = (instance: string, over: Partial<InstanceDataSnapshot> = {}): InstanceDataSnapshot => ({
   instance,
-  executed: `${A}:1-9`,
+  executedGtids: `${A}:1-9`,
   checksums: { "app.porpoise_writes": "42" },
   rows: new Set(["r/0/1", "r/0/2"]),
   ...over,
@@ -26,7 +26,7 @@ describe("evaluateDataConsistency", () => {
       instances: 2,
       tables: 1,
       acknowledged: 2,
-      unknown: 0,
+      unknownCommits: 0,
       lost: [],
       divergent: [],
     });
@@ -36,55 +36,65 @@ describe("evaluateDataConsistency", () => {
     );
   });
 
-  const bad: { name: string; copies: InstanceDataSnapshot[]; entries: WriteLogEntry[]; text: RegExp }[] = [
+  const bad: {
+    name: string;
+    snapshots: InstanceDataSnapshot[];
+    entries: WriteLogEntry[];
+    expectedMessage: RegExp;
+  }[] = [
     {
       name: "an acknowledged row is missing on one instance",
-      copies: [copy("shop-0"), copy("shop-1", { rows: new Set(["r/0/1"]) })],
+      snapshots: [copy("shop-0"), copy("shop-1", { rows: new Set(["r/0/1"]) })],
       entries: [entry(1), entry(2)],
-      text: /^1 acknowledged row missing, 0 instances diverged: r\/0\/2 on shop-1$/,
+      expectedMessage: /^1 acknowledged row missing, 0 instances diverged: r\/0\/2 on shop-1$/,
     },
     {
       name: "a checksum differs",
-      copies: [copy("shop-0"), copy("shop-1", { checksums: { "app.porpoise_writes": "43" } })],
+      snapshots: [copy("shop-0"), copy("shop-1", { checksums: { "app.porpoise_writes": "43" } })],
       entries: [entry(1)],
-      text: /shop-1 differs from shop-0: app.porpoise_writes has checksum 43 instead of 42$/,
+      expectedMessage: /shop-1 differs from shop-0: app.porpoise_writes has checksum 43 instead of 42$/,
     },
     {
       name: "a table is missing",
-      copies: [copy("shop-0"), copy("shop-1", { checksums: {} })],
+      snapshots: [copy("shop-0"), copy("shop-1", { checksums: {} })],
       entries: [entry(1)],
-      text: /app.porpoise_writes has checksum none instead of 42$/,
+      expectedMessage: /app.porpoise_writes has checksum none instead of 42$/,
     },
     {
       name: "an instance has an extra transaction",
-      copies: [copy("shop-0"), copy("shop-1", { executed: `${A}:1-10` })],
+      snapshots: [copy("shop-0"), copy("shop-1", { executedGtids: `${A}:1-10` })],
       entries: [entry(1)],
-      text: /gtid_executed .*:1-10 instead of .*:1-9$/,
+      expectedMessage: /gtid_executed .*:1-10 instead of .*:1-9$/,
     },
     {
       name: "nothing was acknowledged",
-      copies: [copy("shop-0")],
+      snapshots: [copy("shop-0")],
       entries: [],
-      text: /nothing to check$/,
+      expectedMessage: /nothing to check$/,
     },
-    { name: "there is no instance", copies: [], entries: [entry(1)], text: /missing, 0 instances diverged/ },
+    {
+      name: "there is no instance",
+      snapshots: [],
+      entries: [entry(1)],
+      expectedMessage: /missing, 0 instances diverged/,
+    },
   ];
-  test.each(bad)("fails when $name", ({ copies, entries, text }) => {
-    const verdict = evaluateDataConsistency(copies, written(...entries));
+  test.each(bad)("fails when $name", ({ snapshots, entries, expectedMessage }) => {
+    const verdict = evaluateDataConsistency(snapshots, written(...entries));
     expect(isDataConsistent(verdict)).toBe(false);
-    if (copies.length > 0) expect(formatConsistencyReport(verdict)).toMatch(text);
+    if (snapshots.length > 0) expect(formatConsistencyReport(verdict)).toMatch(expectedMessage);
   });
 
   test("a row of unknown outcome may be missing", () => {
     const verdict = evaluateDataConsistency([copy("shop-0")], written(entry(1), entry(7, "unknown")));
-    expect([verdict.unknown, isDataConsistent(verdict)]).toEqual([1, true]);
+    expect([verdict.unknownCommits, isDataConsistent(verdict)]).toEqual([1, true]);
   });
 
   test("treats differently formatted GTID sets as equal", () => {
     const B = A.replaceAll("a", "b");
     const copies = [
-      copy("shop-0", { executed: `${A}:1-9,${B}:1` }),
-      copy("shop-1", { executed: `${B}:1,${A}:1-5:6-9` }),
+      copy("shop-0", { executedGtids: `${A}:1-9,${B}:1` }),
+      copy("shop-1", { executedGtids: `${B}:1,${A}:1-5:6-9` }),
     ];
     expect(evaluateDataConsistency(copies, written(entry(1))).divergent).toEqual([]);
   });

@@ -23,7 +23,7 @@ export interface DataConsistencyReport {
   readonly tables: number;
   readonly acknowledged: number;
   /** The number of commits of unknown outcome. Each must be on all instances or on none. */
-  readonly unknown: number;
+  readonly unknownCommits: number;
   /** Acknowledged rows that at least one instance lacks. */
   readonly lost: readonly string[];
   /** How instances differ from the first. */
@@ -46,7 +46,7 @@ export function evaluateDataConsistency(
     instances: snapshots.length,
     tables: Object.keys(snapshots[0]?.checksums ?? {}).length,
     acknowledged: acknowledged.length,
-    unknown: entries.length - acknowledged.length,
+    unknownCommits: entries.length - acknowledged.length,
     lost,
     divergent: snapshots
       .slice(1)
@@ -56,8 +56,8 @@ export function evaluateDataConsistency(
 
 function describeDifferences(first: InstanceDataSnapshot, other: InstanceDataSnapshot): string[] {
   const found: string[] = [];
-  if (!areGtidSetsEqual(first.executed, other.executed)) {
-    found.push(`gtid_executed ${other.executed} instead of ${first.executed}`);
+  if (!areGtidSetsEqual(first.executedGtids, other.executedGtids)) {
+    found.push(`gtid_executed ${other.executedGtids} instead of ${first.executedGtids}`);
   }
   for (const table of new Set([...Object.keys(first.checksums), ...Object.keys(other.checksums)])) {
     const [a, b] = [first.checksums[table], other.checksums[table]];
@@ -101,7 +101,7 @@ export async function checkDataConsistency(
   { deadlineMs = 30_000, instances = 3 } = {},
 ): Promise<DataConsistencyReport> {
   let last: DataConsistencyReport | undefined;
-  await waitFor("identical data on all instances", { deadlineMs, everyMs: 500 }, async () => {
+  await waitFor("identical data on all instances", { deadlineMs, intervalMs: 500 }, async () => {
     // A witness holds no data.
     const pods = (await readInstancePods(ref)).filter(
       ({ instance }) => instance !== resourceNames.witness(ref.name),

@@ -16,40 +16,40 @@ const PAUSE_MS = 200;
 /** A client stays connected after this error, so that it writes as soon as the server wrongly allows it. */
 const READ_ONLY_ERROR = 1290;
 
-export interface CounterWorkloadClient<Place> {
-  readonly place: Place;
+export interface CounterWorkloadClient<ClientLocation> {
+  readonly location: ClientLocation;
   connect(): Promise<Connection>;
 }
 
-export class CounterWorkload<Place> {
-  readonly given: { readonly n: number; readonly place: Place }[] = [];
+export class CounterWorkload<ClientLocation> {
+  readonly returnedValues: { readonly value: number; readonly location: ClientLocation }[] = [];
   private isCounting = true;
-  private readonly counting: Promise<unknown>;
+  private readonly completion: Promise<unknown>;
 
-  constructor(clients: readonly CounterWorkloadClient<Place>[]) {
-    this.counting = Promise.all(clients.map((client) => this.count(client)));
+  constructor(clients: readonly CounterWorkloadClient<ClientLocation>[]) {
+    this.completion = Promise.all(clients.map((client) => this.runClient(client)));
   }
 
-  get highest(): number {
-    return this.given.reduce((most, { n }) => Math.max(most, n), 0);
+  get highestValue(): number {
+    return this.returnedValues.reduce((highest, { value }) => Math.max(highest, value), 0);
   }
 
-  get givenTwice(): number {
-    return this.given.length - new Set(this.given.map(({ n }) => n)).size;
+  get duplicateCount(): number {
+    return this.returnedValues.length - new Set(this.returnedValues.map(({ value }) => value)).size;
   }
 
   async stop(): Promise<void> {
     this.isCounting = false;
-    await this.counting;
+    await this.completion;
   }
 
-  private async count({ place, connect }: CounterWorkloadClient<Place>): Promise<void> {
+  private async runClient({ location, connect }: CounterWorkloadClient<ClientLocation>): Promise<void> {
     let connection: Connection | undefined;
     for (; this.isCounting; await sleep(PAUSE_MS)) {
       try {
         connection ??= await connect();
         const [{ insertId }] = await connection.query<ResultSetHeader>(INCREMENT_QUERY);
-        this.given.push({ n: insertId, place });
+        this.returnedValues.push({ value: insertId, location });
       } catch (error) {
         if ((error as { errno?: number }).errno === READ_ONLY_ERROR) continue;
         connection?.destroy();

@@ -41,8 +41,8 @@ interface Line {
 /** One running client program. */
 export class DriverProcess {
   readonly lines: Line[] = [];
-  private rest = "";
-  private complaints = "";
+  private partialLine = "";
+  private stderr = "";
 
   /**
    * @param pauseMs The pause between IDs sent to stdin. Undefined for a program that generates its own IDs.
@@ -52,8 +52,8 @@ export class DriverProcess {
     private readonly child: ChildProcess,
     private readonly pauseMs: number | undefined,
   ) {
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => this.read(text));
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.complaints += text));
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => this.parseOutput(text));
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
     child.stdin?.on("error", () => undefined); // `gaveUp` reports why the program exited.
     this.sendNextId(1);
   }
@@ -62,28 +62,28 @@ export class DriverProcess {
     if (this.pauseMs !== undefined) this.child.stdin?.write(`${this.name} ${n}\n`);
   }
 
-  get written(): number[] {
+  get writtenIds(): number[] {
     return this.lines.flatMap(({ n }) => n ?? []);
   }
 
   /** The end of the program's error output, if it has exited unexpectedly. */
-  get gaveUp(): string | undefined {
-    return this.child.exitCode === null ? undefined : `${this.name} exited: ${this.complaints.slice(-3_000)}`;
+  get exitError(): string | undefined {
+    return this.child.exitCode === null ? undefined : `${this.name} exited: ${this.stderr.slice(-3_000)}`;
   }
 
   stop(): void {
     this.child.kill("SIGKILL");
   }
 
-  private read(text: string): void {
-    const lines = (this.rest + text).split("\n");
-    this.rest = lines.pop() ?? "";
+  private parseOutput(text: string): void {
+    const lines = (this.partialLine + text).split("\n");
+    this.partialLine = lines.pop() ?? "";
     if (this.pauseMs === undefined)
       return void this.lines.push(...lines.map((line) => JSON.parse(line) as Line));
     for (const line of lines) {
       const n = Number(/^saved \S+ (\d+)$/.exec(line)?.[1]);
       if (Number.isNaN(n)) {
-        this.complaints += `${line}\n`; // PHP also prints errors to stdout.
+        this.stderr += `${line}\n`; // PHP also prints errors to stdout.
         continue;
       }
       this.lines.push({ at: Date.now(), n });
@@ -128,7 +128,7 @@ export class DriverSuite {
   }
 
   /** `name` is the working directory under out/. The first call needs network access. */
-  static async of(name: string): Promise<DriverSuite> {
+  static async create(name: string): Promise<DriverSuite> {
     return new DriverSuite(await prepareDebianChroot("drivers", PACKAGES), name);
   }
 
@@ -167,7 +167,7 @@ export class DriverSuite {
     const { ip, host, port, username, password, database, ca } = login;
     writeFileSync(join(this.folder, "hosts"), `127.0.0.1 localhost\n${[ip, host, ...hosts].join(" ")}\n`);
     writeFileSync(join(this.folder, "shop/ca.crt"), ca);
-    await this.java(readDocSnippet("Java", "sh").trim().split(" "));
+    await this.runJdkTool(readDocSnippet("Java", "sh").trim().split(" "));
     const env = {
       PATH: process.env["PATH"] ?? "",
       DB_host: host,
@@ -188,22 +188,23 @@ export class DriverSuite {
 
   /** Waits until each program has written `more` further rows. Throws if one exits or stalls. */
   async waitForMoreRows(more: number, limitMs?: number): Promise<void> {
-    const until = this.writers.map(({ written }) => written.length + more);
+    const until = this.writers.map(({ writtenIds }) => writtenIds.length + more);
     for (const [at, writer] of this.writers.entries()) {
-      const isOver = (): boolean => writer.gaveUp !== undefined || writer.written.length >= (until[at] ?? 0);
+      const isOver = (): boolean =>
+        writer.exitError !== undefined || writer.writtenIds.length >= (until[at] ?? 0);
       await waitUntil(`a row of ${writer.name}`, isOver, limitMs);
-      if (writer.gaveUp !== undefined) throw new Error(writer.gaveUp);
+      if (writer.exitError !== undefined) throw new Error(writer.exitError);
     }
   }
 
   /** Lists every acknowledged row in the format of SELECT_DRIVER_ROWS. */
-  acknowledged(): string[] {
-    return this.writers.flatMap(({ name, written }) => written.map((n) => `${name} ${n}`));
+  listAcknowledgedRows(): string[] {
+    return this.writers.flatMap(({ name, writtenIds }) => writtenIds.map((n) => `${name} ${n}`));
   }
 
   /** Runs a JDK tool to completion. */
-  java([program = "", ...args]: readonly string[]): Promise<string> {
-    return runHostCommand("unshare", this.inRoot(`${JAVA}/${program}`, ...args));
+  runJdkTool([program = "", ...args]: readonly string[]): Promise<string> {
+    return runHostCommand("unshare", this.buildChrootCommand(`${JAVA}/${program}`, ...args));
   }
 
   stop(): void {
@@ -215,7 +216,7 @@ export class DriverSuite {
     const pool = ["HikariCP", "slf4j-api"].map((name) => `/usr/share/java/${name}.jar`);
     // The programs write only a few rows per second, so full JIT compilation would just take CPU from mysqld.
     const save = (jars: string): string[] =>
-      this.inRoot(
+      this.buildChrootCommand(
         `${JAVA}/java`,
         "-XX:TieredStopAtLevel=1",
         "-XX:+UseSerialGC",
@@ -224,19 +225,19 @@ export class DriverSuite {
         "/tmp/Save.java",
       );
     return {
-      php: this.inRoot("php", "/tmp/save.php"),
-      python: this.inRoot("/usr/bin/python3", "/tmp/save.py"),
-      sqlalchemy: this.inRoot("/usr/bin/python3", "/tmp/with_sqlalchemy.py"),
-      django: this.inRoot("/usr/bin/python3", "/tmp/with_django.py"),
-      node: this.here(process.execPath, "save.mjs"),
+      php: this.buildChrootCommand("php", "/tmp/save.php"),
+      python: this.buildChrootCommand("/usr/bin/python3", "/tmp/save.py"),
+      sqlalchemy: this.buildChrootCommand("/usr/bin/python3", "/tmp/with_sqlalchemy.py"),
+      django: this.buildChrootCommand("/usr/bin/python3", "/tmp/with_django.py"),
+      node: this.buildHostCommand(process.execPath, "save.mjs"),
       java: save("/usr/share/java/*"),
       connectorj: save(["/tmp/mysql.jar", ...pool].join(":")),
-      go: this.here("./written"),
+      go: this.buildHostCommand("./written"),
     };
   }
 
   /** Runs in the chroot with this run's files mounted. Java needs /proc to locate itself. */
-  private inRoot(...command: readonly string[]): string[] {
+  private buildChrootCommand(...command: readonly string[]): string[] {
     const shown = { "/proc": "proc", "$1/tmp": "tmp", "$1/shop": "etc/shop", "$1/hosts": "etc/hosts" };
     const mounts = Object.entries(shown).map(([from, to]) => `mount --bind "${from}" "$0/${to}"`);
     const entered = [...mounts, "shift", 'exec chroot "$0" "$@"'].join(" && ");
@@ -244,7 +245,7 @@ export class DriverSuite {
   }
 
   /** Runs on the host, with a private hosts file that resolves the Service name. */
-  private here(...command: readonly string[]): string[] {
+  private buildHostCommand(...command: readonly string[]): string[] {
     const known = 'mount --bind "$0" /etc/hosts && exec "$@"';
     return ["--mount", "sh", "-c", known, join(this.folder, "hosts"), ...command];
   }

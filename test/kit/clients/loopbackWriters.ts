@@ -9,7 +9,7 @@ import { formatThrownValue } from "../errors";
 export interface AcknowledgedWrite {
   readonly id: string;
   /** The monotonic time of the OK, in milliseconds. */
-  readonly at: number;
+  readonly acknowledgedAtMs: number;
 }
 
 /** A client that inserts one ID after another and reconnects after every error. */
@@ -42,7 +42,7 @@ export class UniqueIdWriter {
       try {
         connection ??= await this.connect();
         await connection.query({ sql: "INSERT INTO app.ids VALUES (?)", values: [id], timeout: 10_000 });
-        this.acks.push({ id, at: performance.now() });
+        this.acks.push({ id, acknowledgedAtMs: performance.now() });
         if (this.pauseMs > 0) await sleep(this.pauseMs);
       } catch (error) {
         this.errors.push(formatThrownValue(error));
@@ -80,7 +80,7 @@ export async function runFaultUnderWrites(
   label: string,
   fault: () => Promise<void>,
   { pauseMs = 0 } = {},
-): Promise<{ outage: number; writers: UniqueIdWriter[] }> {
+): Promise<{ outageMs: number; writers: UniqueIdWriter[] }> {
   const writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `${label}-${each}`, pauseMs));
   const written = () => writers.reduce((sum, { acks }) => sum + acks.length, 0);
   try {
@@ -89,7 +89,7 @@ export async function runFaultUnderWrites(
     await fault();
     const after = written();
     await waitUntil("writes after the fault", () => written() > after + 20);
-    return { outage: measureLongestWriteGapMs(writers, since), writers };
+    return { outageMs: measureLongestWriteGapMs(writers, since), writers };
   } catch (error) {
     const last = writers.map(({ errors }) => String(errors.at(-1)));
     throw new Error([String(error), ...last, ...(await cluster.logTails(30))].join("\n"), { cause: error });
@@ -100,7 +100,9 @@ export async function runFaultUnderWrites(
 
 /** Longest pause between two OKs of all writers, in ms: last OK → first OK. */
 export function measureLongestWriteGapMs(writers: readonly UniqueIdWriter[], since: number): number {
-  const times = writers.flatMap(({ acks }) => acks.map(({ at }) => at)).sort((a, b) => a - b);
+  const times = writers
+    .flatMap(({ acks }) => acks.map(({ acknowledgedAtMs }) => acknowledgedAtMs))
+    .sort((a, b) => a - b);
   let longest = 0;
   for (let at = 1; at < times.length; at += 1)
     if ((times[at] ?? 0) >= since) longest = Math.max(longest, (times[at] ?? 0) - (times[at - 1] ?? 0));
@@ -109,15 +111,15 @@ export function measureLongestWriteGapMs(writers: readonly UniqueIdWriter[], sin
 
 export interface DataIntegrityReport {
   /** Acknowledged ids that are missing, by instance. */
-  readonly lost: Readonly<Record<string, number>>;
+  readonly lostByInstance: Readonly<Record<string, number>>;
   /** Instances whose checksums differ from the primary's. */
-  readonly divergent: readonly string[];
+  readonly divergentInstances: readonly string[];
 }
 
 /** The expected report for a healthy cluster with its three original instances. */
 export const NO_DATA_LOSS: DataIntegrityReport = {
-  lost: { "shop-0": 0, "shop-1": 0, "shop-2": 0 },
-  divergent: [],
+  lostByInstance: { "shop-0": 0, "shop-1": 0, "shop-2": 0 },
+  divergentInstances: [],
 };
 
 /** Waits for replication and compares the members (I1, I10). Call it after the writers have stopped. */
@@ -128,12 +130,12 @@ export async function checkDataIntegrity(
 ): Promise<DataIntegrityReport> {
   await waitForCatchUp(cluster, primary);
   const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
-  const lost: Record<string, number> = {};
+  const lostByInstance: Record<string, number> = {};
   for (const instance of cluster.instances) {
     const present = new Set((await instance.sql("SELECT id FROM app.ids")).map((row) => String(row["id"])));
-    lost[instance.name] = acknowledged.filter((id) => !present.has(id)).length;
+    lostByInstance[instance.name] = acknowledged.filter((id) => !present.has(id)).length;
   }
-  return { lost, divergent: await findDivergentInstances(cluster, primary) };
+  return { lostByInstance, divergentInstances: await findDivergentInstances(cluster, primary) };
 }
 
 /** Members whose checksums differ from the primary's. */

@@ -44,7 +44,7 @@ export async function fetchAgentStatus(ip: string, timeoutMs: number): Promise<M
 
 export interface InstanceDataSnapshot {
   readonly instance: string;
-  readonly executed: string;
+  readonly executedGtids: string;
   /** The CHECKSUM TABLE result of every non-system table. */
   readonly checksums: Readonly<Record<string, string>>;
   /** The rows of the requested runs, in the format of `formatWriterRowKey`. */
@@ -59,7 +59,7 @@ export interface InstanceDataRequest {
   readonly ip: string;
   readonly runs: readonly string[];
   /** Whether to compute checksums, which reads every table. Defaults to true. */
-  readonly checksums?: boolean;
+  readonly computeChecksums?: boolean;
 }
 
 /** Throws if the instance does not respond. */
@@ -67,7 +67,7 @@ export async function readInstanceData(
   access: ApplicationCredentials,
   request: InstanceDataRequest,
 ): Promise<InstanceDataSnapshot> {
-  const { instance, ip, runs, checksums: needsChecksums = true } = request;
+  const { instance, ip, runs, computeChecksums: needsChecksums = true } = request;
   // The database may not exist yet.
   const connection = await connectWithCredentials({ ...access, database: "" }, ip, 5000);
   const queryRows = async (sql: string, values: unknown[] = []): Promise<RowDataPacket[]> =>
@@ -79,7 +79,7 @@ export async function readInstanceData(
     const rows = runs.length === 0 ? [] : await queryRows(buildRowQuery(access.database), [runs]);
     return {
       instance,
-      executed: String(gtid?.executed).replaceAll("\n", ""),
+      executedGtids: String(gtid?.executed).replaceAll("\n", ""),
       checksums,
       rows: new Set(
         rows.map(({ run, writer, seq }) => formatWriterRowKey(String(run), Number(writer), Number(seq))),

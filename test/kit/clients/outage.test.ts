@@ -14,74 +14,79 @@ import { computePercentiles } from "../command/percentiles";
 const ok = (at: number, writer = 0): WriteLogEntry => ({ writer, seq: at, at, outcome: "ok" });
 const unknown = (at: number, writer = 0): WriteLogEntry => ({ writer, seq: at, at, outcome: "unknown" });
 
-const cases: { name: string; log: WriteLogEntry[]; from: number; to: number; silence?: [number, number] }[] =
-  [
-    {
-      name: "starts before the fault after a crash",
-      log: [ok(90), ok(98), ok(900), ok(910)],
-      from: 100,
-      to: 2000,
-      silence: [98, 900],
-    },
-    {
-      name: "starts after the old primary's last commit in a switchover",
-      log: [ok(98), ok(150), ok(600), ok(610)],
-      from: 100,
-      to: 2000,
-      silence: [150, 600],
-    },
-    {
-      name: "ends at the first acknowledged commit of any writer",
-      log: [ok(98, 0), ok(99, 1), ok(700, 1), ok(800, 0)],
-      from: 100,
-      to: 2000,
-      silence: [99, 700],
-    },
-    {
-      name: "does not end at a commit of unknown outcome",
-      log: [ok(98), unknown(300), ok(700)],
-      from: 100,
-      to: 2000,
-      silence: [98, 700],
-    },
-    {
-      name: "excludes gaps after the window",
-      log: [ok(98), ok(300), ok(3000)],
-      from: 100,
-      to: 2000,
-      silence: [98, 300],
-    },
-    {
-      name: "excludes gaps before the window",
-      log: [ok(0), ok(90), ok(110)],
-      from: 100,
-      to: 2000,
-      silence: [90, 110],
-    },
-    {
-      name: "is found in an unsorted log",
-      log: [ok(700, 1), ok(98, 0)],
-      from: 100,
-      to: 2000,
-      silence: [98, 700],
-    },
-    { name: "is undefined if writes never resumed", log: [ok(98)], from: 100, to: 2000 },
-    {
-      name: "is undefined if nothing was written before the fault",
-      log: [ok(300), ok(400)],
-      from: 100,
-      to: 2000,
-    },
-    { name: "is undefined for an empty log", log: [], from: 100, to: 2000 },
-  ];
+const cases: {
+  name: string;
+  log: WriteLogEntry[];
+  from: number;
+  to: number;
+  expectedGap?: [number, number];
+}[] = [
+  {
+    name: "starts before the fault after a crash",
+    log: [ok(90), ok(98), ok(900), ok(910)],
+    from: 100,
+    to: 2000,
+    expectedGap: [98, 900],
+  },
+  {
+    name: "starts after the old primary's last commit in a switchover",
+    log: [ok(98), ok(150), ok(600), ok(610)],
+    from: 100,
+    to: 2000,
+    expectedGap: [150, 600],
+  },
+  {
+    name: "ends at the first acknowledged commit of any writer",
+    log: [ok(98, 0), ok(99, 1), ok(700, 1), ok(800, 0)],
+    from: 100,
+    to: 2000,
+    expectedGap: [99, 700],
+  },
+  {
+    name: "does not end at a commit of unknown outcome",
+    log: [ok(98), unknown(300), ok(700)],
+    from: 100,
+    to: 2000,
+    expectedGap: [98, 700],
+  },
+  {
+    name: "excludes gaps after the window",
+    log: [ok(98), ok(300), ok(3000)],
+    from: 100,
+    to: 2000,
+    expectedGap: [98, 300],
+  },
+  {
+    name: "excludes gaps before the window",
+    log: [ok(0), ok(90), ok(110)],
+    from: 100,
+    to: 2000,
+    expectedGap: [90, 110],
+  },
+  {
+    name: "is found in an unsorted log",
+    log: [ok(700, 1), ok(98, 0)],
+    from: 100,
+    to: 2000,
+    expectedGap: [98, 700],
+  },
+  { name: "is undefined if writes never resumed", log: [ok(98)], from: 100, to: 2000 },
+  {
+    name: "is undefined if nothing was written before the fault",
+    log: [ok(300), ok(400)],
+    from: 100,
+    to: 2000,
+  },
+  { name: "is undefined for an empty log", log: [], from: 100, to: 2000 },
+];
 
-test.each(cases)("the longest write gap $name", ({ log, from, to, silence }) => {
+test.each(cases)("the longest write gap $name", ({ log, from, to, expectedGap }) => {
   const found = findLongestWriteGap(log, { from, to });
-  const [lastOkAt, firstOkAt] = silence ?? [];
+  const [lastOkAt, firstOkAt] = expectedGap ?? [];
   expect(found).toEqual(
     lastOkAt === undefined || firstOkAt === undefined
       ? undefined
-      : { lastOkAt, firstOkAt, ms: firstOkAt - lastOkAt },
+      : { lastOkAt, firstOkAt, durationMs: firstOkAt - lastOkAt },
   );
 });
 
@@ -103,7 +108,7 @@ test("the overall gap never exceeds the longest per-writer gap if all writers wr
       const window = { from: 500, to: 1000 };
       const own = measureWriteGapPerWriter(log, window);
       const all = findLongestWriteGap(log, window);
-      if (own.length > 0) expect(all?.ms).toBeLessThanOrEqual(Math.max(...own));
+      if (own.length > 0) expect(all?.durationMs).toBeLessThanOrEqual(Math.max(...own));
     }),
   );
 });
@@ -128,11 +133,11 @@ describe("percentiles", () => {
 });
 
 test("connection events share the write log but are not parsed as commits", () => {
-  const contact = { writer: 3, at: 17, what: "reached" } as const;
+  const contact = { writer: 3, at: 17, type: "reached" } as const;
   const log =
     formatConnectionLogLine(contact) +
     formatWriteLogLine(ok(20)) +
-    formatConnectionLogLine({ ...contact, what: "greeted" });
+    formatConnectionLogLine({ ...contact, type: "greeted" });
   expect(parseWriteLog(log)).toEqual([ok(20)]);
-  expect(parseConnectionEvents(log).map(({ what }) => what)).toEqual(["reached", "greeted"]);
+  expect(parseConnectionEvents(log).map(({ type }) => type)).toEqual(["reached", "greeted"]);
 });

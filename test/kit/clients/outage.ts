@@ -16,9 +16,9 @@ export interface WriteLogEntry {
 export interface WriterConnectionEvent {
   readonly writer: number;
   readonly at: number;
-  readonly what: "reached" | "greeted" | "failed";
+  readonly type: "reached" | "greeted" | "failed";
   /** For a failure, the error code and the elapsed time. */
-  readonly why?: string;
+  readonly failureReason?: string;
 }
 
 /** The code of MySQL's error 1290, with which a read-only server rejects a write. */
@@ -35,7 +35,7 @@ export interface FaultTimeWindow {
 export interface WriteGap {
   readonly lastOkAt: number;
   readonly firstOkAt: number;
-  readonly ms: number;
+  readonly durationMs: number;
 }
 
 /**
@@ -56,8 +56,8 @@ export function findLongestWriteGap(
   let longest: WriteGap | undefined;
   for (let i = Math.max(before, 0); i + 1 < times.length; i++) {
     const [lastOkAt = 0, firstOkAt = 0] = [times[i], times[i + 1]];
-    const ms = firstOkAt - lastOkAt;
-    if (ms > (longest?.ms ?? -1)) longest = { lastOkAt, firstOkAt, ms };
+    const durationMs = firstOkAt - lastOkAt;
+    if (durationMs > (longest?.durationMs ?? -1)) longest = { lastOkAt, firstOkAt, durationMs };
   }
   return before < 0 ? undefined : longest;
 }
@@ -68,7 +68,7 @@ export function measureWriteGapPerWriter(
   window: FaultTimeWindow,
 ): number[] {
   return [...groupByWriter(entries).values()]
-    .map((own) => findLongestWriteGap(own, window)?.ms)
+    .map((own) => findLongestWriteGap(own, window)?.durationMs)
     .filter((ms) => ms !== undefined);
 }
 
@@ -87,7 +87,7 @@ interface Line {
   readonly t: number;
   readonly s?: number;
   readonly r?: WriteLogEntry["outcome"];
-  readonly c?: WriterConnectionEvent["what"];
+  readonly c?: WriterConnectionEvent["type"];
   readonly e?: string;
 }
 
@@ -104,7 +104,7 @@ export function parseWriteLog(text: string): WriteLogEntry[] {
 /** Parses the connection events in a write log. */
 export function parseConnectionEvents(text: string): WriterConnectionEvent[] {
   return parseLines(text).flatMap(({ w, t, c, e }) =>
-    c === undefined ? [] : [{ writer: w, at: t, what: c, why: e }],
+    c === undefined ? [] : [{ writer: w, at: t, type: c, failureReason: e }],
   );
 }
 
@@ -118,6 +118,6 @@ export function formatWriteLogLine({ writer, seq, at, outcome }: WriteLogEntry):
   return `${JSON.stringify({ w: writer, s: seq, t: at, r: outcome })}\n`;
 }
 
-export function formatConnectionLogLine({ writer, at, what, why }: WriterConnectionEvent): string {
-  return `${JSON.stringify({ w: writer, t: at, c: what, e: why })}\n`;
+export function formatConnectionLogLine({ writer, at, type, failureReason }: WriterConnectionEvent): string {
+  return `${JSON.stringify({ w: writer, t: at, c: type, e: failureReason })}\n`;
 }

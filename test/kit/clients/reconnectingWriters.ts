@@ -20,7 +20,7 @@ export interface WriteAvailabilityReport {
   /** The longest period without an acknowledged commit. */
   readonly gapMs: number;
   /** The number of new connections that were routed to a read-only or offline member. */
-  readonly misled: number;
+  readonly misroutedConnections: number;
   readonly errors: Readonly<Record<string, number>>;
 }
 
@@ -32,41 +32,45 @@ const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 const MISROUTED_ERRORS = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
 
 export class ReconnectingWriters {
-  private readonly times: number[] = [];
+  private readonly commitTimesMs: number[] = [];
   private readonly errors: Record<string, number> = {};
-  private misled = 0;
-  private isOver = false;
-  private readonly writing: Promise<unknown>;
+  private misroutedConnections = 0;
+  private isStopped = false;
+  private readonly completion: Promise<unknown>;
 
-  constructor(private readonly where: () => Promise<ClientEndpoint>) {
-    this.writing = Promise.all(Array.from({ length: WRITERS }, () => this.write()));
+  constructor(private readonly resolveEndpoint: () => Promise<ClientEndpoint>) {
+    this.completion = Promise.all(Array.from({ length: WRITERS }, () => this.write()));
   }
 
   waitForFirstCommits = (): Promise<void> => this.waitForCommits(20);
 
   async waitForCommits(more: number): Promise<void> {
-    const until = this.times.length + more;
-    await waitUntil(`${more} commits`, async () => this.times.length >= until, 120_000);
+    const until = this.commitTimesMs.length + more;
+    await waitUntil(`${more} commits`, async () => this.commitTimesMs.length >= until, 120_000);
   }
 
   async stop(): Promise<WriteAvailabilityReport> {
-    this.isOver = true;
-    await this.writing;
-    const gaps = this.times.slice(1).map((time, at) => time - (this.times[at] ?? time));
-    return { gapMs: Math.round(Math.max(...gaps)), misled: this.misled, errors: this.errors };
+    this.isStopped = true;
+    await this.completion;
+    const gaps = this.commitTimesMs.slice(1).map((time, at) => time - (this.commitTimesMs[at] ?? time));
+    return {
+      gapMs: Math.round(Math.max(...gaps)),
+      misroutedConnections: this.misroutedConnections,
+      errors: this.errors,
+    };
   }
 
   private async write(): Promise<void> {
-    while (!this.isOver) {
+    while (!this.isStopped) {
       const connection = await this.connect().catch((error: unknown) => this.countError(error));
       if (connection === undefined) await sleep(RECONNECT_DELAY_MS);
-      else await this.use(connection);
+      else await this.writeUntilError(connection);
     }
   }
 
   private async connect(): Promise<Connection> {
     const connection = await createConnection({
-      ...(await this.where()),
+      ...(await this.resolveEndpoint()),
       user,
       password,
       database,
@@ -76,19 +80,19 @@ export class ReconnectingWriters {
     return connection;
   }
 
-  private async use(connection: Connection): Promise<void> {
+  private async writeUntilError(connection: Connection): Promise<void> {
     let commits = 0;
     try {
-      while (!this.isOver) {
+      while (!this.isStopped) {
         await connection.query("INSERT INTO knocks VALUES ()");
-        this.times.push(performance.now());
+        this.commitTimesMs.push(performance.now());
         commits += 1;
         await sleep(THINK_MS);
       }
     } catch (error) {
       this.countError(error);
       // If the first statement fails in this way, the connection was not routed to the primary.
-      if (commits === 0 && MISROUTED_ERRORS.test(getErrorCode(error))) this.misled += 1;
+      if (commits === 0 && MISROUTED_ERRORS.test(getErrorCode(error))) this.misroutedConnections += 1;
     } finally {
       connection.destroy();
     }

@@ -46,18 +46,18 @@ const CLIENT_DEFAULTS = { pauseMs: 10, connectTimeoutMs: 500, statementTimeoutMs
 export class WriteLoadGenerator {
   private errorText = "";
   private output = "";
-  private readonly ended: Promise<number | null>;
+  private readonly exitCode: Promise<number | null>;
 
   private constructor(
     /** Distinguishes this run's rows. */
     readonly run: string,
-    readonly log: string,
+    readonly logFile: string,
     private readonly child: ChildProcess,
   ) {
     child.stdout?.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
     child.stderr?.on("data", (chunk: Buffer) => (this.errorText += chunk.toString()));
     child.stdin?.on("error", () => undefined); // The exit status reports the failure.
-    this.ended = new Promise((done) => child.once("exit", (code) => done(code)));
+    this.exitCode = new Promise((done) => child.once("exit", (code) => done(code)));
   }
 
   /** Starts the writers and waits until each has written. Throws WaitTimeoutError after 30 s. */
@@ -94,11 +94,11 @@ export class WriteLoadGenerator {
 
   /** The log so far. */
   entries(): WriteLogEntry[] {
-    return existsSync(this.log) ? parseWriteLog(readFileSync(this.log, "utf8")) : [];
+    return existsSync(this.logFile) ? parseWriteLog(readFileSync(this.logFile, "utf8")) : [];
   }
 
   /** Returns all commits logged so far. */
-  async latest(): Promise<WriteLogEntry[]> {
+  async readLatestEntries(): Promise<WriteLogEntry[]> {
     return this.entries();
   }
 
@@ -106,7 +106,9 @@ export class WriteLoadGenerator {
   waitForCommit(since: number, deadlineMs: number): Promise<WriteLogEntry> {
     return waitFor("an acknowledged write", { deadlineMs }, async () => {
       this.assertRunning();
-      const found = (await this.latest()).find(({ outcome, at }) => outcome === "ok" && at > since);
+      const found = (await this.readLatestEntries()).find(
+        ({ outcome, at }) => outcome === "ok" && at > since,
+      );
       return found ? { value: found } : `none since ${new Date(since).toISOString()}`;
     });
   }
@@ -114,7 +116,7 @@ export class WriteLoadGenerator {
   private async waitForAllWriters(writers: number): Promise<void> {
     await waitFor("a write from every writer", { deadlineMs: 30_000 }, async () => {
       this.assertRunning();
-      const wrote = new Set((await this.latest()).map(({ writer }) => writer));
+      const wrote = new Set((await this.readLatestEntries()).map(({ writer }) => writer));
       return wrote.size === writers ? { value: undefined } : `${wrote.size} of ${writers} writers wrote`;
     });
   }
@@ -127,9 +129,9 @@ export class WriteLoadGenerator {
   /** Stops the writers, and kills the process if it has not exited within 15 s. */
   async stop(): Promise<WriterTotals> {
     this.child.stdin?.end();
-    await awaitWithTimeout(15_000, this.ended).catch(() => {
+    await awaitWithTimeout(15_000, this.exitCode).catch(() => {
       this.child.kill("SIGKILL");
-      return this.ended;
+      return this.exitCode;
     });
     const line = this.output.trim().split("\n").at(-1) ?? "";
     return line.startsWith("{")
@@ -139,6 +141,6 @@ export class WriteLoadGenerator {
 
   /** Deletes the log, which is not needed once the consistency check has passed. */
   deleteLog(): void {
-    rmSync(this.log, { force: true });
+    rmSync(this.logFile, { force: true });
   }
 }

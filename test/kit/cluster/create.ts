@@ -56,7 +56,7 @@ export async function ensureNamespace(name: string): Promise<void> {
 export async function deleteCluster(ref: ClusterRef, deadlineMs = 120_000): Promise<void> {
   const { namespace, name } = ref;
   await kubectl(["-n", namespace, "delete", "mysqlcluster", name, "--ignore-not-found", "--wait=false"]);
-  await waitFor(`deletion of cluster ${namespace}/${name}`, { deadlineMs, everyMs: 250 }, async () => {
+  await waitFor(`deletion of cluster ${namespace}/${name}`, { deadlineMs, intervalMs: 250 }, async () => {
     if (await readCluster(ref)) return "the MySQLCluster still exists";
     const pods = await readInstancePods(ref);
     return pods.length === 0 ? { value: undefined } : `${formatCount(pods.length, "pod")} remaining`;
@@ -66,7 +66,7 @@ export async function deleteCluster(ref: ClusterRef, deadlineMs = 120_000): Prom
 /** Deletes a namespace with all its contents, including volumes, and waits until it is gone. */
 export async function deleteNamespace(name: string, deadlineMs = 120_000): Promise<void> {
   await kubectl(["delete", "namespace", name, "--ignore-not-found", "--wait=false"]);
-  await waitFor(`deletion of namespace ${name}`, { deadlineMs, everyMs: 500 }, async () => {
+  await waitFor(`deletion of namespace ${name}`, { deadlineMs, intervalMs: 500 }, async () => {
     const left = await kubectl(["get", "namespace", name, "--ignore-not-found", "-o", "name"]);
     return left.trim() === "" ? { value: undefined } : "the namespace still exists";
   });

@@ -135,19 +135,23 @@ export interface ClusterHealthWaitOptions {
   /** Defaults to 3. */
   readonly instances?: number;
   /** Receives each snapshot, for progress reporting. */
-  readonly onView?: (view: ClusterStateSnapshot) => void;
+  readonly onSnapshot?: (view: ClusterStateSnapshot) => void;
 }
 
 /** Waits until `findClusterHealthProblem` finds nothing. @throws WaitTimeoutError */
 export function waitForHealthyCluster(
   ref: ClusterRef,
-  { deadlineMs, instances = 3, onView }: ClusterHealthWaitOptions,
+  { deadlineMs, instances = 3, onSnapshot }: ClusterHealthWaitOptions,
 ): Promise<ClusterStateSnapshot> {
-  return waitFor(`cluster ${formatClusterRef(ref)} to be healthy`, { deadlineMs, everyMs: 250 }, async () => {
-    const view = await readClusterSnapshot(ref);
-    onView?.(view);
-    return findClusterHealthProblem(view, instances) ?? { value: view };
-  });
+  return waitFor(
+    `cluster ${formatClusterRef(ref)} to be healthy`,
+    { deadlineMs, intervalMs: 250 },
+    async () => {
+      const view = await readClusterSnapshot(ref);
+      onSnapshot?.(view);
+      return findClusterHealthProblem(view, instances) ?? { value: view };
+    },
+  );
 }
 
 interface Secret extends KubeObject {
@@ -208,10 +212,10 @@ export async function readClusterEvents(
       ({ involvedObject }) => involvedObject?.name === name || involvedObject?.name?.startsWith(`${name}-`),
     )
     .map((event) => ({
-      at: Date.parse(event.lastTimestamp ?? event.eventTime ?? ""),
+      atMs: Date.parse(event.lastTimestamp ?? event.eventTime ?? ""),
       reason: event.reason ?? "",
       message: event.message ?? event.note ?? "",
     }))
-    .filter(({ at }) => at >= since)
-    .sort((a, b) => a.at - b.at);
+    .filter(({ atMs }) => atMs >= since)
+    .sort((a, b) => a.atMs - b.atMs);
 }

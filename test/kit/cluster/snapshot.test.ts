@@ -57,26 +57,35 @@ test("finds no problem in a healthy cluster", () =>
   expect(findClusterHealthProblem(healthy, 3)).toBeUndefined());
 
 describe("findClusterHealthProblem reports", () => {
-  const cases: { says: string; view: Partial<ClusterStateSnapshot> }[] = [
-    { says: "2 of 3 pods exist", view: { pods: [pod(0), pod(1)] } },
-    { says: "pod shop-1-0 is not Ready", view: { pods: [pod(0), pod(1, { ready: false }), pod(2)] } },
-    { says: "pod shop-1-0 is being deleted", view: { pods: [pod(0), pod(1, { deleting: true }), pod(2)] } },
-    { says: "the agent of shop-2 is not responding", view: { members: members(member(0), member(1)) } },
+  const cases: { expectedMessage: string; snapshot: Partial<ClusterStateSnapshot> }[] = [
+    { expectedMessage: "2 of 3 pods exist", snapshot: { pods: [pod(0), pod(1)] } },
     {
-      says: "2 members report the primary role",
-      view: { members: members(member(0), member(1, { role: "primary" }), member(2)) },
+      expectedMessage: "pod shop-1-0 is not Ready",
+      snapshot: { pods: [pod(0), pod(1, { ready: false }), pod(2)] },
     },
     {
-      says: "shop-2 is in term 4, the primary in 3",
-      view: { members: members(member(0), member(1), member(2, { term: 4 })) },
+      expectedMessage: "pod shop-1-0 is being deleted",
+      snapshot: { pods: [pod(0), pod(1, { deleting: true }), pod(2)] },
     },
     {
-      says: "shop-2: rewinding",
-      view: { members: members(member(0), member(1), member(2, { ready: false, phase: "rewinding" })) },
+      expectedMessage: "the agent of shop-2 is not responding",
+      snapshot: { members: members(member(0), member(1)) },
     },
     {
-      says: "2 of 3 instances vote",
-      view: {
+      expectedMessage: "2 members report the primary role",
+      snapshot: { members: members(member(0), member(1, { role: "primary" }), member(2)) },
+    },
+    {
+      expectedMessage: "shop-2 is in term 4, the primary in 3",
+      snapshot: { members: members(member(0), member(1), member(2, { term: 4 })) },
+    },
+    {
+      expectedMessage: "shop-2: rewinding",
+      snapshot: { members: members(member(0), member(1), member(2, { ready: false, phase: "rewinding" })) },
+    },
+    {
+      expectedMessage: "2 of 3 instances vote",
+      snapshot: {
         members: members(
           member(0, { configuration: { term: 3, version: 1, voters: ["a", "b"], witnesses: [], k: 1 } }),
           member(1),
@@ -85,31 +94,31 @@ describe("findClusterHealthProblem reports", () => {
       },
     },
     {
-      says: "shop-1 has errant transactions x:1",
-      view: { members: members(member(0), member(1, { errant: "x:1" }), member(2)) },
+      expectedMessage: "shop-1 has errant transactions x:1",
+      snapshot: { members: members(member(0), member(1, { errant: "x:1" }), member(2)) },
     },
     {
-      says: "the primary Service routes to [], expected [10.244.0.2]",
-      view: { primary: { addresses: [] } },
+      expectedMessage: "the primary Service routes to [], expected [10.244.0.2]",
+      snapshot: { primary: { addresses: [] } },
     },
     {
-      says: "the replicas Service routes to [10.244.1.2], expected [10.244.1.2,10.244.2.2]",
-      view: { replicas: { addresses: ["10.244.1.2"] } },
+      expectedMessage: "the replicas Service routes to [10.244.1.2], expected [10.244.1.2,10.244.2.2]",
+      snapshot: { replicas: { addresses: ["10.244.1.2"] } },
     },
-    { says: "the MySQLCluster has no status yet", view: { cluster: undefined } },
+    { expectedMessage: "the MySQLCluster has no status yet", snapshot: { cluster: undefined } },
     {
-      says: "the status describes an older generation",
-      view: { cluster: cluster({ observedGeneration: 1 }) },
+      expectedMessage: "the status describes an older generation",
+      snapshot: { cluster: cluster({ observedGeneration: 1 }) },
     },
-    { says: "the phase is Degraded", view: { cluster: cluster({ phase: "Degraded" }) } },
+    { expectedMessage: "the phase is Degraded", snapshot: { cluster: cluster({ phase: "Degraded" }) } },
     {
-      says: "the status names shop-1 as primary, not shop-0",
-      view: { cluster: cluster({ primary: "shop-1" }) },
+      expectedMessage: "the status names shop-1 as primary, not shop-0",
+      snapshot: { cluster: cluster({ primary: "shop-1" }) },
     },
-    { says: "the status names term 2, not 3", view: { cluster: cluster({ term: 2 }) } },
+    { expectedMessage: "the status names term 2, not 3", snapshot: { cluster: cluster({ term: 2 }) } },
   ];
-  test.each(cases)("$says", ({ says, view }) =>
-    expect(findClusterHealthProblem({ ...healthy, ...view }, 3)).toBe(says),
+  test.each(cases)("$says", ({ expectedMessage, snapshot }) =>
+    expect(findClusterHealthProblem({ ...healthy, ...snapshot }, 3)).toBe(expectedMessage),
   );
 });
 
@@ -138,16 +147,16 @@ test("findWritablePrimary picks the ready primary with the highest term", () => 
 describe("determineRejoinOutcome", () => {
   const since = Date.parse("2026-01-01T00:00:05Z");
   const uuid = "6f691e90-e5bd-11f1-a5a9-2e8c6d218a31";
-  const event = (reason: string, message: string, at = since) => ({ at, reason, message });
+  const event = (reason: string, message: string, atMs = since) => ({ atMs, reason, message });
   const discarded = { at: "2026-01-01T00:00:10Z", gtids: `${uuid}:7`, how: "rewind" } as const;
 
   test("reads the transactions discarded since the fault from the member's status", () => {
     expect(determineRejoinOutcome(member(0, { discarded }), [], since)).toEqual({
-      how: "rewind",
-      gtids: `${uuid}:7`,
+      method: "rewind",
+      discardedGtids: `${uuid}:7`,
     });
-    expect(determineRejoinOutcome(member(0, { discarded }), [], since + 10_000)).toEqual({ how: "kept" });
-    expect(determineRejoinOutcome(member(0), [], since)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(0, { discarded }), [], since + 10_000)).toEqual({ method: "kept" });
+    expect(determineRejoinOutcome(member(0), [], since)).toEqual({ method: "kept" });
   });
 
   test("falls back to events when a restarted agent no longer reports discarded transactions", () => {
@@ -156,15 +165,18 @@ describe("determineRejoinOutcome", () => {
       event("Cloned", "shop-0 took a clone of shop-1's data"),
     ];
     expect(determineRejoinOutcome(member(0), events, since)).toEqual({
-      how: "clone",
-      gtids: `${uuid}:6031-6032`,
+      method: "clone",
+      discardedGtids: `${uuid}:6031-6032`,
     });
-    expect(determineRejoinOutcome(member(1), events, since)).toEqual({ how: "kept" });
-    expect(determineRejoinOutcome(member(0), events, since + 60_000)).toEqual({ how: "kept" });
+    expect(determineRejoinOutcome(member(1), events, since)).toEqual({ method: "kept" });
+    expect(determineRejoinOutcome(member(0), events, since + 60_000)).toEqual({ method: "kept" });
   });
 
   test("reports a clone that discarded nothing", () => {
     const events = [event("Cloned", "shop-0 took a clone of shop-1's data")];
-    expect(determineRejoinOutcome(member(0), events, since)).toEqual({ how: "clone", gtids: undefined });
+    expect(determineRejoinOutcome(member(0), events, since)).toEqual({
+      method: "clone",
+      discardedGtids: undefined,
+    });
   });
 });

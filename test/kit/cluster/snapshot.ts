@@ -110,13 +110,13 @@ function findStatusProblem(view: ClusterStateSnapshot): string | undefined {
  * its unacknowledged transactions.
  */
 export interface MemberRejoinOutcome {
-  readonly how: "kept" | "rewind" | "clone";
-  readonly gtids?: string;
+  readonly method: "kept" | "rewind" | "clone";
+  readonly discardedGtids?: string;
 }
 
 export interface ClusterEventSummary {
   /** Epoch milliseconds. Kubernetes stores only whole seconds. */
-  readonly at: number;
+  readonly atMs: number;
   readonly reason: string;
   readonly message: string;
 }
@@ -130,17 +130,19 @@ export function determineRejoinOutcome(
   since: number,
 ): MemberRejoinOutcome {
   const own = events.filter(
-    ({ at, message }) => at >= since - 1000 && message.startsWith(`${member?.name} `),
+    ({ atMs, message }) => atMs >= since - 1000 && message.startsWith(`${member?.name} `),
   );
   const message = (reason: string): string | undefined =>
     own.filter((one) => one.reason === reason).at(-1)?.message;
   const discarded =
     member?.discarded && Date.parse(member.discarded.at) >= since ? member.discarded : undefined;
-  const gtids =
+  const discardedGtids =
     discarded?.gtids ?? extractGtidSet(message("TransactionsDiscarded") ?? message("Rewound") ?? "");
-  if (discarded?.how === "clone" || message("Cloned") !== undefined) return { how: "clone", gtids };
-  if (discarded?.how === "rewind" || message("Rewound") !== undefined) return { how: "rewind", gtids };
-  return { how: "kept" };
+  if (discarded?.how === "clone" || message("Cloned") !== undefined)
+    return { method: "clone", discardedGtids };
+  if (discarded?.how === "rewind" || message("Rewound") !== undefined)
+    return { method: "rewind", discardedGtids };
+  return { method: "kept" };
 }
 
 const extractGtidSet = (text: string): string | undefined =>

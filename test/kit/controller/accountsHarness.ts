@@ -21,10 +21,10 @@ export const SAMPLE_PRIMARY_AGENT = {
 export class AccountsTestHarness {
   readonly kube = new FakeKube();
   readonly agents = new FakeAgents();
-  readonly rules: AccountResourceValidators = { user: () => [], database: () => [] };
+  readonly validators: AccountResourceValidators = { user: () => [], database: () => [] };
   controller!: AccountController;
   now = new Date("2026-11-21T12:00:00Z");
-  private uids = 0;
+  private uidCounter = 0;
 
   constructor() {
     this.kube.put(buildSampleCluster({}, { annotations: { "porpoise.dev/initialised": "true" } }));
@@ -33,20 +33,20 @@ export class AccountsTestHarness {
 
   /** Replaces the controller, which discards its in-memory state. */
   restartController(): void {
-    const { kube, agents, rules } = this;
+    const { kube, agents, validators } = this;
     this.controller = new AccountController({
       kube,
       agents,
       settings: SAMPLE_CONTROLLER_SETTINGS,
-      rules,
+      validators,
       now: () => this.now,
       readCluster: (namespace, name) =>
         kube.get({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", namespace, name }) as Promise<never>,
     });
     void this.controller.stop(); // Tests trigger each reconcile explicitly.
-    this.controller.places.update("retail/shop", {
+    this.controller.clusterRegistry.update("retail/shop", {
       leader: SAMPLE_PRIMARY_AGENT,
-      authority: "CA",
+      caBundle: "CA",
       host: "shop.retail.svc.cluster.local",
       port: 3306,
     });
@@ -59,7 +59,7 @@ export class AccountsTestHarness {
     spec: object,
     more: Partial<AccountResource["metadata"]> = {},
   ): void {
-    const uid = `u${(this.uids += 1)}`;
+    const uid = `u${(this.uidCounter += 1)}`;
     const metadata = { name, namespace: "retail", uid, generation: 1, finalizers: [CLEANUP_FINALIZER] };
     const object = { apiVersion: "porpoise.dev/v1", kind, metadata: { ...metadata, ...more }, spec };
     this.kube.put(object);
@@ -77,7 +77,7 @@ export class AccountsTestHarness {
   async reconcile(times = 2): Promise<void> {
     for (let at = 0; at < times; at += 1) {
       for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
-        this.kube.all(kind).forEach((one) => this.controller.note(one));
+        this.kube.all(kind).forEach((one) => this.controller.onChanged(one));
       await this.controller.reconcile("retail/shop");
     }
   }
@@ -102,6 +102,6 @@ export class AccountsTestHarness {
 
   /** Returns the password hashes that were sent to the primary for a user. */
   getSentHashes(owner = "retail/api"): readonly string[] {
-    return this.agents.wantedAccounts?.users.find((one) => one.owner === owner)?.hashes ?? [];
+    return this.agents.desiredAccounts?.users.find((one) => one.owner === owner)?.hashes ?? [];
   }
 }

@@ -6,7 +6,7 @@ import type { KubeObject } from "../../../lib/kube/objects";
 import { BackupTestHarness } from "./backupHarness";
 
 export class ArchiveTestHarness extends BackupTestHarness {
-  private pods = 0;
+  private podCounter = 0;
 
   deployment(): Deployment | undefined {
     return this.kube.find<Deployment>("Deployment retail/shop-archive");
@@ -31,7 +31,7 @@ export class ArchiveTestHarness extends BackupTestHarness {
       deployment.metadata;
     this.kube.put({ ...deployment, metadata: { ...deployment.metadata, uid, creationTimestamp } });
     const { labels = {}, annotations = {} } = deployment.spec?.template.metadata ?? {};
-    const metadata = { name: `shop-archive-${++this.pods}`, namespace: "retail", labels, annotations };
+    const metadata = { name: `shop-archive-${++this.podCounter}`, namespace: "retail", labels, annotations };
     this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
   }
 

@@ -37,15 +37,15 @@ export const SUCCESSFUL_BACKUP_RESULT = {
 };
 
 export class BackupTestHarness extends JobTestHarness {
-  open = createOpenBackupIndex();
-  book = new BackupHistoryCache();
-  archives = new ArchiveProgressCache();
-  rules: BackupValidator = () => [];
-  sweeps!: BackupSweeper;
+  openBackups = createOpenBackupIndex();
+  historyCache = new BackupHistoryCache();
+  archiveProgress = new ArchiveProgressCache();
+  validator: BackupValidator = () => [];
+  sweeper!: BackupSweeper;
   log?: ControllerLogger;
   /** How far the controller's clock is ahead of the API server's. */
   clockSkewMs = 0;
-  private uids = 0;
+  private uidCounter = 0;
 
   constructor() {
     super();
@@ -58,21 +58,32 @@ export class BackupTestHarness extends JobTestHarness {
 
   /** Replaces the controller, which discards its in-memory state. */
   restartController(): void {
-    this.open = createOpenBackupIndex();
-    this.book = new BackupHistoryCache();
-    const rules: BackupValidator = (backup, cluster) => this.rules(backup, cluster);
-    this.archives = new ArchiveProgressCache();
-    const { archives } = this;
+    this.openBackups = createOpenBackupIndex();
+    this.historyCache = new BackupHistoryCache();
+    const validate: BackupValidator = (backup, cluster) => this.validator(backup, cluster);
+    this.archiveProgress = new ArchiveProgressCache();
+    const { archiveProgress } = this;
     const getCluster = (key: string) => this.kube.find<MySQLCluster>(`MySQLCluster ${key}`) ?? null;
-    const isNeeded = createRequiredBackupCheck(archives, getCluster, () => new Date(this.nowMs));
+    const isBackupRequired = createRequiredBackupCheck(
+      archiveProgress,
+      getCluster,
+      () => new Date(this.nowMs),
+    );
     const listClusters = () => this.kube.all("MySQLCluster") as unknown as MySQLCluster[];
-    const known = { open: this.open, book: this.book, rules, isNeeded, getCluster, listClusters };
-    this.ports = {
+    const known = {
+      openRecords: this.openBackups,
+      historyCache: this.historyCache,
+      validate,
+      isBackupRequired,
+      getCluster,
+      listClusters,
+    };
+    this.dependencies = {
       ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
-      reconcilers: createTestReconcilers({ backups: known, archives }),
+      reconcilers: createTestReconcilers({ backups: known, archives: archiveProgress }),
     };
     const ports = { kube: this.kube, now: () => new Date(this.nowMs), ...(this.log && { log: this.log }) };
-    this.sweeps = new BackupSweeper(ports, SAMPLE_CONTROLLER_SETTINGS, known);
+    this.sweeper = new BackupSweeper(ports, SAMPLE_CONTROLLER_SETTINGS, known);
   }
 
   /** Simulates `kubectl create` and the resulting watch event. */
@@ -88,7 +99,7 @@ export class BackupTestHarness extends JobTestHarness {
       metadata: {
         name,
         namespace,
-        uid: `${(++this.uids).toString(16).padStart(8, "0")}-0000`,
+        uid: `${(++this.uidCounter).toString(16).padStart(8, "0")}-0000`,
         generation: 1,
         creationTimestamp,
         finalizers: [CLEANUP_FINALIZER],
@@ -97,7 +108,7 @@ export class BackupTestHarness extends JobTestHarness {
       spec: { cluster: "shop", ...(namespace !== "retail" && { clusterNamespace: "retail" }), ...spec },
     };
     this.kube.put(backup);
-    this.open.update(backup);
+    this.openBackups.update(backup);
   }
 
   backup(name: string, namespace = "retail"): MySQLBackup | undefined {
@@ -120,7 +131,7 @@ export class BackupTestHarness extends JobTestHarness {
   /** Runs one periodic sweep and lets the work that it starts finish. */
   async sweep(): Promise<void> {
     this.nowMs += 1_000;
-    await this.sweeps.sweep(new Date(this.nowMs));
+    await this.sweeper.sweep(new Date(this.nowMs));
     await new Promise((settled) => setTimeout(settled, 20));
   }
 }

@@ -39,7 +39,7 @@ export function createFakeControllerDependencies(
     agents,
     applier,
     settings: SAMPLE_CONTROLLER_SETTINGS,
-    rules: () => [],
+    validate: () => [],
     reconcilers: createTestReconcilers(),
     ...memory,
     now: () => new Date(nowMs()),
@@ -54,16 +54,16 @@ export class ClusterTestHarness {
   readonly kube = new FakeKube();
   readonly agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports: ReconcileDependencies;
+  dependencies: ReconcileDependencies;
 
   constructor() {
-    this.ports = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
+    this.dependencies = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
   }
 
   /** Advances the clock by one second and reconciles once. */
-  run() {
+  reconcile() {
     this.nowMs += 1_000;
-    return reconcileCluster(this.ports, "retail/shop");
+    return reconcileCluster(this.dependencies, "retail/shop");
   }
 
   cluster(): MySQLCluster {
@@ -154,11 +154,11 @@ export class ClusterTestHarness {
     voters: readonly string[] = SAMPLE_VOTER_NAMES,
   ): Promise<void> {
     this.kube.put(buildSampleCluster(spec));
-    await this.run();
+    await this.reconcile();
     this.syncStatefulSets();
     this.simulateHealthyMembers(voters);
-    await this.run();
-    await this.run();
+    await this.reconcile();
+    await this.reconcile();
     expect(this.cluster().status?.phase).toBe("Ready");
   }
 

@@ -109,20 +109,20 @@ export function buildSampleMemberStatus(name: string, values: Partial<MemberStat
 export class FakeAgents implements AgentClient {
   readonly members = new Map<string, MemberStatus>();
   /** Members of other clusters, by host name. */
-  readonly elsewhere = new Map<string, MemberStatus>();
+  readonly remoteMembers = new Map<string, MemberStatus>();
   readonly intents = new Map<string, ClusterIntent[]>();
   /** The requests received, in order, such as "transfer shop-0" or "renew shop-1 <sha256>". */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   /** The response to an in-place restore request. Undefined simulates a connection reset. */
-  restoreAnswer: InPlaceRestoreResponse | { readonly refused: string } | undefined = { done: true };
+  restoreResponse: InPlaceRestoreResponse | { readonly refusal: string } | undefined = { done: true };
   /** The response to a switchover request. */
-  transferAnswer: SwitchoverResponse = { accepted: true, term: 1 };
+  switchoverResponse: SwitchoverResponse = { accepted: true, term: 1 };
 
   async status({ host }: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus> {
     if (credentials.key === "") throw new Error("no key");
     const found =
       [...this.members.values()].find(({ name }) => buildInstanceHostname("shop", name, "retail") === host) ??
-      this.elsewhere.get(host);
+      this.remoteMembers.get(host);
     if (!found) throw new Error("no answer in time");
     return found;
   }
@@ -133,49 +133,49 @@ export class FakeAgents implements AgentClient {
   }
 
   async transfer({ host }: AgentAddress) {
-    this.asked.push(`transfer ${this.parseInstanceName(host)}`);
-    return this.transferAnswer;
+    this.requests.push(`transfer ${this.parseInstanceName(host)}`);
+    return this.switchoverResponse;
   }
 
   async testDisk({ host }: AgentAddress) {
-    this.asked.push(`test the disk of ${this.parseInstanceName(host)}`);
+    this.requests.push(`test the disk of ${this.parseInstanceName(host)}`);
   }
 
   async upgradeAgent({ host }: AgentAddress, _credentials: AgentTlsCredentials, { sha256 }: AgentBundle) {
-    this.asked.push(`renew ${this.parseInstanceName(host)} ${sha256}`);
+    this.requests.push(`renew ${this.parseInstanceName(host)} ${sha256}`);
     return { sha256, restarts: true };
   }
 
   async restore({ host }: AgentAddress, _credentials: AgentTlsCredentials, wanted: InPlaceRestoreRequest) {
-    this.asked.push(
+    this.requests.push(
       `${wanted.step} ${"take" in wanted ? wanted.take : wanted.what} of ${this.parseInstanceName(host)}`,
     );
-    if (!this.restoreAnswer) throw new Error("read ECONNRESET");
-    return this.restoreAnswer;
+    if (!this.restoreResponse) throw new Error("read ECONNRESET");
+    return this.restoreResponse;
   }
 
   /** The outcome of planning a quorum recovery: the possible data loss, or the reason for rejection. */
-  recoverable: { readonly mayBeLost: string } | { readonly refused: string } = {
-    refused: "a majority answers",
+  recoveryPlan: { readonly mayBeLost: string } | { readonly refusal: string } = {
+    refusal: "a majority answers",
   };
   /** Called when a member is told to recover from quorum loss. */
   onRecover: (name: string) => void = () => undefined;
 
   async planRecovery({ host }: AgentAddress) {
-    this.asked.push(`plan ${this.parseInstanceName(host)}`);
-    if ("refused" in this.recoverable) return this.recoverable;
+    this.requests.push(`plan ${this.parseInstanceName(host)}`);
+    if ("refusal" in this.recoveryPlan) return this.recoveryPlan;
     const held = { term: 3, lastTerm: 3, received: "", reachable: [], missing: [] };
-    return { token: "t0ken", clusterId: "another", ...held, ...this.recoverable };
+    return { token: "t0ken", clusterId: "another", ...held, ...this.recoveryPlan };
   }
 
   async recover({ host }: AgentAddress, _credentials: AgentTlsCredentials, token: string) {
-    this.asked.push(`recover ${this.parseInstanceName(host)} ${token}`);
+    this.requests.push(`recover ${this.parseInstanceName(host)} ${token}`);
     this.onRecover(this.parseInstanceName(host));
     return { clusterId: "another" };
   }
 
   /** The progress of a data verification. "old" simulates an agent that does not support it. */
-  compared: DataVerificationReport | "old" = {
+  verificationReport: DataVerificationReport | "old" = {
     instances: ["shop-0", "shop-1", "shop-2"],
     tables: 2,
     tablesDone: 0,
@@ -186,14 +186,14 @@ export class FakeAgents implements AgentClient {
   };
 
   async verify({ host }: AgentAddress, _credentials: AgentTlsCredentials, { id }: DataVerificationRequest) {
-    this.asked.push(`verify ${this.parseInstanceName(host)} ${id}`);
-    if (this.compared === "old")
+    this.requests.push(`verify ${this.parseInstanceName(host)} ${id}`);
+    if (this.verificationReport === "old")
       throw new AgentTooOldError(`the agent of ${this.parseInstanceName(host)} is of an older release`);
-    return this.compared;
+    return this.verificationReport;
   }
 
   /** Handles a disaster recovery request. The first argument is the instance's host name. */
-  onSite: (name: string, request: WriterRoleRequest) => WriterRoleResponse = () => {
+  onSiteCommand: (name: string, request: WriterRoleRequest) => WriterRoleResponse = () => {
     throw new Error("no site");
   };
 
@@ -202,22 +202,22 @@ export class FakeAgents implements AgentClient {
     _credentials: AgentTlsCredentials,
     request: WriterRoleRequest,
   ) {
-    this.asked.push(`${request.do} ${this.parseInstanceName(host)}`);
-    return this.onSite(host, request);
+    this.requests.push(`${request.do} ${this.parseInstanceName(host)}`);
+    return this.onSiteCommand(host, request);
   }
 
   /** The accounts last sent to the primary, which applies them immediately. */
-  wantedAccounts: DesiredAccounts | undefined;
+  desiredAccounts: DesiredAccounts | undefined;
   /** Simulated MySQL errors, by the resource that owns the account or database. */
-  readonly refusedByMysql = new Map<string, string>();
+  readonly mysqlErrorsByOwner = new Map<string, string>();
 
   async accounts(): Promise<AccountsReport> {
     const state = ({ owner, present }: { owner: string; present: boolean }): DeclaredObjectState => {
-      const why = this.refusedByMysql.get(owner);
+      const why = this.mysqlErrorsByOwner.get(owner);
       if (why !== undefined) return { owner, state: "refused", why };
       return { owner, state: present ? "applied" : "absent" };
     };
-    const { revision, users = [], databases = [] } = this.wantedAccounts ?? {};
+    const { revision, users = [], databases = [] } = this.desiredAccounts ?? {};
     const isComplete = revision !== undefined;
     return { revision, isComplete, users: users.map(state), databases: databases.map(state) };
   }
@@ -227,7 +227,7 @@ export class FakeAgents implements AgentClient {
     _credentials: AgentTlsCredentials,
     wanted: DesiredAccounts,
   ): Promise<AccountsReport> {
-    this.wantedAccounts = wanted;
+    this.desiredAccounts = wanted;
     return this.accounts();
   }
 
@@ -240,17 +240,17 @@ export class FakeAgents implements AgentClient {
   }
 
   /** The findings of the upgrade check. Undefined simulates an agent that does not support it. */
-  gone: readonly UpgradeFinding[] | undefined = [];
+  upgradeFindings: readonly UpgradeFinding[] | undefined = [];
 
   async checkUpgrade(_address: AgentAddress): Promise<readonly UpgradeFinding[]> {
-    if (!this.gone) throw new AgentTooOldError("the agent of shop-0 is of an older release");
-    return this.gone;
+    if (!this.upgradeFindings) throw new AgentTooOldError("the agent of shop-0 is of an older release");
+    return this.upgradeFindings;
   }
 
   /** The passwords that each agent has received, keyed by hash. */
   readonly passwords = new Map<string, Record<string, string>>();
   /** Identifies the agent processes. A new value tells the controller that they have lost the passwords. */
-  since = "first";
+  processIdentity = "first";
 
   async putPasswords(
     { host }: AgentAddress,
@@ -259,7 +259,7 @@ export class FakeAgents implements AgentClient {
   ): Promise<PasswordsResponse> {
     const all = { ...this.passwords.get(host), ...passwords };
     this.passwords.set(host, all);
-    return { since: this.since, known: Object.keys(all).length };
+    return { since: this.processIdentity, known: Object.keys(all).length };
   }
 
   private parseInstanceName(host: string): string {
@@ -274,9 +274,9 @@ export class FakeAgents implements AgentClient {
 export class FakeKube implements KubeClient {
   readonly objects = new Map<string, KubeObject>();
   /** The keys of the objects for which apply fails. */
-  readonly refused = new Set<string>();
+  readonly rejectedKeys = new Set<string>();
   readonly calls: string[] = [];
-  private version = 1;
+  private lastResourceVersion = 1;
 
   /** Looks up an object by a key such as "Service retail/shop". */
   find<T extends KubeObject>(key: string): T | undefined {
@@ -298,7 +298,7 @@ export class FakeKube implements KubeClient {
     if (existing && required !== undefined && required !== existing.metadata.resourceVersion)
       throw new KubeError(409, `apply ${key}`, "conflict");
     this.calls.push(`apply ${key}`);
-    if (this.refused.has(key)) throw new KubeError(422, `apply ${key}`, "refused by the test");
+    if (this.rejectedKeys.has(key)) throw new KubeError(422, `apply ${key}`, "refused by the test");
     const stored = this.withNextResourceVersion({ ...this.objects.get(key), ...object });
     this.objects.set(key, stored);
     return stored;
@@ -346,7 +346,8 @@ export class FakeKube implements KubeClient {
   async resize(pod: KubeObjectRef, { name, resources }: ContainerResizeRequest): Promise<void> {
     const key = describeObjectRef(pod);
     this.calls.push(`resize ${key}`);
-    if (this.refused.has(`resize ${key}`)) throw new KubeError(422, `resize ${key}`, "refused by the test");
+    if (this.rejectedKeys.has(`resize ${key}`))
+      throw new KubeError(422, `resize ${key}`, "refused by the test");
     const { spec } = this.objects.get(key) as unknown as { readonly spec: V1PodSpec };
     const containers = spec.containers.map((one) => (one.name === name ? { ...one, resources } : one));
     await this.patch(pod, { spec: { containers } });
@@ -367,7 +368,7 @@ export class FakeKube implements KubeClient {
   }
 
   /** Deletes an object and keeps its dependents. */
-  async release(ref: KubeObjectRef, uid?: string): Promise<void> {
+  async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
     const key = describeObjectRef(ref);
     if (uid !== undefined && this.objects.get(key)?.metadata.uid !== uid) return;
     this.calls.push(`release ${key}`);
@@ -375,7 +376,7 @@ export class FakeKube implements KubeClient {
   }
 
   private withNextResourceVersion<T extends KubeObject>(object: T): T {
-    const resourceVersion = String(++this.version);
+    const resourceVersion = String(++this.lastResourceVersion);
     return { ...object, metadata: { ...object.metadata, resourceVersion } };
   }
 }

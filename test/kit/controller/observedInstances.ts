@@ -31,16 +31,22 @@ export function buildObservedInstance(
   name: string,
   overrides: ObservedInstanceOverrides = {},
 ): ObservedInstance {
-  const { kind = "voter", revision = "new", status = {}, pod = {}, settled = true } = overrides;
+  const {
+    kind = "voter",
+    revision = "new",
+    status = {},
+    pod = {},
+    settled: isRevisionObserved = true,
+  } = overrides;
   const running = { uid: name, ip: "10.0.0.1", phase: "Running", terminating: false, revision };
   const options = { innodb_page_cleaners: "4" };
   return {
     name,
     kind,
     group: "",
-    wanted: true,
-    target: { revision: "new", settled, options, image: "mysql:9.7" },
-    ...(pod !== "none" && { pod: { ...running, startedWith: options, ...pod } }),
+    isInSpec: true,
+    target: { revision: "new", isRevisionObserved, options, image: "mysql:9.7" },
+    ...(pod !== "none" && { pod: { ...running, startupOptions: options, ...pod } }),
     ...(status !== "silent" && { member: buildSampleMemberStatus(name, status) }),
   };
 }

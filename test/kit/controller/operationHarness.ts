@@ -12,8 +12,8 @@ import { OPERATION_PROCEDURES } from "../../../capabilities/operations/procedure
 import type { OperationValidator } from "../../../capabilities/operations/store";
 
 export class OperationTestHarness extends JobTestHarness {
-  open = createUnfinishedOperationIndex();
-  rules: OperationValidator = () => [];
+  openOperations = createUnfinishedOperationIndex();
+  validator: OperationValidator = () => [];
 
   constructor(private readonly procedures: ProceduresByOperationType = OPERATION_PROCEDURES) {
     super();
@@ -22,12 +22,12 @@ export class OperationTestHarness extends JobTestHarness {
 
   /** Replaces the controller. The new one discovers unfinished operations in its first sweep. */
   restartController(): void {
-    this.open = createUnfinishedOperationIndex();
-    const rules: OperationValidator = (operation, cluster) => this.rules(operation, cluster);
-    this.ports = {
+    this.openOperations = createUnfinishedOperationIndex();
+    const validate: OperationValidator = (operation, cluster) => this.validator(operation, cluster);
+    this.dependencies = {
       ...createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs),
       reconcilers: createTestReconcilers({
-        operations: { open: this.open, rules, procedures: this.procedures },
+        operations: { openRecords: this.openOperations, validate, procedures: this.procedures },
       }),
       applier: new KubeObjectApplier(this.kube, () => this.nowMs),
     };
@@ -52,7 +52,7 @@ export class OperationTestHarness extends JobTestHarness {
       spec: fullSpec,
     };
     this.kube.put(operation);
-    this.open.update(operation);
+    this.openOperations.update(operation);
   }
 
   getOperation(name: string, namespace = "retail"): MySQLOperation | undefined {
@@ -67,7 +67,7 @@ export class OperationTestHarness extends JobTestHarness {
   forgeStatus(name: string, status: MySQLOperation["status"], namespace?: string): void {
     const operation = { ...this.getOperation(name, namespace)!, status };
     this.kube.put(operation);
-    this.open.update(operation);
+    this.openOperations.update(operation);
   }
 
   /** Returns "<name> <phase>" for each step. */
@@ -94,7 +94,7 @@ export class OperationTestHarness extends JobTestHarness {
 
   /** Returns the clusters that have unfinished operations. */
   sweep(): Promise<readonly string[]> {
-    return sweepOperations({ kube: this.kube, open: this.open }, new Date(this.nowMs));
+    return sweepOperations({ kube: this.kube, openRecords: this.openOperations }, new Date(this.nowMs));
   }
 
   /** Simulates the agents electing `primary` in the given term. */

@@ -29,12 +29,12 @@ interface ReconcilerState {
   readonly archives?: ArchiveProgressCache;
   readonly restores?: RestoreReconcilerDependencies;
   readonly pools?: ReadPoolCache;
-  readonly places?: ClusterAccountRegistry;
+  readonly accountRegistry?: ClusterAccountRegistry;
 }
 
 /** Returns the reconcilers in execution order, without those that need state which the test has not given. */
 export function createTestReconcilers(state: ReconcilerState = {}): readonly Reconciler[] {
-  const { operations, backups, archives, restores, pools, places } = state;
+  const { operations, backups, archives, restores, pools, accountRegistry } = state;
   const overrides: Partial<Record<ReconcilerName, Reconciler>> = {
     operations: operations && createOperationReconciler(operations),
     backups: backups && createBackupReconciler(backups),
@@ -42,7 +42,7 @@ export function createTestReconcilers(state: ReconcilerState = {}): readonly Rec
     exchange: restores && createDataSwapReconciler(restores),
     restores: restores && createRestoreReconciler(restores),
     pools: pools && createReadPoolReconciler(pools),
-    declared: places && createAccountAccessReconciler(places),
+    declared: accountRegistry && createAccountAccessReconciler(accountRegistry),
   };
   return describeReconcilers()
     .flatMap((reconciler) => (reconciler.name in overrides ? (overrides[reconciler.name] ?? []) : reconciler))
@@ -53,7 +53,7 @@ export function createTestReconcilers(state: ReconcilerState = {}): readonly Rec
 export function enforceDeclaredDataFlow(reconciler: Reconciler): Reconciler {
   const { reads = [], writes = [] } = RECONCILER_DEPENDENCIES[reconciler.name];
   const listUndeclared = (data: object, declared: readonly string[]) =>
-    Object.keys(data).filter((field) => field !== "foreign" && !declared.includes(field));
+    Object.keys(data).filter((field) => field !== "foreignObjects" && !declared.includes(field));
   const fail = (access: string, field: string): never => {
     throw new Error(`reconciler ${reconciler.name} ${access} ${field}; declare it in reconcilerOrder.ts`);
   };

@@ -12,17 +12,24 @@ import type { RestoreValidator } from "../../../capabilities/backup/restores/kin
 import { BackupTestHarness } from "./backupHarness";
 
 export class RestoreTestHarness extends BackupTestHarness {
-  readonly restores = createOpenRestoreIndex();
-  readonly operations = createUnfinishedOperationIndex();
-  restoreRules: RestoreValidator = () => [];
-  private made = 0;
+  readonly openRestores = createOpenRestoreIndex();
+  readonly openOperations = createUnfinishedOperationIndex();
+  restoreValidator: RestoreValidator = () => [];
+  private restoreCounter = 0;
 
   constructor() {
     super();
-    const rules: RestoreValidator = (restore, cluster) => this.restoreRules(restore, cluster);
-    const known = { open: this.restores, rules };
-    const operations = { open: this.operations, rules: () => [], procedures: OPERATION_PROCEDURES };
-    this.ports = { ...this.ports, reconcilers: createTestReconcilers({ restores: known, operations }) };
+    const validate: RestoreValidator = (restore, cluster) => this.restoreValidator(restore, cluster);
+    const known = { openRecords: this.openRestores, validate };
+    const operations = {
+      openRecords: this.openOperations,
+      validate: () => [],
+      procedures: OPERATION_PROCEDURES,
+    };
+    this.dependencies = {
+      ...this.dependencies,
+      reconcilers: createTestReconcilers({ restores: known, operations }),
+    };
   }
 
   /** Creates a MySQLOperation on the same cluster. */
@@ -32,7 +39,7 @@ export class RestoreTestHarness extends BackupTestHarness {
     const operation = { apiVersion: API_VERSION, kind: "MySQLOperation", metadata } as const;
     const resource: MySQLOperation = { ...operation, spec: { cluster: "shop", ...spec } };
     this.kube.put(resource);
-    this.operations.update(resource);
+    this.openOperations.update(resource);
   }
 
   /** Returns the message of the operation's Complete condition. */
@@ -43,16 +50,16 @@ export class RestoreTestHarness extends BackupTestHarness {
 
   /** Simulates `kubectl create` and the resulting watch event. */
   createRestore(name: string, spec: Omit<Partial<MySQLRestoreSpec>, "cluster"> = {}): void {
-    this.made += 1;
+    this.restoreCounter += 1;
     const restore: MySQLRestore = {
       apiVersion: API_VERSION,
       kind: "MySQLRestore",
       metadata: {
         name,
         namespace: "retail",
-        uid: `${String(this.made).padStart(8, "0")}-0000`,
+        uid: `${String(this.restoreCounter).padStart(8, "0")}-0000`,
         generation: 1,
-        creationTimestamp: new Date(this.nowMs + this.made).toISOString(),
+        creationTimestamp: new Date(this.nowMs + this.restoreCounter).toISOString(),
         finalizers: [CLEANUP_FINALIZER],
         labels: { [LABEL.cluster]: "shop" },
       },
@@ -74,7 +81,7 @@ export class RestoreTestHarness extends BackupTestHarness {
 
   private put(restore: MySQLRestore): void {
     this.kube.put(restore);
-    this.restores.update(restore);
+    this.openRestores.update(restore);
   }
 
   /** Despite its type, the result is undefined once a deleted restore has lost its finalizer. */
@@ -124,8 +131,8 @@ export class RestoreTestHarness extends BackupTestHarness {
   }
 
   /** The swap, discard and switchover requests so far, such as "swap prepared of shop-1". */
-  get orders(): readonly string[] {
-    return this.agents.asked.filter((one) => /^(swap|discard|transfer)/.test(one));
+  get listAgentRequests(): readonly string[] {
+    return this.agents.requests.filter((one) => /^(swap|discard|transfer)/.test(one));
   }
 
   getRestoreJobName(name: string): string {

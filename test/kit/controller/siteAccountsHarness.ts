@@ -20,7 +20,7 @@ const getPeer = (site: AccountSite): AccountSite => (site === "east" ? "west" : 
 
 export class SiteAccountsHarness {
   readonly kube = new FakeKube();
-  writer: AccountSite = "east";
+  writableSite: AccountSite = "east";
   now = new Date("2026-11-21T12:00:00Z");
   private controller!: AccountController;
 
@@ -48,7 +48,7 @@ export class SiteAccountsHarness {
         inspectAccounts: (...call) => route(call[0]).inspectAccounts(...call),
       },
       settings: SAMPLE_CONTROLLER_SETTINGS,
-      rules: { user: () => [], database: () => [] },
+      validators: { user: () => [], database: () => [] },
       now: () => this.now,
       readCluster: async (namespace) => this.kube.find<MySQLCluster>(`MySQLCluster ${namespace}/shop`),
     });
@@ -122,7 +122,7 @@ export class SiteAccountsHarness {
   async reconcile(site: AccountSite): Promise<void> {
     for (const one of ACCOUNT_SITES) this.reportRole(one);
     for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
-      this.kube.all(kind).forEach((one) => this.controller.note(one));
+      this.kube.all(kind).forEach((one) => this.controller.onChanged(one));
     await this.controller.sweep();
     await this.controller.reconcile(`${site}/shop`);
   }
@@ -130,16 +130,16 @@ export class SiteAccountsHarness {
   /** Does what the cluster's reconcile would do. */
   private reportRole(site: AccountSite): void {
     const peer = this.isRemote ? `${this.sites[getPeer(site)].clusterId}@db:3306` : `${getPeer(site)}/shop`;
-    const source = site === this.writer ? undefined : peer;
+    const source = site === this.writableSite ? undefined : peer;
     const address = { ip: site, host: `shop-0-0.shop-instances.${site}.svc` };
-    this.controller.places.update(`${site}/shop`, {
+    this.controller.clusterRegistry.update(`${site}/shop`, {
       leader: { ...SAMPLE_PRIMARY_AGENT, address, clusterId: this.sites[site].clusterId },
       members: [address],
-      authority: "CA",
+      caBundle: "CA",
       host: `shop.${site}.svc`,
       port: 3306,
       source,
-      peer: source,
+      peerCluster: source,
       loginKey: deriveLoginKey(`${site}-replication`),
     });
   }

@@ -11,7 +11,11 @@ import {
   type ClusterStatusInput,
 } from "../../../capabilities/core/status/status";
 
-const BACKUPS = { open: createOpenBackupIndex(), book: new BackupHistoryCache(), rules: () => [] };
+const BACKUPS = {
+  openRecords: createOpenBackupIndex(),
+  historyCache: new BackupHistoryCache(),
+  validate: () => [],
+};
 const RECONCILERS = createTestReconcilers({ backups: BACKUPS });
 
 export const computeTestClusterStatus = (

@@ -9,8 +9,8 @@ import { OperationTestHarness } from "./operationHarness";
  * with an empty volume gets a new member ID.
  */
 export class VolumeTestHarness extends OperationTestHarness {
-  private lives = 1;
-  private readonly ids = new Map<string, string>();
+  private memberIdCounter = 1;
+  private readonly memberIds = new Map<string, string>();
   leader = "shop-0";
   term = 1;
 
@@ -49,7 +49,7 @@ export class VolumeTestHarness extends OperationTestHarness {
     for (const name of this.listInstancesWithoutPod()) {
       if (!this.listInstancesWithDeletedVolume().includes(name)) continue;
       this.kube.objects.delete(`PersistentVolumeClaim retail/data-${name}-0`);
-      this.ids.set(name, `${name}.${++this.lives}`);
+      this.memberIds.set(name, `${name}.${++this.memberIdCounter}`);
     }
     this.syncStatefulSets();
     this.refreshMemberStatuses();
@@ -66,11 +66,11 @@ export class VolumeTestHarness extends OperationTestHarness {
       this.leader,
       ...this.listInstanceNames().filter((name) => name !== this.leader),
     ]);
-    const voters = this.listInstanceNames().map((name) => this.ids.get(name) ?? `${name}.1`);
+    const voters = this.listInstanceNames().map((name) => this.memberIds.get(name) ?? `${name}.1`);
     for (const name of this.listInstanceNames()) {
       const found = this.agents.members.get(name)!;
       const configuration = { ...found.configuration!, voters };
-      const memberId = this.ids.get(name) ?? `${name}.1`;
+      const memberId = this.memberIds.get(name) ?? `${name}.1`;
       this.agents.members.set(name, { ...found, configuration, memberId, term: this.term });
     }
   }
@@ -79,10 +79,10 @@ export class VolumeTestHarness extends OperationTestHarness {
   async settle(): Promise<string[]> {
     const disruptions: string[] = [];
     for (let round = 0; round < 30; round++) {
-      const [calls, asked] = [this.kube.calls.length, this.agents.asked.length];
-      await this.run();
+      const [calls, requestCount] = [this.kube.calls.length, this.agents.requests.length];
+      await this.reconcile();
       disruptions.push(...this.kube.calls.slice(calls).filter((call) => call.startsWith("delete Pod ")));
-      const transfers = this.agents.asked.slice(asked);
+      const transfers = this.agents.requests.slice(requestCount);
       disruptions.push(...transfers);
       expect(this.listInstancesWithoutPod().length).toBeLessThanOrEqual(1);
       if (transfers.length > 0) this.completeSwitchover();

@@ -43,7 +43,7 @@ export async function ensureDumpChroot(name: DumpChrootName): Promise<string> {
 
 /** The commands that initialise and run a server. `DATA` is a placeholder for the data directory. */
 export interface DumpServerCommands {
-  readonly root: DumpChrootName;
+  readonly chroot: DumpChrootName;
   readonly initialise: readonly string[];
   readonly serve: readonly string[];
 }
@@ -70,13 +70,13 @@ export function buildMysqlServerCommands(
     "--secure-file-priv=",
     "--innodb-buffer-pool-size=32M",
   ];
-  return { root: "mysql", initialise: [...options, "--initialize-insecure", "--secure-file-priv="], serve };
+  return { chroot: "mysql", initialise: [...options, "--initialize-insecure", "--secure-file-priv="], serve };
 }
 
-export function buildMariadbServerCommands(root: DumpChrootName): DumpServerCommands {
+export function buildMariadbServerCommands(chroot: DumpChrootName): DumpServerCommands {
   const options = ["--no-defaults", "--user=root", "--datadir=DATA"];
   return {
-    root,
+    chroot,
     initialise: [
       "mariadb-install-db",
       ...options,
@@ -91,13 +91,13 @@ export function buildMariadbServerCommands(root: DumpChrootName): DumpServerComm
 /** A server with a temporary data directory, reachable only by its socket. root has no password. */
 export class DumpSourceServer {
   private constructor(
-    private readonly root: string,
+    private readonly chrootPath: string,
     /** The path inside the chroot. */
     readonly directory: string,
     private readonly process: ChildProcess,
   ) {}
 
-  static async start({ root: name, initialise, serve }: DumpServerCommands): Promise<DumpSourceServer> {
+  static async start({ chroot: name, initialise, serve }: DumpServerCommands): Promise<DumpSourceServer> {
     const root = await ensureDumpChroot(name);
     const directory = (await mkdtemp(join(root, "tmp/server-"))).slice(root.length);
     const substituteDataDirectory = (args: readonly string[]): string[] =>
@@ -115,7 +115,7 @@ export class DumpSourceServer {
 
   /** The socket's path on the host. */
   get socket(): string {
-    return join(this.root, this.directory, "s");
+    return join(this.chrootPath, this.directory, "s");
   }
 
   connect(database?: string): Promise<Connection> {
@@ -123,8 +123,8 @@ export class DumpSourceServer {
   }
 
   /** The host path of the `OUTPUT` placeholder. */
-  get output(): string {
-    return join(this.root, this.directory, "output");
+  get outputPath(): string {
+    return join(this.chrootPath, this.directory, "output");
   }
 
   /**
@@ -135,7 +135,7 @@ export class DumpSourceServer {
     const args = command.map((arg) =>
       arg.replace("SOCKET", `${directory}/s`).replace("OUTPUT", `${directory}/output`),
     );
-    const child = spawn("chroot", [this.root, ...args], { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn("chroot", [this.chrootPath, ...args], { stdio: ["ignore", "pipe", "inherit"] });
     const chunks: Buffer[] = [];
     child.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
     const code = await new Promise((resolve) => child.once("close", resolve));
@@ -144,9 +144,9 @@ export class DumpSourceServer {
   }
 
   async close(): Promise<void> {
-    const gone = new Promise((resolve) => this.process.once("exit", resolve));
+    const exited = new Promise((resolve) => this.process.once("exit", resolve));
     this.process.kill("SIGKILL");
-    await gone;
-    await rm(join(this.root, this.directory), { recursive: true });
+    await exited;
+    await rm(join(this.chrootPath, this.directory), { recursive: true });
   }
 }

@@ -26,7 +26,8 @@ export async function decodeDiscardedBinlog(
   member: LabMember,
   event: RaftEvent | undefined,
 ): Promise<string> {
-  const file = /discarded\/[^\s:]+/.exec(event?.type === "discarded" ? event.kept : "")?.[0] ?? "none";
+  const file =
+    /discarded\/[^\s:]+/.exec(event?.type === "discarded" ? event.savedCopyMessage : "")?.[0] ?? "none";
   const [command, ...leading] = buildMysqlProgramCommand("usr/bin/mysqlbinlog");
   const options = ["--no-defaults", "--verbose", "--base64-output=decode-rows"];
   const args = [...leading, ...options, join(member.directory, file)];

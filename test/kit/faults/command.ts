@@ -21,11 +21,11 @@ export async function runHostCommand(program: string, args: readonly string[]): 
  */
 export async function waitUntil(
   what: string | (() => string),
-  holds: () => boolean | Promise<boolean>,
+  condition: () => boolean | Promise<boolean>,
   { limitMs = 60_000, everyMs = 25 } = {},
 ): Promise<void> {
   const until = performance.now() + limitMs;
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (performance.now() > until)
       throw new Error(
         `timed out after ${limitMs} ms waiting for ${typeof what === "string" ? what : what()}`,

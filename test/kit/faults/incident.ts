@@ -80,17 +80,17 @@ export interface FaultImpact {
   /** The outage that the clients saw. Undefined if nothing was written before the fault or after it. */
   readonly outage?: WriteGap;
   /** Each writer's longest gap in milliseconds. */
-  readonly perWriter: readonly number[];
-  readonly comeback: MemberRejoinOutcome;
+  readonly writerGapsMs: readonly number[];
+  readonly rejoin: MemberRejoinOutcome;
   /** The time from the fault until the cluster was healthy. */
-  readonly wholeAfterMs: number;
+  readonly healthyAfterMs: number;
   /** The number of unexplained elections after the one that the fault caused. */
-  readonly furtherElections: number;
+  readonly unexplainedElections: number;
 }
 
 export interface FaultImpactOptions {
   /** How long to wait for the cluster to become healthy. Defaults to 180 s. */
-  readonly wholeMs?: number;
+  readonly recoveryTimeoutMs?: number;
   readonly instances?: number;
 }
 
@@ -99,27 +99,27 @@ export async function measureFaultImpact(
   ref: ClusterRef,
   writers: WriteLoadGenerator,
   fault: PrimaryFaultInjector,
-  { wholeMs = 180_000, instances = 3 }: FaultImpactOptions = {},
+  { recoveryTimeoutMs = 180_000, instances = 3 }: FaultImpactOptions = {},
 ): Promise<FaultImpact> {
-  const start = await waitForHealthyCluster(ref, { deadlineMs: wholeMs, instances });
+  const start = await waitForHealthyCluster(ref, { deadlineMs: recoveryTimeoutMs, instances });
   const before = getPrimaryAndTerm(start);
   await writers.waitForCommit(getClientHost().now(), 10_000);
   const pod = start.pods.find(({ instance }) => instance === before.primary);
   if (!pod) throw new Error(`the primary ${before.primary} has no pod`);
   const injected = await fault(pod, ref);
   const first = await waitForFailover(writers, start, injected);
-  const recovered = await waitForHealthyCluster(ref, { deadlineMs: wholeMs, instances });
+  const recovered = await waitForHealthyCluster(ref, { deadlineMs: recoveryTimeoutMs, instances });
   const window = { from: injected.at, to: getClientHost().now() };
   const events = await readClusterEvents(ref, injected.at - 1000);
-  const entries = await writers.latest();
+  const entries = await writers.readLatestEntries();
   return {
     before,
     after: first,
     outage: findLongestWriteGap(entries, window),
-    perWriter: measureWriteGapPerWriter(entries, window),
-    comeback: determineRejoinOutcome(recovered.members.get(before.primary), events, injected.at),
-    wholeAfterMs: window.to - injected.at,
-    furtherElections: getPrimaryAndTerm(recovered).term - first.term,
+    writerGapsMs: measureWriteGapPerWriter(entries, window),
+    rejoin: determineRejoinOutcome(recovered.members.get(before.primary), events, injected.at),
+    healthyAfterMs: window.to - injected.at,
+    unexplainedElections: getPrimaryAndTerm(recovered).term - first.term,
   };
 }
 
@@ -144,7 +144,7 @@ async function waitForFailover(
  */
 export function waitForPrimaryInNewTerm(start: ClusterStateSnapshot): Promise<PrimaryAndTerm> {
   const { primary, term } = getPrimaryAndTerm(start);
-  return waitFor("a primary in a new term", { deadlineMs: 30_000, everyMs: 100 }, async () => {
+  return waitFor("a primary in a new term", { deadlineMs: 30_000, intervalMs: 100 }, async () => {
     const others = start.pods.filter(({ instance }) => instance !== primary);
     const found = findWritablePrimary({ members: await readMemberStatuses(others) });
     if (found && found.term > term) return { value: { primary: found.name, term: found.term } };

@@ -28,14 +28,14 @@ export const getInstanceLink = ({ ordinal }: Pick<LoopbackInstance, "ordinal">):
 });
 
 /** Returns the addresses of three members, and a Node.js wrapper that enters the namespace of its instance. */
-export async function createMemberNetworks(): Promise<Pick<LoopbackClusterOptions, "hosts" | "node">> {
+export async function createMemberNetworks(): Promise<Pick<LoopbackClusterOptions, "hosts" | "nodeBinary">> {
   const directory = getIsolatedRunDirectory();
   if (directory === undefined) throw new Error("define the test with testInNamespace");
   await createNetworkBridge();
   const links = [0, 1, 2].map((ordinal) => getInstanceLink({ ordinal }));
   for (const link of links) await createVethLink(link);
-  const node = join(directory, "node");
+  const nodeBinary = join(directory, "node");
   const script = `#!/bin/sh\nexec nsenter --net=/run/netns/$${POD_ENV.instance} '${POD_NODE_BINARY}' "$@"\n`;
-  await writeFile(node, script, { mode: 0o755 });
-  return { node, hosts: Object.fromEntries(links.map(({ netns, ip }) => [netns, ip])) };
+  await writeFile(nodeBinary, script, { mode: 0o755 });
+  return { nodeBinary, hosts: Object.fromEntries(links.map(({ netns, ip }) => [netns, ip])) };
 }

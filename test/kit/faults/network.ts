@@ -12,14 +12,14 @@ export const HARNESS_BRIDGE_IP = `${SUBNET}.254`;
 export interface VethLink {
   readonly netns: string;
   /** The interface on the bridge side. */
-  readonly link: string;
+  readonly bridgeInterface: string;
   readonly ip: string;
 }
 
 /** Derives a member's link from its cluster number and ordinal, so that a run does not reuse addresses. */
 export function getMemberLink(cluster: number, ordinal: number): VethLink {
   const number = cluster * 10 + ordinal;
-  return { netns: `m${number}`, link: `v${number}`, ip: `${SUBNET}.${1 + (number % 250)}` };
+  return { netns: `m${number}`, bridgeInterface: `v${number}`, ip: `${SUBNET}.${1 + (number % 250)}` };
 }
 
 /** Call once per run. */
@@ -34,39 +34,53 @@ export async function createNetworkBridge(): Promise<void> {
 }
 
 /** Creates the member's network namespace and attaches it to the bridge. */
-export async function createVethLink({ netns, link, ip }: VethLink): Promise<void> {
+export async function createVethLink({ netns, bridgeInterface, ip }: VethLink): Promise<void> {
   await runHostCommand("ip", ["netns", "add", netns]);
-  await runHostCommand("ip", ["link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", netns]);
-  await runHostCommand("ip", ["link", "set", link, "master", BRIDGE, "up"]);
+  await runHostCommand("ip", [
+    "link",
+    "add",
+    bridgeInterface,
+    "type",
+    "veth",
+    "peer",
+    "name",
+    "eth0",
+    "netns",
+    netns,
+  ]);
+  await runHostCommand("ip", ["link", "set", bridgeInterface, "master", BRIDGE, "up"]);
   await runHostCommand("ip", ["-n", netns, "link", "set", "lo", "up"]);
   await runHostCommand("ip", ["-n", netns, "addr", "add", `${ip}/24`, "dev", "eth0"]);
   await runHostCommand("ip", ["-n", netns, "link", "set", "eth0", "up"]);
 }
 
 /** Removes the link and its namespace. */
-export async function deleteVethLink({ netns, link }: VethLink): Promise<void> {
-  await runHostCommand("ip", ["link", "del", link]);
+export async function deleteVethLink({ netns, bridgeInterface }: VethLink): Promise<void> {
+  await runHostCommand("ip", ["link", "del", bridgeInterface]);
   await runHostCommand("ip", ["netns", "del", netns]);
 }
 
 /** Limits the bandwidth in each direction. Excess traffic is queued for up to 100 ms. */
-export async function limitLinkBandwidth({ netns, link }: VethLink, megabits: number): Promise<void> {
+export async function limitLinkBandwidth(
+  { netns, bridgeInterface }: VethLink,
+  megabits: number,
+): Promise<void> {
   const qdisc = ["root", "tbf", "rate", `${megabits}mbit`, "burst", "128kb", "latency", "100ms"];
-  await runHostCommand("tc", ["qdisc", "replace", "dev", link, ...qdisc]);
+  await runHostCommand("tc", ["qdisc", "replace", "dev", bridgeInterface, ...qdisc]);
   await runHostCommand("tc", ["-n", netns, "qdisc", "replace", "dev", "eth0", ...qdisc]);
 }
 
-export async function removeBandwidthLimit({ netns, link }: VethLink): Promise<void> {
-  await runHostCommand("tc", ["qdisc", "del", "dev", link, "root"]);
+export async function removeBandwidthLimit({ netns, bridgeInterface }: VethLink): Promise<void> {
+  await runHostCommand("tc", ["qdisc", "del", "dev", bridgeInterface, "root"]);
   await runHostCommand("tc", ["-n", netns, "qdisc", "del", "dev", "eth0", "root"]);
 }
 
 /** Takes the link down without closing connections. Clients also lose access to the member. */
-export const setLinkDown = async ({ link }: VethLink): Promise<void> =>
-  void (await runHostCommand("ip", ["link", "set", link, "down"]));
+export const setLinkDown = async ({ bridgeInterface }: VethLink): Promise<void> =>
+  void (await runHostCommand("ip", ["link", "set", bridgeInterface, "down"]));
 
-export const setLinkUp = async ({ link }: VethLink): Promise<void> =>
-  void (await runHostCommand("ip", ["link", "set", link, "up"]));
+export const setLinkUp = async ({ bridgeInterface }: VethLink): Promise<void> =>
+  void (await runHostCommand("ip", ["link", "set", bridgeInterface, "up"]));
 
 /** The traffic to drop, from the member's point of view. */
 export type PartitionDirection = "both" | "in" | "out";

@@ -4,33 +4,33 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
 export interface MemberRelayOptions {
   /** The destination. The relay listens on the same host, so that the certificate stays valid. */
-  readonly to: { readonly host: string; readonly port: number };
+  readonly destination: { readonly host: string; readonly port: number };
   /** The source address, by which members identify each other. */
-  readonly from: string;
+  readonly sourceAddress: string;
 }
 
 export abstract class MemberRelay {
   private readonly server = createServer((client) => this.relayConnection(client));
-  private readonly ends = new Set<Socket>();
+  private readonly sockets = new Set<Socket>();
 
   protected constructor(private readonly options: MemberRelayOptions) {}
 
   protected abstract forwardResponses(upstream: Socket, client: Socket): void;
 
   protected async listen(): Promise<this> {
-    this.server.listen({ host: this.options.to.host, port: 0 });
+    this.server.listen({ host: this.options.destination.host, port: 0 });
     await once(this.server, "listening");
     return this;
   }
 
   /** The address to connect to in place of the destination. */
   get address(): { readonly host: string; readonly port: number } {
-    return { host: this.options.to.host, port: (this.server.address() as AddressInfo).port };
+    return { host: this.options.destination.host, port: (this.server.address() as AddressInfo).port };
   }
 
   /** Closes the current connections but keeps accepting new ones. */
   reset(): void {
-    for (const end of this.ends) end.destroy();
+    for (const end of this.sockets) end.destroy();
   }
 
   close(): void {
@@ -39,18 +39,18 @@ export abstract class MemberRelay {
   }
 
   private relayConnection(client: Socket): void {
-    const { to, from } = this.options;
-    const upstream = connect({ ...to, localAddress: from });
+    const { destination, sourceAddress } = this.options;
+    const upstream = connect({ ...destination, localAddress: sourceAddress });
     client.pipe(upstream);
     this.forwardResponses(upstream, client);
     for (const [end, other] of [
       [client, upstream],
       [upstream, client],
     ] as const) {
-      this.ends.add(end);
+      this.sockets.add(end);
       end.on("error", () => undefined);
       end.on("close", () => {
-        this.ends.delete(end);
+        this.sockets.delete(end);
         other.destroy();
       });
     }

@@ -26,7 +26,7 @@ const WRITER_PAUSE_MS = 10;
 
 /** Starts a cluster that is closed at the end of the test. A failure saves its logs in out/stalls-failure. */
 export async function startWritableCluster(options: LoopbackClusterOptions): Promise<LoopbackCluster> {
-  const cluster = await LoopbackCluster.start({ template: true, ...options });
+  const cluster = await LoopbackCluster.start({ usesCachedData: true, ...options });
   onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") saveMergedLog(cluster, task.name);
     await cluster.close();
@@ -52,14 +52,14 @@ export interface ClusterRoles {
   readonly replicas: readonly LoopbackInstance[];
   readonly term: number;
   /** The PID of the primary's mysqld. */
-  readonly mysqld: number;
+  readonly mysqldPid: number;
 }
 
 /** Waits until all members are ready. */
 export async function waitForRoles(cluster: LoopbackCluster): Promise<ClusterRoles> {
   const primary = await cluster.waitForPrimary({ limitMs: 120_000 });
   const replicas = cluster.instances.filter((each) => each !== primary);
-  return { primary, replicas, term: (await primary.status()).term, mysqld: await primary.mysqldPid() };
+  return { primary, replicas, term: (await primary.status()).term, mysqldPid: await primary.mysqldPid() };
 }
 
 export async function switchOverTo(cluster: LoopbackCluster, target: LoopbackInstance): Promise<void> {
@@ -136,8 +136,8 @@ export async function expectOnlyAPause(
     await sleep(OBSERVATION_MS);
   });
   const terms = await Promise.all(cluster.instances.map(async (each) => (await each.status()).term));
-  expect({ mysqld: after.mysqld, terms, clientErrors }).toEqual({
-    mysqld: before.mysqld,
+  expect({ mysqldPid: after.mysqldPid, terms, clientErrors }).toEqual({
+    mysqldPid: before.mysqldPid,
     terms: cluster.instances.map(() => before.term),
     clientErrors: [],
   });

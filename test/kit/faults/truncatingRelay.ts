@@ -4,7 +4,7 @@ import { MemberRelay, type MemberRelayOptions } from "./relay";
 
 export class TruncatingRelay extends MemberRelay {
   /** The number of response bytes that may still be delivered. */
-  private left = Infinity;
+  private remainingBytes = Infinity;
 
   static open(options: MemberRelayOptions): Promise<TruncatingRelay> {
     return new TruncatingRelay(options).listen();
@@ -12,13 +12,13 @@ export class TruncatingRelay extends MemberRelay {
 
   /** Delivers only the next `bytes` of the responses. */
   allow(bytes: number): void {
-    this.left = bytes;
+    this.remainingBytes = bytes;
   }
 
   protected forwardResponses(upstream: Socket, client: Socket): void {
     upstream.on("data", (chunk: Buffer) => {
-      if (this.left > 0) client.write(chunk.subarray(0, this.left));
-      this.left -= chunk.length; // Excess data is read and dropped, so that a closed connection is noticed.
+      if (this.remainingBytes > 0) client.write(chunk.subarray(0, this.remainingBytes));
+      this.remainingBytes -= chunk.length; // Excess data is read and dropped, so that a closed connection is noticed.
     });
   }
 }

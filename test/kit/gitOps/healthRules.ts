@@ -42,8 +42,8 @@ export function evaluateArgoHealth(objects: readonly object[]): string[] {
       assert(type(health.message) == "string")
       print(health.status)
     end`;
-  const [command, ...words] = LUA.buildCommand("usr/bin/lua5.1");
-  return execFileSync(command, [...words, "-"], { input, encoding: "utf8" })
+  const [command, ...args] = LUA.buildCommand("usr/bin/lua5.1");
+  return execFileSync(command, [...args, "-"], { input, encoding: "utf8" })
     .split("\n")
     .slice(0, -1);
 }

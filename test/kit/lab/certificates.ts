@@ -32,7 +32,7 @@ export function createLoopbackCertificates(directory: string, addresses: readonl
 /** Replaces the certificate with a new one from the same CA for the same addresses. */
 export async function renewLoopbackCertificate(
   directory: string,
-  { commonName, forMs = 86_400_000 }: { readonly commonName: string; readonly forMs?: number },
+  { commonName, validityMs = 86_400_000 }: { readonly commonName: string; readonly validityMs?: number },
 ): Promise<void> {
   const text = (name: string): string => readFileSync(join(directory, name), "utf8");
   const leaf = {
@@ -41,7 +41,7 @@ export async function renewLoopbackCertificate(
     ipAddresses: [...text("san").matchAll(/IP:([^,\s]+)/g)].map(([, ip = ""]) => ip),
     usages: ["server", "client"] as const,
     notBefore: new Date(Date.now() - 86_400_000),
-    notAfter: new Date(Date.now() + forMs),
+    notAfter: new Date(Date.now() + validityMs),
   };
   const { certificate, key } = await issueCertificate(
     { certificate: text("ca.crt"), key: text("ca.key") },

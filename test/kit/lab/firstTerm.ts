@@ -6,7 +6,7 @@ import { waitUntil } from "../waits";
 /** The root, application, link, replication and system accounts. */
 const BUILT_IN_ACCOUNT_COUNT = 5;
 
-export type LabFollowAction = Extract<MysqldAction, { verb: "follow" }>;
+export type LabFollowAction = Extract<MysqldAction, { name: "follow" }>;
 
 /**
  * Starts all members, promotes `leader` with one required acknowledgement and waits for its accounts. Returns
@@ -17,10 +17,10 @@ export async function startFirstTerm(
   followers: readonly LabMember[],
 ): Promise<LabFollowAction> {
   await Promise.all(
-    [leader, ...followers].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+    [leader, ...followers].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
   );
   const toFollow: LabFollowAction = {
-    verb: "follow",
+    name: "follow",
     leader: leader.id,
     leaderUuid: await leader.uuid(),
     clusterId: LAB_CLUSTER_ID,
@@ -28,11 +28,11 @@ export async function startFirstTerm(
     markers: "",
     acknowledge: true,
   };
-  await leader.run(1, { verb: "drain" });
-  await leader.run(1, { verb: "arm", k: 1 });
+  await leader.run(1, { name: "drain" });
+  await leader.run(1, { name: "arm", requiredAcks: 1 });
   await Promise.all(followers.map((follower) => follower.run(1, toFollow)));
-  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { verb: "open" });
+  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { name: "open" });
   await waitForBuiltInAccounts(leader);
   return toFollow;
 }
@@ -40,6 +40,6 @@ export async function startFirstTerm(
 /** Waits for the accounts: each is a commit that waits for its acknowledgement and delays every login. */
 export async function waitForBuiltInAccounts(leader: LabMember): Promise<void> {
   const countCreated = (): number =>
-    leader.logged.filter((line) => /^provisioned the account/.test(line)).length;
+    leader.logLines.filter((line) => /^provisioned the account/.test(line)).length;
   await waitUntil("the accounts", () => countCreated() === BUILT_IN_ACCOUNT_COUNT);
 }

@@ -19,7 +19,7 @@ import { prepareMysqlPackage } from "../process/mysqlPackage";
 import { copyDataDirectoryTemplate } from "../process/template";
 
 /** Long fencing timeouts, so that a slow machine does not get mysqld killed. */
-export const LONG_FENCE_TIMEOUTS = { fenceMs: 20_000, readOnlyMs: 20_000 };
+export const LONG_FENCE_TIMEOUTS = { fenceTimeoutMs: 20_000, readOnlyTimeoutMs: 20_000 };
 /** Long enough for mysqld to start on a busy machine. */
 export const MYSQLD_BOOT_TIMEOUT_MS = 120_000;
 const REPOSITORY = join(__dirname, "../../..");
@@ -34,7 +34,7 @@ export interface LabMemberOptions {
   readonly limits?: Partial<MysqldLimits>;
   readonly graceMs?: number;
   /** The agent command for the supervisor. Defaults to `sleep`, because the test acts as the agent. */
-  readonly agent?: readonly string[];
+  readonly agentCommand?: readonly string[];
   readonly userConfig?: string;
 }
 
@@ -42,10 +42,10 @@ export interface LabMemberOptions {
 export class MysqldLab {
   private readonly members = new Map<string, LabMember>();
   /** Address overrides by member ID, which apply from the next `follow` action. */
-  readonly detours = new Map<string, { readonly host: string; readonly port: number }>();
+  readonly addressOverrides = new Map<string, { readonly host: string; readonly port: number }>();
   /** The last observed address of each member, by ID. */
-  readonly heardAddresses = new Map<string, string>();
-  private readonly install = prepareMysqlPackage();
+  readonly observedAddresses = new Map<string, string>();
+  private readonly mysqlPackage = prepareMysqlPackage();
   private constructor(
     readonly directory: string,
     private readonly isEncrypted: boolean,
@@ -71,7 +71,7 @@ export class MysqldLab {
   }
 
   address(id: string): { readonly host: string; readonly port: number } {
-    const detour = this.detours.get(id);
+    const detour = this.addressOverrides.get(id);
     if (detour !== undefined) return detour;
     const member = this.members.get(id);
     // As for a deleted pod, the name does not resolve.
@@ -89,15 +89,15 @@ export class MysqldLab {
       memberId: id,
       paths: {
         datadir: join(directory, "mysql"),
-        run: directory,
+        runDirectory: directory,
         socket: join(directory, "s.sock"),
         supervisorSocket: join(directory, "sup.sock"),
-        discarded: join(directory, "discarded"),
+        discardedDirectory: join(directory, "discarded"),
         userConfig: join(directory, "user.cnf"),
         serverTls: join(this.directory, "tls"),
         agentTls: join(this.directory, "tls"),
       },
-      command: [this.install.command],
+      command: [this.mysqlPackage.command],
       serverId: 100 + number,
       port,
       bindAddress: host,
@@ -105,23 +105,23 @@ export class MysqldLab {
       address: host,
       bootId: "this-boot",
       durability: "process",
-      config: { ...SMALL_MYSQLD_OPTIONS, ...this.install.config },
+      config: { ...SMALL_MYSQLD_OPTIONS, ...this.mysqlPackage.config },
       rootHosts: ["localhost"],
-      resolve: (of) => this.address(of),
-      locate: (of) => this.address(of),
-      getLastAddress: (of) => this.heardAddresses.get(of),
-      isAddressReassigned: (of, address) =>
-        [...this.heardAddresses].some(([id, at]) => at === address && id !== of),
+      resolveHostname: (memberId) => this.address(memberId),
+      resolveAddress: (memberId) => this.address(memberId),
+      getLastAddress: (memberId) => this.observedAddresses.get(memberId),
+      isAddressReassigned: (memberId, address) =>
+        [...this.observedAddresses].some(([id, at]) => at === address && id !== memberId),
       secrets: () => Promise.resolve(member.secrets),
-      othersReadScrypt: () => Promise.resolve(member.othersReadScrypt),
-      host: store,
+      peersSupportScrypt: () => Promise.resolve(member.peersSupportScrypt),
+      hostState: store,
       limits: options.limits,
-      log: (text, fields) => member.logged.push(`${text} ${JSON.stringify(fields ?? {})}`),
+      log: (text, fields) => member.logLines.push(`${text} ${JSON.stringify(fields ?? {})}`),
     };
   }
 
   async close(): Promise<void> {
-    for (const member of this.members.values()) await member.end();
+    for (const member of this.members.values()) await member.stop();
     await rm(this.directory, { recursive: true, force: true });
   }
 }
@@ -134,10 +134,10 @@ export class LabMember {
   readonly port = 23306;
   readonly directory: string;
   readonly events: RaftEvent[] = [];
-  readonly logged: string[] = [];
+  readonly logLines: string[] = [];
   secrets: AccountSecrets = LAB_SECRETS;
   /** Set to false to simulate peers that run an earlier release. */
-  othersReadScrypt = true;
+  peersSupportScrypt = true;
   mysql!: RaftMysqld;
   store!: AgentStateStore;
   supervisor!: ChildProcess;
@@ -158,7 +158,7 @@ export class LabMember {
     member.store = await openAgentStateStore(join(member.directory, "agent"), `m-${number}`);
     await writeFile(join(member.directory, "user.cnf"), options.userConfig ?? "");
     member.options = lab.optionsFor(member, member.store, options);
-    await member.superviseWith(options);
+    await member.startSupervisor(options);
     await member.attach();
     return member;
   }
@@ -182,15 +182,15 @@ export class LabMember {
     await this.mysql.inspect();
   }
 
-  private async superviseWith({
+  private async startSupervisor({
     graceMs = 2_000,
-    agent = ["sleep", "3600"],
+    agentCommand = ["sleep", "3600"],
   }: LabMemberOptions): Promise<void> {
     const socket = this.options.paths.supervisorSocket;
     const env = {
       ...process.env,
       PORPOISE_SUPERVISOR_SOCKET: socket,
-      PORPOISE_AGENT_COMMAND: JSON.stringify(agent),
+      PORPOISE_AGENT_COMMAND: JSON.stringify(agentCommand),
       PORPOISE_WATCHDOG_GRACE_MS: String(graceMs),
       PORPOISE_SHUTDOWN_LIMIT_MS: "500",
       PORPOISE_HOLDER: "off",
@@ -204,32 +204,32 @@ export class LabMember {
     for (const stream of [child.stdout, child.stderr])
       stream
         .setEncoding("utf8")
-        .on("data", (text: string) => this.logged.push(...text.trimEnd().split("\n")));
+        .on("data", (text: string) => this.logLines.push(...text.trimEnd().split("\n")));
     this.supervisor = child;
-    await waitUntil("the supervisor", () => this.logged.some((line) => line.includes("agent started")));
+    await waitUntil("the supervisor", () => this.logLines.some((line) => line.includes("agent started")));
   }
 
   /** Runs an action to completion. Throws with the recent log if it fails or times out. */
   async run(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
     const end = await this.tryRun(term, verb, limitMs);
     if (end.type === "failed")
-      throw new Error(`${this.id} ${verb.verb}: ${end.reason}\n${this.logged.slice(-15).join("\n")}`);
+      throw new Error(`${this.id} ${verb.name}: ${end.reason}\n${this.logLines.slice(-15).join("\n")}`);
     return end;
   }
 
   /** Like `run`, but returns a failure instead of throwing. */
   async tryRun(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
-    const ends = RESULT_EVENT_TYPES[verb.verb];
+    const ends = RESULT_EVENT_TYPES[verb.name];
     const is = (event: RaftEvent): event is ActionResult =>
-      (event.type === "failed" && event.verb === verb.verb && event.term === term) ||
+      (event.type === "failed" && event.actionName === verb.name && event.term === term) ||
       ends.includes(event.type);
     const from = this.events.length;
     this.mysql.start(term, verb);
-    return this.event(verb.verb, is, { from, limitMs });
+    return this.waitForEvent(verb.name, is, { from, limitMs });
   }
 
   /** Waits for the first matching event from index `from`, which defaults to the next event. */
-  async event<T extends RaftEvent>(
+  async waitForEvent<T extends RaftEvent>(
     name: string,
     is: (event: RaftEvent) => event is T,
     { from = this.events.length, limitMs = 60_000 } = {},
@@ -238,15 +238,15 @@ export class LabMember {
     try {
       await waitUntil(`${this.id}: ${name}`, () => find() !== undefined, limitMs);
     } catch (error) {
-      throw new Error(`${String(error)}\n${this.logged.slice(-15).join("\n")}`);
+      throw new Error(`${String(error)}\n${this.logLines.slice(-15).join("\n")}`);
     }
     return find() as T;
   }
 
-  exited(from = this.events.length): Promise<RaftEvent> {
+  waitForExit(from = this.events.length): Promise<RaftEvent> {
     const is = (event: RaftEvent): event is Extract<RaftEvent, { type: "mysqldExited" }> =>
       event.type === "mysqldExited";
-    return this.event("mysqldExited", is, { from });
+    return this.waitForEvent("mysqldExited", is, { from });
   }
 
   async connect(account: { username: string; password: string }, viaSocket = false): Promise<Connection> {
@@ -273,7 +273,7 @@ export class LabMember {
     return Number(await readFile(String(row?.["file"]), "utf8"));
   }
 
-  async executed(): Promise<string> {
+  async executedGtids(): Promise<string> {
     return String((await this.sql("SELECT @@global.gtid_executed e"))[0]?.["e"]).replace(/\s/g, "");
   }
 
@@ -281,18 +281,18 @@ export class LabMember {
     return String((await this.sql("SELECT @@global.server_uuid u"))[0]?.["u"]);
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     if (this.supervisor.exitCode !== null || this.supervisor.signalCode !== null) return;
     await this.mysql.stop({ clean: false, limitMs: 1_000 }).catch(() => undefined);
-    const gone = new Promise((resolve) => this.supervisor.once("exit", resolve));
+    const exited = new Promise((resolve) => this.supervisor.once("exit", resolve));
     this.supervisor.kill("SIGTERM");
     const hard = setTimeout(() => this.supervisor.kill("SIGKILL"), 12_000);
-    await gone;
+    await exited;
     clearTimeout(hard);
   }
 }
 
-const RESULT_EVENT_TYPES: Record<MysqldAction["verb"], readonly string[]> = {
+const RESULT_EVENT_TYPES: Record<MysqldAction["name"], readonly string[]> = {
   startMysqld: ["mysqldReady"],
   stopReceiver: ["receiverStopped"],
   readReceived: ["receivedRead"],

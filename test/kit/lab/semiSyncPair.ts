@@ -8,24 +8,29 @@ export interface SemiSyncPair {
   readonly leader: LabMember;
   readonly replica: LabMember;
   /** The `follow` action that the replica ran, with acknowledgements enabled. */
-  readonly toFollow: LabFollowAction;
+  readonly followAction: LabFollowAction;
 }
 
 /** Starts both members in an empty lab and creates the table `app.t (id)`. */
 export async function startSemiSyncPair(lab: MysqldLab): Promise<SemiSyncPair> {
   // A slow machine must not get mysqld killed. Without the write probe, only a nudge releases a commit.
-  const limits = { fenceMs: 20_000, readOnlyMs: 20_000, stalledMs: 1_500, probeMs: 600_000 };
+  const limits = {
+    fenceTimeoutMs: 20_000,
+    readOnlyTimeoutMs: 20_000,
+    stallTimeoutMs: 1_500,
+    probeIntervalMs: 600_000,
+  };
   const leader = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   const replica = await (await lab.member(2)).fromTemplate();
-  const toFollow = await startFirstTerm(leader, [replica]);
-  await leader.mysql.watchdog(true);
+  const followAction = await startFirstTerm(leader, [replica]);
+  await leader.mysql.setWatchdogArmed(true);
   await leader.sql("CREATE TABLE app.t (id INT PRIMARY KEY)");
-  return { leader, replica, toFollow };
+  return { leader, replica, followAction };
 }
 
 export interface BlockedCommits {
   /** The result of each client's commit: "OK" or "error". */
-  readonly answers: readonly string[];
+  readonly results: readonly string[];
   /** Resolves when every client has a result. */
   readonly done: Promise<unknown>;
 }
@@ -35,13 +40,13 @@ export async function startBlockedCommits(
   { leader, replica }: SemiSyncPair,
   clients: Connection[],
 ): Promise<BlockedCommits> {
-  await replica.run(1, { verb: "stopReceiver" });
-  const answers: string[] = [];
+  await replica.run(1, { name: "stopReceiver" });
+  const results: string[] = [];
   const done = Promise.all(
     clients.map((client, at) =>
       client.query(`INSERT INTO app.t VALUES (${at + 1})`).then(
-        () => answers.push("OK"),
-        () => answers.push("error"),
+        () => results.push("OK"),
+        () => results.push("error"),
       ),
     ),
   );
@@ -50,5 +55,5 @@ export async function startBlockedCommits(
     const states = list.filter((row) => /semi-sync ACK|handler commit/.test(String(row["State"])));
     return states.length >= clients.length;
   });
-  return { answers, done };
+  return { results, done };
 }

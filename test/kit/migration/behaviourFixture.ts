@@ -150,65 +150,70 @@ export const LATER_SOURCE_CHANGES = [
 
 export interface BehaviourProbe {
   /** The user name. Defaults to `api`. */
-  readonly as?: string;
+  readonly user?: string;
   readonly password?: string;
   readonly sql: readonly string[];
   /** The families of the sources that can run the statements. Defaults to all. */
-  readonly on?: string;
+  readonly sourceFamilies?: string;
   /** The login or the last statement fails on the source. */
-  readonly fails?: true;
+  readonly failsOnSource?: true;
   /** The warning that excuses a different outcome. Without it, the outcome must be the same. */
-  readonly reportedAs?: RegExp;
+  readonly expectedWarning?: RegExp;
   /** The entry of the recommended `spec.config` that excuses a different outcome, and then removes the difference. */
-  readonly option?: string;
+  readonly remedyOption?: string;
 }
 
 const COUNT = "SELECT COUNT(*) FROM shop.history";
 
 export const BEHAVIOUR_PROBES: readonly BehaviourProbe[] = [
   { sql: [COUNT] },
-  { sql: [COUNT], password: "wrong", fails: true },
-  ...["certified", "specified", "expired", "aged", "locked"].map((as): BehaviourProbe => ({
-    as,
+  { sql: [COUNT], password: "wrong", failsOnSource: true },
+  ...["certified", "specified", "expired", "aged", "locked"].map((user): BehaviourProbe => ({
+    user,
     sql: [COUNT],
-    fails: true,
+    failsOnSource: true,
   })),
-  { as: "partial", sql: ["DO 0"], fails: true, reportedAs: /partial@127.% is not migrated/ },
-  { as: "limited", sql: ["DELETE FROM shop.coupons", "DELETE FROM shop.coupons"], fails: true },
-  { as: "granter", sql: ["GRANT SELECT ON shop.* TO api", "GRANT EXECUTE ON FUNCTION shop.price TO api"] },
-  { sql: ["GRANT INSERT ON shop.orders TO granter"], fails: true },
+  { user: "partial", sql: ["DO 0"], failsOnSource: true, expectedWarning: /partial@127.% is not migrated/ },
+  { user: "limited", sql: ["DELETE FROM shop.coupons", "DELETE FROM shop.coupons"], failsOnSource: true },
+  { user: "granter", sql: ["GRANT SELECT ON shop.* TO api", "GRANT EXECUTE ON FUNCTION shop.price TO api"] },
+  { sql: ["GRANT INSERT ON shop.orders TO granter"], failsOnSource: true },
   {
-    as: "granter",
+    user: "granter",
     sql: [COUNT],
     password: "Second-1",
-    on: "mysql",
-    reportedAs: /granter@% .+ its secondary password/,
+    sourceFamilies: "mysql",
+    expectedWarning: /granter@% .+ its secondary password/,
   },
-  { as: "member", sql: [COUNT], on: "mysql mariadb" },
-  { as: "member", sql: ["INSERT INTO shop.history VALUES (4)"], on: "mysql mariadb", fails: true },
+  { user: "member", sql: [COUNT], sourceFamilies: "mysql mariadb" },
   {
-    as: "member",
+    user: "member",
+    sql: ["INSERT INTO shop.history VALUES (4)"],
+    sourceFamilies: "mysql mariadb",
+    failsOnSource: true,
+  },
+  {
+    user: "member",
     sql: ["SET ROLE writer", "BEGIN", "INSERT INTO shop.history VALUES (4)"],
-    on: "mysql mariadb",
+    sourceFamilies: "mysql mariadb",
   },
-  { as: "member", sql: ["GRANT writer TO locked"], on: "mysql mariadb" },
+  { user: "member", sql: ["GRANT writer TO locked"], sourceFamilies: "mysql mariadb" },
   {
-    as: "deputy",
+    user: "deputy",
     sql: ["SELECT * FROM shop.coupons"],
-    on: "mariadb",
-    reportedAs: /every account privileges on shop.coupons/,
+    sourceFamilies: "mariadb",
+    expectedWarning: /every account privileges on shop.coupons/,
   },
   {
-    as: "admin",
+    user: "admin",
     sql: ["SET GLOBAL long_query_time = 10"],
-    reportedAs: /admin@% is migrated without .*SUPER/,
+    expectedWarning: /admin@% is migrated without .*SUPER/,
   },
   {
-    as: "admin",
+    user: "admin",
     sql: ["DELETE FROM archive.years"],
-    on: "mysql",
-    fails: true,
-    reportedAs: /archive is read-only/,
+    sourceFamilies: "mysql",
+    failsOnSource: true,
+    expectedWarning: /archive is read-only/,
   },
   {
     sql: [
@@ -217,39 +222,50 @@ export const BEHAVIOUR_PROBES: readonly BehaviourProbe[] = [
       "SELECT total FROM shop.orders WHERE id = 9",
     ],
   },
-  { sql: ["BEGIN", "INSERT INTO shop.coupons (id) VALUES (1)"], reportedAs: /trigger shop.coded calls MD5/ },
-  { sql: ["INSERT INTO shop.small VALUES (9)"], fails: true },
+  {
+    sql: ["BEGIN", "INSERT INTO shop.coupons (id) VALUES (1)"],
+    expectedWarning: /trigger shop.coded calls MD5/,
+  },
+  { sql: ["INSERT INTO shop.small VALUES (9)"], failsOnSource: true },
   { sql: ["CALL shop.work()"] },
   { sql: ["SELECT shop.same('a', 'A'), shop.price(), shop.quoted(), shop.moment()"] },
-  { sql: ["CALL shop.unlogged()"], reportedAs: /shop.unlogged sets a global variable or sql_log_bin/ },
-  { sql: ["CALL shop.outside()"], reportedAs: /shop.outside refers to the database other/ },
+  { sql: ["CALL shop.unlogged()"], expectedWarning: /shop.unlogged sets a global variable or sql_log_bin/ },
+  { sql: ["CALL shop.outside()"], expectedWarning: /shop.outside refers to the database other/ },
   {
-    as: "admin",
+    user: "admin",
     sql: ["BEGIN", "INSERT INTO later_on.items (id) VALUES (1)", "SELECT * FROM later_on.counts"],
   },
-  { as: "admin", sql: ["CALL later_on.work()"] },
+  { user: "admin", sql: ["CALL later_on.work()"] },
   {
     sql: ["SELECT LENGTH(GROUP_CONCAT(REPEAT('x', 2000))) FROM shop.history"],
-    option: "group_concat_max_len",
+    remedyOption: "group_concat_max_len",
   },
-  { sql: ["SELECT LENGTH(REPEAT('x', 70e6))"], option: "max_allowed_packet" },
-  { sql: ["SELECT 1 / 3"], option: "div_precision_increment" },
-  { sql: ["SELECT WEEK('2021-01-01')"], option: "default_week_format" },
-  { sql: ["SELECT MONTHNAME('2021-01-01')"], option: "lc_time_names" },
-  { sql: ["CALL shop.countdown(3)"], option: "max_sp_recursion_depth" },
-  { sql: ["SELECT HEX(AES_ENCRYPT('a', 'key'))"], on: "mysql", option: "block_encryption_mode" },
-  { sql: ["SELECT @@transaction_isolation"], on: "5.7 mysql", option: "transaction_isolation" },
-  { sql: ["SELECT CAST('2020-01-01 00:00:00.9' AS DATETIME)"], option: "sql_mode" },
+  { sql: ["SELECT LENGTH(REPEAT('x', 70e6))"], remedyOption: "max_allowed_packet" },
+  { sql: ["SELECT 1 / 3"], remedyOption: "div_precision_increment" },
+  { sql: ["SELECT WEEK('2021-01-01')"], remedyOption: "default_week_format" },
+  { sql: ["SELECT MONTHNAME('2021-01-01')"], remedyOption: "lc_time_names" },
+  { sql: ["CALL shop.countdown(3)"], remedyOption: "max_sp_recursion_depth" },
+  {
+    sql: ["SELECT HEX(AES_ENCRYPT('a', 'key'))"],
+    sourceFamilies: "mysql",
+    remedyOption: "block_encryption_mode",
+  },
+  {
+    sql: ["SELECT @@transaction_isolation"],
+    sourceFamilies: "5.7 mysql",
+    remedyOption: "transaction_isolation",
+  },
+  { sql: ["SELECT CAST('2020-01-01 00:00:00.9' AS DATETIME)"], remedyOption: "sql_mode" },
   {
     sql: [
       "CREATE TEMPORARY TABLE shop.t (at TIMESTAMP)",
       "INSERT INTO shop.t VALUES ()",
       "SELECT at IS NULL FROM shop.t",
     ],
-    option: "explicit_defaults_for_timestamp",
+    remedyOption: "explicit_defaults_for_timestamp",
   },
   {
-    as: "admin",
+    user: "admin",
     sql: [
       "CREATE DATABASE fresh",
       "USE fresh",
@@ -257,8 +273,12 @@ export const BEHAVIOUR_PROBES: readonly BehaviourProbe[] = [
       "DROP DATABASE fresh",
       "SELECT @name",
     ],
-    option: "collation_server",
+    remedyOption: "collation_server",
   },
-  { sql: ["SET NAMES utf8mb4", "SELECT 'a' = 'a '"], reportedAs: /default_collation_for_utf8mb4 is/ },
-  { sql: ["SELECT 'a\\nb' REGEXP 'a.b'"], on: "mariadb", reportedAs: /default_regex_flags is "DOTALL"/ },
+  { sql: ["SET NAMES utf8mb4", "SELECT 'a' = 'a '"], expectedWarning: /default_collation_for_utf8mb4 is/ },
+  {
+    sql: ["SELECT 'a\\nb' REGEXP 'a.b'"],
+    sourceFamilies: "mariadb",
+    expectedWarning: /default_regex_flags is "DOTALL"/,
+  },
 ];

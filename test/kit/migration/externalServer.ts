@@ -157,8 +157,8 @@ export class ExternalTestServer {
 
   async close(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     if (this.process.exitCode !== null || this.process.signalCode !== null) return;
-    const gone = once(this.process, "exit");
+    const exited = once(this.process, "exit");
     this.process.kill(signal);
-    await gone;
+    await exited;
   }
 }

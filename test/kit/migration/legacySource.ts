@@ -140,7 +140,7 @@ const READ_ONLY_ERROR = 1290;
 
 /** Two clients that write to a migrated and an excluded table until the source refuses or is closed. */
 export class LegacySourceWriters {
-  private readonly acknowledged: number[] = [];
+  private readonly acknowledgedIds: number[] = [];
   private readonly errors: Promise<unknown[]>;
   private lastId = 0;
 
@@ -154,7 +154,7 @@ export class LegacySourceWriters {
   async expectSameData(cluster: Connection): Promise<void> {
     expect(await this.errors).toMatchObject([{ errno: READ_ONLY_ERROR }, { errno: READ_ONLY_ERROR }]);
     const [ids] = await cluster.query<RowDataPacket[]>("SELECT id FROM shop.orders WHERE id > 0 ORDER BY id");
-    expect(ids.map(({ id }) => Number(id))).toEqual(this.acknowledged.sort((a, b) => a - b));
+    expect(ids.map(({ id }) => Number(id))).toEqual(this.acknowledgedIds.sort((a, b) => a - b));
     expect(ids).not.toEqual([]);
     const readAll = (connection: Connection) =>
       Promise.all(LEGACY_SOURCE_QUERIES.map(async (sql) => (await connection.query(sql))[0]));
@@ -169,7 +169,7 @@ export class LegacySourceWriters {
       const connection = await this.source.connect("clerk");
       try {
         await connection.query("INSERT INTO shop.orders (id) VALUES (?)", [id]);
-        this.acknowledged.push(id);
+        this.acknowledgedIds.push(id);
         await connection.query("INSERT INTO shop.links (id, url) VALUES (?, 'x')", [id]);
       } finally {
         connection.destroy();

@@ -108,7 +108,7 @@ export function defineOnlineMigrationTests(origin: string): void {
   let link: BackupJobProcess | undefined;
   let writing: Promise<unknown> | undefined;
   let isWriting = true;
-  const acks: { id: string; at: number; isHere: boolean }[] = [];
+  const acks: { id: string; at: number; isOnCluster: boolean }[] = [];
 
   async function copy(more: Partial<ExternalServerConfig> = {}): Promise<string | undefined> {
     const config: MigrationJobConfig = {
@@ -119,7 +119,7 @@ export function defineOnlineMigrationTests(origin: string): void {
       mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
       clients: await resolveMysqlClientCommands(),
     };
-    return (await startBackupJobProcess(directory, "move-in", config).ended).result.error;
+    return (await startBackupJobProcess(directory, "move-in", config).exit).result.error;
   }
 
   const waitForPrimary = () => (cluster as LoopbackCluster).waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
@@ -149,15 +149,15 @@ export function defineOnlineMigrationTests(origin: string): void {
   /** Simulates an application that knows both addresses and switches after each error. */
   async function write(label: string): Promise<void> {
     let connection: Connection | undefined;
-    for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
+    for (let [count, isOnCluster] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
       const id = `${label}-${count}`;
       try {
-        connection ??= await (isHere ? connectAsApplication("127.0.66.1") : external.connect("clerk"));
+        connection ??= await (isOnCluster ? connectAsApplication("127.0.66.1") : external.connect("clerk"));
         await connection.query("INSERT INTO app.ids VALUES (?)", [id]);
-        acks.push({ id, at: performance.now(), isHere });
+        acks.push({ id, at: performance.now(), isOnCluster });
       } catch {
         connection?.destroy();
-        [connection, isHere] = [undefined, !isHere];
+        [connection, isOnCluster] = [undefined, !isOnCluster];
       }
     }
     connection?.destroy();
@@ -246,8 +246,8 @@ export function defineOnlineMigrationTests(origin: string): void {
     };
     cluster = await LoopbackCluster.start({
       members: 1,
-      restored: data,
-      net: 66,
+      restoredVolume: data,
+      subnet: 66,
       site,
       ...RELAXED_FAILOVER_TIMING,
     });
@@ -283,7 +283,7 @@ export function defineOnlineMigrationTests(origin: string): void {
     await waitForCatchUp();
     // The link is stateless, so it has to resume in the middle of a file.
     link.child.kill("SIGKILL");
-    await link.ended.catch(() => undefined);
+    await link.exit.catch(() => undefined);
     link = startReplicationLinkProcess(cluster, PORTS.link, source);
     await waitForCatchUp();
     const definers = ["views", "routines", "triggers", "events"].map(
@@ -291,7 +291,7 @@ export function defineOnlineMigrationTests(origin: string): void {
         `SELECT definer d FROM information_schema.${kind} WHERE definer NOT REGEXP '^(mysql\\\\.|porpoise)'`,
     );
     expect(await (await waitForPrimary()).sql(definers.join(" UNION "))).toEqual([{ d: "app@%" }]);
-    expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
+    expect(acks.filter(({ isOnCluster }) => isOnCluster)).toEqual([]);
   }, 600_000);
 
   test("migrates only the selected databases and account, without privileges that bypass fencing", async () => {
@@ -363,20 +363,21 @@ export function defineOnlineMigrationTests(origin: string): void {
     expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(setReadOnly)]);
     const before = acks.length;
     await waitUntil("more writes on the source", () => acks.length > before + 30);
-    expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
+    expect(acks.filter(({ isOnCluster }) => isOnCluster)).toEqual([]);
     await external.run([setReadOnly]);
-    await waitUntil("writes on the cluster", () => acks.filter(({ isHere }) => isHere).length > 10);
+    await waitUntil("writes on the cluster", () => acks.filter(({ isOnCluster }) => isOnCluster).length > 10);
     isWriting = false;
     await writing;
     const gapMs =
-      (acks.find(({ isHere }) => isHere)?.at ?? 0) - (acks.filter(({ isHere }) => !isHere).at(-1)?.at ?? 0);
+      (acks.find(({ isOnCluster }) => isOnCluster)?.at ?? 0) -
+      (acks.filter(({ isOnCluster }) => !isOnCluster).at(-1)?.at ?? 0);
     console.log(`from ${origin}: ${acks.length} rows written, ${Math.round(gapMs)} ms of downtime`);
 
     const app = await (await waitForPrimary()).connect();
     const [rows] = await app.query<RowDataPacket[]>("SELECT id FROM app.ids");
     expect(rows.map(({ id }) => String(id)).sort()).toEqual(acks.map(({ id }) => id).sort());
     await app.query("DELETE FROM app.ids WHERE id IN (?)", [
-      acks.filter(({ isHere }) => isHere).map(({ id }) => id),
+      acks.filter(({ isOnCluster }) => isOnCluster).map(({ id }) => id),
     ]);
     expect(await readAllContents(app)).toEqual(await readAllContents(await external.connect()));
   }, 600_000);

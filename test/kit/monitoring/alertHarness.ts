@@ -32,20 +32,20 @@ const RULES_WITHOUT_DELAY: readonly PrometheusRuleGroup[] = [
 
 export interface AlertTrigger {
   /** Injects the fault. If that takes a while, returns when it took effect, in epoch milliseconds. */
-  readonly begins: () => Promise<number | void>;
+  readonly inject: () => Promise<number | void>;
   /** Reverts the fault. If that takes a while, returns when the fault ended. */
-  readonly ends: () => Promise<number | void>;
+  readonly revert: () => Promise<number | void>;
   /** The timeout for the alert to fire, and again for it to resolve. */
   readonly limitMs?: number;
 }
 
 export class AlertTestHarness {
   /** The timings of each alert, as table rows for docs/monitoring.md. */
-  private readonly table: string[] = [];
+  private readonly timingRows: string[] = [];
 
   private constructor(
-    private readonly started: TestProcessGroup,
-    private readonly pager: TestAlertmanager,
+    private readonly processes: TestProcessGroup,
+    private readonly alertmanager: TestAlertmanager,
   ) {}
 
   /**
@@ -64,9 +64,9 @@ export class AlertTestHarness {
       const prometheus = await startPrometheus(started, {
         port,
         intervalSeconds: SCRAPE_INTERVAL_SECONDS,
-        wakes: pager.address,
+        alertmanagerAddress: pager.address,
         rules: RULES_WITHOUT_DELAY,
-        scrapes: targets.map((one) => ({
+        scrapeConfigs: targets.map((one) => ({
           job_name: one,
           honor_labels: true,
           static_configs: [{ targets: [one] }],
@@ -93,25 +93,25 @@ export class AlertTestHarness {
    */
   async expectFires(
     name: string,
-    { begins, ends, limitMs = ALERT_TIMEOUT_MS }: AlertTrigger,
+    { inject, revert, limitMs = ALERT_TIMEOUT_MS }: AlertTrigger,
   ): Promise<() => Promise<void>> {
-    await this.pager.waitForResolved(name, limitMs);
+    await this.alertmanager.waitForResolved(name, limitMs);
     const from = Date.now();
-    const since = (await begins()) ?? from;
-    const firedAt = await this.pager.waitForFiring(name, limitMs);
+    const since = (await inject()) ?? from;
+    const firedAt = await this.alertmanager.waitForFiring(name, limitMs);
     const revertStartedAt = Date.now();
-    const revertedAt = (await ends()) ?? revertStartedAt;
+    const revertedAt = (await revert()) ?? revertStartedAt;
     return async () => {
-      const resolvedAt = await this.pager.waitForResolved(name, limitMs);
+      const resolvedAt = await this.alertmanager.waitForResolved(name, limitMs);
       const seconds = [firedAt - since, resolvedAt - revertedAt].map((ms) => Math.round(ms / 1_000));
-      this.table.push(`| ${[name, ...seconds].join(" | ")} |`);
+      this.timingRows.push(`| ${[name, ...seconds].join(" | ")} |`);
     };
   }
 
   async close(): Promise<void> {
-    if (this.table.length > 0) console.log(["", ...this.table].join("\n"));
-    this.pager.close();
-    await this.started.close();
-    await rm(this.started.directory, { recursive: true });
+    if (this.timingRows.length > 0) console.log(["", ...this.timingRows].join("\n"));
+    this.alertmanager.close();
+    await this.processes.close();
+    await rm(this.processes.directory, { recursive: true });
   }
 }

@@ -82,185 +82,194 @@ export interface AlertScenario {
   /** Overrides of the baseline. An empty string removes a series. */
   readonly series: Series;
   /** The evaluation time at which the alert must be firing. */
-  readonly after: string;
+  readonly firingAfter: string;
   /** Another alert that must not fire, because it would report the same problem. */
-  readonly spares?: string;
+  readonly suppressedAlert?: string;
 }
 
 /** Scenarios by alert name. */
 export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
-  PorpoiseNoMetrics: { series: forBothInstances("porpoise_agent_up", "1x10 stale _x100"), after: "20m" },
+  PorpoiseNoMetrics: {
+    series: forBothInstances("porpoise_agent_up", "1x10 stale _x100"),
+    firingAfter: "20m",
+  },
   PorpoiseNobodyWrites: {
     series: { [`porpoise_primary${formatLabels(0)}`]: "1x10 0x100" },
-    after: "8m",
+    firingAfter: "8m",
   },
   PorpoiseCommitsWait: {
     series: { [`porpoise_acknowledgement_waits_total${formatLabels(0)}`]: "0+500x10 5000x100" },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseNoSpareVoter: {
     series: { [`porpoise_voters_alive${formatLabels(0)}`]: "3x10 2x100" },
-    after: "12m",
+    firingAfter: "12m",
   },
-  PorpoiseMemberDown: { series: { [`mysql_up${replica}`]: "1x10 0x100" }, after: "12m" },
+  PorpoiseMemberDown: { series: { [`mysql_up${replica}`]: "1x10 0x100" }, firingAfter: "12m" },
   PorpoiseMemberRestarting: {
     series: { [`porpoise_mysqld_up${formatLabels(1)}`]: "1 0 1 0 1 0 1 0 1x#" },
-    after: "5m",
+    firingAfter: "5m",
   },
   PorpoiseClusterStalled: {
     series: { [`porpoise_cluster_trouble{${shop},condition="Stalled",reason="ImagePull"}`]: "1x#" },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseReplicaClusterStalled: {
     series: { [`porpoise_site_stalled${formatLabels(0)}`]: "1x#" },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseReplicaClusterBehind: {
     series: {
       [`porpoise_site_lag_seconds${formatLabels(0)}`]: "4000x#",
       [`porpoise_site_delay_seconds{${shop}}`]: "3600x#",
     },
-    after: "6m",
+    firingAfter: "6m",
   },
-  PorpoiseTransactionsDiscarded: { series: { [`porpoise_site_discarded{${shop}}`]: "0 1x#" }, after: "2m" },
+  PorpoiseTransactionsDiscarded: {
+    series: { [`porpoise_site_discarded{${shop}}`]: "0 1x#" },
+    firingAfter: "2m",
+  },
   PorpoiseAccountFailed: {
     series: { [`porpoise_accounts_failed{${shop},kind="MySQLUser"}`]: "1x#" },
-    after: "11m",
+    firingAfter: "11m",
   },
-  PorpoiseBackupFailed: { series: { [`porpoise_backup_failed{${shop}}`]: "1x#" }, after: "6m" },
+  PorpoiseBackupFailed: { series: { [`porpoise_backup_failed{${shop}}`]: "1x#" }, firingAfter: "6m" },
   PorpoiseReplicaBehind: {
     series: { [`porpoise_replication_lag_seconds${formatLabels(1)}`]: "0+30x100" },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseReplicationStopped: {
     series: { [`mysql_slave_status_replica_sql_running${replica}`]: "1x10 0x100" },
-    after: "12m",
+    firingAfter: "12m",
   },
-  PorpoiseDiverged: { series: { [`porpoise_diverged${formatLabels(1)}`]: "0x10 1x100" }, after: "8m" },
+  PorpoiseDiverged: { series: { [`porpoise_diverged${formatLabels(1)}`]: "0x10 1x100" }, firingAfter: "8m" },
   PorpoiseExternalAcknowledger: {
     series: {
       [`porpoise_external_acknowledger${formatLabels(0, ',account="cdc",address="10.0.0.9"')}`]: "_x10 1x100",
     },
-    after: "8m",
+    firingAfter: "8m",
   },
   PorpoiseAgentLacksSafetyFix: {
     series: {
       [`porpoise_cluster_trouble{${shop},condition="AgentsPatched",reason="DataSafetyFixMissing"}`]:
         "_x10 1x100",
     },
-    after: "25m",
+    firingAfter: "25m",
   },
   PorpoiseBackupOverdue: {
     // The test's clock begins in 1970.
     series: { [`porpoise_backup_expected_since_timestamp_seconds{${shop}}`]: "60x#" },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseRestoreTestFailed: {
     series: {
       [`porpoise_restore_test_failed${nightly}`]: "1x#",
       [`porpoise_restore_test_last_success_timestamp_seconds${nightly}`]: "0x#",
     },
-    after: "12m",
-    spares: "PorpoiseRestoreTestOverdue",
+    firingAfter: "12m",
+    suppressedAlert: "PorpoiseRestoreTestOverdue",
   },
   PorpoiseRestoreTestOverdue: {
     series: { [`porpoise_restore_test_last_success_timestamp_seconds${nightly}`]: "0x#" },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseNeverBackedUp: {
     series: {
       [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "0x#",
       [`porpoise_backup_expected_since_timestamp_seconds{${shop}}`]: "60x#",
     },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseArchiveBehind: {
     series: { [`porpoise_archive_lag_seconds{${shop}}`]: "0+30x100" },
-    after: "30m",
+    firingAfter: "30m",
   },
   PorpoiseArchiveGap: {
     series: {
       [`porpoise_cluster_trouble{${shop},condition="Recoverable",reason="ArchiveGap"}`]: "_x10 1x100",
     },
-    after: "12m",
+    firingAfter: "12m",
   },
   PorpoiseVolumeFullSoon: {
     series: { [`porpoise_volume_free_bytes${formatLabels(0)}`]: `${35 * GIB}-${Math.round(GIB / 40)}x400` },
-    after: "2h",
+    firingAfter: "2h",
   },
   PorpoiseVolumeNearlyFull: {
     series: { [`porpoise_volume_free_bytes${formatLabels(1)}`]: `${9 * GIB}x100` },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseCertificateEnds: {
     series: { [`porpoise_certificate_expiration_timestamp_seconds${formatLabels(1)}`]: `${5 * 86_400}x400` },
-    after: "2h",
+    firingAfter: "2h",
   },
   PorpoiseConnectionsNearlyUsedUp: {
     series: { [`mysql_global_status_threads_connected${primary}`]: "140x100" },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseLocksHoldUp: {
     series: { [`porpoise_oldest_lock_wait_seconds${primary}`]: "0x10 15 45 25 5 35 15 45 25" },
-    after: "8m",
+    firingAfter: "8m",
   },
   PorpoisePrimaryUnreachable: {
     series: {
       [`porpoise_cluster_trouble{${shop},condition="PrimaryReachable",reason="ServiceUnreachable"}`]: "1x#",
     },
-    after: "2m",
+    firingAfter: "2m",
   },
-  PorpoiseDataCorrupt: { series: { [`porpoise_data_corrupt${formatLabels(1)}`]: "0 1x#" }, after: "1m" },
+  PorpoiseDataCorrupt: {
+    series: { [`porpoise_data_corrupt${formatLabels(1)}`]: "0 1x#" },
+    firingAfter: "1m",
+  },
   PorpoiseCommitsSlow: {
     series: { [`porpoise_commit_latency_seconds${formatLabels(0)}`]: "1.5x#" },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseThreadsPileUp: {
     series: { [`mysql_global_status_threads_running${primary}`]: "96x#" },
-    after: "6m",
+    firingAfter: "6m",
   },
-  PorpoiseUndoHistoryLong: { series: { [UNDO_HISTORY_METRIC + replica]: "0+30000x#" }, after: "18m" },
+  PorpoiseUndoHistoryLong: { series: { [UNDO_HISTORY_METRIC + replica]: "0+30000x#" }, firingAfter: "18m" },
   PorpoiseAutoIncrementNearlyUsedUp: {
     series: { [`porpoise_auto_increment_used_ratio${ordersColumn}`]: "0.81x#" },
-    after: "6m",
+    firingAfter: "6m",
   },
   PorpoiseManyFailovers: {
     series: { [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x10 1+1x10 11x100" },
-    after: "20m",
+    firingAfter: "20m",
   },
   PorpoiseWritesMissTheirGoal: {
     series: { [`porpoise_outage_seconds_total${formatLabels(1)}`]: "0x10 0+5x100" },
-    after: "30m",
+    firingAfter: "30m",
   },
   PorpoiseControllerSilent: {
     series: { porpoise_last_sweep_timestamp_seconds: "0+30x10 300x100" },
-    after: "20m",
+    firingAfter: "20m",
   },
-  PorpoiseChangesWait: { series: { porpoise_queue_oldest_seconds: "0+30x100" }, after: "12m" },
+  PorpoiseChangesWait: { series: { porpoise_queue_oldest_seconds: "0+30x100" }, firingAfter: "12m" },
   PorpoiseControllerDeaf: {
     series: { 'porpoise_watch_silent_seconds{watch="pods"}': "0+30x100" },
-    after: "15m",
+    firingAfter: "15m",
   },
   PorpoiseNamespaceRefused: {
     series: {
       'porpoise_namespace_refused{namespace="retail"}': "1x100",
       'porpoise_watch_silent_seconds{watch="cache of Pod in retail"}': "0+30x100",
     },
-    after: "15m",
-    spares: "PorpoiseControllerDeaf",
+    firingAfter: "15m",
+    suppressedAlert: "PorpoiseControllerDeaf",
   },
   PorpoiseControllerFails: {
     series: { 'porpoise_concern_errors_total{concern="tls"}': "0+1x100" },
-    after: "15m",
+    firingAfter: "15m",
   },
   PorpoiseAdmissionFails: {
     series: { 'porpoise_admission_requests_total{result="failed"}': "0x10 0+1x100" },
-    after: "10m",
+    firingAfter: "10m",
   },
   PorpoiseWebhookCertificateEnds: {
     series: {
       porpoise_webhook_served_certificate_expiration_timestamp_seconds: `${10 * 86_400}x400`,
     },
-    after: "2h",
+    firingAfter: "2h",
   },
 };

@@ -29,7 +29,7 @@ export interface AlertmanagerAlert {
 export interface TestAlertmanager {
   /** The address to which Prometheus sends alerts. */
   readonly address: string;
-  readonly calls: readonly AlertNotification[];
+  readonly notifications: readonly AlertNotification[];
   /** Returns the firing alerts, including the inhibited ones. */
   listAlerts(): Promise<readonly AlertmanagerAlert[]>;
   /** Waits until an alert of this name fires. Returns the notification time in epoch milliseconds. */
@@ -51,7 +51,7 @@ export async function startAlertmanager(
   port: number,
   baseConfig: object = {},
 ): Promise<TestAlertmanager> {
-  const calls: AlertNotification[] = [];
+  const notifications: AlertNotification[] = [];
   const receiver = createServer((request, response) => {
     const parts: Buffer[] = [];
     request.on("data", (part: Buffer) => void parts.push(part));
@@ -59,7 +59,7 @@ export async function startAlertmanager(
       const { alerts } = JSON.parse(Buffer.concat(parts).toString()) as {
         readonly alerts: readonly WebhookAlert[];
       };
-      calls.push(...alerts.map(({ status, labels }) => ({ status, labels, atMs: Date.now() })));
+      notifications.push(...alerts.map(({ status, labels }) => ({ status, labels, atMs: Date.now() })));
       response.end();
     });
   });
@@ -91,12 +91,12 @@ export async function startAlertmanager(
     ...[`--web.listen-address=${address}`, "--cluster.listen-address="],
   ]);
   await waitUntil("Alertmanager", async () => (await fetch(`http://${address}/-/ready`)).ok);
-  const firing = (name: string): readonly AlertNotification[] => selectFiringAlerts(calls, name);
+  const firing = (name: string): readonly AlertNotification[] => selectFiringAlerts(notifications, name);
   const getLastNotificationTime = (name: string): number =>
-    Math.max(...calls.filter(({ labels }) => labels["alertname"] === name).map(({ atMs }) => atMs));
+    Math.max(...notifications.filter(({ labels }) => labels["alertname"] === name).map(({ atMs }) => atMs));
   return {
     address,
-    calls,
+    notifications,
     listAlerts: async () =>
       (await (await fetch(`http://${address}/api/v2/alerts`)).json()) as AlertmanagerAlert[],
     async waitForFiring(name, limitMs) {

@@ -22,26 +22,26 @@ const POLL_INTERVAL_MS = 1_000;
 
 export class BackupMetricsHarness {
   /** How far the controller's clock is ahead of real time. */
-  aheadMs = 0;
+  clockSkewMs = 0;
   address = "";
-  private readonly world = new ArchiveTestHarness();
-  private archive: ArchiverProcess | undefined;
+  private readonly controller = new ArchiveTestHarness();
+  private archiver: ArchiverProcess | undefined;
   private server: Server | undefined;
-  private look: NodeJS.Timeout | undefined;
-  private isLooking = false;
-  private backups = 0;
+  private reconcileTimer: NodeJS.Timeout | undefined;
+  private isReconciling = false;
+  private backupCounter = 0;
   private readonly metrics = createTestControllerMetrics({
-    known: () => [this.world.cluster()],
-    backups: () => this.world.book.listLastSuccessTimes(),
-    backupHistory: (cluster) => this.world.book.summariseCluster(cluster),
-    archives: () => this.world.archives.collectMetrics(new Date(Date.now() + this.aheadMs)),
+    cachedClusters: () => [this.controller.cluster()],
+    backups: () => this.controller.historyCache.listLastSuccessTimes(),
+    backupHistory: (cluster) => this.controller.historyCache.summariseCluster(cluster),
+    archives: () => this.controller.archiveProgress.collectMetrics(new Date(Date.now() + this.clockSkewMs)),
   });
 
   private constructor(
-    private readonly members: LoopbackCluster | undefined,
+    private readonly loopbackCluster: LoopbackCluster | undefined,
     private readonly service: LoopbackService,
     /** Additional registries to serve at the same address. */
-    private readonly others: readonly Registry[],
+    private readonly extraRegistries: readonly Registry[],
   ) {}
 
   /** Without `cluster`, only the controller runs. */
@@ -54,42 +54,46 @@ export class BackupMetricsHarness {
       return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
     });
     const harness = new BackupMetricsHarness(cluster, service, others);
-    const { world, metrics } = harness;
-    world.ports = { ...world.ports, kube: withKubeRequestMetrics(world.kube, metrics.api), meter: metrics };
-    world.nowMs = Date.now();
-    await world.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
-    await world.run();
-    world.startPod();
+    const { controller, metrics } = harness;
+    controller.dependencies = {
+      ...controller.dependencies,
+      kube: withKubeRequestMetrics(controller.kube, metrics.recordApiRequest),
+      metricsRecorder: metrics,
+    };
+    controller.nowMs = Date.now();
+    await controller.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+    await controller.reconcile();
+    controller.startPod();
     harness.recordSuccessfulBackup(new Date());
-    harness.look = setInterval(() => void harness.run(), POLL_INTERVAL_MS);
+    harness.reconcileTimer = setInterval(() => void harness.reconcile(), POLL_INTERVAL_MS);
     await harness.startMetricsServer();
     return harness;
   }
 
   /** Reconciles once, using the archiver's latest state. */
-  private async run(): Promise<void> {
-    if (this.isLooking) return;
-    this.isLooking = true;
+  private async reconcile(): Promise<void> {
+    if (this.isReconciling) return;
+    this.isReconciling = true;
     try {
-      const { world, archive, metrics } = this;
-      world.nowMs = Date.now() + this.aheadMs;
-      const state = archive?.states.at(-1);
-      if (state) world.reportArchiveState(state);
+      const { controller, archiver, metrics } = this;
+      controller.nowMs = Date.now() + this.clockSkewMs;
+      const state = archiver?.states.at(-1);
+      if (state) controller.reportArchiveState(state);
       const from = performance.now();
-      await world.run();
+      await controller.reconcile();
       metrics.runs.inc({ result: "ok" });
       metrics.runSeconds.observe((performance.now() - from) / 1_000);
-      metrics.lastSweep.set(Date.now() / 1_000);
+      metrics.lastResync.set(Date.now() / 1_000);
       metrics.clusters.reset();
-      metrics.clusters.inc({ phase: world.cluster().status?.phase ?? "Creating" });
+      metrics.clusters.inc({ phase: controller.cluster().status?.phase ?? "Creating" });
     } finally {
-      this.isLooking = false;
+      this.isReconciling = false;
     }
   }
 
   private get cluster(): LoopbackCluster {
-    if (!this.members) throw new Error("there are no members to back up");
-    return this.members;
+    if (!this.loopbackCluster) throw new Error("there are no members to back up");
+    return this.loopbackCluster;
   }
 
   async backUpAndStartArchive(): Promise<void> {
@@ -99,9 +103,9 @@ export class BackupMetricsHarness {
 
   startArchive(): void {
     const { cluster, service } = this;
-    this.archive = ArchiverProcess.start({
+    this.archiver = ArchiverProcess.start({
       directory: join(cluster.directory, "archive"),
-      home: cluster.directory,
+      storeParentDirectory: cluster.directory,
       port: service.port,
       clusterId: cluster.intent.clusterId,
       password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -110,7 +114,7 @@ export class BackupMetricsHarness {
   }
 
   async stopArchive(): Promise<void> {
-    await this.archive?.kill();
+    await this.archiver?.kill();
   }
 
   /** Takes a real backup of a replica into the archiver's store. */
@@ -119,24 +123,24 @@ export class BackupMetricsHarness {
     const primary = await cluster.waitForPrimary({ limitMs: 240_000 });
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
     const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-    const uid = String(11_111_111 * ++this.backups);
+    const uid = String(11_111_111 * ++this.backupCounter);
     const { code } = await startBackupJobProcess(
       cluster.directory,
       "backup",
       prepareBackupJobConfig(cluster, source, { store, uid }),
-    ).ended;
+    ).exit;
     if (code !== 0) throw new Error(`the backup exited with code ${code}`);
   }
 
   /** Simulates the watch event for the latest successful MySQLBackup. */
   recordSuccessfulBackup(ended: Date): void {
-    const { book } = this.world;
+    const { historyCache } = this.controller;
     const endTime = ended.toISOString();
     // A nightly schedule expects a backup from the last two days.
-    book.setExpectations([
+    historyCache.setExpectations([
       { cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() - 2 * 86_400_000 },
     ]);
-    book.replaceAll([
+    historyCache.replaceAll([
       {
         apiVersion: API_VERSION,
         kind: "MySQLBackup",
@@ -149,17 +153,20 @@ export class BackupMetricsHarness {
 
   /** Simulates a schedule that has never produced a successful backup. */
   simulateMissingBackup(): void {
-    const { book } = this.world;
-    book.replaceAll([]);
-    book.setExpectations([{ cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() }]);
+    const { historyCache } = this.controller;
+    historyCache.replaceAll([]);
+    historyCache.setExpectations([{ cluster: CLUSTER_KEY, namespace: "retail", sinceMs: Date.now() }]);
   }
 
   /** A restarted server reuses its previous address. */
   async startMetricsServer(): Promise<void> {
     const port = Number(this.address.split(":")[1] ?? 0);
-    const { address, server } = await startTestMetricsServer([this.metrics.registry, ...this.others], {
-      port,
-    });
+    const { address, server } = await startTestMetricsServer(
+      [this.metrics.registry, ...this.extraRegistries],
+      {
+        port,
+      },
+    );
     [this.address, this.server] = [address, server];
   }
 
@@ -181,10 +188,10 @@ export class BackupMetricsHarness {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.look);
-    await waitUntil("the last reconcile to finish", () => !this.isLooking);
+    clearInterval(this.reconcileTimer);
+    await waitUntil("the last reconcile to finish", () => !this.isReconciling);
     this.stopMetricsServer();
-    await this.archive?.kill();
+    await this.archiver?.kill();
     this.service.close();
   }
 }

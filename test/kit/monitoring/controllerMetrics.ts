@@ -19,9 +19,9 @@ export interface TestMetricsServer {
 /** By default, the queue is empty and every watch is healthy. */
 export const createTestControllerMetrics = (overrides: Partial<ControllerMetricSources>): ControllerMetrics =>
   createControllerMetrics({
-    depth: () => 0,
-    oldestMs: () => 0,
-    watches: () => [{ watch: "pods", ageMs: 1_000, missed: 0, refused: false }],
+    queueDepth: () => 0,
+    longestWaitMs: () => 0,
+    watches: () => [{ watch: "pods", ageMs: 1_000, missedChanges: 0, isDenied: false }],
     namespaces: () => [],
     ...overrides,
   });
@@ -32,12 +32,12 @@ const ALLOWED_RESPONSE = JSON.stringify({ response: { uid: "", allowed: true } }
 /** Port 0 selects a free port. `before` is called before each response. */
 export async function startTestMetricsServer(
   registries: readonly Registry[],
-  { port, before }: { readonly port: number; readonly before?: () => void },
+  { port, beforeResponse }: { readonly port: number; readonly beforeResponse?: () => void },
 ): Promise<TestMetricsServer> {
   const monitor = new HealthServer();
   for (const registry of registries) monitor.addRegistry(registry);
   const server = createServer((request, response) => {
-    before?.();
+    beforeResponse?.();
     if (request.method === "POST") return void response.end(ALLOWED_RESPONSE);
     response.setHeader("content-type", "text/plain; version=0.0.4");
     void monitor.metrics().then((text) => response.end(text));

@@ -28,7 +28,7 @@ export interface MetricsPodOptions {
 
 /** Tracks the processes that a test starts, so that `close` can kill them. */
 export class TestProcessGroup {
-  private readonly all: ChildProcess[] = [];
+  private readonly children: ChildProcess[] = [];
 
   constructor(readonly directory: string) {}
 
@@ -36,7 +36,7 @@ export class TestProcessGroup {
     const log = openSync(join(this.directory, `${name}.log`), "a");
     const [program = "", ...args] = command;
     const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ["ignore", log, log] });
-    this.all.push(child);
+    this.children.push(child);
     return child;
   }
 
@@ -45,12 +45,14 @@ export class TestProcessGroup {
   }
 
   async close(): Promise<void> {
-    const running = this.all.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
+    const running = this.children.filter(
+      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
+    );
     await Promise.all(
       running.map((child) => {
-        const gone = new Promise((resolve) => child.once("exit", resolve));
+        const exited = new Promise((resolve) => child.once("exit", resolve));
         child.kill("SIGKILL");
-        return gone;
+        return exited;
       }),
     );
   }
@@ -62,12 +64,14 @@ export function buildCreateAccountSql(
   password: string,
   grants: readonly DesiredGrant[],
 ): string[] {
-  const { privileges, dynamic } = resolvePrivileges(grants);
+  const { privileges, dynamicPrivileges } = resolvePrivileges(grants);
   const account = `'${user}'@'%'`;
   return [
     `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY '${password}' REQUIRE SSL`,
-    ...[...privileges].map(([place, names]) => `GRANT ${[...names].join(", ")} ON ${place} TO ${account}`),
-    ...[...dynamic.keys()].map((name) => `GRANT ${name} ON *.* TO ${account}`),
+    ...[...privileges].map(
+      ([grantScope, names]) => `GRANT ${[...names].join(", ")} ON ${grantScope} TO ${account}`,
+    ),
+    ...[...dynamicPrivileges.keys()].map((name) => `GRANT ${name} ON *.* TO ${account}`),
   ];
 }
 
@@ -101,10 +105,10 @@ export interface LoopbackMetricsPod {
   readonly url: string;
   readonly folder: string;
   /** The metrics sidecar, which Prometheus scrapes. */
-  readonly program: ChildProcess;
+  readonly sidecar: ChildProcess;
   readonly exporter: ChildProcess;
   /** Scrapes the pod. */
-  metrics(): Promise<string>;
+  scrape(): Promise<string>;
 }
 
 export const EXPORTER_TEST_LOGIN = { username: "mysqld_exporter", password: "a$b#c'd-%(e)s" } as const;
@@ -127,7 +131,7 @@ export async function startMetricsPod(
   for (const name of ["account", "queries"]) await mkdir(pathTo(name), { recursive: true });
   await writeLoginFiles(pathTo("account"), EXPORTER_TEST_LOGIN);
   if (queries !== undefined) await writeFile(join(pathTo("queries"), "queries.yaml"), queries);
-  const address = `127.0.0.1:${port + 1}`;
+  const listenAddress = `127.0.0.1:${port + 1}`;
   const authority = join(cluster.directory, "tls/ca.crt");
   const queriesConfig: CustomQueriesConfig = {
     folders: [pathTo("queries")],
@@ -145,7 +149,7 @@ export async function startMetricsPod(
       ...(role !== "witness" && { port: LOOPBACK_PORTS.mysql }),
     })),
     exporter: {
-      url: `http://${address}`,
+      url: `http://${listenAddress}`,
       account: pathTo("account"),
       authority,
       login: pathTo("my.cnf"),
@@ -156,19 +160,19 @@ export async function startMetricsPod(
   await writeFile(pathTo("config.json"), JSON.stringify(config));
   const args = buildExporterArguments(
     { ...(collectors && { collectors }) },
-    { address, login: pathTo("my.cnf") },
+    { listenAddress, loginFile: pathTo("my.cnf") },
   );
   const exporter = processes.runMonitoringProgram("prometheus-mysqld-exporter", args, {
     [DOLLAR_SIGN_ENV_VAR]: "$",
   });
-  const program = processes.run("metrics", [POD_NODE_BINARY, PROGRAM, pathTo("config.json")]);
+  const sidecar = processes.run("metrics", [POD_NODE_BINARY, PROGRAM, pathTo("config.json")]);
   const url = `http://127.0.0.1:${port}/metrics`;
   // A scrape on a busy machine can exceed the usual Prometheus timeout.
   const headers = { "x-prometheus-scrape-timeout-seconds": "60" };
-  const metrics = async (): Promise<string> => (await fetch(url, { headers })).text();
-  const isUp = async (): Promise<boolean> => /^mysql_up\{.*\} 1$/m.test(await metrics().catch(() => ""));
+  const scrape = async (): Promise<string> => (await fetch(url, { headers })).text();
+  const isUp = async (): Promise<boolean> => /^mysql_up\{.*\} 1$/m.test(await scrape().catch(() => ""));
   await waitUntil("the first metrics", isUp, TIMEOUT_MS);
-  return { url, folder, program, exporter, metrics };
+  return { url, folder, sidecar, exporter, scrape };
 }
 
 export async function writeLoginFiles(

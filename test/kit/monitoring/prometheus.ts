@@ -42,7 +42,7 @@ export interface TestPrometheus {
   queryInstant(query: string): Promise<readonly Sample[]>;
   queryRange(query: string, span: PrometheusQueryRange): Promise<readonly PrometheusRangeSeries[]>;
   /** Returns the names of the firing alerts. */
-  firing(): Promise<readonly string[]>;
+  listFiringAlerts(): Promise<readonly string[]>;
   /**
    * Replaces the rules and keeps the data. The group names must change, because that is how the reload is
    * detected.
@@ -57,12 +57,12 @@ export interface TestPrometheus {
 export interface PrometheusOptions {
   readonly port: number;
   /** The `scrape_configs` of prometheus.yaml. */
-  readonly scrapes: readonly object[];
+  readonly scrapeConfigs: readonly object[];
   readonly intervalSeconds: number;
   /** Defaults to the rules for all clusters and for the controller. */
   readonly rules?: readonly PrometheusRuleGroup[];
   /** The address of an Alertmanager. */
-  readonly wakes?: string;
+  readonly alertmanagerAddress?: string;
   readonly externalLabels?: Readonly<Record<string, string>>;
 }
 
@@ -70,7 +70,7 @@ export async function startPrometheus(
   processes: TestProcessGroup,
   options: PrometheusOptions,
 ): Promise<TestPrometheus> {
-  const { port, scrapes, intervalSeconds, wakes } = options;
+  const { port, scrapeConfigs, intervalSeconds, alertmanagerAddress } = options;
   const folder = join(processes.directory, "prometheus");
   await mkdir(folder, { recursive: true });
   const interval = `${intervalSeconds}s`;
@@ -82,9 +82,9 @@ export async function startPrometheus(
       external_labels: options.externalLabels ?? {},
     },
     rule_files: ["rules.yaml"],
-    scrape_configs: scrapes,
-    ...(wakes !== undefined && {
-      alerting: { alertmanagers: [{ static_configs: [{ targets: [wakes] }] }] },
+    scrape_configs: scrapeConfigs,
+    ...(alertmanagerAddress !== undefined && {
+      alerting: { alertmanagers: [{ static_configs: [{ targets: [alertmanagerAddress] }] }] },
     }),
   };
   const write = (groups: readonly PrometheusRuleGroup[]): Promise<void> =>
@@ -122,7 +122,7 @@ export async function startPrometheus(
       ),
     60_000,
   );
-  const firing = async (): Promise<readonly string[]> =>
+  const listFiringAlerts = async (): Promise<readonly string[]> =>
     (await queryInstant('ALERTS{alertstate="firing"}')).map(({ metric }) => metric["alertname"] ?? "");
   const reloadRules = async (groups: readonly PrometheusRuleGroup[]): Promise<void> => {
     await write(groups);
@@ -143,12 +143,12 @@ export async function startPrometheus(
     const { data } = (await (await fetch(url, { method: "POST" })).json()) as { data: { name: string } };
     return join(folder, "data/snapshots", data.name);
   };
-  return { queryInstant, queryRange, firing, reloadRules, setPaused, snapshot };
+  return { queryInstant, queryRange, listFiringAlerts, reloadRules, setPaused, snapshot };
 }
 
 /** Returns "<panel>: <query>" for every dashboard query that has no data. */
 export async function findEmptyDashboardPanels(
-  { queryInstant: ask }: TestPrometheus,
+  { queryInstant: runQuery }: TestPrometheus,
   dashboard: DashboardDefinition,
   variables: Readonly<Record<string, string>>,
 ): Promise<readonly string[]> {
@@ -156,11 +156,11 @@ export async function findEmptyDashboardPanels(
     Object.entries(variables).reduce((text, [name, value]) => text.replaceAll(`$${name}`, value), query);
   const queries = listDashboardPanels(dashboard).flatMap(({ title, queries: own }) =>
     Object.values(own).map(
-      (query) => [title, substituteVariables(expandPanelQuery(query, dashboard.of))] as const,
+      (query) => [title, substituteVariables(expandPanelQuery(query, dashboard.labelMatchers))] as const,
     ),
   );
   const found = await Promise.all(
-    queries.map(async ([title, query]) => ({ title, query, has: await ask(query) })),
+    queries.map(async ([title, query]) => ({ title, query, has: await runQuery(query) })),
   );
   return found.filter(({ has }) => has.length === 0).map(({ title, query }) => `${title}: ${query}`);
 }

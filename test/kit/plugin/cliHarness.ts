@@ -36,18 +36,18 @@ export function formatRbacResource(
 /** Responds with 403, as Kubernetes would, to any request that `mayDo` does not allow. */
 export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
   override readonly objects: Map<string, KubeObject>;
-  mayDo: (verb: string, resource: string) => boolean = () => true;
+  isAllowed: (verb: string, resource: string) => boolean = () => true;
   /** Log lines by pod and container, such as "shop-0-0/mysql". */
   readonly logs = new Map<string, readonly string[]>();
   /** Responses for raw paths such as /version. */
-  readonly pages = new Map<string, unknown>();
+  readonly responsesByPath = new Map<string, unknown>();
   /** The admission warnings to return for subsequent writes. */
   warnings: readonly string[] = [];
   /** If set, admission rejects dry-run patches with this message. */
-  refusal: string | undefined;
-  warned: (text: string) => void = () => undefined;
+  admissionDenial: string | undefined;
+  onWarning: (text: string) => void = () => undefined;
   /** The requests received, in order, such as "list pods". */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
 
   /** Pass `kube` to share its objects, for example with a controller under test. */
   constructor(kube?: FakeKube) {
@@ -57,8 +57,8 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
 
   private authorise(verb: string, ref: Pick<KubeObjectRef, "apiVersion" | "kind">, subresource = ""): void {
     const resource = formatRbacResource(ref, subresource);
-    this.asked.push(`${verb} ${resource}`);
-    if (this.mayDo(verb, resource)) return;
+    this.requests.push(`${verb} ${resource}`);
+    if (this.isAllowed(verb, resource)) return;
     const [name, group = ""] = resource.split("/").reverse();
     const message = `${name}.${group} is forbidden: User "ann" cannot ${verb} resource "${name}" in API group "${group}"`;
     throw new KubeError(403, `${verb} ${ref.kind}`, message);
@@ -76,13 +76,13 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
 
   override async create(object: KubeObject): Promise<KubeObject | false> {
     this.authorise("create", object);
-    for (const warning of this.warnings) this.warned(warning);
+    for (const warning of this.warnings) this.onWarning(warning);
     return super.create(object);
   }
 
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     this.authorise("patch", object);
-    for (const warning of this.warnings) this.warned(warning);
+    for (const warning of this.warnings) this.onWarning(warning);
     return super.apply(object);
   }
 
@@ -98,14 +98,14 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
 
   override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     this.authorise("create", object);
-    for (const warning of this.warnings) this.warned(warning);
+    for (const warning of this.warnings) this.onWarning(warning);
     return object;
   }
 
   async dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
     this.authorise("patch", ref);
-    if (this.refusal) throw new KubeError(400, "patch", this.refusal);
-    for (const warning of this.warnings) this.warned(warning);
+    if (this.admissionDenial) throw new KubeError(400, "patch", this.admissionDenial);
+    for (const warning of this.warnings) this.onWarning(warning);
     return { ...(await super.get<T>(ref)), ...change } as T;
   }
 
@@ -119,10 +119,10 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
 
   async watch(query: KubeListQuery, _from: string, listener: KubeWatchListener): Promise<void> {
     this.authorise("watch", query);
-    listener.open();
+    listener.onOpen();
   }
 
-  async log(
+  async streamPodLog(
     pod: KubeObjectRef,
     query: Readonly<Record<string, string>>,
     listener: TextLineListener,
@@ -130,15 +130,15 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
     this.authorise("get", pod, "/log");
     const lines = this.logs.get(`${pod.name}/${query["container"]}`);
     if (!lines) throw new KubeError(400, `read the log of ${pod.name}`, "the container has no log");
-    for (const line of lines) listener.line(line);
+    for (const line of lines) listener.onLine(line);
   }
 
   async read(path: string): Promise<unknown> {
-    if (!this.pages.has(path)) throw new KubeError(404, `read ${path}`, "404 page not found");
-    return this.pages.get(path);
+    if (!this.responsesByPath.has(path)) throw new KubeError(404, `read ${path}`, "404 page not found");
+    return this.responsesByPath.get(path);
   }
 
-  async text(path: string): Promise<string> {
+  async readText(path: string): Promise<string> {
     return String(await this.read(path));
   }
 }
@@ -159,35 +159,35 @@ export class CliTestHarness {
   readonly api: FakeCliKubeApi;
   readonly environment: Record<string, string> = {};
   /** The external commands that were run, such as `kubectl exec`. */
-  readonly programs: (readonly string[])[] = [];
+  readonly executedCommands: (readonly string[])[] = [];
   /** Supplies the result of an external command whose output the CLI captures. */
-  written: (program: readonly string[], input: string) => CapturedProcessOutput = () => ({
+  onCapture: (program: readonly string[], input: string) => CapturedProcessOutput = () => ({
     code: 0,
     out: "",
     err: "",
   });
   /** Starts an external command whose output the CLI streams. By default, `written` supplies that output. */
   startProcess = async (program: readonly string[], input: string): Promise<StreamingProcess> => {
-    const { out, ...result } = this.written(program, input);
+    const { out, ...result } = this.onCapture(program, input);
     const lines = Readable.from(out.split("\n").slice(0, -1));
     return { lines, ended: Promise.resolve(result), stop: () => undefined };
   };
   readonly files = new Map<string, Buffer>();
   /** The user's replies to prompts, in order. */
-  answers: string[] = [];
+  promptReplies: string[] = [];
   /** Each question, preceded by everything that was printed before it. */
   readonly prompts: string[] = [];
   /** The global flags of the most recent connection. */
-  common: GlobalFlagValues | undefined;
+  globalFlags: GlobalFlagValues | undefined;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   isAtTerminal = false;
   /** Called whenever the command sleeps, so that a test can change the cluster in the meantime. */
-  meanwhile: () => void | Promise<void> = () => undefined;
-  private interrupt = new AbortController();
+  onSleep: () => void | Promise<void> = () => undefined;
+  private abortController = new AbortController();
 
   constructor(
     private readonly program: CliProgram = KUBECTL_PLUGIN_PROGRAM,
-    private readonly verbs: readonly CliCommand[] = PLUGIN_COMMANDS,
+    private readonly commands: readonly CliCommand[] = PLUGIN_COMMANDS,
     kube?: FakeKube,
   ) {
     this.api = new FakeCliKubeApi(kube);
@@ -195,40 +195,40 @@ export class CliTestHarness {
 
   /** Simulates Ctrl-C. */
   stop(): void {
-    this.interrupt.abort();
+    this.abortController.abort();
   }
 
   async runCommand(...line: readonly string[]): Promise<{ out: string; err: string; code: number }> {
-    this.interrupt = new AbortController();
+    this.abortController = new AbortController();
     const [out, err] = [
       new CapturedOutput(this.isAtTerminal, 120),
       new CapturedOutput(this.isAtTerminal, 120),
     ];
-    const world: CliHost = {
+    const host: CliHost = {
       environment: this.environment,
       out,
       err,
       inputIsTerminal: this.isAtTerminal,
       nowMs: () => this.nowMs,
-      signal: this.interrupt.signal,
+      signal: this.abortController.signal,
       pause: async (ms) => {
         this.nowMs += ms;
-        await this.meanwhile();
+        await this.onSleep();
       },
       prompt: async (question) => {
         this.prompts.push(out.text + err.text + question);
-        return this.answers.shift();
+        return this.promptReplies.shift();
       },
       run: async (...program) => {
-        this.programs.push(program.flat());
+        this.executedCommands.push(program.flat());
         return 0;
       },
       capture: async (program, args, input) => {
-        this.programs.push([program, ...args]);
-        return this.written([program, ...args], input);
+        this.executedCommands.push([program, ...args]);
+        return this.onCapture([program, ...args], input);
       },
       start: (program, args, input) => {
-        this.programs.push([program, ...args]);
+        this.executedCommands.push([program, ...args]);
         return this.startProcess([program, ...args], input);
       },
       save: async (path, content) => {
@@ -237,15 +237,15 @@ export class CliTestHarness {
         return true;
       },
       connect: async (common, warned) => {
-        this.common = common;
-        this.api.warned = warned;
+        this.globalFlags = common;
+        this.api.onWarning = warned;
         const { namespace = "retail", context = "test" } = common;
         return { api: this.api, namespace, context, contexts: ["test", "live"] };
       },
       program: this.program,
-      verbs: this.verbs,
+      commands: this.commands,
     };
-    const code = await runCommandLine(line, world);
+    const code = await runCommandLine(line, host);
     return { out: out.text, err: err.text, code };
   }
 }

@@ -28,12 +28,12 @@ const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
 export class LoopbackAccountsController {
   readonly kube = new FakeKube();
   /** The controller's log lines. */
-  readonly logged: string[] = [];
+  readonly logLines: string[] = [];
   /** How far the controller's clock is ahead of real time. */
-  aheadMs = 0;
+  clockSkewMs = 0;
   private readonly controller: AccountController;
   private readonly timers: readonly NodeJS.Timeout[];
-  private uids = 0;
+  private uidCounter = 0;
 
   constructor(
     private readonly cluster: LoopbackCluster,
@@ -46,8 +46,8 @@ export class LoopbackAccountsController {
       kube: this.kube,
       agents: createLoopbackAgentClient(cluster),
       settings: SAMPLE_CONTROLLER_SETTINGS,
-      log: createRecordingLog(this.logged),
-      rules: { user: () => [], database: () => [] },
+      log: createRecordingLog(this.logLines),
+      validators: { user: () => [], database: () => [] },
       now: () => this.now(),
       readCluster: (namespace, name) =>
         this.kube.get<MySQLCluster & AccountResource>({
@@ -59,7 +59,7 @@ export class LoopbackAccountsController {
     });
     const watch = (): void => {
       for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
-        this.kube.all(kind).forEach((one) => this.controller.note(one));
+        this.kube.all(kind).forEach((one) => this.controller.onChanged(one));
     };
     const follow = (): void => void this.findLeader().catch(() => undefined);
     const sweep = (): void => void this.controller.sweep();
@@ -71,16 +71,16 @@ export class LoopbackAccountsController {
   }
 
   now(): Date {
-    return new Date(Date.now() + this.aheadMs);
+    return new Date(Date.now() + this.clockSkewMs);
   }
 
   /** Tells the controller which member is the primary, as the cluster's reconcile would. */
   private async findLeader(): Promise<void> {
     const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
     const primary = all.find((status) => status?.role === "primary" && status.ready);
-    const { front: host } = buildApplicationHosts("shop", NAMESPACE, { clusterDomain: "cluster.local" });
-    const place = { authority: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
-    if (!primary) return this.controller.places.update(`${NAMESPACE}/shop`, place);
+    const { main: host } = buildApplicationHosts("shop", NAMESPACE, { clusterDomain: "cluster.local" });
+    const endpoint = { caBundle: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
+    if (!primary) return this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, endpoint);
     const { name } = primary;
     const address = { ip: "", host: buildInstanceHostname("shop", name, NAMESPACE) };
     const { clusterId } = this.cluster.intent;
@@ -91,7 +91,7 @@ export class LoopbackAccountsController {
       credentials: NO_CREDENTIALS,
       clusterId,
     };
-    this.controller.places.update(`${NAMESPACE}/shop`, { ...place, leader });
+    this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, { ...endpoint, leader });
   }
 
   changeCluster(spec: MySQLClusterSpec): void {
@@ -109,7 +109,7 @@ export class LoopbackAccountsController {
   /** Simulates `kubectl apply`. */
   private apply(kind: AccountResource["kind"], name: string, spec: object): void {
     const stored = this.find(kind, name);
-    const { generation = 0, uid = `u${(this.uids += 1)}` } = stored?.metadata ?? {};
+    const { generation = 0, uid = `u${(this.uidCounter += 1)}` } = stored?.metadata ?? {};
     const metadata = {
       name,
       namespace: NAMESPACE,

@@ -16,7 +16,7 @@ export interface LoopbackBinlogGateway {
   /** The port of 127.0.0.1 that stands in for `<cluster>-primary`. */
   readonly primaryPort: number;
   /** Overrides the address to which that port routes, like an outdated EndpointSlice. */
-  routeTo?: string;
+  primaryHostOverride?: string;
   log: string;
   close(): void;
 }
@@ -30,10 +30,10 @@ export async function startBinlogGateway(cluster: LoopbackCluster): Promise<Loop
   await writeFile(join(folder, "repl-username"), username);
   await writeFile(join(folder, "repl-password"), password);
   const service = await LoopbackService.open(async () => {
-    const ip = gateway.routeTo ?? (await cluster.endpoint())?.ip;
+    const ip = gateway.primaryHostOverride ?? (await cluster.endpoint())?.ip;
     return ip === undefined ? undefined : { host: ip, port: LOOPBACK_PORTS.mysql };
   });
-  const host = `127.0.${options.net ?? 8}.100`;
+  const host = `127.0.${options.subnet ?? 8}.100`;
   const primary = { host: "127.0.0.1", port: service.port };
   const config: BinlogGatewayConfig = {
     listen: { host, port: 3306 },

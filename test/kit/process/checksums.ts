@@ -10,8 +10,8 @@ export interface QueryableServer {
 
 interface ChecksumRound {
   /** The GTID set of all servers before and after the checksums, or undefined if the sets differed. */
-  readonly executed: string | undefined;
-  readonly sums: readonly Rows[];
+  readonly executedGtids: string | undefined;
+  readonly checksums: readonly Rows[];
 }
 
 /**
@@ -26,19 +26,19 @@ export async function readStableChecksums(
   limitMs = 60_000,
 ): Promise<readonly Rows[]> {
   let before: ChecksumRound | undefined;
-  let now: ChecksumRound = { executed: undefined, sums: [] };
+  let now: ChecksumRound = { executedGtids: undefined, checksums: [] };
   const atRest = async (): Promise<boolean> => {
     [before, now] = [now, await readChecksumRound(servers)];
     return isChecksumRoundConclusive(before, now);
   };
   await waitUntil("stable checksums on all members", atRest, limitMs);
-  return now.sums;
+  return now.checksums;
 }
 
 /** A round is conclusive if all checksums are equal, or differ exactly as in the previous round. */
 export function isChecksumRoundConclusive(before: ChecksumRound, now: ChecksumRound): boolean {
-  if (now.executed === undefined) return false;
-  const texts = new Set(now.sums.map((sums) => JSON.stringify(sums)));
+  if (now.executedGtids === undefined) return false;
+  const texts = new Set(now.checksums.map((sums) => JSON.stringify(sums)));
   return texts.size === 1 || JSON.stringify(before) === JSON.stringify(now);
 }
 
@@ -46,7 +46,7 @@ async function readChecksumRound(servers: readonly QueryableServer[]): Promise<C
   const before = await Promise.all(servers.map(queryExecutedGtidText));
   const sums = await Promise.all(servers.map(checksums));
   const all = new Set([...before, ...(await Promise.all(servers.map(queryExecutedGtidText)))]);
-  return { executed: all.size === 1 ? before[0] : undefined, sums };
+  return { executedGtids: all.size === 1 ? before[0] : undefined, checksums: sums };
 }
 
 /** Returns gtid_executed without whitespace, so that equal sets have equal text. */

@@ -36,17 +36,17 @@ export interface LoopbackClusterOptions {
   /** The initial number of voters that hold data. Defaults to 3. */
   readonly members?: number;
   /** Starts from cached data directories instead of empty volumes. */
-  readonly template?: boolean;
+  readonly usesCachedData?: boolean;
   /**
    * A restored data volume. It is moved to the first instance before startup, and the intent tells the
    * cluster to bootstrap from it.
    */
-  readonly restored?: string;
+  readonly restoredVolume?: string;
   readonly clusterId?: string;
   /** The root file system of an image in which to run all processes, as in a pod. */
   readonly image?: string;
   /** The Node.js binary for supervisors and agents. Defaults to the one that Porpoise ships. */
-  readonly node?: string;
+  readonly nodeBinary?: string;
   /** Directory with the supervisor and agent that pods start with. Defaults to those of this checkout. */
   readonly programs?: PodProgramSource;
   /** The timeout for an agent to start and accept an intent. Defaults to one minute. */
@@ -66,7 +66,7 @@ export interface LoopbackClusterOptions {
    * The third octet of the members' addresses, 127.0.<net>.<1 + n>. Concurrent clusters need different
    * values.
    */
-  readonly net?: number;
+  readonly subnet?: number;
   /** Replaces the loopback addresses, for members that run in their own network namespaces. */
   readonly hosts?: Readonly<Record<string, string>>;
 }
@@ -74,29 +74,30 @@ export interface LoopbackClusterOptions {
 /** A running cluster. `close` kills its processes and deletes its files. */
 export class LoopbackCluster {
   /** The programs are bundled once per process. */
-  private static bundling: Promise<string[]> | undefined;
+  private static bundleBuild: Promise<string[]> | undefined;
   readonly name = "shop";
   readonly instances: LoopbackInstance[] = [];
   intent!: ClusterIntent;
-  readonly install: MysqlPackage;
+  readonly mysqlPackage: MysqlPackage;
   /** The number of instances ever created. Names are never reused. */
-  private placed = 0;
+  private nextOrdinal = 0;
   private certificates!: CertificateSource;
   /** Signs the certificates of all members. */
   authority!: TestCertificateAuthority;
   /** The dynamic options of my.cnf. Like the controller, the harness includes them in every intent. */
-  private online: Readonly<Record<string, string>> = {};
+  private dynamicOptions: Readonly<Record<string, string>> = {};
 
   private constructor(
     readonly directory: string,
     readonly options: LoopbackClusterOptions,
   ) {
-    this.install = options.image === undefined ? prepareMysqlPackage() : { command: "mysqld", config: {} };
+    this.mysqlPackage =
+      options.image === undefined ? prepareMysqlPackage() : { command: "mysqld", config: {} };
   }
 
   /** Starts the supervisors and agents and sends the first intent. It does not wait for a primary. */
   static async start(options: LoopbackClusterOptions = {}): Promise<LoopbackCluster> {
-    const missing = await (LoopbackCluster.bundling ??= bundlePodPrograms());
+    const missing = await (LoopbackCluster.bundleBuild ??= bundlePodPrograms());
     if (missing.length > 0) throw new Error(`failed to bundle ${missing.join(", ")}`);
     const directory = await mkdtemp(path.join(tmpdir(), "porpoise-cluster-"));
     const cluster = new LoopbackCluster(directory, options);
@@ -105,16 +106,16 @@ export class LoopbackCluster {
     for (let at = 0; at < count; at += 1) cluster.allocateInstance("voter");
     if (options.witness) cluster.allocateInstance("witness");
     const [first] = cluster.instances;
-    if (options.restored !== undefined && first !== undefined) {
+    if (options.restoredVolume !== undefined && first !== undefined) {
       await mkdir(first.directory, { recursive: true });
-      await rename(options.restored, path.join(first.directory, "data"));
+      await rename(options.restoredVolume, path.join(first.directory, "data"));
     }
     await Promise.all(cluster.instances.map((instance) => instance.start()));
     cluster.intent = {
       epoch: 1_000,
       generation: 1,
       clusterId: options.clusterId ?? "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
-      ...(options.restored !== undefined && { restored: true }),
+      ...(options.restoredVolume !== undefined && { restored: true }),
       ...(options.site && { site: options.site }),
       members: cluster.instances.map(({ name, role }) => ({ name, role })),
       formerClusterIds: [],
@@ -136,18 +137,18 @@ export class LoopbackCluster {
   /** The address of every current and future instance, by name. */
   get hosts(): Readonly<Record<string, string>> {
     if (this.options.hosts) return this.options.hosts;
-    const net = this.options.net ?? 8;
+    const net = this.options.subnet ?? 8;
     const of = (_: unknown, at: number): [string, string] => [`${this.name}-${at}`, `127.0.${net}.${at + 1}`];
     return Object.fromEntries(Array.from({ length: MAX_INSTANCES }, of));
   }
 
   private allocateInstance(role: DesiredMemberRole): LoopbackInstance {
-    const ordinal = this.placed;
+    const ordinal = this.nextOrdinal;
     const host = this.hosts[`${this.name}-${ordinal}`];
     if (host === undefined)
       throw new Error(`cannot add an instance: all ${MAX_INSTANCES} addresses have been used`);
     const instance = new LoopbackInstance(this, ordinal, host, role);
-    this.placed += 1;
+    this.nextOrdinal += 1;
     this.instances.push(instance);
     return instance;
   }
@@ -172,7 +173,7 @@ export class LoopbackCluster {
 
   /** Kills an instance's processes and removes it from `instances`. */
   async drop(instance: LoopbackInstance): Promise<void> {
-    await instance.end();
+    await instance.kill();
     this.instances.splice(this.instances.indexOf(instance), 1);
   }
 
@@ -206,7 +207,7 @@ export class LoopbackCluster {
    */
   async putIntent(change: Partial<ClusterIntent>, to = this.instances): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
-    const intent = { ...this.intent, onlineConfig: { ...this.online, ...this.intent.onlineConfig } };
+    const intent = { ...this.intent, onlineConfig: { ...this.dynamicOptions, ...this.intent.onlineConfig } };
     for (const instance of to) {
       const put = async (): Promise<boolean> =>
         (await instance.requestAgent("PUT", "/v1/intent", intent)).status === 200;
@@ -252,16 +253,16 @@ export class LoopbackCluster {
 
   /** Returns the endpoint that clients of `<cluster>-primary` would reach. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
-    return (await readEndpointSliceFile(this.boardDirectory, "primary"))?.endpoints[0];
+    return (await readEndpointSliceFile(this.publishDirectory, "primary"))?.endpoints[0];
   }
 
-  get boardDirectory(): string {
+  get publishDirectory(): string {
     return path.join(this.directory, "board");
   }
 
   /** The events so far, as "Reason: message". */
   async events(): Promise<string[]> {
-    const text = await readFile(path.join(this.boardDirectory, "events.jsonl"), "utf8").catch(() => "");
+    const text = await readFile(path.join(this.publishDirectory, "events.jsonl"), "utf8").catch(() => "");
     return text
       .split("\n")
       .filter((line) => line !== "")
@@ -282,12 +283,12 @@ export class LoopbackCluster {
     return createPeerClient({
       port: LOOPBACK_PORTS.agent,
       certificates: this.certificates,
-      names: [getAgentCertificateName(this.name)],
+      subjectAltNames: [getAgentCertificateName(this.name)],
     });
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.instances.map((instance) => instance.end()));
+    await Promise.all(this.instances.map((instance) => instance.kill()));
     this.certificates.close();
     if (process.env["KEEP"] === undefined) await rm(this.directory, { recursive: true, force: true });
   }
@@ -320,8 +321,8 @@ export class LoopbackCluster {
 
   /** Replaces the user's my.cnf, as the kubelet would. Each mysqld reads it at its next start. */
   async writeConfig(options: Readonly<Record<string, string>>): Promise<void> {
-    const config = { ...SMALL_MYSQLD_OPTIONS, ...this.install.config, ...options };
-    this.online = selectDynamicOptions(config);
+    const config = { ...SMALL_MYSQLD_OPTIONS, ...this.mysqlPackage.config, ...options };
+    this.dynamicOptions = selectDynamicOptions(config);
     const lines = Object.entries(config).map(([name, value]) => `${name}=${value}`);
     await mkdir(path.join(this.directory, "config"), { recursive: true });
     await writeFile(path.join(this.directory, "config", "my.cnf"), ["[mysqld]", ...lines, ""].join("\n"));

@@ -22,7 +22,7 @@ export async function startGroupCluster(
     ...RELAXED_FAILOVER_TIMING,
     ...options,
     ...(await createMemberNetworks()),
-    template: true,
+    usesCachedData: true,
     env: { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: "group" },
     config: { ...GROUP_TEST_CONFIG, ...options.config },
   });

@@ -35,12 +35,12 @@ export interface InstanceClusterContext {
   /** Every instance's address, by its name. */
   readonly hosts: Readonly<Record<string, string>>;
   /** The directory in which the agents publish endpoints and events. */
-  readonly boardDirectory: string;
-  readonly install: MysqlPackage;
+  readonly publishDirectory: string;
+  readonly mysqlPackage: MysqlPackage;
   readonly options: {
-    readonly template?: boolean;
+    readonly usesCachedData?: boolean;
     readonly image?: string;
-    readonly node?: string;
+    readonly nodeBinary?: string;
     readonly programs?: PodProgramSource;
     readonly encryptionKey?: string;
     readonly env?: Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ export class LoopbackInstance {
   readonly logFile: string;
   supervisor: ChildProcess | undefined;
   /** Overrides the mysqld command from the next start, to simulate an image change. */
-  mysqld: string | undefined;
+  mysqldCommand: string | undefined;
 
   constructor(
     private readonly cluster: InstanceClusterContext,
@@ -74,16 +74,16 @@ export class LoopbackInstance {
     await mkdir(path.join(this.directory, "run"), { recursive: true });
     await mkdir(path.join(this.directory, "data"), { recursive: true });
     const datadir = path.join(this.directory, "data/mysql");
-    const { options, install } = this.cluster;
-    if (options.template && this.role !== "witness" && !existsSync(datadir))
-      await copyDataDirectoryTemplate(datadir, TEST_MYSQL_ACCOUNTS, install);
-    await this.install();
+    const { options, mysqlPackage } = this.cluster;
+    if (options.usesCachedData && this.role !== "witness" && !existsSync(datadir))
+      await copyDataDirectoryTemplate(datadir, TEST_MYSQL_ACCOUNTS, mysqlPackage);
+    await this.installBundles();
     const log = createWriteStream(this.logFile, { flags: "a" });
     if (options.image !== undefined) chownToPodUser(this.cluster.directory);
-    const node = options.node ?? POD_NODE_BINARY;
+    const node = options.nodeBinary ?? POD_NODE_BINARY;
     const folders = [this.cluster.directory, path.dirname(node)];
     const chrootPrefix = options.image === undefined ? [] : buildImageChrootCommand(options.image, folders);
-    const [program = node, ...args] = [...chrootPrefix, node, path.join(this.bin, "supervisor.js")];
+    const [program = node, ...args] = [...chrootPrefix, node, path.join(this.binDirectory, "supervisor.js")];
     const child = spawn(program, args, {
       env: { PATH: process.env["PATH"], ...this.environment(), ...this.cluster.options.env },
       stdio: ["ignore", "pipe", "pipe"],
@@ -94,27 +94,27 @@ export class LoopbackInstance {
   }
 
   /** Stands in for the pod's emptyDir, whose contents survive a container restart. */
-  get bin(): string {
+  get binDirectory(): string {
     return path.join(this.directory, "bin");
   }
 
   /** Stands in for the memory-backed emptyDir, whose contents a new pod does not have. */
-  get memory(): string {
+  get tmpfsDirectory(): string {
     return path.join(this.directory, "memory");
   }
 
-  private async install(): Promise<void> {
-    if ((await mkdir(this.bin, { recursive: true })) === undefined) return;
+  private async installBundles(): Promise<void> {
+    if ((await mkdir(this.binDirectory, { recursive: true })) === undefined) return;
     const { programs } = this.cluster.options;
     for (const file of ["supervisor.js", "agent.js"]) {
       const source = typeof programs === "function" ? programs(this.ordinal, file) : programs;
-      await copyFile(path.join(source ?? BUNDLES, file), path.join(this.bin, file));
+      await copyFile(path.join(source ?? BUNDLES, file), path.join(this.binDirectory, file));
     }
   }
 
   /** Simulates the loss of the volume by restarting the instance on an empty one. */
   async wipe(): Promise<void> {
-    await this.end();
+    await this.kill();
     // Keep the directory itself, because it may be a mount point.
     const data = path.join(this.directory, "data");
     for (const name of await readdir(data)) await rm(path.join(data, name), { recursive: true });
@@ -199,7 +199,7 @@ export class LoopbackInstance {
   }
 
   /** Kills all processes, without a switchover. */
-  async end(): Promise<void> {
+  async kill(): Promise<void> {
     const child = this.supervisor;
     if (!child?.pid || child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGSTOP"); // Otherwise the supervisor would restart the agent.
@@ -233,14 +233,14 @@ export class LoopbackInstance {
       [AGENT_OVERRIDE_ENV.agentTls]: path.join(directory, "agent-tls"),
       [AGENT_OVERRIDE_ENV.secrets]: path.join(directory, "secrets"),
       [AGENT_OVERRIDE_ENV.keyringSecret]: path.join(directory, "keyring"),
-      [AGENT_OVERRIDE_ENV.keyring]: this.memory,
+      [AGENT_OVERRIDE_ENV.keyring]: this.tmpfsDirectory,
       [AGENT_OVERRIDE_ENV.listen]: this.host,
       [AGENT_OVERRIDE_ENV.agentPort]: String(LOOPBACK_PORTS.agent),
       [AGENT_OVERRIDE_ENV.healthPort]: String(LOOPBACK_PORTS.health),
       [AGENT_OVERRIDE_ENV.mysqlPort]: String(LOOPBACK_PORTS.mysql),
       [AGENT_OVERRIDE_ENV.hosts]: JSON.stringify(this.cluster.hosts),
-      [AGENT_OVERRIDE_ENV.publishDir]: this.cluster.boardDirectory,
-      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.mysqld ?? this.cluster.install.command]),
+      [AGENT_OVERRIDE_ENV.publishDir]: this.cluster.publishDirectory,
+      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.mysqldCommand ?? this.cluster.mysqlPackage.command]),
     };
   }
 }

@@ -21,7 +21,7 @@ export const IS_TESTING_SHIPPED_SERIES = TESTED_MYSQL_SERIES === SHIPPED_SERIES;
 export const TESTED_SERIES_FEATURES = getSeriesFeatures(TESTED_MYSQL_SERIES);
 /** The full version, such as "9.7.4". */
 export const TESTED_MYSQL_VERSION =
-  TESTED_SERIES_FEATURES.shipped ?? CONDA_MYSQL_VERSIONS[TESTED_MYSQL_SERIES] ?? TESTED_MYSQL_SERIES;
+  TESTED_SERIES_FEATURES.shippedVersion ?? CONDA_MYSQL_VERSIONS[TESTED_MYSQL_SERIES] ?? TESTED_MYSQL_SERIES;
 /** conda-forge builds MySQL without NUMA support, so its builds lack one option of their series. */
 export const isOptionInTestedBuild = (option: string): boolean =>
   IS_TESTING_SHIPPED_SERIES || option !== "innodb_numa_interleave";

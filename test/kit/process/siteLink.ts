@@ -10,28 +10,28 @@ import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster } from "./cluster";
 const REPLICATION_LOGIN = { username: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password };
 
 export interface ClusterLinkOptions {
-  readonly from: LoopbackCluster;
+  readonly sourceCluster: LoopbackCluster;
   /** A Service that routes to the primary of `from`. */
-  readonly primary?: LoopbackService | undefined;
+  readonly primaryService?: LoopbackService | undefined;
   readonly archive?: ClusterLinkSource["archive"];
-  readonly to: LoopbackCluster;
+  readonly replicaCluster: LoopbackCluster;
   readonly port: number;
 }
 
 /** The link listens on 127.0.0.1. The caller must stop it. */
 export function startLinkBetweenClusters({
-  from,
-  primary,
-  to,
+  sourceCluster,
+  primaryService,
+  replicaCluster,
   port,
   archive,
 }: ClusterLinkOptions): BackupJobProcess {
-  return startReplicationLinkProcess(to, port, {
-    ...(primary && {
+  return startReplicationLinkProcess(replicaCluster, port, {
+    ...(primaryService && {
       live: {
-        source: { host: "127.0.0.1", port: primary.port },
-        account: writeAccountFiles(to, port, deriveLinkLogin(REPLICATION_LOGIN.password)),
-        tls: join(from.directory, "agent-tls"),
+        source: { host: "127.0.0.1", port: primaryService.port },
+        account: writeAccountFiles(replicaCluster, port, deriveLinkLogin(REPLICATION_LOGIN.password)),
+        tls: join(sourceCluster.directory, "agent-tls"),
       },
     }),
     ...(archive && { archive }),

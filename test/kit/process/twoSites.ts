@@ -24,23 +24,23 @@ export class TwoSiteHarness {
   private readonly links = new Map<TestSiteName, () => Promise<void>>();
 
   /** The sites use the loopback subnets `net` and `net + 1`. */
-  constructor(private readonly net: number) {}
+  constructor(private readonly subnet: number) {}
 
   /** Starts site b as a standby of site a, which has the writers' table. */
   async start(members: Readonly<Record<TestSiteName, number>>): Promise<void> {
-    const { clusters, net } = this;
-    const common = { template: true, ...RELAXED_FAILOVER_TIMING };
+    const { clusters, subnet } = this;
+    const common = { usesCachedData: true, ...RELAXED_FAILOVER_TIMING };
     clusters.a = await LoopbackCluster.start({
       ...common,
       members: members.a,
-      net,
+      subnet,
       clusterId: SITE_CLUSTER_IDS.a,
     });
     const site = { ...this.getSourceSettings("b"), begins: true };
     clusters.b = await LoopbackCluster.start({
       ...common,
       members: members.b,
-      net: net + 1,
+      subnet: subnet + 1,
       clusterId: SITE_CLUSTER_IDS.b,
       site,
     });
@@ -62,22 +62,27 @@ export class TwoSiteHarness {
     return {
       clusterId: SITE_CLUSTER_IDS[getOtherSite(site)],
       host: "127.0.0.1",
-      port: 29_500 + this.net + Number(site === "b"),
+      port: 29_500 + this.subnet + Number(site === "b"),
     };
   }
 
   /** Starts the link through which this site replicates from the other. */
   async link(site: TestSiteName): Promise<void> {
-    const [from, to] = [this.clusters[getOtherSite(site)], this.clusters[site]];
-    const primary = await LoopbackService.open(async () => {
-      const endpoint = await from.endpoint();
+    const [sourceCluster, replicaCluster] = [this.clusters[getOtherSite(site)], this.clusters[site]];
+    const primaryService = await LoopbackService.open(async () => {
+      const endpoint = await sourceCluster.endpoint();
       return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
     });
-    const job = startLinkBetweenClusters({ from, primary, to, port: this.getSourceSettings(site).port });
+    const job = startLinkBetweenClusters({
+      sourceCluster,
+      primaryService,
+      replicaCluster,
+      port: this.getSourceSettings(site).port,
+    });
     this.links.set(site, async () => {
-      primary.close();
+      primaryService.close();
       job.child.kill("SIGKILL");
-      await job.ended;
+      await job.exit;
     });
   }
 
@@ -105,21 +110,21 @@ export class TwoSiteHarness {
   /** Polls the site's status until `holds` is true and returns it. Runs `step` before each poll. */
   async waitForStatus(
     site: TestSiteName,
-    holds: (status: SiteReplicationStatus) => boolean,
+    predicate: (status: SiteReplicationStatus) => boolean,
     step?: () => Promise<unknown>,
   ): Promise<SiteReplicationStatus> {
     let status: SiteReplicationStatus | undefined;
     const poll = async (): Promise<boolean> => {
       const did = await step?.();
       status = (await (await this.leader(site)).status()).site;
-      if (status === undefined || !holds(status)) throw new Error(JSON.stringify({ status, did }));
+      if (status === undefined || !predicate(status)) throw new Error(JSON.stringify({ status, did }));
       return true;
     };
-    await waitUntil(`${site}: ${String(holds)}`, poll, SITE_WAIT_TIMEOUT_MS);
+    await waitUntil(`${site}: ${String(predicate)}`, poll, SITE_WAIT_TIMEOUT_MS);
     return status as SiteReplicationStatus;
   }
 
-  waitUntilCurrent(site: TestSiteName): Promise<SiteReplicationStatus> {
+  waitUntilCaughtUp(site: TestSiteName): Promise<SiteReplicationStatus> {
     return this.waitForStatus(site, ({ isCurrent }) => isCurrent === true);
   }
 

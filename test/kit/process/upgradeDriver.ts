@@ -26,37 +26,37 @@ const LIMIT_MS = 500_000;
 const findPackage = (spec: Pod["spec"]) => prepareMysqlPackage(spec?.containers[0]?.image?.split(":").at(-1));
 
 export class UpgradeDriver {
-  readonly world = new OperationTestHarness();
+  readonly harness = new OperationTestHarness();
   /** How far the controller's clock is ahead of real time. */
-  aheadMs = 0;
+  clockSkewMs = 0;
 
   private constructor(readonly cluster: LoopbackCluster) {}
 
   /** The cluster has the table `app.sales` with the row 1. */
-  static async start(net: number, spec: MySQLClusterSpec = {}): Promise<UpgradeDriver> {
+  static async start(subnet: number, spec: MySQLClusterSpec = {}): Promise<UpgradeDriver> {
     const driver = new UpgradeDriver(
-      await LoopbackCluster.start({ net, template: true, ...RELAXED_FAILOVER_TIMING }),
+      await LoopbackCluster.start({ subnet, usesCachedData: true, ...RELAXED_FAILOVER_TIMING }),
     );
-    const { cluster, world } = driver;
+    const { cluster, harness } = driver;
     await driver.waitForPrimary();
     await cluster.putIntent({ initialised: true });
     await createWriterTable(cluster);
     await driver.runOnPrimary("CREATE TABLE app.sales (id INT PRIMARY KEY) SELECT 1 id");
-    world.ports = { ...world.ports, agents: createLoopbackAgentClient(cluster) };
+    harness.dependencies = { ...harness.dependencies, agents: createLoopbackAgentClient(cluster) };
     const annotations = {
       [ANNOTATION.clusterId]: cluster.intent.clusterId,
       [ANNOTATION.initialised]: "true",
     };
     const failover = { heartbeat: "500ms", electionTimeout: "10s" };
-    world.kube.put(
+    harness.kube.put(
       buildSampleCluster(
         { version: "8.0", failover, ...spec },
         { annotations, creationTimestamp: new Date().toISOString() },
       ),
     );
-    await world.run();
-    world.syncStatefulSets();
-    await driver.reconcileUntil("the version", () => world.cluster().status?.version === "8.0.33");
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    await driver.reconcileUntil("the version", () => harness.cluster().status?.version === "8.0.33");
     return driver;
   }
 
@@ -73,57 +73,57 @@ export class UpgradeDriver {
     return (await Promise.all(this.cluster.instances.map((one) => one.sql(query)))).flat();
   }
 
-  async reconcileUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    const { world, cluster } = this;
+  async reconcileUntil(description: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
+    const { harness, cluster } = this;
     for (const deadline = Date.now() + LIMIT_MS; Date.now() < deadline; await sleep(500)) {
-      world.nowMs = Date.now() + this.aheadMs;
-      world.kube.put(buildSamplePrimarySlice(undefined, `${(await cluster.endpoint())?.instance}-0`));
-      await world.run();
+      harness.nowMs = Date.now() + this.clockSkewMs;
+      harness.kube.put(buildSamplePrimarySlice(undefined, `${(await cluster.endpoint())?.instance}-0`));
+      await harness.reconcile();
       await this.replaceDeletedPods();
-      for (const job of world.jobs())
-        if (!world.findJobPod(job.metadata.name)) await this.runSchemaCheck(job);
-      if (await holds()) return;
+      for (const job of harness.jobs())
+        if (!harness.findJobPod(job.metadata.name)) await this.runSchemaCheck(job);
+      if (await predicate()) return;
     }
-    throw new Error(`Timed out waiting for ${what}: ${JSON.stringify(world.cluster().status)}`);
+    throw new Error(`Timed out waiting for ${description}: ${JSON.stringify(harness.cluster().status)}`);
   }
 
   async finish(operation: string) {
     await this.reconcileUntil(
       `the end of ${operation}`,
-      () => this.world.status(operation).result !== undefined,
+      () => this.harness.status(operation).result !== undefined,
     );
-    return this.world.status(operation);
+    return this.harness.status(operation);
   }
 
   private async replaceDeletedPods(): Promise<void> {
-    const { world, cluster } = this;
-    const findPod = ({ name }: LoopbackInstance) => world.kube.find<Pod>(`Pod retail/${name}-0`);
+    const { harness, cluster } = this;
+    const findPod = ({ name }: LoopbackInstance) => harness.kube.find<Pod>(`Pod retail/${name}-0`);
     const deleted = cluster.instances.find((instance) => !findPod(instance));
-    const hasVolume = world.kube.find(`PersistentVolumeClaim retail/data-${deleted?.name}-0`) !== undefined;
+    const hasVolume = harness.kube.find(`PersistentVolumeClaim retail/data-${deleted?.name}-0`) !== undefined;
     await deleted?.terminate();
-    world.syncStatefulSets();
+    harness.syncStatefulSets();
     if (!deleted) return;
     const { command, config } = findPackage(findPod(deleted)?.spec);
     const paths = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
-    deleted.mysqld = join(deleted.directory, "mysqld-of-image.sh");
+    deleted.mysqldCommand = join(deleted.directory, "mysqld-of-image.sh");
     // --defaults-file has to stay the first argument.
     const script = `#!/bin/sh\nfirst=$1; shift\nexec ${command} "$first" ${paths.join(" ")} "$@"\n`;
-    await writeFile(deleted.mysqld, script, { mode: 0o755 });
+    await writeFile(deleted.mysqldCommand, script, { mode: 0o755 });
     await (hasVolume ? deleted.start() : deleted.wipe());
   }
 
   /** The Job logs in with the MySQLUser that the controller declared for it. */
   private async runSchemaCheck(job: Job): Promise<void> {
-    const { world, cluster } = this;
+    const { harness, cluster } = this;
     const { name } = job.metadata;
     const accounts = new LoopbackAccountsController(cluster);
     try {
-      accounts.applyUser(name, world.kube.find<MySQLUser>(`MySQLUser retail/${name}`)?.spec);
+      accounts.applyUser(name, harness.kube.find<MySQLUser>(`MySQLUser retail/${name}`)?.spec);
       await accounts.waitUntilReady("MySQLUser", name);
       const data = await mkdtemp(join(cluster.directory, "job-"));
       for (const [key, value] of Object.entries(accounts.readSecret(`${name}-mysql`) ?? {}))
         await writeFile(join(data, key), value);
-      const { series, source } = world.getJobConfig(job) as unknown as SchemaCheckJobConfig;
+      const { series, source } = harness.getJobConfig(job) as unknown as SchemaCheckJobConfig;
       const endpoints = [{ host: (await this.waitForPrimary()).host, port: LOOPBACK_PORTS.mysql }];
       const config: SchemaCheckJobConfig = {
         series,
@@ -131,9 +131,9 @@ export class UpgradeDriver {
         source: { ...source, endpoints, account: data, ca: join(data, "ca.crt") },
         mysqld: [writeMysqldWrapperScript(data, findPackage(job.spec?.template.spec))],
       };
-      const { code, result } = await startBackupJobProcess(data, "upgrade-check", config).ended;
-      world.startJobs();
-      world.finishJob(name, result, code ?? 1);
+      const { code, result } = await startBackupJobProcess(data, "upgrade-check", config).exit;
+      harness.startJobs();
+      harness.finishJob(name, result, code ?? 1);
       accounts.delete("MySQLUser", name);
       const query = "SELECT 1 FROM mysql.user WHERE user LIKE 'upgrade-check-%'";
       await waitUntil("the account to be dropped", async () => (await this.runOnPrimary(query)).length === 0);

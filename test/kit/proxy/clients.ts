@@ -78,7 +78,7 @@ export function findMisroutedConnections(counts: ConnectionsByProxyPort, primary
 export class ProxyClientPool {
   /** The errors of the connections that failed during the last count. */
   readonly errors = new Set<string>();
-  private readonly open: ReadonlyMap<ProxyPortName, Set<Connection>>;
+  private readonly connectionsByPort: ReadonlyMap<ProxyPortName, Set<Connection>>;
 
   /** `size` is the number of connections per port. */
   constructor(
@@ -86,12 +86,12 @@ export class ProxyClientPool {
     portNames: readonly ProxyPortName[],
     private readonly size: number,
   ) {
-    this.open = new Map(portNames.map((portName) => [portName, new Set()]));
+    this.connectionsByPort = new Map(portNames.map((portName) => [portName, new Set()]));
   }
 
   /** Replaces closed connections, without retrying. Throws if a login fails. */
   async fill(): Promise<void> {
-    for (const [portName, all] of this.open)
+    for (const [portName, all] of this.connectionsByPort)
       while (all.size < this.size) {
         const length = Math.min(MAX_CONCURRENT_LOGINS, this.size - all.size);
         await Promise.all(
@@ -101,10 +101,10 @@ export class ProxyClientPool {
   }
 
   /** Queries every connection and discards those that fail. */
-  async count(): Promise<ConnectionsByProxyPort> {
+  async countConnections(): Promise<ConnectionsByProxyPort> {
     this.errors.clear();
     const counts: Partial<Record<ProxyPortName, ConnectionsByBackend>> = {};
-    for (const [portName, all] of this.open) {
+    for (const [portName, all] of this.connectionsByPort) {
       const places = await Promise.all(
         [...all].map((connection) => this.locateConnection(connection, portName)),
       );
@@ -116,7 +116,7 @@ export class ProxyClientPool {
   }
 
   close(): void {
-    for (const all of this.open.values()) for (const connection of all) connection.destroy();
+    for (const all of this.connectionsByPort.values()) for (const connection of all) connection.destroy();
   }
 
   private async locateConnection(connection: Connection, portName: ProxyPortName): Promise<string> {
@@ -125,7 +125,7 @@ export class ProxyClientPool {
     } catch (error) {
       this.errors.add(`${portName}: ${String(error)}`);
       connection.destroy();
-      this.open.get(portName)?.delete(connection);
+      this.connectionsByPort.get(portName)?.delete(connection);
       return (error as { code?: string }).code === "PROTOCOL_SEQUENCE_TIMEOUT"
         ? CONNECTION_HUNG
         : CONNECTION_CLOSED;

@@ -52,7 +52,7 @@ export class FakeProxysql {
   /** The tables as they were last loaded to runtime. */
   readonly runtime: { SERVERS: readonly Row[]; USERS: readonly Row[] } = { SERVERS: [], USERS: [] };
   /** The other LOAD, SAVE and PROXYSQL commands received. */
-  readonly orders: string[] = [];
+  readonly adminCommands: string[] = [];
 
   constructor(run: string) {
     this.tables.exec(TABLES);
@@ -69,7 +69,7 @@ export class FakeProxysql {
   }
 
   /** Simulates the process exiting. */
-  end = (): Promise<void> => this.server.close();
+  simulateExit = (): Promise<void> => this.server.close();
 
   private reply(statement: string): TextResultSet {
     const [, loaded] = LOAD.exec(statement) ?? [];
@@ -80,13 +80,13 @@ export class FakeProxysql {
     if (statement === "LOAD MYSQL QUERY RULES TO RUNTIME")
       this.sql("UPDATE stats_mysql_query_rules SET hits=0");
     if (/^(LOAD|SAVE|PROXYSQL) /.test(statement)) {
-      this.orders.push(statement);
+      this.adminCommands.push(statement);
       return undefined;
     }
     // Like ProxySQL, this runs only the first of several statements and still reports success.
     const rows = this.sql(statement);
     if (!/^SELECT/i.test(statement)) return undefined;
-    const names = Object.keys(rows[0] ?? { none: "" });
-    return { names, rows: rows.map((row) => names.map((name) => String(row[name]))) };
+    const columnNames = Object.keys(rows[0] ?? { none: "" });
+    return { columnNames, rows: rows.map((row) => columnNames.map((name) => String(row[name]))) };
   }
 }

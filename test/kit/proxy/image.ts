@@ -26,5 +26,5 @@ export const loadProxysqlImage = (path: string): Promise<void> =>
     packages: MYSQL_ROUTER_PACKAGES,
     user: { name: "proxysql", id: 999 },
     programs: "everything",
-    own: { name: "proxysql", path },
+    hostProgram: { name: "proxysql", path },
   });

@@ -27,13 +27,13 @@ export interface LoopbackProxyPod {
   readonly host: string;
   readonly folder: string;
   haproxy: ChildProcess;
-  guide: ChildProcess;
+  sidecar: ChildProcess;
   /** Set only if the proxy type is `router`. */
   router?: ChildProcess;
   /** Returns whether the pod would pass its readiness probes. */
   isReady(): Promise<boolean>;
   startHaproxy(): void;
-  startGuide(): void;
+  startSidecar(): void;
   startRouter(): void;
 }
 
@@ -44,10 +44,14 @@ export async function startProxyPod(
   options: ProxyPodOptions,
 ): Promise<LoopbackProxyPod> {
   const { host, proxy = {}, hosts = Object.values(cluster.hosts) } = options;
-  const { ports = LOOPBACK_PORTS, program = PROXY_SIDECAR_BUNDLE, tlsRules = DEFAULT_TLS_RULES } = options;
+  const {
+    ports = LOOPBACK_PORTS,
+    sidecarBundle = PROXY_SIDECAR_BUNDLE,
+    tlsRules = DEFAULT_TLS_RULES,
+  } = options;
   const folder = join(processes.directory, `proxy-${host}`);
   await mkdir(folder, { recursive: true });
-  const [file, guideFile] = [join(folder, "haproxy.cfg"), join(folder, "guide.json")];
+  const [file, sidecarConfigFile] = [join(folder, "haproxy.cfg"), join(folder, "guide.json")];
   const check = buildHaproxyCheckOptions(proxy).replace(/port \d+/, `port ${ports.health}`);
   const config: ProxySidecarConfig = {
     proxy: "haproxy",
@@ -60,8 +64,8 @@ export async function startProxyPod(
     listen: { host, port: PROXY_PORTS.guide },
     ...(proxy.type === "router" && { router: buildRouterListenerAddresses(host) }),
   };
-  await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], loopback: host, run: folder }));
-  await writeFile(guideFile, JSON.stringify(config));
+  await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], loopback: host, runDirectory: folder }));
+  await writeFile(sidecarConfigFile, JSON.stringify(config));
   const tls = join(cluster.directory ?? "", "tls");
   const router =
     proxy.type === "router"
@@ -69,7 +73,7 @@ export async function startProxyPod(
       : undefined;
   const run = {
     haproxy: () => processes.run(`haproxy-${host}`, [...HAPROXY_PROGRAM, "-db", "-f", file]),
-    guide: () => processes.run(`guide-${host}`, [POD_NODE_BINARY, program, guideFile]),
+    sidecar: () => processes.run(`guide-${host}`, [POD_NODE_BINARY, sidecarBundle, sidecarConfigFile]),
   };
   const isHealthy = async (port: number): Promise<boolean> => {
     const answer = await fetch(`http://${host}:${port}/healthz`).catch(() => undefined);
@@ -79,14 +83,14 @@ export async function startProxyPod(
     host,
     folder,
     haproxy: run.haproxy(),
-    guide: run.guide(),
+    sidecar: run.sidecar(),
     ...(router && { router: router() }),
     isReady: async () =>
       (await isHealthy(PROXY_PORTS.metrics)) &&
       (await isHealthy(PROXY_PORTS.guide)) &&
       (router === undefined || (await acceptsTcpConnections(host, PROXY_PORTS.split))),
     startHaproxy: () => void (pod.haproxy = run.haproxy()),
-    startGuide: () => void (pod.guide = run.guide()),
+    startSidecar: () => void (pod.sidecar = run.sidecar()),
     startRouter: () => void (router && (pod.router = router())),
   };
   return pod;
@@ -110,7 +114,7 @@ export interface ProxyPodOptions {
   /** The members' ports. Defaults to those of a loopback cluster. */
   readonly ports?: Pick<typeof LOOPBACK_PORTS, "health" | "mysql">;
   /** The sidecar's bundle. Defaults to that of this checkout. */
-  readonly program?: string;
+  readonly sidecarBundle?: string;
 }
 
 export const waitForProxyReady = (pod: LoopbackProxyPod): Promise<unknown> =>
@@ -119,7 +123,7 @@ export const waitForProxyReady = (pod: LoopbackProxyPod): Promise<unknown> =>
 /** Returns HAProxy's errors for the generated configuration, or an empty string if it is valid. */
 export async function validateHaproxyConfig(folder: string, proxy: ProxySpec): Promise<string> {
   const file = join(folder, "validate.cfg");
-  await writeFile(file, buildHaproxyConfig(proxy, { listen: ["127.0.0.1"], run: folder }));
+  await writeFile(file, buildHaproxyConfig(proxy, { listen: ["127.0.0.1"], runDirectory: folder }));
   const [program, ...args] = [...HAPROXY_PROGRAM, "-c", "-f", file];
   return promisify(execFile)(program ?? "", args).then(
     () => "",

@@ -26,11 +26,11 @@ export const PROXYSQL_BINARY_PATH = process.env["PROXYSQL"];
 export interface ProxysqlPod {
   readonly host: string;
   /** The shared volume, which contains the admin socket. */
-  readonly run: string;
+  readonly runDirectory: string;
   proxysql: ChildProcess;
-  guide: ChildProcess;
+  sidecar: ChildProcess;
   startProxysql(): void;
-  startGuide(): void;
+  startSidecar(): void;
   /** Updates the mounted accounts file, as the controller and the kubelet would. */
   writeAccounts(accounts: readonly ProxyAccount[]): Promise<void>;
   isReady(): Promise<boolean>;
@@ -43,18 +43,18 @@ export async function startProxysqlPod(
     host,
     proxy = {},
     ports = LOOPBACK_PORTS,
-    program = PROXY_SIDECAR_BUNDLE,
+    sidecarBundle = PROXY_SIDECAR_BUNDLE,
     tlsRules = DEFAULT_TLS_RULES,
     isDualStack = false,
   }: Omit<ProxyPodOptions, "hosts"> & { readonly isDualStack?: boolean },
 ): Promise<ProxysqlPod> {
-  const run = join(processes.directory, `proxysql-${host}`);
-  const pathTo = (name: string): string => join(run, name);
+  const runDirectory = join(processes.directory, `proxysql-${host}`);
+  const pathTo = (name: string): string => join(runDirectory, name);
   for (const name of ["bin", "accounts"]) await mkdir(pathTo(name), { recursive: true });
   await symlink(PROXYSQL_BINARY_PATH ?? "", pathTo("bin/proxysql"));
   const directories = {
-    run,
-    data: pathTo("data"),
+    runDirectory,
+    dataDirectory: pathTo("data"),
     tls: join(cluster.directory, "tls"),
     accounts: pathTo("accounts"),
   };
@@ -65,7 +65,7 @@ export async function startProxysqlPod(
     healthPort: ports.health,
     mysqlPort: ports.mysql,
     listen: { host, port: PROXY_PORTS.guide },
-    run,
+    run: runDirectory,
     tls: directories.tls,
     accounts: directories.accounts,
     variables: listCustomProxysqlVariables(proxy),
@@ -80,22 +80,27 @@ export async function startProxysqlPod(
   const command = [
     "sh",
     "-c",
-    buildProxysqlStartScript(pathTo("proxysql.cnf"), directories, tlsRules, listen),
+    buildProxysqlStartScript(
+      pathTo("proxysql.cnf"),
+      { run: directories.runDirectory, data: directories.dataDirectory, tls: directories.tls },
+      tlsRules,
+      listen,
+    ),
   ];
   const env = {
     PATH: `${pathTo("bin")}:${process.env["PATH"] ?? ""}`,
     POD_IPS: isDualStack ? `${host},::1` : host,
   };
   const proxysql = (): ChildProcess => processes.run(`proxysql-${host}`, command, env);
-  const guide = (): ChildProcess =>
-    processes.run(`guide-${host}`, [POD_NODE_BINARY, program, pathTo("guide.json")]);
+  const spawnSidecar = (): ChildProcess =>
+    processes.run(`guide-${host}`, [POD_NODE_BINARY, sidecarBundle, pathTo("guide.json")]);
   const pod: ProxysqlPod = {
     host,
-    run,
+    runDirectory,
     proxysql: proxysql(),
-    guide: guide(),
+    sidecar: spawnSidecar(),
     startProxysql: () => void (pod.proxysql = proxysql()),
-    startGuide: () => void (pod.guide = guide()),
+    startSidecar: () => void (pod.sidecar = spawnSidecar()),
     async writeAccounts(accounts) {
       await writeFile(pathTo("accounts/new"), JSON.stringify(accounts));
       await rename(pathTo("accounts/new"), pathTo(`accounts/${PROXY_ACCOUNTS_FILE}`));

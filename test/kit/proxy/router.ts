@@ -27,7 +27,7 @@ export interface MysqlRouterProcessOptions {
   readonly tlsRules: TlsRules;
 }
 
-const quoteShellArguments = (words: readonly string[]): string => words.map((word) => `'${word}'`).join(" ");
+const quoteShellArguments = (args: readonly string[]): string => args.map((arg) => `'${arg}'`).join(" ");
 
 /** Writes wrapper scripts with the program names of the official image, and returns their directory. */
 async function writeWrapperScripts(folder: string): Promise<string> {
@@ -51,18 +51,21 @@ async function writeWrapperScripts(folder: string): Promise<string> {
 /** Writes the configuration and returns a function that starts or restarts MySQL Router. */
 export async function prepareMysqlRouter(
   processes: TestProcessGroup,
-  { host, folder, tls, proxy, tlsRules }: MysqlRouterProcessOptions,
+  { host, folder, tls: tlsDirectory, proxy, tlsRules }: MysqlRouterProcessOptions,
 ): Promise<() => ChildProcess> {
   const bin = await writeWrapperScripts(folder);
-  const [file, run] = [join(folder, "router.conf"), join(folder, "router")];
-  const pem = await readFile(join(tls, "tls.crt"), "utf8");
-  const certificate = { digest: "", isOthers: false, hasRsaKey: hasRsaKey(pem) };
-  await writeFile(file, buildRouterConfig(proxy, { run, tls, certificate, tlsRules }));
+  const [configFile, runDirectory] = [join(folder, "router.conf"), join(folder, "router")];
+  const pem = await readFile(join(tlsDirectory, "tls.crt"), "utf8");
+  const certificate = { digest: "", isExternal: false, hasRsaKey: hasRsaKey(pem) };
+  await writeFile(
+    configFile,
+    buildRouterConfig(proxy, { runDirectory, tlsDirectory, certificate, tlsRules }),
+  );
   const command = buildRouterStartScript({
-    file,
-    run,
+    configFile,
+    runDirectory,
     listen: host,
-    asked: buildRouterListenerAddresses(host).asked,
+    metadataAddress: buildRouterListenerAddresses(host).asked,
     tlsRules,
   });
   const env = { PATH: `${bin}:${process.env["PATH"] ?? ""}` };

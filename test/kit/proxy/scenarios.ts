@@ -20,10 +20,10 @@ export const PROXY_TEST_CLUSTER_ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const CONNECTIONS_PER_PORT = 337;
 
 /** Starts three members at 127.0.<net>.* with a high connection limit. Does not wait for a primary. */
-export const startProxyTestCluster = (net: number): Promise<LoopbackCluster> =>
+export const startProxyTestCluster = (subnet: number): Promise<LoopbackCluster> =>
   LoopbackCluster.start({
-    net,
-    template: true,
+    subnet,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     clusterId: PROXY_TEST_CLUSTER_ID,
     intentLimitMs: PROXY_TEST_TIMEOUT_MS,
@@ -82,7 +82,7 @@ export async function expectProxyClientsFailOver(
   const clients = new ProxyClientPool(host, portNames, CONNECTIONS_PER_PORT);
   const expectCorrectRouting = async (primary: string): Promise<void> => {
     await clients.fill();
-    const { read = {}, ...writers } = await clients.count();
+    const { read = {}, ...writers } = await clients.countConnections();
     expect(Object.values(writers), [...clients.errors].join("; ")).toEqual(
       portNames.slice(1).map(() => ({ [primary]: CONNECTIONS_PER_PORT })),
     );
@@ -95,7 +95,7 @@ export async function expectProxyClientsFailOver(
   const thaw = await freezeInstanceProcesses(former);
   try {
     const primary = await readServerUuid(await waitForNextPrimary(cluster, term));
-    const counts = await clients.count();
+    const counts = await clients.countConnections();
     console.log("connections while the former primary is frozen", { primary, counts });
     expect(findMisroutedConnections(counts, primary)).toEqual([]);
     await waitForReplicaRouting(host, 1);

@@ -4,20 +4,20 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 
 export interface ConnectionResetPlan {
   /** Whether to interrupt the request or the response. */
-  readonly of: "request" | "answer";
+  readonly direction: "request" | "response";
   /** The number of bytes to let through, counted from the point where `request` matched. */
-  readonly after: number;
+  readonly afterBytes: number;
   /** Affects only connections with a matching request. Defaults to all connections. */
-  readonly request?: RegExp;
-  readonly times: number;
+  readonly requestPattern?: RegExp;
+  readonly resetCount: number;
 }
 
 export class FlakyTcpProxy {
-  private readonly ends = new Set<Socket>();
+  private readonly sockets = new Set<Socket>();
   private readonly server: Server;
   private plan: ConnectionResetPlan | undefined;
   /** The number of connections reset under the current plan. */
-  broken = 0;
+  connectionsReset = 0;
 
   private constructor(private readonly to: number) {
     this.server = createServer((client) => this.forward(client));
@@ -36,40 +36,43 @@ export class FlakyTcpProxy {
 
   scheduleResets(plan: ConnectionResetPlan): void {
     this.plan = plan;
-    this.broken = 0;
+    this.connectionsReset = 0;
   }
 
   close(): void {
     this.server.close();
-    for (const end of this.ends) end.destroy();
+    for (const end of this.sockets) end.destroy();
   }
 
   private forward(client: Socket): void {
     const upstream = connect(this.to, "127.0.0.1");
-    let seen: number | undefined;
-    const passes = (of: ConnectionResetPlan["of"], chunk: Buffer): boolean => {
+    let bytesSeen: number | undefined;
+    const passes = (direction: ConnectionResetPlan["direction"], chunk: Buffer): boolean => {
       const { plan } = this;
-      if (plan === undefined || this.broken >= plan.times) return true;
-      if (seen === undefined && (of === "answer" || plan.request?.test(chunk.toString("latin1")) === false))
+      if (plan === undefined || this.connectionsReset >= plan.resetCount) return true;
+      if (
+        bytesSeen === undefined &&
+        (direction === "response" || plan.requestPattern?.test(chunk.toString("latin1")) === false)
+      )
         return true;
-      seen ??= 0;
-      if (of !== plan.of) return true;
-      seen += chunk.length;
-      if (seen <= plan.after) return true;
-      this.broken++;
+      bytesSeen ??= 0;
+      if (direction !== plan.direction) return true;
+      bytesSeen += chunk.length;
+      if (bytesSeen <= plan.afterBytes) return true;
+      this.connectionsReset++;
       client.resetAndDestroy();
       upstream.destroy();
       return false;
     };
     this.pipe(client, upstream, (chunk) => passes("request", chunk));
-    this.pipe(upstream, client, (chunk) => passes("answer", chunk));
+    this.pipe(upstream, client, (chunk) => passes("response", chunk));
   }
 
   private pipe(from: Socket, to: Socket, passes: (chunk: Buffer) => boolean): void {
-    this.ends.add(from);
+    this.sockets.add(from);
     from.on("error", () => undefined);
     from.on("close", () => {
-      this.ends.delete(from);
+      this.sockets.delete(from);
       to.destroy();
     });
     from.on("data", (chunk) => {

@@ -36,58 +36,60 @@ interface ServiceRequest {
 }
 
 /** Each handler returns its response body, or undefined to deny the request. */
-const SERVICES: readonly (readonly [path: RegExp, answer: (asked: ServiceRequest) => string | undefined])[] =
+const SERVICES: readonly (readonly [
+  path: RegExp,
+  answer: (serviceRequest: ServiceRequest) => string | undefined,
+])[] = [
   [
-    [
-      /^\/$/,
-      ({ body }) => {
-        const form = new URLSearchParams(body);
-        if (form.get("Action") !== "AssumeRoleWithWebIdentity") return "";
-        if (form.get("WebIdentityToken") !== "the pod's token") return undefined;
-        const keys = Object.entries({ ...KEYS, SessionToken: "by-role" }).map(
-          ([name, value]) => `<${name}>${value}</${name}>`,
-        );
-        const result = `<AssumeRoleWithWebIdentityResult><Credentials>${keys.join("")}</Credentials></AssumeRoleWithWebIdentityResult>`;
-        return `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`;
-      },
-    ],
-    [
-      /^\/v1\/credentials$/,
-      ({ headers }) =>
-        headers.authorization === "the pod's token"
-          ? JSON.stringify({ ...KEYS, Token: "by-agent" })
-          : undefined,
-    ],
-    [
-      /^\/computeMetadata\/.*\/token/,
-      ({ headers }) =>
-        headers["metadata-flavor"] === "Google"
-          ? JSON.stringify({ access_token: "googles", expires_in: 3_599, token_type: "Bearer" })
-          : undefined,
-    ],
-    [/^\/computeMetadata\/v1\/universe/, () => "googleapis.com"],
-    [/^\/computeMetadata\//, () => "{}"],
-    [
-      /^\/tenant\/oauth2/,
-      ({ body }) =>
-        new URLSearchParams(body).get("client_assertion") === "the pod's token"
-          ? JSON.stringify({ access_token: "azures", expires_in: 3_599 })
-          : JSON.stringify({ error_description: "AADSTS700213: no matching federated identity" }),
-    ],
-    [
-      /^\/backups\/?\?/,
-      ({ headers }) =>
-        headers.authorization?.includes(KEYS.AccessKeyId) &&
-        /^by-/.test(String(headers["x-amz-security-token"]))
-          ? LISTS.s3
-          : undefined,
-    ],
-    [/^\/storage\/v1\//, ({ headers }) => (headers.authorization === "Bearer googles" ? "{}" : undefined)],
-    [
-      /^\/account\/backups\?/,
-      ({ headers }) => (headers.authorization === "Bearer azures" ? LISTS.azure : undefined),
-    ],
-  ];
+    /^\/$/,
+    ({ body }) => {
+      const form = new URLSearchParams(body);
+      if (form.get("Action") !== "AssumeRoleWithWebIdentity") return "";
+      if (form.get("WebIdentityToken") !== "the pod's token") return undefined;
+      const keys = Object.entries({ ...KEYS, SessionToken: "by-role" }).map(
+        ([name, value]) => `<${name}>${value}</${name}>`,
+      );
+      const result = `<AssumeRoleWithWebIdentityResult><Credentials>${keys.join("")}</Credentials></AssumeRoleWithWebIdentityResult>`;
+      return `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`;
+    },
+  ],
+  [
+    /^\/v1\/credentials$/,
+    ({ headers }) =>
+      headers.authorization === "the pod's token"
+        ? JSON.stringify({ ...KEYS, Token: "by-agent" })
+        : undefined,
+  ],
+  [
+    /^\/computeMetadata\/.*\/token/,
+    ({ headers }) =>
+      headers["metadata-flavor"] === "Google"
+        ? JSON.stringify({ access_token: "googles", expires_in: 3_599, token_type: "Bearer" })
+        : undefined,
+  ],
+  [/^\/computeMetadata\/v1\/universe/, () => "googleapis.com"],
+  [/^\/computeMetadata\//, () => "{}"],
+  [
+    /^\/tenant\/oauth2/,
+    ({ body }) =>
+      new URLSearchParams(body).get("client_assertion") === "the pod's token"
+        ? JSON.stringify({ access_token: "azures", expires_in: 3_599 })
+        : JSON.stringify({ error_description: "AADSTS700213: no matching federated identity" }),
+  ],
+  [
+    /^\/backups\/?\?/,
+    ({ headers }) =>
+      headers.authorization?.includes(KEYS.AccessKeyId) &&
+      /^by-/.test(String(headers["x-amz-security-token"]))
+        ? LISTS.s3
+        : undefined,
+  ],
+  [/^\/storage\/v1\//, ({ headers }) => (headers.authorization === "Bearer googles" ? "{}" : undefined)],
+  [
+    /^\/account\/backups\?/,
+    ({ headers }) => (headers.authorization === "Bearer azures" ? LISTS.azure : undefined),
+  ],
+];
 
 const handleRequest: RequestListener = (request, response) => {
   void text(request).then((body) => {

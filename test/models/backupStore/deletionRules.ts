@@ -1,36 +1,41 @@
 /** Checks each automatic deletion against the model, and that a folder has one writer (rules 2 and 4). */
 import { DAY_MS, HOUR_MS, isCompleteAndDurable, type Backup, type History, type Presence } from "./model";
 import type { KeepPolicy } from "./steps";
-import { formatMoment, listBackupResources, type Site, type World } from "./world";
+import { formatTimestamp, listBackupResources, type Site, type StoreSimulation } from "./world";
 
 /** The status of a backup has whole seconds, and is written just before its Job starts. */
 const ROUNDING_MS = 2_000;
 
 /** Examines the MySQLBackups that the controller has deleted or marked as failed since the last call. */
-export function checkExpiredBackups(world: World, site: Site): void {
-  const remaining = world.model.backups.filter((one) => one.history.site === site.name && !one.deletedBy);
+export function checkExpiredBackups(simulation: StoreSimulation, site: Site): void {
+  const remaining = simulation.model.backups.filter(
+    (one) => one.history.site === site.name && !one.deletedBy,
+  );
   const expired: Backup[] = [];
   for (const { metadata, status } of listBackupResources(site)) {
     const backup = remaining.find(({ path }) => path === status?.path);
     if (backup && status?.phase === "Failed")
-      world.violate("2: an intact snapshot stays usable", `${backup.name} was marked as failed.`);
+      simulation.recordViolation(
+        "2: an intact snapshot stays usable",
+        `${backup.name} was marked as failed.`,
+      );
     if (backup && metadata.deletionTimestamp !== undefined) expired.push(backup);
   }
   for (const backup of expired) backup.deletedBy = "controller";
   for (const backup of expired) {
-    world.tally.backupsExpired += 1;
-    world.log(`  the controller deletes ${backup.name}`);
+    simulation.tally.backupsExpired += 1;
+    simulation.log(`  the controller deletes ${backup.name}`);
     const newer = remaining.filter(({ startMs }) => startMs > backup.startMs);
     const hasSuccessor = newer.some(
       (one) => one.history === backup.history && isCompleteAndDurable(one) && !one.deletedBy,
     );
     if (isCompleteAndDurable(backup) && !hasSuccessor)
-      world.violate(
+      simulation.recordViolation(
         "2: the last backup of a history stays",
         `${backup.name} was the newest complete backup of ${backup.history.name}.`,
       );
-    if (!hasExpired(backup, site.schedule.keep, newer, world.nowMs + ROUNDING_MS))
-      world.violate(
+    if (!hasExpired(backup, site.schedule.keep, newer, simulation.nowMs + ROUNDING_MS))
+      simulation.recordViolation(
         "2: a backup stays until its policy expires it",
         `${backup.name} had not expired by the true time.`,
       );
@@ -46,42 +51,47 @@ function hasExpired(backup: Backup, keep: KeepPolicy, newer: readonly Backup[], 
 }
 
 /** Examines the changes to the store since the last call. `actor` is what made them. */
-export function checkStoreChanges(world: World, actor: string): void {
-  const { store, writers } = world;
+export function checkStoreChanges(simulation: StoreSimulation, actor: string): void {
+  const { store, writerByFolder } = simulation;
   const changes = store.changes.splice(0);
   for (const { site, key, isDeletion } of changes) {
     const [folder = ""] = key.split("/");
-    if (!writers.has(folder)) writers.set(folder, site);
-    if (writers.get(folder) !== site)
-      world.violate(
+    if (!writerByFolder.has(folder)) writerByFolder.set(folder, site);
+    if (writerByFolder.get(folder) !== site)
+      simulation.recordViolation(
         "4: a folder has one writer",
         `In ${site}, ${actor} ${isDeletion ? "deleted" : "wrote"} ${key}.`,
       );
   }
-  const byUser = world.model.backups.filter(({ deletedBy }) => deletedBy === "user");
+  const byUser = simulation.model.backups.filter(({ deletedBy }) => deletedBy === "user");
   const deleted = changes
     .filter(({ key, isDeletion }) => isDeletion && !byUser.some(({ path }) => key.startsWith(`${path}/`)))
     .map(({ key }) => key);
   if (deleted.length === 0) return;
   const numbers = new Set(deleted.flatMap((key) => /\/log\/0*(\d+)/.exec(key)?.[1] ?? []));
-  world.tally.segmentsPruned += numbers.size;
-  if (numbers.size > 0) world.log(`  the archiver prunes segments ${[...numbers].join(", ")}`);
-  const needed = world.restore?.keys.find((key) => deleted.includes(key));
+  simulation.tally.segmentsPruned += numbers.size;
+  if (numbers.size > 0) simulation.log(`  the archiver prunes segments ${[...numbers].join(", ")}`);
+  const needed = simulation.restore?.objectKeys.find((key) => deleted.includes(key));
   if (needed !== undefined)
-    world.violate(
+    simulation.recordViolation(
       "2: a running restore keeps its objects",
-      `The ${world.restore?.description} needs ${needed}, which ${actor} deleted.`,
+      `The ${simulation.restore?.description} needs ${needed}, which ${actor} deleted.`,
     );
   const wasPresent: Presence = (key) => store.has(key) || deleted.includes(key);
-  for (const site of world.sites.values()) checkRestorableTimes(world, site, wasPresent, actor);
+  for (const site of simulation.sites.values()) checkRestorableTimes(simulation, site, wasPresent, actor);
 }
 
-function checkRestorableTimes(world: World, site: Site, wasPresent: Presence, actor: string): void {
-  const { model, store, nowMs } = world;
+function checkRestorableTimes(
+  simulation: StoreSimulation,
+  site: Site,
+  wasPresent: Presence,
+  actor: string,
+): void {
+  const { model, store, nowMs } = simulation;
   const { history: current, archiveKeepDays } = site;
   if (!current || archiveKeepDays === undefined) return;
   // A hole may go unnoticed for an hour. Until then, only what would be deleted without it may be deleted.
-  const isJustLost: Presence = (key) => nowMs - (world.lostKeys.get(key) ?? -Infinity) <= HOUR_MS;
+  const isJustLost: Presence = (key) => nowMs - (simulation.lostKeys.get(key) ?? -Infinity) <= HOUR_MS;
   const findLostTime = (
     history: History,
     times: readonly number[],
@@ -102,23 +112,23 @@ function checkRestorableTimes(world: World, site: Site, wasPresent: Presence, ac
     );
     const lostMs = findLostTime(
       history,
-      times.filter((timeMs) => wasArchiving(world, site, history, timeMs)),
+      times.filter((timeMs) => wasArchiving(simulation, site, history, timeMs)),
     );
     if (lostMs !== undefined)
-      world.violate(
+      simulation.recordViolation(
         "2: the times within archive.keep stay restorable",
-        `${formatMoment(lostMs)} of ${history.name} was restorable until ${actor} deleted objects.`,
+        `${formatTimestamp(lostMs)} of ${history.name} was restorable until ${actor} deleted objects.`,
       );
   }
   if (!site.isArchiverDown && findLostTime(current, [nowMs], isCompleteAndDurable) !== undefined)
-    world.violate(
+    simulation.recordViolation(
       "2: the current data stays restorable without snapshots and guests",
       `No durable backup of ${current.name} reaches the present since ${actor} deleted objects.`,
     );
 }
 
 /** A backup alone does not show that nothing was committed between its end and a later time. */
-function wasArchiving({ model }: World, site: Site, history: History, timeMs: number): boolean {
+function wasArchiving({ model }: StoreSimulation, site: Site, history: History, timeMs: number): boolean {
   const next = history.transactions.find(({ committedMs }) => committedMs > timeMs);
   if (next === undefined) return history !== site.history || !site.isArchiverDown;
   return model.segments.some(({ transactions }) => transactions.includes(next));

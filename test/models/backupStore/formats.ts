@@ -63,7 +63,7 @@ const FORMATS = { full: 1, dump: 2, "partial dump": 2, snapshot: 3, differential
 
 /** Returns the objects of a backup by key. `basePath` is that of a differential backup's base. */
 export function buildBackupObjects(
-  backup: Omit<Backup, "keys">,
+  backup: Omit<Backup, "objectKeys">,
   basePath: string | undefined,
 ): ReadonlyMap<string, Buffer> {
   const { name, path, method, transactions } = backup;

@@ -24,7 +24,7 @@ export interface History {
   /** Includes the transactions that it started with. */
   readonly transactions: Transaction[];
   /** The number of transactions that are no longer in its binary logs. */
-  purged: number;
+  purgedCount: number;
   readonly startMs: number;
   endMs?: number;
 }
@@ -44,7 +44,7 @@ export interface Backup {
   readonly startMs: number;
   readonly endMs: number;
   /** The objects that a restore reads, including those of a differential backup's base. */
-  readonly keys: readonly string[];
+  readonly objectKeys: readonly string[];
   deletedBy?: "user" | "controller";
 }
 
@@ -75,10 +75,10 @@ export class Model {
   readonly histories: History[] = [];
   readonly backups: Backup[] = [];
   readonly segments: Segment[] = [];
-  private rows = 0;
+  private rowCount = 0;
 
   commit({ transactions }: History, committedMs: number): void {
-    transactions.push({ number: transactions.length + 1, row: ++this.rows, committedMs });
+    transactions.push({ number: transactions.length + 1, row: ++this.rowCount, committedMs });
   }
 
   recordSegment(segment: Segment): void {
@@ -107,7 +107,7 @@ export class Model {
     );
     const ranges = this.backups
       .filter((one) => one.history === history && isPhysical(one) && isEligible(one))
-      .filter(({ keys }) => keys.every(isPresent))
+      .filter(({ objectKeys }) => objectKeys.every(isPresent))
       .map(({ endMs, transactions }) => {
         let reached = transactions.length;
         while (archived.has(reached + 1)) reached += 1;

@@ -83,10 +83,10 @@ export class Controller {
       { kube, now, log: { info: () => undefined, warn: record, error: record } },
       SAMPLE_CONTROLLER_SETTINGS,
       {
-        open: createOpenBackupIndex(() => true),
-        book: this.backups,
-        rules: () => [],
-        isNeeded: (backup) => isNeededByArchive(backup) || isUnderTest(backup),
+        openRecords: createOpenBackupIndex(() => true),
+        historyCache: this.backups,
+        validate: () => [],
+        isBackupRequired: (backup) => isNeededByArchive(backup) || isUnderTest(backup),
         getCluster,
         listClusters: () => kube.all("MySQLCluster") as MySQLCluster[],
       },
@@ -128,7 +128,7 @@ export class Controller {
       intervalMs: settings.intervalMs,
       sinceMs: Date.parse(cluster.metadata.creationTimestamp ?? ""),
       state,
-      logs: { isNeeded: false, by: [] },
+      logRetention: { isNeeded: false, retainingMembers: [] },
     };
     this.archives.update(CLUSTER_KEY, archive, cluster?.status?.backup, this.now());
     if (!cluster) return;
@@ -163,7 +163,7 @@ export class Controller {
     const status = buildStartedBackupStatus(backup, details, now);
     if (spec.method !== "clone") return { ...backup, status };
     const siblings = listBackups(this.kube, metadata.namespace);
-    const criteria = { history: getCurrentHistory(cluster)!, store: STORE, place: STORE, now };
+    const criteria = { history: getCurrentHistory(cluster)!, store: STORE, storeLocation: STORE, now };
     const choice = spec.type === "differential" ? chooseBase(backup, siblings, criteria) : {};
     return { ...backup, status: withBackupType(status, choice) };
   }
@@ -261,22 +261,23 @@ export class Archiver {
     const { store, folder, nowMs } = this.settings;
     const access = { store, segments: new BinlogSegmentStore(store, folder) };
     await this.maintenance.load(access);
-    const { progress, bases } = this.maintenance;
-    const { last } = progress;
-    const { transactions, purged } = history;
+    const { progress, baseBackups } = this.maintenance;
+    const { lastSegment } = progress;
+    const { transactions, purgedCount } = history;
     const primary = {
       gtids: parseGtidSet(formats.formatGtids(1, transactions.length)),
-      purged: parseGtidSet(formats.formatGtids(1, purged)),
+      purged: parseGtidSet(formats.formatGtids(1, purgedCount)),
     };
-    const held = bases.map(({ gtids }) => parseGtidSet(gtids));
+    const held = baseBackups.map(({ gtids }) => parseGtidSet(gtids));
     const before = countGtids(
-      computeArchiveStartPoint(last && getGtidsAfterSegment(last), held, primary).before,
+      computeArchiveStartPoint(lastSegment && getGtidsAfterSegment(lastSegment), held, primary).archivedGtids,
     );
-    const expectedAt = last?.gtids === "" ? last.previous?.committedAt : last?.lastCommit;
+    const expectedAt =
+      lastSegment?.gtids === "" ? lastSegment.previous?.committedAt : lastSegment?.lastCommit;
     const found = transactions[before - 1];
     if (found && (expectedAt === undefined || expectedAt === formats.formatTime(found.committedMs)))
-      return { history, access, progress, before, resumesAfter: Math.max(before, purged) };
-    const fork = { id: getTimelineId(last) + 1, startedAt: formats.formatTime(nowMs()) };
+      return { history, access, progress, before, resumesAfter: Math.max(before, purgedCount) };
+    const fork = { id: getTimelineId(lastSegment) + 1, startedAt: formats.formatTime(nowMs()) };
     return { history, access, progress, before: 0, resumesAfter: transactions.length, fork };
   }
 
@@ -297,19 +298,19 @@ export class Archiver {
       Object.assign(session, { before: length, resumesAfter: length, fork: undefined });
       session.progress = addSegmentToProgress(session.progress, segment);
     }
-    const number = session.progress.last?.number ?? 0;
+    const number = session.progress.lastSegment?.number ?? 0;
     const at = formats.formatTime(nowMs());
-    const reached = { format: 1, at, gtids: formats.formatGtids(1, length), number } as const;
-    await access.segments.marks.write(reached);
-    await access.segments.marks.flush();
-    session.progress = { ...session.progress, reached };
+    const lastCheckpoint = { format: 1, at, gtids: formats.formatGtids(1, length), number } as const;
+    await access.segments.checkpoints.write(lastCheckpoint);
+    await access.segments.checkpoints.flush();
+    session.progress = { ...session.progress, lastCheckpoint };
   }
 
   private describeSegment(session: Session, data: Buffer): ArchiveSegment {
     const { history, progress, before, resumesAfter, fork } = session;
     const { transactions } = history;
-    const { last } = progress;
-    const number = (last?.number ?? 0) + 1;
+    const { lastSegment } = progress;
+    const number = (lastSegment?.number ?? 0) + 1;
     const nowMs = this.settings.nowMs();
     const logged = transactions.slice(resumesAfter);
     const firstCommit = formats.formatTime(logged[0]?.committedMs ?? nowMs);
@@ -324,7 +325,7 @@ export class Archiver {
       gtids: formats.formatGtids(resumesAfter + 1, transactions.length),
       lost,
       gaps: gaps.length > 0 ? gaps : undefined,
-      timeline: fork ?? last?.timeline,
+      timeline: fork ?? lastSegment?.timeline,
       previous:
         lost === undefined || fork ? formats.getCommitStamp(transactions[resumesAfter - 1]!) : undefined,
       firstCommit,
@@ -360,8 +361,8 @@ export async function planRestore(
     const config = { store: { kind: "directory", path: "/store" }, data: "/data", path, to } as const;
     const { plan } = await planBinlogReplay(config, { store, key: undefined, signal: AbortSignal.abort() });
     const [folder] = plan.base.path.split("/");
-    const dataKeys = plan.pieces.map(({ data }) => `${folder}/log/${data}`);
-    return { basePath: plan.base.path, dataKeys, endOffset: plan.end };
+    const dataKeys = plan.segments.map(({ data }) => `${folder}/log/${data}`);
+    return { basePath: plan.base.path, dataKeys, endOffset: plan.stopOffset };
   } catch (error) {
     if (error instanceof TypeError) throw error;
     return { refusal: getErrorMessage(error) };

@@ -11,7 +11,7 @@ import {
 } from "./model";
 import { getHistoryPath, planPluginRestore, planRestore, type RestorePlan } from "./product";
 import { findCluster } from "./resources";
-import { formatMoment, type Site, type World } from "./world";
+import { formatTimestamp, type Site, type StoreSimulation } from "./world";
 
 /** How long a hole may go unreported, and how long the rate limit may delay the backup of a new history. */
 const GRACE_MS = HOUR_MS;
@@ -20,11 +20,11 @@ export interface RestoredData {
   readonly base: Backup;
   readonly transactions: readonly Transaction[];
   /** The objects that the restore reads. */
-  readonly keys: readonly string[];
+  readonly objectKeys: readonly string[];
 }
 
 /** Returns the rows that the plan restores, or the reason why it was refused. */
-export function executePlan({ model, tally }: World, plan: RestorePlan): RestoredData | string {
+export function executePlan({ model, tally }: StoreSimulation, plan: RestorePlan): RestoredData | string {
   if ("refusal" in plan) {
     tally.restoresRefused += 1;
     return plan.refusal;
@@ -36,38 +36,46 @@ export function executePlan({ model, tally }: World, plan: RestorePlan): Restore
   const logged = segments.flatMap((one) =>
     one.transactions.slice(0, one === segments.at(-1) ? lastCount : undefined),
   );
-  return { base, transactions: replay(base.transactions, logged), keys: [...base.keys, ...plan.dataKeys] };
+  return {
+    base,
+    transactions: replay(base.transactions, logged),
+    objectKeys: [...base.objectKeys, ...plan.dataKeys],
+  };
 }
 
 /** `position` selects the times that are planned with the product. The model checks all times. */
-export async function checkRestores(world: World, position: number): Promise<void> {
-  for (const site of world.sites.values()) {
+export async function checkRestores(simulation: StoreSimulation, position: number): Promise<void> {
+  for (const site of simulation.sites.values()) {
     if (!site.history) continue;
-    checkNewHistory(world, site, site.history);
+    checkNewHistory(simulation, site, site.history);
     if (site.archiveKeepDays === undefined) continue;
-    await checkTarget(world, site, "latest");
-    if (world.nowMs - world.lastLossMs <= GRACE_MS) continue;
-    checkHole(world, site, site.history);
-    await checkWindow(world, site, position);
+    await checkTarget(simulation, site, "latest");
+    if (simulation.nowMs - simulation.lastLossMs <= GRACE_MS) continue;
+    checkHole(simulation, site, site.history);
+    await checkWindow(simulation, site, position);
   }
-  await checkEarlierTime(world, position);
-  await checkRestoreById(world, position);
-  await checkRestoreByFolder(world);
+  await checkEarlierTime(simulation, position);
+  await checkRestoreById(simulation, position);
+  await checkRestoreByFolder(simulation);
 }
 
 const isChoosable = ({ isGuest, deletedBy }: Backup): boolean => !isGuest && !deletedBy;
 
 /** Checks `kubectl porpoise restore --to`, and returns why it was refused. */
-async function checkTarget(world: World, site: Site, target: number | "latest"): Promise<string | undefined> {
-  const { model, store } = world;
-  const timeMs = target === "latest" ? world.nowMs : target;
+async function checkTarget(
+  simulation: StoreSimulation,
+  site: Site,
+  target: number | "latest",
+): Promise<string | undefined> {
+  const { model, store } = simulation;
+  const timeMs = target === "latest" ? simulation.nowMs : target;
   const history = model.findHistoryAt(site.name, timeMs)!;
   const to = target === "latest" ? { latest: true } : { time: formatTime(timeMs) };
-  const restored = executePlan(world, await planPluginRestore(store.open(site.name), site.kube, to));
-  const command = `In ${site.name}, restore --to=${target === "latest" ? target : formatMoment(timeMs)}`;
+  const restored = executePlan(simulation, await planPluginRestore(store.open(site.name), site.kube, to));
+  const command = `In ${site.name}, restore --to=${target === "latest" ? target : formatTimestamp(timeMs)}`;
   if (typeof restored !== "string") {
-    if (history !== site.history) world.tally.restoresOfFormerHistories += 1;
-    checkRows(world, command, restored, { history, timeMs });
+    if (history !== site.history) simulation.tally.restoresOfFormerHistories += 1;
+    checkRows(simulation, command, restored, { history, timeMs });
     return undefined;
   }
   // The archive proves a time only with the next transaction, or with the checkpoint.
@@ -75,7 +83,7 @@ async function checkTarget(world: World, site: Site, target: number | "latest"):
   const isProven = nextMs !== undefined || target === "latest";
   const isEligible = (backup: Backup) => isChoosable(backup) && backup.endMs <= timeMs;
   if (isProven && model.findRestorableTimes(history, store.has, isEligible)(nextMs ?? timeMs))
-    world.violate(
+    simulation.recordViolation(
       "3: a restorable target is not refused",
       `${command} of ${history.name} failed: ${restored}`,
     );
@@ -83,31 +91,31 @@ async function checkTarget(world: World, site: Site, target: number | "latest"):
 }
 
 function checkRows(
-  world: World,
+  simulation: StoreSimulation,
   command: string,
   { base, transactions }: RestoredData,
   { history, timeMs }: { readonly history: History; readonly timeMs: number },
 ): void {
   const expected = listTransactionsAt(history, timeMs);
   if (haveSameRows(transactions, expected)) return;
-  world.violate(
+  simulation.recordViolation(
     "3: a restore returns the rows of its target",
     `${command} restores ${transactions.length} rows from ${base.name} of ${base.history.name}, instead of the ${expected.length} of ${history.name}.`,
   );
 }
 
-async function checkWindow(world: World, site: Site, position: number): Promise<void> {
-  const { model, store } = world;
+async function checkWindow(simulation: StoreSimulation, site: Site, position: number): Promise<void> {
+  const { model, store } = simulation;
   const cluster = findCluster(site.kube)!;
   const { restorableFrom, restorableTo } = cluster.status?.backup ?? {};
   if (restorableFrom === undefined || restorableTo === undefined) return;
   const [fromMs, toMs] = [Date.parse(restorableFrom), Date.parse(restorableTo)];
   const history = model.findHistoryAt(site.name, fromMs);
   if (fromMs > toMs) return;
-  const fail = (timeMs: number, why: string) =>
-    world.violate(
+  const fail = (timeMs: number, problem: string) =>
+    simulation.recordViolation(
       "3: the reported window can be restored",
-      `In ${site.name}, the window is ${restorableFrom} to ${restorableTo}, but ${formatMoment(timeMs)} ${why}`,
+      `In ${site.name}, the window is ${restorableFrom} to ${restorableTo}, but ${formatTimestamp(timeMs)} ${problem}`,
     );
   if (!history || toMs >= (history.endMs ?? Infinity)) return fail(toMs, "belongs to another history.");
   const commits = history.transactions.map(({ committedMs }) => committedMs);
@@ -116,43 +124,46 @@ async function checkWindow(world: World, site: Site, position: number): Promise<
   const lostMs = times.find((timeMs) => !isRestorable(timeMs));
   if (lostMs !== undefined) return fail(lostMs, "cannot be restored from what is in the store.");
   const timeMs = pick(times, position)!;
-  const refusal = await checkTarget(world, site, timeMs);
+  const refusal = await checkTarget(simulation, site, timeMs);
   if (refusal === undefined) return;
   // The plugin does not see a guest's backup, but a restore from the folder does.
   const plan = await planRestore(store.open(site.name), getHistoryPath(cluster), {
     time: formatTime(timeMs),
   });
-  const restored = executePlan(world, plan);
+  const restored = executePlan(simulation, plan);
   if (typeof restored === "string") return fail(timeMs, `is refused: ${refusal}`);
-  checkRows(world, `A restore from the folder to ${formatMoment(timeMs)}`, restored, { history, timeMs });
+  checkRows(simulation, `A restore from the folder to ${formatTimestamp(timeMs)}`, restored, {
+    history,
+    timeMs,
+  });
 }
 
-function checkHole(world: World, site: Site, history: History): void {
-  const { model, store, lostKeys, nowMs } = world;
+function checkHole(simulation: StoreSimulation, site: Site, history: History): void {
+  const { model, store, lostKeys, nowMs } = simulation;
   if (lostKeys.size === 0 || model.findRestorableTimes(history, store.has)(nowMs)) return;
   if (!model.findRestorableTimes(history, (key) => store.has(key) || lostKeys.has(key))(nowMs)) return;
   const { conditions = [] } = findCluster(site.kube)?.status ?? {};
   if (conditions.some(({ type, reason }) => type === "Recoverable" && reason === "ArchiveGap"))
-    world.tally.holesReported += 1;
+    simulation.tally.holesReported += 1;
   else
-    world.violate(
+    simulation.recordViolation(
       "3: a hole is reported within an hour",
       `No backup of ${history.name} reaches the present, and Recoverable does not say ArchiveGap.`,
     );
 }
 
 /** The first history is not new. A fork is noticed only by the archiver, and a partial dump backs up no history. */
-function checkNewHistory(world: World, site: Site, history: History): void {
+function checkNewHistory(simulation: StoreSimulation, site: Site, history: History): void {
   const { suspend, template } = site.schedule;
-  if (suspend || template.method === "partial dump" || history === world.model.histories[0]) return;
-  if (world.nowMs - Math.max(history.startMs, site.steadySinceMs) <= GRACE_MS) return;
-  if (!world.model.backups.some((one) => one.history === history && one.method !== "partial dump"))
-    world.violate("3: a new history gets a backup", `${history.name} has none after an hour.`);
+  if (suspend || template.method === "partial dump" || history === simulation.model.histories[0]) return;
+  if (simulation.nowMs - Math.max(history.startMs, site.steadySinceMs) <= GRACE_MS) return;
+  if (!simulation.model.backups.some((one) => one.history === history && one.method !== "partial dump"))
+    simulation.recordViolation("3: a new history gets a backup", `${history.name} has none after an hour.`);
 }
 
 /** Chooses among the times just before a commit, in any history, that are not older than the oldest backup. */
-async function checkEarlierTime(world: World, position: number): Promise<void> {
-  const { model, production } = world;
+async function checkEarlierTime(simulation: StoreSimulation, position: number): Promise<void> {
+  const { model, production } = simulation;
   const times = model.histories
     .filter(({ site }) => site === "production")
     .flatMap((history) => {
@@ -163,44 +174,46 @@ async function checkEarlierTime(world: World, position: number): Promise<void> {
         .filter((timeMs) => timeMs >= fromMs);
     });
   const timeMs = pick(times, position);
-  if (timeMs !== undefined && production.history) await checkTarget(world, production, timeMs);
+  if (timeMs !== undefined && production.history) await checkTarget(simulation, production, timeMs);
 }
 
 /** After a disaster, only the store and the cluster ID are left. */
-async function checkRestoreById(world: World, position: number): Promise<void> {
-  const { model, store } = world;
+async function checkRestoreById(simulation: StoreSimulation, position: number): Promise<void> {
+  const { model, store } = simulation;
   const copy = model.histories.filter(({ site }) => site === "drill").at(-1);
   if (!copy) return;
   const to = position < 0.5 ? undefined : { latest: true };
-  const restored = executePlan(world, await planRestore(store.open("production"), copy.clusterId, to));
+  const restored = executePlan(simulation, await planRestore(store.open("production"), copy.clusterId, to));
   if (typeof restored === "string") return;
   const isOfCopy = ({ row }: Transaction) =>
     !model.histories.some(
       ({ site, transactions }) => site === "production" && transactions.some((one) => one.row === row),
     );
   if (restored.transactions.slice(-1).some(isOfCopy))
-    world.violate(
+    simulation.recordViolation(
       "4: a restore of production never returns a copy's rows",
       `A restore by cluster ID uses ${restored.base.name} of ${restored.base.history.name}.`,
     );
 }
 
 /** Without a target, a restore from a folder uses the newest physical backup whose data is in the store. */
-async function checkRestoreByFolder(world: World): Promise<void> {
-  const { model, store, production } = world;
+async function checkRestoreByFolder(simulation: StoreSimulation): Promise<void> {
+  const { model, store, production } = simulation;
   const newest = model.backups
     .filter(
       ({ history }) => history.site === "production" && history.clusterId === production.history?.clusterId,
     )
-    .filter(({ method, keys }) => ["full", "differential"].includes(method) && keys.every(store.has))
+    .filter(
+      ({ method, objectKeys }) => ["full", "differential"].includes(method) && objectKeys.every(store.has),
+    )
     .at(-1);
   if (!newest) return;
   const path = getHistoryPath(findCluster(production.kube)!);
-  const restored = executePlan(world, await planRestore(store.open("production"), path));
+  const restored = executePlan(simulation, await planRestore(store.open("production"), path));
   const command = "A restore from the folder without a target";
   if (typeof restored === "string")
-    world.violate("3: a restorable target is not refused", `${command} failed: ${restored}`);
-  else checkRows(world, command, restored, { history: newest.history, timeMs: newest.startMs });
+    simulation.recordViolation("3: a restorable target is not refused", `${command} failed: ${restored}`);
+  else checkRows(simulation, command, restored, { history: newest.history, timeMs: newest.startMs });
 }
 
 export const pick = <T>(all: readonly T[], position: number): T | undefined =>

@@ -27,7 +27,7 @@ export type Step =
   | { readonly do: "wait"; readonly hours: number; readonly commits: number }
   | { readonly do: "editSchedule"; readonly change: Partial<ScheduleSettings> }
   | { readonly do: "editArchive"; readonly keepDays: number | undefined }
-  | { readonly do: "backUp"; readonly by: SiteName | "guest"; readonly template: BackupTemplate }
+  | { readonly do: "backUp"; readonly requester: SiteName | "guest"; readonly template: BackupTemplate }
   | { readonly do: "deleteBackup"; readonly position: number }
   | { readonly do: "restoreInPlace"; readonly position: number }
   | { readonly do: "startRestore"; readonly kind: RestoreKind; readonly position: number }
@@ -36,14 +36,14 @@ export type Step =
   | { readonly do: "recreateCluster"; readonly afterDays: number }
   | { readonly do: "startDrill" }
   | { readonly do: "endDrill" }
-  | { readonly do: "restart"; readonly what: "controller" | "archiver" }
-  | { readonly do: "loseObject"; readonly what: "manifest" | "data"; readonly position: number }
+  | { readonly do: "restart"; readonly target: "controller" | "archiver" }
+  | { readonly do: "loseObject"; readonly target: "manifest" | "data"; readonly position: number }
   | { readonly do: "failListings" }
-  | { readonly do: "omitFromListings"; readonly what: "segment" | "backup"; readonly position: number }
+  | { readonly do: "omitFromListings"; readonly target: "segment" | "backup"; readonly position: number }
   | { readonly do: "hideSnapshots" }
   | {
       readonly do: "skewClock";
-      readonly of: "controller" | "archiver";
+      readonly component: "controller" | "archiver";
       readonly days: number;
       readonly hours: number;
     };
@@ -89,8 +89,15 @@ function listGenerators(choose: Choose): readonly (readonly [weight: number, gen
     [1, () => ({ do: "editSchedule", change: { cron: choose(CRON_EXPRESSIONS) } })],
     [1, () => ({ do: "editSchedule", change: { suspend: choose([true, false]) } })],
     [2, () => ({ do: "editArchive", keepDays: choose([undefined, 2, 7, 30]) })],
-    [3, () => ({ do: "backUp", by: choose(["production", "production", "drill"]), template: template() })],
-    [1, () => ({ do: "backUp", by: "guest", template: { ...template(), method: "full" } })],
+    [
+      3,
+      () => ({
+        do: "backUp",
+        requester: choose(["production", "production", "drill"]),
+        template: template(),
+      }),
+    ],
+    [1, () => ({ do: "backUp", requester: "guest", template: { ...template(), method: "full" } })],
     [1, () => ({ do: "deleteBackup", position: position() })],
     [1, () => ({ do: "restoreInPlace", position: position() })],
     [2, () => ({ do: "startRestore", kind: choose(RESTORE_KINDS), position: position() })],
@@ -99,12 +106,20 @@ function listGenerators(choose: Choose): readonly (readonly [weight: number, gen
     [1, () => ({ do: "recreateCluster", afterDays: choose([0, 0, 10]) })],
     [1, () => ({ do: "startDrill" })],
     [2, () => ({ do: "endDrill" })],
-    [1, () => ({ do: "restart", what: component() })],
-    [2, () => ({ do: "loseObject", what: choose(["manifest", "data"]), position: position() })],
+    [1, () => ({ do: "restart", target: component() })],
+    [2, () => ({ do: "loseObject", target: choose(["manifest", "data"]), position: position() })],
     [1, () => ({ do: "failListings" })],
-    [2, () => ({ do: "omitFromListings", what: choose(["segment", "backup"]), position: position() })],
+    [2, () => ({ do: "omitFromListings", target: choose(["segment", "backup"]), position: position() })],
     [1, () => ({ do: "hideSnapshots" })],
-    [2, () => ({ do: "skewClock", of: component(), days: choose([30, 30, -30]), hours: choose([2, 96]) })],
+    [
+      2,
+      () => ({
+        do: "skewClock",
+        component: component(),
+        days: choose([30, 30, -30]),
+        hours: choose([2, 96]),
+      }),
+    ],
   ];
 }
 

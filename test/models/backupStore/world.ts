@@ -26,7 +26,7 @@ export interface Site {
 export interface RunningRestore {
   readonly description: string;
   /** The objects that its plan reads. */
-  readonly keys: readonly string[];
+  readonly objectKeys: readonly string[];
   /** Its request and its pod. */
   readonly objects: readonly KubeObject[];
 }
@@ -65,13 +65,13 @@ export type Tally = ReturnType<typeof createTally>;
 /** It is in the past, so that a restore never waits for the archive to reach its target. */
 const START_MS = Date.parse("2020-01-01T12:00:00Z");
 
-export class World {
+export class StoreSimulation {
   nowMs = START_MS;
   readonly model = new Model();
   readonly store = new MemoryStore(() => this.nowMs);
   readonly sites = new Map<SiteName, Site>();
   /** The site that first wrote to each folder. */
-  readonly writers = new Map<string, SiteName>();
+  readonly writerByFolder = new Map<string, SiteName>();
   /** The objects that the store has lost, and when. */
   readonly lostKeys = new Map<string, number>();
   lastLossMs = -Infinity;
@@ -80,7 +80,7 @@ export class World {
   readonly transcript: string[] = [];
   /** The first violation of each rule. */
   readonly violations = new Map<RuleName, string>();
-  private serial = 0;
+  private uidCounter = 0;
 
   get production(): Site {
     return this.sites.get("production")!;
@@ -91,22 +91,22 @@ export class World {
   }
 
   createUid(): string {
-    const serial = (++this.serial).toString(16).padStart(8, "0");
+    const serial = (++this.uidCounter).toString(16).padStart(8, "0");
     return `${serial}-0000-4000-8000-0000${serial}`;
   }
 
   log(text: string): void {
-    this.transcript.push(`${formatMoment(this.nowMs)}  ${text}`);
+    this.transcript.push(`${formatTimestamp(this.nowMs)}  ${text}`);
   }
 
-  violate(rule: RuleName, detail: string): void {
+  recordViolation(rule: RuleName, detail: string): void {
     if (this.violations.has(rule)) return;
     this.violations.set(rule, detail);
     this.log(`VIOLATION of rule ${rule}. ${detail}`);
   }
 }
 
-export const formatMoment = (ms: number): string => new Date(ms).toISOString().replace(".000", "");
+export const formatTimestamp = (ms: number): string => new Date(ms).toISOString().replace(".000", "");
 
 export const listBackupResources = ({ kube }: Site): MySQLBackup[] =>
   kube.all("MySQLBackup") as MySQLBackup[];

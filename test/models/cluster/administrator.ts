@@ -20,11 +20,11 @@ interface Edit {
 export class Administrator {
   /** Everything that was done, as a shell script. */
   readonly transcript: string[];
-  readonly counts = { accepted: 0, rejected: 0 };
+  readonly requestCounts = { accepted: 0, rejected: 0 };
   private readonly manifests = new Map<string, Fields | undefined>();
   private readonly edits: Edit[] = [];
   /** The top-level fields with a change that the plan called irreversible. */
-  private readonly irreversible = new Set<string>();
+  private readonly irreversibleFields = new Set<string>();
   private isSettled = true;
 
   private constructor(
@@ -62,20 +62,24 @@ export class Administrator {
     this.manifests.set(kind, after);
     this.edits.push({ kind, name, before, after });
     if (warnings.some((line) => line.startsWith("plan: irreversible:")))
-      Object.keys(spec).forEach((field) => this.irreversible.add(field));
+      Object.keys(spec).forEach((field) => this.irreversibleFields.add(field));
   }
 
   /** Undoes the latest edit: applies the previous manifest, deletes a new object or cancels an operation. */
   async revert(): Promise<void> {
     const { kind, name, before, after } = this.edits.pop()!;
     if (kind === "MySQLOperation") {
-      if (this.checker.latest.operations.some((one) => one.metadata.name === name && isUnfinished(one)))
+      if (
+        this.checker.latestObservation.operations.some(
+          (one) => one.metadata.name === name && isUnfinished(one),
+        )
+      )
         await this.submit({ verb: "patch", kind, name, spec: { cancel: true } });
       return;
     }
     const spec = before && (computeMergePatch(after, before) as Fields);
     const request: Request = { verb: before ? "patch" : "delete", kind, name, spec };
-    const isIrreversible = Object.keys(spec ?? {}).some((field) => this.irreversible.has(field));
+    const isIrreversible = Object.keys(spec ?? {}).some((field) => this.irreversibleFields.has(field));
     let { denial } = await this.submit(request);
     // Admission protects the quorum while an instance restarts, so the revert may have to be repeated.
     if (denial !== undefined && !isIrreversible && !this.isSettled) {
@@ -87,7 +91,7 @@ export class Administrator {
   }
 
   async crashPrimary(): Promise<void> {
-    const instance = this.checker.latest.primary!;
+    const instance = this.checker.latestObservation.primary!;
     this.transcript.push(`make sandbox-fault F="kill ${instance}-0 mysqld"`);
     this.checker.recordCrash();
     this.isSettled = false;
@@ -95,10 +99,10 @@ export class Administrator {
   }
 
   /** Lets some time pass, without waiting for the work in progress to finish. */
-  async pause(moments: number): Promise<void> {
-    if (this.isSettled || moments === 0) return;
-    this.transcript.push(`sleep ${moments}`);
-    await this.watch(moments);
+  async pause(ticks: number): Promise<void> {
+    if (this.isSettled || ticks === 0) return;
+    this.transcript.push(`sleep ${ticks}`);
+    await this.watch(ticks);
   }
 
   async settle(): Promise<void> {
@@ -113,20 +117,28 @@ export class Administrator {
     while (this.canRevert) await this.revert();
     await this.settle();
     // Stopping and fencing are undone by their opposite operations, and not by a manifest.
-    if (this.checker.latest.cluster.spec.stopped === true)
+    if (this.checker.latestObservation.cluster.spec.stopped === true)
       await this.edit("MySQLOperation.type", "start", false);
     await this.settle();
-    for (const { name, member } of this.checker.latest.instances)
+    for (const { name, member } of this.checker.latestObservation.instances)
       if (member?.fenced) await this.edit("MySQLOperation.unfence.instances[]", name, false);
     await this.settle();
-    const { latest } = this.checker;
+    const { latestObservation } = this.checker;
     // Restarts may still be waiting for a maintenance window.
-    if (!(latest.cluster.spec.maintenance?.restarts === "window" ? isHealthy(latest) : isConverged(latest)))
-      throw new Violation("rule 2, revert did not recover", describeStatus(latest));
+    if (
+      !(latestObservation.cluster.spec.maintenance?.restarts === "window"
+        ? isHealthy(latestObservation)
+        : isConverged(latestObservation))
+    )
+      throw new Violation("rule 2, revert did not recover", describeStatus(latestObservation));
   }
 
   describe(violation: Violation): string {
-    return [violation.message, ...this.transcript, `# ${describeStatus(this.checker.latest)}`].join("\n");
+    return [
+      violation.message,
+      ...this.transcript,
+      `# ${describeStatus(this.checker.latestObservation)}`,
+    ].join("\n");
   }
 
   private async submit(request: Request, isMistake = false): Promise<Response> {
@@ -134,7 +146,7 @@ export class Administrator {
     const { denial, warnings } = response;
     const output = denial === undefined ? warnings : `rejected: ${denial}`.split("\n");
     this.transcript.push([formatKubectl(request), ...output].join("\n#   "));
-    this.counts[denial === undefined ? "accepted" : "rejected"]++;
+    this.requestCounts[denial === undefined ? "accepted" : "rejected"]++;
     if (denial !== undefined) return response;
     this.isSettled = false;
     this.checker.recordRequest(request, warnings, isMistake);
@@ -142,15 +154,15 @@ export class Administrator {
     return response;
   }
 
-  private async watch(moments: number): Promise<void> {
+  private async watch(ticks: number): Promise<void> {
     const { environment, checker } = this;
-    for (let moment = 0; moment < moments && !this.isSettled; moment++) {
+    for (let tick = 0; tick < ticks && !this.isSettled; tick++) {
       await environment.advance();
       checker.checkTransition(await environment.observe());
-      this.isSettled = environment.isSettled(checker.latest);
+      this.isSettled = environment.isSettled(checker.latestObservation);
     }
     if (this.isSettled) checker.checkSettled();
-    const lost = await environment.findLostRows?.(checker.latest);
+    const lost = await environment.findLostRows?.(checker.latestObservation);
     if (lost !== undefined) throw new Violation("acknowledged rows are missing", lost);
   }
 }

@@ -45,7 +45,8 @@ export const crash = (): Command =>
     "crash",
     "settle",
     (model) => model.crashPrimary(),
-    ({ checker: { latest } }) => isConverged(latest) && latest.cluster.spec.failover?.auto !== false,
+    ({ checker: { latestObservation } }) =>
+      isConverged(latestObservation) && latestObservation.cluster.spec.failover?.auto !== false,
   );
 
 /** Fields that can disrupt an instance are chosen more often. The last two patterns cover all fields. */
@@ -65,20 +66,20 @@ export const FIELDS: readonly Field[] = deriveFields(SPEC_SCHEMAS).fields;
 /** Generates a valid change, a mistake, an operation, a revert or a crash. */
 export function arbitraryCommand(waits: readonly Wait[], fields = FIELDS): fc.Arbitrary<Command> {
   const wait = fc.constantFrom(...waits);
-  const edits = (source: "valid" | "mistakes") =>
+  const edits = (source: "valid" | "invalid") =>
     WEIGHTS.map(([pattern, weight]) => {
       const choices = fields
         .filter(({ path }) => pattern.test(path))
         .flatMap((field) => field[source].map((value) => ({ path: field.path, value })));
       const arbitrary = fc
         .tuple(fc.noShrink(fc.constantFrom(...choices)), wait)
-        .map(([{ path, value }, then]) => edit(path, value, then, source === "mistakes"));
+        .map(([{ path, value }, then]) => edit(path, value, then, source === "invalid"));
       return { arbitrary, weight: source === "valid" ? 2 * weight : weight };
     });
   return fc.noBias(
     fc.oneof(
       ...edits("valid"),
-      ...edits("mistakes"),
+      ...edits("invalid"),
       { arbitrary: wait.map(revert), weight: 12 },
       { arbitrary: fc.constant(crash()), weight: 2 },
     ),

@@ -28,8 +28,8 @@ test("every exemption applies to an existing field", () => {
 });
 
 test("the schema accepts at least one generated value of every field", () => {
-  const unreachable = fields.filter(({ path, valid, mistakes }) =>
-    [...valid, ...mistakes].every(
+  const unreachable = fields.filter(({ path, valid, invalid }) =>
+    [...valid, ...invalid].every(
       (value) => validate(path.split(".")[0], setField(undefined, path, value)).length > 0,
     ),
   );

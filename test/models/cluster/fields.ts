@@ -108,7 +108,7 @@ export function setField(spec: Fields | undefined, path: string, value: unknown)
 
 function buildMinimal(path: string, schema: Schema): unknown {
   const values = findValues(path, schema);
-  if (values) return values.valid[0] ?? values.mistakes[0];
+  if (values) return values.valid[0] ?? values.invalid[0];
   if (schema.items) return [buildMinimal(`${path}[]`, schema.items)];
   return Object.fromEntries(
     (schema.required ?? []).map((key) => [key, buildMinimal(`${path}.${key}`, schema.properties![key]!)]),

@@ -16,7 +16,7 @@ export interface Instance {
   /** The member is ready and all containers are running. */
   readonly isHealthy: boolean;
   /** Why Kubernetes does not even try to run the pod. Such a cause can be known beforehand. */
-  readonly obstacle?: string;
+  readonly podBlocker?: string;
 }
 
 interface Event extends KubeObject {
@@ -67,7 +67,7 @@ export async function readObservation(
       claimUid: findLive(claims, `data-${name}-0`)?.metadata.uid,
       member,
       isHealthy: isRunning && member?.ready === true,
-      obstacle: findObstacle(pod),
+      podBlocker: findPodBlocker(pod),
     };
   });
   return {
@@ -85,7 +85,7 @@ export async function readObservation(
 const findLive = <T extends KubeObject>(objects: readonly T[], name: string): T | undefined =>
   objects.find(({ metadata }) => metadata.name === name && metadata.deletionTimestamp === undefined);
 
-function findObstacle(pod: Pod | undefined): string | undefined {
+function findPodBlocker(pod: Pod | undefined): string | undefined {
   if (!pod) return "the pod cannot be created";
   const { conditions = [], initContainerStatuses = [], containerStatuses = [], podIP } = pod.status ?? {};
   if (pod.spec?.nodeName === undefined)
@@ -132,6 +132,6 @@ export function describeStatus({ cluster: { status }, instances }: Observation):
     .map(({ type, reason, message }) => `${type} (${reason}): ${message}`);
   const unhealthy = instances
     .filter((instance) => !instance.isHealthy)
-    .map(({ name, obstacle }) => `${name}: ${obstacle ?? "unhealthy"}`);
+    .map(({ name, podBlocker }) => `${name}: ${podBlocker ?? "unhealthy"}`);
   return [`phase ${status?.phase}`, ...conditions, ...unhealthy].join("\n# ");
 }

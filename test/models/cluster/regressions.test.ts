@@ -89,5 +89,5 @@ test.each<[string, Fields, Command[]]>([
 ])("%s", async (_, spec, commands) => {
   const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);
   expect(violation && administrator.describe(violation)).toBeUndefined();
-  expect(administrator.counts.accepted).toBeGreaterThanOrEqual(commands.length);
+  expect(administrator.requestCounts.accepted).toBeGreaterThanOrEqual(commands.length);
 });

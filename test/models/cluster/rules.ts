@@ -66,10 +66,10 @@ const findElection = ({ instances, primary }: Observation) =>
 
 export class RuleChecker {
   /** The number of disruptions that were compared with a plan. */
-  disruptions = 0;
+  disruptionCount = 0;
   private announcements: Announcement[] = [];
   /** The healthy instances that Porpoise took down and that are not back, with the spec's generation then. */
-  private readonly takenDown = new Map<string, number | undefined>();
+  private readonly disruptedInstances = new Map<string, number | undefined>();
   private readonly operationStarts = new Map<string, Observation>();
   /** The mysqld exits that agents have reported. An overloaded machine adds some that no command caused. */
   readonly crashes = new Set<string>();
@@ -78,12 +78,18 @@ export class RuleChecker {
   private isFailbackAnnounced = false;
   /** The last converged state, and what has happened since. */
   private baseline: Observation;
-  private episode = { requests: 0, isTroubled: false, wasStopped: false, hadCrash: false, stalledBy: "" };
+  private sinceBaseline = {
+    requests: 0,
+    isTroubled: false,
+    wasStopped: false,
+    hadCrash: false,
+    stalledBy: "",
+  };
 
-  constructor(public latest: Observation) {
-    this.baseline = latest;
-    this.term = findElection(latest)?.term ?? 0;
-    this.initialCrashEvents = countEvents(latest, "MysqldEnded");
+  constructor(public latestObservation: Observation) {
+    this.baseline = latestObservation;
+    this.term = findElection(latestObservation)?.term ?? 0;
+    this.initialCrashEvents = countEvents(latestObservation, "MysqldEnded");
   }
 
   recordRequest(request: Request, warnings: readonly string[], isMistake: boolean): void {
@@ -95,25 +101,25 @@ export class RuleChecker {
     const mayFallBack = isMistake && warnings.some((line) => line.startsWith("plan: fallback:"));
     const rollsBack = warnings.some((line) => /^plan: cancel: .*restart again/.test(line));
     if (mayFallBack || rollsBack)
-      for (const { name } of this.latest.instances)
+      for (const { name } of this.latestObservation.instances)
         this.announcements.push({ action: "restart", instance: name, ignoresWindow: rollsBack });
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
-    this.episode.requests++;
-    this.episode.isTroubled ||= isMistake;
+    this.sinceBaseline.requests++;
+    this.sinceBaseline.isTroubled ||= isMistake;
     if (request.kind === "MySQLOperation" && request.verb === "create")
-      this.operationStarts.set(request.name, this.latest);
+      this.operationStarts.set(request.name, this.latestObservation);
   }
 
   recordCrash(): void {
-    this.episode.hadCrash = true;
+    this.sinceBaseline.hadCrash = true;
   }
 
   checkTransition(after: Observation): void {
-    const before = this.latest;
-    this.latest = after;
-    this.episode.wasStopped ||= isStopped(after);
+    const before = this.latestObservation;
+    this.latestObservation = after;
+    this.sinceBaseline.wasStopped ||= isStopped(after);
     if (hasCondition(after, "Stalled"))
-      this.episode.stalledBy =
+      this.sinceBaseline.stalledBy =
         after.cluster.status?.conditions?.find(({ type }) => type === "Stalled")?.message ?? "";
     this.observeCrashes();
     this.checkRemovals(before);
@@ -123,36 +129,36 @@ export class RuleChecker {
 
   private observeCrashes(): void {
     const known = this.crashes.size;
-    for (const { name, member } of this.latest.instances)
+    for (const { name, member } of this.latestObservation.instances)
       if (member?.lastEnd) this.crashes.add(`${member.lastEnd.at}: mysqld on ${name} ${member.lastEnd.how}`);
     if (this.crashes.size > known) this.recordCrash();
   }
 
   private checkRemovals(before: Observation): void {
-    for (const { name, podUid, claimUid, isHealthy } of this.latest.instances) {
+    for (const { name, podUid, claimUid, isHealthy } of this.latestObservation.instances) {
       const previous = before.instances.find((instance) => instance.name === name && instance.isHealthy);
       if (previous?.claimUid !== undefined && previous.claimUid !== claimUid)
         this.consumeAnnouncement("rebuild", name, before);
-      if (previous && previous.podUid !== podUid && !this.episode.wasStopped) {
+      if (previous && previous.podUid !== podUid && !this.sinceBaseline.wasStopped) {
         this.consumeAnnouncement("restart", name, before);
-        this.takenDown.set(name, before.cluster.metadata.generation);
+        this.disruptedInstances.set(name, before.cluster.metadata.generation);
       }
-      if (isHealthy) this.takenDown.delete(name);
+      if (isHealthy) this.disruptedInstances.delete(name);
     }
   }
 
   private checkSwitchover(before: Observation): void {
-    const election = findElection(this.latest);
+    const election = findElection(this.latestObservation);
     if (!election || election.term <= this.term) return;
     this.term = election.term;
     // Weights are a standing instruction, which applies again after every change of the primary.
     if (this.isFailbackAnnounced) this.announcements.push({ action: "switchover", ignoresWindow: false });
-    if (election.reason === "transfer" && !this.episode.wasStopped && !this.episode.hadCrash)
+    if (election.reason === "transfer" && !this.sinceBaseline.wasStopped && !this.sinceBaseline.hadCrash)
       this.consumeAnnouncement("switchover", election.from ?? "", before);
   }
 
   private consumeAnnouncement(action: Announcement["action"], instance: string, before: Observation): void {
-    this.disruptions++;
+    this.disruptionCount++;
     // An instance that has become the primary since its restart was announced must still switch over first.
     const actions = action === "switchover" ? [action, "restart"] : [action];
     const matching = actions.flatMap((wanted) => [
@@ -160,7 +166,7 @@ export class RuleChecker {
       ...this.announcements.filter((one) => one.action === wanted && one.instance === undefined),
     ]);
     if (matching.length === 0) throw new Violation(`rule 3, unannounced ${action}`, instance);
-    const isClosed = isWindowClosed(before) && isWindowClosed(this.latest);
+    const isClosed = isWindowClosed(before) && isWindowClosed(this.latestObservation);
     const used = matching.find(({ ignoresWindow }) => ignoresWindow === isClosed) ?? matching[0]!;
     if (isClosed && !used.ignoresWindow)
       throw new Violation(`rule 3, ${action} outside the window`, instance);
@@ -172,60 +178,68 @@ export class RuleChecker {
     const start = this.operationStarts.get(name);
     if (!start || isUnfinished(operation)) return;
     this.operationStarts.delete(name);
-    if (operation.status?.phase === "Succeeded" && !isAchieved(operation, start, this.latest))
+    if (operation.status?.phase === "Succeeded" && !isAchieved(operation, start, this.latestObservation))
       throw new Violation("rule 4, operation succeeded without effect", `${operation.spec.type} ${name}`);
   }
 
   /** Checks what must hold once nothing more is going to happen. */
   checkSettled(): void {
-    const { latest } = this;
-    if (latest.cluster.spec.paused === true || isStopped(latest)) return;
+    const { latestObservation } = this;
+    if (latestObservation.cluster.spec.paused === true || isStopped(latestObservation)) return;
     this.checkReplacements();
     this.checkReports();
-    if (!isConverged(latest)) return;
+    if (!isConverged(latestObservation)) return;
     this.checkCalm();
     this.announcements = [];
-    this.baseline = latest;
-    this.episode = { requests: 0, isTroubled: false, wasStopped: false, hadCrash: false, stalledBy: "" };
+    this.baseline = latestObservation;
+    this.sinceBaseline = {
+      requests: 0,
+      isTroubled: false,
+      wasStopped: false,
+      hadCrash: false,
+      stalledBy: "",
+    };
   }
 
   private checkReplacements(): void {
-    const { instances, cluster } = this.latest;
+    const { instances, cluster } = this.latestObservation;
     // A mistake that is made while a pod is already down could not have been checked beforehand.
-    const lost = instances.filter(({ name }) => this.takenDown.get(name) === cluster.metadata.generation);
-    const blocked = lost.find(({ obstacle }) => obstacle !== undefined);
-    if (blocked) throw new Violation("rule 1, replacement is not viable", blocked.obstacle ?? "");
+    const lost = instances.filter(
+      ({ name }) => this.disruptedInstances.get(name) === cluster.metadata.generation,
+    );
+    const blocked = lost.find(({ podBlocker }) => podBlocker !== undefined);
+    if (blocked) throw new Violation("rule 1, replacement is not viable", blocked.podBlocker ?? "");
     if (lost.length > 1)
       throw new Violation("rule 1, a failing change spread", lost.map(({ name }) => name).join(", "));
   }
 
   private checkReports(): void {
-    const { latest } = this;
-    const status = JSON.stringify(latest.cluster.status);
-    const hidden = latest.reconcileErrors?.find(
+    const { latestObservation } = this;
+    const status = JSON.stringify(latestObservation.cluster.status);
+    const hidden = latestObservation.reconcileErrors?.find(
       (error) => !status.includes(JSON.stringify(error).slice(1, -1)),
     );
-    if (hidden !== undefined && !hasCondition(latest, "Stalled"))
+    if (hidden !== undefined && !hasCondition(latestObservation, "Stalled"))
       throw new Violation("rule 4, hidden error", hidden);
-    if (latest.isOutOfMemory === true && !/OOM|out of memory/i.test(status))
+    if (latestObservation.isOutOfMemory === true && !/OOM|out of memory/i.test(status))
       throw new Violation("rule 4, hidden OOM kill", "the status does not mention it");
-    if (hasCondition(latest, "Available") && latest.primary === undefined)
+    if (hasCondition(latestObservation, "Available") && latestObservation.primary === undefined)
       throw new Violation("rule 4, hidden outage", "Available is True without a primary");
-    const broken = latest.instances.find(({ isHealthy, member }) => !isHealthy && !member?.fenced);
-    if (broken && !hasCondition(latest, "Stalled"))
-      throw new Violation("rule 4, stuck without Stalled", broken.obstacle ?? "a container keeps failing");
+    const broken = latestObservation.instances.find(({ isHealthy, member }) => !isHealthy && !member?.fenced);
+    if (broken && !hasCondition(latestObservation, "Stalled"))
+      throw new Violation("rule 4, stuck without Stalled", broken.podBlocker ?? "a container keeps failing");
   }
 
   private checkCalm(): void {
-    const { latest, baseline, episode } = this;
-    const reportedCrashes = countEvents(latest, "MysqldEnded") - this.initialCrashEvents;
+    const { latestObservation, baseline, sinceBaseline } = this;
+    const reportedCrashes = countEvents(latestObservation, "MysqldEnded") - this.initialCrashEvents;
     if (reportedCrashes > this.crashes.size) throw new Violation("rule 4, repeated event", "MysqldEnded");
-    if (episode.isTroubled || episode.hadCrash || episode.requests !== 1) return;
+    if (sinceBaseline.isTroubled || sinceBaseline.hadCrash || sinceBaseline.requests !== 1) return;
     const alarm = ["QuorumLost", "FailedOver"].find(
-      (reason) => countEvents(latest, reason) > countEvents(baseline, reason),
+      (reason) => countEvents(latestObservation, reason) > countEvents(baseline, reason),
     );
-    if (alarm !== undefined || episode.stalledBy !== "")
-      throw new Violation("rule 4, alarm during a planned change", alarm ?? episode.stalledBy);
+    if (alarm !== undefined || sinceBaseline.stalledBy !== "")
+      throw new Violation("rule 4, alarm during a planned change", alarm ?? sinceBaseline.stalledBy);
   }
 }
 

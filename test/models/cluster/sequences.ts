@@ -8,7 +8,7 @@ import { Violation } from "./rules";
 import type { Fields } from "./schema";
 
 /** What distinguishes the quick form from the long one. */
-export interface Form {
+export interface SequenceProfile {
   readonly command: fc.Arbitrary<Command>;
   readonly minCommands: number;
   readonly maxCommands: number;
@@ -22,7 +22,11 @@ export interface Outcome {
 }
 
 /** Runs the commands on a new cluster, and then reverts them. */
-export async function runSequence(form: Form, spec: Fields, commands: Iterable<Command>): Promise<Outcome> {
+export async function runSequence(
+  form: SequenceProfile,
+  spec: Fields,
+  commands: Iterable<Command>,
+): Promise<Outcome> {
   const environment = await form.start(spec);
   const administrator = await Administrator.start(environment, spec);
   try {
@@ -38,7 +42,7 @@ export async function runSequence(form: Form, spec: Fields, commands: Iterable<C
 }
 
 /** Runs the sequence of one seed. Shrinking returns the shortest variant that fails the same check. */
-export async function runSeed(form: Form, seed: number, shouldShrink: boolean): Promise<Outcome> {
+export async function runSeed(form: SequenceProfile, seed: number, shouldShrink: boolean): Promise<Outcome> {
   const spec = INITIAL_SPECS[seed % INITIAL_SPECS.length]!;
   const sequence = fc.commands([form.command], { maxCommands: form.maxCommands, size: "max" });
   let result: Outcome | undefined;

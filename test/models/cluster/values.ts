@@ -7,7 +7,7 @@ import type { Schema } from "./schema";
 
 export interface Values {
   readonly valid: readonly unknown[];
-  readonly mistakes: readonly unknown[];
+  readonly invalid: readonly unknown[];
 }
 
 /** Both environments provide these objects. */
@@ -24,9 +24,9 @@ const ABSENT_IMAGE = "localhost/mysql:9.7-absent";
 const HOSTNAME = "kubernetes.io/hostname";
 const PROVIDED = EXISTING.name;
 
-const values = (valid: readonly unknown[], mistakes: readonly unknown[] = []): Values => ({
+const values = (valid: readonly unknown[], invalid: readonly unknown[] = []): Values => ({
   valid,
-  mistakes,
+  invalid,
 });
 const mistype = (name: string): string => name + name.slice(-1);
 
@@ -37,7 +37,7 @@ const reference = (name: string, wrap: (name: string) => unknown = (same) => sam
 const anyOf = (...all: Values[]): Values =>
   values(
     all.flatMap(({ valid }) => valid),
-    all.flatMap(({ mistakes }) => mistakes),
+    all.flatMap(({ invalid }) => invalid),
   );
 
 const quantity = (unit: string, low: number, high: number): Values =>

@@ -39,9 +39,9 @@ const ALL = [
 ];
 const getNamespace = (one: AdmissionCase): string => one.namespace ?? `case-${ALL.indexOf(one)}`;
 
-async function expectStored(what: string, reply: Promise<ApiServerReply>): Promise<void> {
-  const { code, denied } = await reply;
-  if (code >= 300 && code !== 409) throw new Error(`${what}: ${code} ${denied.join("\n")}`);
+async function expectStored(description: string, reply: Promise<ApiServerReply>): Promise<void> {
+  const { code, denialReasons } = await reply;
+  if (code >= 300 && code !== 409) throw new Error(`${description}: ${code} ${denialReasons.join("\n")}`);
 }
 
 /** Creates a resource with its status, as if it had already been reconciled. */
@@ -52,7 +52,7 @@ async function put(resource: ResourceFixture, namespace: string): Promise<void> 
     path: buildFixtureApiPath(resource, here),
     body: buildFixtureManifest(resource),
   } as const;
-  await expectStored(resource.name, sendRequest({ ...create, manager: resource.manager }));
+  await expectStored(resource.name, sendRequest({ ...create, fieldManager: resource.fieldManager }));
   if (resource.status === undefined) return;
   const path = `${buildFixtureApiPath(resource, here, resource.name)}/status`;
   await expectStored(
@@ -63,7 +63,7 @@ async function put(resource: ResourceFixture, namespace: string): Promise<void> 
 
 async function submitCase(one: AdmissionCase): Promise<ApiServerReply> {
   const namespace = getNamespace(one);
-  const { create, there: [first] = [], patch, remove } = one;
+  const { create, existing: [first] = [], patch, remove } = one;
   if (create !== undefined)
     return sendRequest({
       method: "POST",
@@ -71,7 +71,7 @@ async function submitCase(one: AdmissionCase): Promise<ApiServerReply> {
       body: buildFixtureManifest(create),
       dryRun: true,
     });
-  if (first === undefined) throw new Error(`the case "${one.says}" defines no request`);
+  if (first === undefined) throw new Error(`the case "${one.expectedMessage}" defines no request`);
   const path = buildFixtureApiPath(first, namespace, first.name);
   return remove === true
     ? sendRequest({ method: "DELETE", path, dryRun: true })
@@ -88,7 +88,7 @@ beforeAll(async () => {
     await expectStored(name, sendRequest({ method: "POST", path: "/api/v1/namespaces", body }));
   }
   // Create these before the webhooks start, because a resource that they would reject may already exist.
-  for (const one of ALL) for (const resource of one.there ?? []) await put(resource, getNamespace(one));
+  for (const one of ALL) for (const resource of one.existing ?? []) await put(resource, getNamespace(one));
 }, 180_000);
 
 afterAll(async () => {
@@ -96,14 +96,15 @@ afterAll(async () => {
   await api?.stop();
 });
 
-const titled = (cases: readonly AdmissionCase[]) => cases.map((one) => ({ ...one, one, title: one.says }));
+const titled = (cases: readonly AdmissionCase[]) =>
+  cases.map((one) => ({ ...one, one, title: one.expectedMessage }));
 
 describe("schema validation without webhooks", () => {
   test.each(titled([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]))(
     "$title",
-    async ({ one, says }) => {
-      const { code, denied } = await submitCase(one);
-      expect(denied, denied.join("\n")).toContain(says);
+    async ({ one, expectedMessage }) => {
+      const { code, denialReasons } = await submitCase(one);
+      expect(denialReasons, denialReasons.join("\n")).toContain(expectedMessage);
       expect(code).toBe(422);
     },
   );
@@ -111,23 +112,23 @@ describe("schema validation without webhooks", () => {
 
 describe("with the webhooks", () => {
   beforeAll(async () => {
-    porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
+    porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true });
   }, 120_000);
 
-  test.each(titled(SCHEMA_REJECTION_CASES))("$title", async ({ one, says }) => {
-    const { denied } = await submitCase(one);
-    expect(denied, denied.join("\n")).toContain(says);
+  test.each(titled(SCHEMA_REJECTION_CASES))("$title", async ({ one, expectedMessage }) => {
+    const { denialReasons } = await submitCase(one);
+    expect(denialReasons, denialReasons.join("\n")).toContain(expectedMessage);
   });
 
-  test.each(titled(WEBHOOK_REJECTION_CASES))("$title", async ({ one, says }) => {
-    const { code, denied } = await submitCase(one);
-    expect(denied, denied.join("\n")).toContain(says);
+  test.each(titled(WEBHOOK_REJECTION_CASES))("$title", async ({ one, expectedMessage }) => {
+    const { code, denialReasons } = await submitCase(one);
+    expect(denialReasons, denialReasons.join("\n")).toContain(expectedMessage);
     expect(code).toBe(422);
   });
 
-  test.each(titled(ADMISSION_WARNING_CASES))("$title", async ({ one, says }) => {
+  test.each(titled(ADMISSION_WARNING_CASES))("$title", async ({ one, expectedMessage }) => {
     const { warnings } = await submitCase(one);
-    expect(warnings, warnings.join("\n")).toContain(says);
+    expect(warnings, warnings.join("\n")).toContain(expectedMessage);
   });
 
   test("requested-by is set to the authenticated user, overriding a supplied value", async () => {
@@ -153,7 +154,7 @@ describe("with the webhooks", () => {
   test("the dry-run requests created no cluster", async () => {
     const { body } = await sendRequest({ method: "GET", path: "/apis/porpoise.dev/v1/mysqlclusters" });
     const names = (body as { items: { metadata: { name: string } }[] }).items.map((one) => one.metadata.name);
-    const before = ALL.flatMap(({ there = [] }) => there).map(({ name }) => name);
+    const before = ALL.flatMap(({ existing = [] }) => existing).map(({ name }) => name);
     expect(names.filter((name) => !before.includes(name))).toEqual([]);
   });
 

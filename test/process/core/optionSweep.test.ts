@@ -22,7 +22,10 @@ test.each(sampleVariants(groups, groups.length))(
   `mysqld works with non-default option group $at (make test-sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);
-    const { stopped, unusable } = await runOptionTrial("start", settings);
-    expect({ stopped, unusable }).toEqual({ stopped: undefined, unusable: undefined });
+    const { clusterFailure, clientFailure } = await runOptionTrial("start", settings);
+    expect({ stopped: clusterFailure, unusable: clientFailure }).toEqual({
+      stopped: undefined,
+      unusable: undefined,
+    });
   },
 );

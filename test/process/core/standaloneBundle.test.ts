@@ -28,7 +28,12 @@ beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
   const env = { NODE_PATH: "" };
-  porpoise = await startOperatorProcesses(api.kubeconfig, { bundle, env, webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, {
+    bundle,
+    env,
+    startsWebhooks: true,
+    startsController: true,
+  });
 });
 
 afterAll(async () => {

@@ -133,12 +133,12 @@ test("I7: an unlimited lease disables the watchdog until the next finite lease",
   const exits = [];
   const listener = { onExit: (event) => exits.push(event), onShutdown() {}, onLost() {} };
   const client = new SupervisorClient(join(directory, "sup.sock"), listener);
-  client.beat(Infinity);
+  client.renewLease(Infinity);
   await client.request({ do: "arm", armed: true });
   await sleep(900);
   expect(await client.request({ do: "state" })).toMatchObject({ pid, armed: true });
   expect(isProcessStopped(pid)).toBe(false);
-  client.beat(100);
+  client.renewLease(100);
   await waitUntilStopped(pid);
   await waitUntil("the watchdog", () => exits.length > 0);
   client.close();

@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 test("switching sites and back loses no acknowledged row, despite a mysqld crash on each side", async () => {
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
   writers = [1, 2].map(
     (each) =>
       new UniqueIdWriter({ endpoint: () => sites.clusters[writing].endpoint() }, `w${each}`, PAUSE_MS),
@@ -38,10 +38,10 @@ test("switching sites and back loses no acknowledged row, despite a mysqld crash
     const since = performance.now();
     await sites.switchOverTo(to);
     writing = to;
-    await sites.waitUntilCurrent(former);
+    await sites.waitUntilCaughtUp(former);
     console.log(`switchover to site ${to}: ${measureLongestWriteGapMs(writers, since)} ms of downtime`);
     process.kill(await (await sites.leader(former)).mysqldPid(), "SIGKILL");
-    await sites.waitUntilCurrent(former);
+    await sites.waitUntilCaughtUp(former);
   }
   await Promise.all(writers.map((writer) => writer.stop()));
   const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
@@ -79,9 +79,9 @@ test("the former primary site replicates even if the new one has purged its agen
     switchOverSites(writer, { leader: sites.createSiteClient("b"), clusterId: SITE_CLUSTER_IDS.b });
   await sites.waitForStatus("b", ({ phase }) => phase === "writes", step);
   await sites.link("a");
-  await sites.waitUntilCurrent("a");
+  await sites.waitUntilCaughtUp("a");
   await sites.switchOverTo("a");
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
 }, 400_000);
 
 test("a delayed standby applies received transactions when the delay is removed, even without its source", async () => {

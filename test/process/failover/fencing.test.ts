@@ -24,27 +24,27 @@ test("I2: fencing with waiting commits disconnects all clients, including root, 
     await a.connect(LAB_SECRETS.app),
     await a.connect(LAB_SECRETS.root, true),
   ];
-  const { answers, done } = await startBlockedCommits(pair, clients);
+  const { results, done } = await startBlockedCommits(pair, clients);
   const from = a.events.length;
   const started = performance.now();
-  expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: true });
+  expect(await a.run(2, { name: "fence" })).toEqual({ type: "fenced", term: 2, killed: true });
   console.log(`fence with waiters: ${Math.round(performance.now() - started)} ms`);
   await done;
-  expect(answers).toEqual(["error", "error", "error"]);
-  await a.exited(from);
+  expect(results).toEqual(["error", "error", "error"]);
+  await a.waitForExit(from);
 });
 
 test("fencing without waiting commits keeps mysqld running, and it can then replicate", async () => {
   const root = await a.connect(LAB_SECRETS.root, true);
-  const fenced = await a.run(2, { verb: "fence" });
-  expect(fenced, a.logged.at(-1)).toEqual({ type: "fenced", term: 2, killed: false });
+  const fenced = await a.run(2, { name: "fence" });
+  expect(fenced, a.logLines.at(-1)).toEqual({ type: "fenced", term: 2, killed: false });
   await expect(root.query("SELECT 1")).rejects.toThrow();
   expect(await a.sql("SELECT @@super_read_only r, @@offline_mode o")).toEqual([{ r: 1, o: 1 }]);
-  expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
+  expect(await a.run(2, { name: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
   // Source-side semi-sync must be disabled first, or the applier would wait for acknowledgements.
-  const stopped = await b.run(2, { verb: "stopReceiver" });
-  await b.run(2, { verb: "drain" });
-  await b.run(2, { verb: "arm", k: 1 });
+  const stopped = await b.run(2, { name: "stopReceiver" });
+  await b.run(2, { name: "drain" });
+  await b.run(2, { name: "arm", requiredAcks: 1 });
   const electedSet = stopped.type === "receiverStopped" ? stopped.received : "";
   const verb = {
     leader: b.id,
@@ -53,7 +53,7 @@ test("fencing without waiting commits keeps mysqld running, and it can then repl
     clusterId: LAB_CLUSTER_ID,
     markers: "",
   };
-  const followed = await a.run(2, { verb: "follow", ...verb, acknowledge: true });
+  const followed = await a.run(2, { name: "follow", ...verb, acknowledge: true });
   expect(followed).toEqual({ type: "followed", term: 2 });
   const row = await a.sql("SELECT @@super_read_only r, @@rpl_semi_sync_source_enabled s");
   expect(row).toEqual([{ r: 1, s: 0 }]);
@@ -63,6 +63,6 @@ test("I5: mysqld is killed when semi-sync is disabled on a writable primary", as
   const from = a.events.length;
   // mysqld may be killed before it responds.
   await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF").catch(() => undefined);
-  await a.exited(from);
-  expect(a.logged.join("\n")).toMatch(/semi-sync was turned off/);
+  await a.waitForExit(from);
+  expect(a.logLines.join("\n")).toMatch(/semi-sync was turned off/);
 });

@@ -76,9 +76,9 @@ test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
 
 test("HAProxy routes to the primary after either it or its sidecar restarts", async () => {
   const connection = await connectToEndpoint(proxyAddress(PROXY_PORTS.write));
-  pod.guide.kill("SIGKILL");
+  pod.sidecar.kill("SIGKILL");
   expect(await identifyBackend(PROXY_PORTS.write)).toBe(primary.name);
-  pod.startGuide();
+  pod.startSidecar();
   await waitForProxyReady(pod);
   expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);
   connection.destroy();

@@ -45,7 +45,7 @@ async function kubectl(...args: string[]) {
   return JSON.parse((await promisify(execFile)(getSandboxBinaryPath("kubectl"), args, { env })).stdout);
 }
 
-const parseFlags = (flags: string[]) => parseCommandLine(helpCommand, flags).common;
+const parseFlags = (flags: string[]) => parseCommandLine(helpCommand, flags).globalFlags;
 
 describe("kubectl config view --minify", () => {
   const config = (name: string, mark = name) => ({
@@ -218,7 +218,7 @@ describe("requests", () => {
   const connect = (flags: string[] = [], log: string[] = []) =>
     connectWithKubeconfig(parseFlags(flags), env, {
       ...KUBECTL_PLUGIN_PROGRAM,
-      warned: (line) => void log.push(line),
+      onWarning: (line) => void log.push(line),
     }).api;
 
   const certificate = { "client-certificate": "tls.crt", "client-key": "../users/tls.key" };

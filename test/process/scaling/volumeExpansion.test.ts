@@ -89,10 +89,10 @@ async function reconcile(spec: MySQLClusterSpec): Promise<Partial<ObservedCluste
   const quorum = { voters: 3, needed: 2, alive: 3 };
   const instance: ObservedInstance = {
     name: NAME,
-    wanted: true,
+    isInSpec: true,
     kind: "voter",
     group: "",
-    target: { revision: "a", settled: true },
+    target: { revision: "a", isRevisionObserved: true },
     pod: { uid: "u", terminating: false, phase: "Running" },
     member: buildSampleMemberStatus(NAME, { role: "primary", quorum }),
   };

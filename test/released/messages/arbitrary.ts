@@ -55,8 +55,8 @@ interface Schema {
 }
 
 function arbitraryScalar({ message }: Schema): Arbitrary<unknown> {
-  const says = typeof message === "function" ? String(message({ input: undefined })) : "";
-  const expected = /^must be (.*); got nothing$/.exec(says)?.[1] ?? "";
+  const messageText = typeof message === "function" ? String(message({ input: undefined })) : "";
+  const expected = /^must be (.*); got nothing$/.exec(messageText)?.[1] ?? "";
   const known = VALUES[REWORDED[expected] ?? expected];
   if (known === undefined) throw new Error(`VALUES lacks ${expected}`);
   return known;

@@ -22,7 +22,7 @@ interface OldSimulation {
   member(name: string): { readonly agent?: { state: object; localNow: number }; readonly gateOpen: boolean };
 }
 
-interface Layout {
+interface ReleaseLayout {
   readonly history: string;
   readonly status: string;
   readonly simulation: readonly [module: string, name: string];
@@ -35,7 +35,7 @@ interface Layout {
   /** Defaults to 1. The seeds must produce every type of message, including the rare keep-alive messages. */
   readonly firstSeed?: number;
   /** The release's names for the exports that this script uses, by their names up to 0.3.0. */
-  readonly renamed?: Readonly<Record<string, string>>;
+  readonly renamedExports?: Readonly<Record<string, string>>;
   /** Module → its checks. Absent if the release validates every message with a schema in api/wire/. */
   readonly checks?: Readonly<Record<string, readonly string[]>>;
 }
@@ -48,7 +48,7 @@ const CHECKS = {
   "agent/http/recovery": ["parseRecover"],
 } as const;
 
-const LAYOUTS: Readonly<Record<string, Layout>> = {
+const LAYOUTS: Readonly<Record<string, ReleaseLayout>> = {
   "23bafbb": {
     history: "agent/history",
     status: "agent/http/status",
@@ -92,7 +92,7 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
     intent: "capabilities/core/cluster/intent",
     accounts: "capabilities/accounts/users/desiredAccounts",
     firstSeed: 500_300,
-    renamed: {
+    renamedExports: {
       emptyHistory: "EMPTY_MEMBER_HISTORY",
       memberStatus: "buildMemberStatus",
       memberOf: "summariseRaftMember",
@@ -110,23 +110,23 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 };
 
 /** Keeps a message only if it has a field or field type that no earlier message had. */
-class Forms {
-  readonly kept: object[] = [];
-  private readonly seen = new Set<string>();
+class MessageSampler {
+  readonly samples: object[] = [];
+  private readonly seenShapes = new Set<string>();
 
   add(message: object): void {
     const sent = JSON.parse(JSON.stringify(message)) as object;
-    const before = this.seen.size;
-    this.note("", sent);
-    if (this.seen.size > before) this.kept.push(sent);
+    const before = this.seenShapes.size;
+    this.recordShape("", sent);
+    if (this.seenShapes.size > before) this.samples.push(sent);
   }
 
-  private note(path: string, value: unknown): void {
-    this.seen.add(`${path} ${value === null ? "null" : typeof value}`);
+  private recordShape(path: string, value: unknown): void {
+    this.seenShapes.add(`${path} ${value === null ? "null" : typeof value}`);
     if (typeof value !== "object" || value === null) return;
     for (const [key, one] of Object.entries(value)) {
       const isName = /^[a-z]\w*$/i.test(key) && !Array.isArray(value);
-      this.note(`${path}.${isName ? key : "*"}`, one);
+      this.recordShape(`${path}.${isName ? key : "*"}`, one);
     }
   }
 }
@@ -158,9 +158,9 @@ const snapshot = {
 /** Collects Raft messages and member statuses from the release's simulation. */
 function simulated(
   load: Load,
-  { history, status, topology, firstSeed = 1, simulation: [module, name] }: Layout,
+  { history, status, topology, firstSeed = 1, simulation: [module, name] }: ReleaseLayout,
 ) {
-  const [raft, statuses] = [new Map<string, Forms>(), new Forms()];
+  const [raft, statuses] = [new Map<string, MessageSampler>(), new MessageSampler()];
   const { emptyHistory } = load<{ emptyHistory: object }>(history);
   const { memberStatus } = load<{ memberStatus: Build }>(status);
   const { prototype } = load<Record<string, { prototype: OldSimulation }>>(module)[name] ?? {};
@@ -193,7 +193,7 @@ function simulated(
   };
   const { send } = prototype;
   prototype.send = function (from, to, message) {
-    const forms = raft.get(message.type) ?? new Forms();
+    const forms = raft.get(message.type) ?? new MessageSampler();
     raft.set(message.type, forms);
     forms.add(message);
     const { agent, gateOpen } = this.member(from);
@@ -209,11 +209,11 @@ function simulated(
     const { failure } = runSchedule(seed);
     if (failure !== undefined) throw new Error(`seed ${seed} failed: ${JSON.stringify(failure)}`);
   }
-  return { raft: [...raft.values()].flatMap(({ kept }) => kept), statuses: statuses.kept };
+  return { raft: [...raft.values()].flatMap(({ samples }) => samples), statuses: statuses.samples };
 }
 
 /** Builds the messages that the controller sends to agents. */
-function told(load: Load, { defaults, intent, accounts, topology }: Layout) {
+function told(load: Load, { defaults, intent, accounts, topology }: ReleaseLayout) {
   const { defaulted } = load<{ defaulted: Build }>(defaults);
   const { intentOf } = load<{ intentOf: Build }>(intent);
   const specs = [
@@ -259,7 +259,7 @@ function told(load: Load, { defaults, intent, accounts, topology }: Layout) {
 }
 
 /** Bundles the validators into one file without their packages. */
-async function bundleChecks(folder: string, { checks = {} }: Layout, outfile: string): Promise<void> {
+async function bundleChecks(folder: string, { checks = {} }: ReleaseLayout, outfile: string): Promise<void> {
   const entry = Object.entries(checks).map(
     ([module, names]) => `export { ${names.join(", ")} } from "./${module}";`,
   );
@@ -297,7 +297,11 @@ async function bundleChecks(folder: string, { checks = {} }: Layout, outfile: st
 }
 
 /** Bundles every message schema of api/wire/ with `messageIn`, which validates a message against one. */
-async function bundleSchemas(folder: string, { renamed = {} }: Layout, outfile: string): Promise<void> {
+async function bundleSchemas(
+  folder: string,
+  { renamedExports = {} }: ReleaseLayout,
+  outfile: string,
+): Promise<void> {
   const load: Load = (module) => require(join(folder, module));
   const entry = readdirSync(join(folder, "api/wire"))
     .filter((file) => /^\w+\.ts$/.test(file))
@@ -308,7 +312,7 @@ async function bundleSchemas(folder: string, { renamed = {} }: Layout, outfile: 
     );
   entry.push(
     ...Object.entries({ RAFT_MESSAGES: "raft", messageIn: "schema" }).map(
-      ([name, file]) => `export { ${renamed[name] ?? name} as ${name} } from "./api/wire/${file}";`,
+      ([name, file]) => `export { ${renamedExports[name] ?? name} as ${name} } from "./api/wire/${file}";`,
     ),
   );
   await build({
@@ -328,7 +332,10 @@ async function main(commit = ""): Promise<void> {
   const folder = extractRelease(commit);
   const load: Load = (module) => {
     const exported = require(join(folder, module));
-    const aliases = Object.entries(layout.renamed ?? {}).map(([name, actual]) => [name, exported[actual]]);
+    const aliases = Object.entries(layout.renamedExports ?? {}).map(([name, actual]) => [
+      name,
+      exported[actual],
+    ]);
     return { ...Object.fromEntries(aliases), ...exported };
   };
   const target = join(__dirname, "testdata", commit);

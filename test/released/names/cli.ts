@@ -18,15 +18,15 @@ export async function listCommandLines(root: string): Promise<string[]> {
 }
 
 function listProgram(program: CliProgram, verbs: readonly CliCommand[]): string[] {
-  const subcommands = verbs.flatMap(({ name, words = [], switches }) => {
-    const operands = words.flatMap(({ choices = [] }) => choices);
-    return [name, ...[...operands, ...listFlags(switches)].map((word) => `${name} ${word}`)];
+  const subcommands = verbs.flatMap(({ name, args = [], flags }) => {
+    const operands = args.flatMap(({ choices = [] }) => choices);
+    return [name, ...[...operands, ...listFlags(flags)].map((word) => `${name} ${word}`)];
   });
-  return [...listFlags(program.common), ...subcommands].map((line) => `${program.name} ${line}`);
+  return [...listFlags(program.globalFlags), ...subcommands].map((line) => `${program.name} ${line}`);
 }
 
-const listFlags = (switches: FlagDefinitions): string[] =>
-  Object.entries(switches).flatMap(([name, { short, choices = [] }]) => [
+const listFlags = (flags: FlagDefinitions): string[] =>
+  Object.entries(flags).flatMap(([name, { short, choices = [] }]) => [
     `--${name}`,
     ...(short === undefined ? [] : [`--${name} (-${short})`]),
     ...choices.map((choice) => `--${name}=${choice}`),

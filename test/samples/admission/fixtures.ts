@@ -12,15 +12,15 @@ export interface ResourceFixture {
   readonly status?: object;
   readonly annotations?: Readonly<Record<string, string>>;
   /** Top-level fields, for kinds without a spec. */
-  readonly rest?: object;
+  readonly topLevelFields?: object;
   /** The field manager, if it matters. */
-  readonly manager?: string;
+  readonly fieldManager?: string;
 }
 
 export interface AdmissionCase {
-  readonly says: string;
+  readonly expectedMessage: string;
   /** Objects that exist beforehand. A patch or deletion applies to the first. */
-  readonly there?: readonly ResourceFixture[];
+  readonly existing?: readonly ResourceFixture[];
   readonly create?: ResourceFixture;
   /** Merged into the first of `there`. */
   readonly patch?: object;
@@ -100,13 +100,19 @@ export function buildFixtureApiPath({ kind }: ResourceFixture, namespace: string
   return name === undefined ? root : `${root}/${name}`;
 }
 
-export function buildFixtureManifest({ kind, name, spec, annotations, rest }: ResourceFixture): object {
+export function buildFixtureManifest({
+  kind,
+  name,
+  spec,
+  annotations,
+  topLevelFields,
+}: ResourceFixture): object {
   const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION;
   return {
     apiVersion,
     kind,
     metadata: { name, ...(annotations && { annotations }) },
-    ...rest,
+    ...topLevelFields,
     ...(spec && { spec }),
   };
 }

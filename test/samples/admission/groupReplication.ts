@@ -5,11 +5,13 @@ import { clusterFixture, type AdmissionCase } from "./fixtures";
 export const GROUP_REPLICATION_CASES: readonly AdmissionCase[] = [
   {
     create: clusterFixture({ topology: "group", version: "8.0" }),
-    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
+    expectedMessage:
+      'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
   },
   {
     create: clusterFixture({ topology: "group", group: { writers: "all" } }),
-    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
+    expectedMessage:
+      "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
     create: clusterFixture({
@@ -17,42 +19,48 @@ export const GROUP_REPLICATION_CASES: readonly AdmissionCase[] = [
       group: { multiPrimary: true },
       config: { auto_increment_offset: 2 },
     }),
-    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
+    expectedMessage:
+      "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
   },
 ];
 
 /** Rows of docs/admission.md. */
 export const GROUP_REPLICATION_REJECTION_ROWS = [
   {
-    what: "a change to or from [Group Replication](topologies.md#group-replication)",
-    says: "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",
+    description: "a change to or from [Group Replication](topologies.md#group-replication)",
+    expectedMessage:
+      "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",
   },
   {
-    what: "Group Replication settings with another topology",
-    says: "spec.group: requires topology group; got raft. Remove it.",
+    description: "Group Replication settings with another topology",
+    expectedMessage: "spec.group: requires topology group; got raft. Remove it.",
   },
   {
-    what: "a witness with Group Replication",
-    says: "spec.witness: requires topology raft or async; got group. Remove it.",
+    description: "a witness with Group Replication",
+    expectedMessage: "spec.witness: requires topology raft or async; got group. Remove it.",
   },
   {
-    what: "Group Replication on MySQL 8.0",
-    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
+    description: "Group Replication on MySQL 8.0",
+    expectedMessage:
+      'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
   },
   {
-    what: "`writers: all` in single-primary mode",
-    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
+    description: "`writers: all` in single-primary mode",
+    expectedMessage:
+      "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
-    what: "custom auto-increment settings in multi-primary mode",
-    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
+    description: "custom auto-increment settings in multi-primary mode",
+    expectedMessage:
+      "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
   },
   {
-    what: "read replicas with Group Replication",
-    says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
+    description: "read replicas with Group Replication",
+    expectedMessage: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
   },
   {
-    what: "disabling automatic failover with Group Replication",
-    says: "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
+    description: "disabling automatic failover with Group Replication",
+    expectedMessage:
+      "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
   },
 ];

@@ -62,16 +62,16 @@ const BLOCKS: Fields = {
 
 const buildImmutableCases = (kind: string, rest: object, fields: Fields): AdmissionCase[] =>
   Object.entries(fields).map(([field, [before, after]]) => ({
-    there: [resourceFixture(kind, { ...rest, [field]: before })],
+    existing: [resourceFixture(kind, { ...rest, [field]: before })],
     patch: { spec: { [field]: after } },
-    says: `spec.${field}: cannot be changed after creation. Create a new ${kind}.`,
+    expectedMessage: `spec.${field}: cannot be changed after creation. Create a new ${kind}.`,
   }));
 
 const buildImmutableStorageCases = (fields: Fields): AdmissionCase[] =>
   Object.entries(fields).map(([field, [before, after]]) => ({
-    there: [clusterFixture({ storage: { [field]: before } })],
+    existing: [clusterFixture({ storage: { [field]: before } })],
     patch: { spec: { storage: { [field]: after } } },
-    says: `spec.storage.${field}: cannot be changed after creation. Create a ${field === "dataSource" ? "new cluster" : "replica cluster (replicaOf) and promote it"}.`,
+    expectedMessage: `spec.storage.${field}: cannot be changed after creation. Create a ${field === "dataSource" ? "new cluster" : "replica cluster (replicaOf) and promote it"}.`,
   }));
 
 export const IMMUTABLE_FIELD_CASES: readonly AdmissionCase[] = [
@@ -85,14 +85,16 @@ export const IMMUTABLE_FIELD_CASES: readonly AdmissionCase[] = [
     accessModes: [["ReadWriteOnce"], ["ReadWriteOncePod"]],
   }),
   {
-    there: [clusterFixture({ serverIdBase: 100 })],
+    existing: [clusterFixture({ serverIdBase: 100 })],
     patch: { spec: { serverIdBase: 200 } },
-    says: "spec.serverIdBase: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
+    expectedMessage:
+      "spec.serverIdBase: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
   },
   {
-    there: [clusterFixture({ encryption: { keyring: { secretName: "key" } } })],
+    existing: [clusterFixture({ encryption: { keyring: { secretName: "key" } } })],
     patch: { spec: { encryption: { keyring: { secretName: "other" } } } },
-    says: "spec.encryption: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
+    expectedMessage:
+      "spec.encryption: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
   },
 ];
 
@@ -100,10 +102,10 @@ export const IMMUTABLE_FIELD_CASES: readonly AdmissionCase[] = [
 export const OPERATION_BLOCK_CASES: readonly AdmissionCase[] = [
   ...Object.entries(BLOCKS).map(([block, [details]]) => ({
     create: resourceFixture("MySQLOperation", { type: "stop", [block]: details }),
-    says: `spec.${block}: is valid only with type ${block}; got stop. Remove it.`,
+    expectedMessage: `spec.${block}: is valid only with type ${block}; got stop. Remove it.`,
   })),
   ...["failover", "rebuild", "upgrade", "reconfigure", "rotate", "fence", "unfence", "skip"].map((type) => ({
     create: resourceFixture("MySQLOperation", { type }),
-    says: `spec.${type}: is required for type ${type}. Add the ${type} block.`,
+    expectedMessage: `spec.${type}: is required for type ${type}. Add the ${type} block.`,
   })),
 ];

@@ -70,7 +70,9 @@ export function renderAdmissionPage(): string {
     "",
     "| Situation | Message |",
     "| --- | --- |",
-    ...ADMISSION_ADVICE_ROWS.map(({ what, says }) => `| ${what} | ${formatCodeCell(says)} |`),
+    ...ADMISSION_ADVICE_ROWS.map(
+      ({ description, expectedMessage }) => `| ${description} | ${formatCodeCell(expectedMessage)} |`,
+    ),
     "",
     CLOSING_SECTIONS,
   ].join("\n");
@@ -78,10 +80,10 @@ export function renderAdmissionPage(): string {
 
 function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[] {
   const head = ["Rejected request", "Message", "Schema rule"];
-  const lines = rows.map(({ what, says, waiver }) => [
-    waiver === undefined ? what : `${what} (**override:** ${formatCodeCell(waiver)})`,
-    formatCodeCell(removeValueAndRemedy(says)),
-    isInSchema(says) ? "yes" : "",
+  const lines = rows.map(({ description, expectedMessage, waiver }) => [
+    waiver === undefined ? description : `${description} (**override:** ${formatCodeCell(waiver)})`,
+    formatCodeCell(removeValueAndRemedy(expectedMessage)),
+    isInSchema(expectedMessage) ? "yes" : "",
   ]);
   const table = [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`);
   return [`## ${title}`, "", ...table, ""];
@@ -91,6 +93,8 @@ function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[
 const removeValueAndRemedy = (message: string): string => message.replace(/(; got |\. [A-Z]).*/, "");
 
 const isInSchema = (line: string): boolean =>
-  [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].some(({ says }) => says === line);
+  [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].some(
+    ({ expectedMessage }) => expectedMessage === line,
+  );
 
 const formatCodeCell = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;

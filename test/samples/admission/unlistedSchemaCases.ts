@@ -2,7 +2,10 @@
 import { IMMUTABLE_FIELD_CASES, OPERATION_BLOCK_CASES } from "./immutableFields";
 import { clusterFixture, resourceFixture, type AdmissionCase, type ResourceFixture } from "./fixtures";
 
-const buildRejection = (create: ResourceFixture, says: string): AdmissionCase => ({ create, says });
+const buildRejection = (create: ResourceFixture, expectedMessage: string): AdmissionCase => ({
+  create,
+  expectedMessage,
+});
 const bootstrap = (from: object) => clusterFixture({ bootstrap: from });
 const primary = (service: object) => clusterFixture({ services: { primary: service } });
 const pool = (more: object) => clusterFixture({ readReplicas: [{ name: "eu", ...more }] });
@@ -147,9 +150,9 @@ const CLUSTERS: readonly AdmissionCase[] = [
 
 const BOOTSTRAPS: readonly AdmissionCase[] = [
   {
-    there: [clusterFixture({ bootstrap: { init: { database: "orders" } } })],
+    existing: [clusterFixture({ bootstrap: { init: { database: "orders" } } })],
     patch: { spec: { bootstrap: null } },
-    says: "spec.bootstrap.init: cannot be added or removed after creation. Revert the change.",
+    expectedMessage: "spec.bootstrap.init: cannot be added or removed after creation. Revert the change.",
   },
   buildRejection(
     bootstrap({}),
@@ -404,7 +407,8 @@ const OTHERS: readonly AdmissionCase[] = [
 export const UNLISTED_SCHEMA_CASES: readonly AdmissionCase[] = [
   {
     create: clusterFixture({ monitoring: { alerts: { runbookUrl: "wiki/runbooks" } } }),
-    says: "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks.",
+    expectedMessage:
+      "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks.",
   },
   ...NAMES,
   ...CLUSTERS,
@@ -418,17 +422,17 @@ export const UNLISTED_SCHEMA_CASES: readonly AdmissionCase[] = [
     "spec.followed: must be true, and copies all current data of the source. Remove backup, store, to, databases and skipGtids.",
   ),
   {
-    there: [restore({ backup: undefined, followed: true })],
+    existing: [restore({ backup: undefined, followed: true })],
     patch: { spec: { followed: false } },
-    says: "spec.followed: cannot be changed after creation. Create a new MySQLRestore.",
+    expectedMessage: "spec.followed: cannot be changed after creation. Create a new MySQLRestore.",
   },
   buildRejection(
     clusterFixture({ replicaOf: { clusterId: "west", store: "shared" } }),
     "spec.replicaOf.clusterId: must be a UUID; got west. Copy status.clusterId of the other cluster.",
   ),
   {
-    there: [operation({ cancel: true })],
+    existing: [operation({ cancel: true })],
     patch: { spec: { cancel: false } },
-    says: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation.",
+    expectedMessage: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation.",
   },
 ];

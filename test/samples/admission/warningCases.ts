@@ -8,93 +8,105 @@ const SUCCEEDED_BACKUP_STATUS = { phase: "Succeeded", path: "nightly", location:
 export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
   {
     create: clusterFixture({ instances: 2 }),
-    says: "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
+    expectedMessage: "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
   },
   {
     create: clusterFixture({ instances: 4 }),
-    says: "advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness.",
+    expectedMessage: "advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness.",
   },
   {
     create: clusterFixture({ pod: { terminationGracePeriodSeconds: 30 } }),
-    says: "advice: MySQL may be killed after 30 s and need crash recovery. Set terminationGracePeriodSeconds: 60 or more.",
+    expectedMessage:
+      "advice: MySQL may be killed after 30 s and need crash recovery. Set terminationGracePeriodSeconds: 60 or more.",
   },
   {
     create: clusterFixture({ config: { wait_timeout: "10m" } }),
-    says: "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
+    expectedMessage:
+      "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
   },
   {
     create: clusterFixture({ config: { replica_parallel_workers: 128 } }),
-    says: "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
+    expectedMessage:
+      "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   },
   {
     create: clusterFixture({
       backup: { stores: [{ name: "main", gcs: { bucket: "mysql" } }], archive: { interval: "30m" } },
       config: { binlog_expire_logs_seconds: 3600 },
     }),
-    says: "advice: binary logs may be deleted before they are archived. Use an interval of 15m or less.",
+    expectedMessage:
+      "advice: binary logs may be deleted before they are archived. Use an interval of 15m or less.",
   },
   {
     create: clusterFixture({ maintenance: { hours: [{ schedule: "0 3 * * 0", duration: "2h" }] } }),
-    says: "advice: MySQL runs only during maintenance.hours. For a maintenance window, use maintenance.windows.",
+    expectedMessage:
+      "advice: MySQL runs only during maintenance.hours. For a maintenance window, use maintenance.windows.",
   },
   {
     create: resourceFixture("MySQLBackupSchedule", { schedule: "30 2 * * *", keep: { for: "6m" } }),
-    says: "advice: with keep.for 6m, a backup can be deleted when it is 6 minutes old. m means minutes; for months, write 180d.",
+    expectedMessage:
+      "advice: with keep.for 6m, a backup can be deleted when it is 6 minutes old. m means minutes; for months, write 180d.",
   },
   {
     create: clusterFixture({ pdb: { maxUnavailable: 2 } }),
-    says: "advice: node drains may evict 2 of 3 voters at once, which stops writes. Set pdb.maxUnavailable: 1.",
+    expectedMessage:
+      "advice: node drains may evict 2 of 3 voters at once, which stops writes. Set pdb.maxUnavailable: 1.",
   },
   {
     create: clusterFixture({ tls: { required: true }, config: { require_secure_transport: false } }),
-    says: "advice: config.require_secure_transport overrides tls.required, so clients can connect without TLS. Remove it.",
+    expectedMessage:
+      "advice: config.require_secure_transport overrides tls.required, so clients can connect without TLS. Remove it.",
   },
   {
     create: clusterFixture({ logs: { audit: true } }),
-    says: "advice: the general and audit logs write every statement to the data volume. Measure the overhead.",
+    expectedMessage:
+      "advice: the general and audit logs write every statement to the data volume. Measure the overhead.",
   },
   {
     create: clusterFixture({ logs: { slow: {}, values: true } }),
-    says: "advice: logged statements include literal values, which anyone who can read the pod logs will see.",
+    expectedMessage:
+      "advice: logged statements include literal values, which anyone who can read the pod logs will see.",
   },
   {
     create: clusterFixture({ storage: { storageClass: "slow" } }),
-    says: "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
+    expectedMessage: "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
   },
   {
-    there: [NON_EXPANDABLE_STORAGE_CLASS],
+    existing: [NON_EXPANDABLE_STORAGE_CLASS],
     create: clusterFixture({ storage: { storageClass: "fast", autoGrow: { max: "2Ti" } } }),
-    says: "advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect.",
+    expectedMessage: "advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect.",
   },
   {
     create: clusterFixture({ storage: { emptyDir: {} } }),
-    says: "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
+    expectedMessage: "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
   },
   {
-    there: [healthyClusterFixture()],
+    existing: [healthyClusterFixture()],
     patch: { spec: { backup: { stores: [{ name: "main", gcs: { bucket: "mysql" } }] } } },
-    says: "plan: nothing can be restored until a MySQLBackup or MySQLBackupSchedule has taken a backup",
+    expectedMessage:
+      "plan: nothing can be restored until a MySQLBackup or MySQLBackupSchedule has taken a backup",
   },
   {
     create: clusterFixture({ bootstrap: { restore: { backup: "nightly" } } }),
-    says: "plan: shop is restored from backup nightly, unless it has retained volumes",
+    expectedMessage: "plan: shop is restored from backup nightly, unless it has retained volumes",
   },
   {
-    there: [healthyClusterFixture()],
+    existing: [healthyClusterFixture()],
     create: resourceFixture("MySQLOperation", { type: "restart", timeout: "999999d" }),
-    says: "advice: timeout 999999d is capped at the maximum of 7d.",
+    expectedMessage: "advice: timeout 999999d is capped at the maximum of 7d.",
   },
   {
     create: resourceFixture("MySQLUser"),
-    says: "advice: cluster shop does not exist. Porpoise will wait until it is created.",
+    expectedMessage: "advice: cluster shop does not exist. Porpoise will wait until it is created.",
   },
   {
-    there: [healthyClusterFixture()],
+    existing: [healthyClusterFixture()],
     create: resourceFixture("MySQLBackup", { store: "main" }),
-    says: "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
+    expectedMessage:
+      "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
   },
   {
-    there: [
+    existing: [
       {
         kind: "MySQLBackup",
         name: "nightly",
@@ -104,48 +116,55 @@ export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
       healthyClusterFixture(),
     ],
     remove: true,
-    says: "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
+    expectedMessage:
+      "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
   },
   {
-    there: [healthyClusterFixture({ config: { max_connections: 500 } })],
+    existing: [healthyClusterFixture({ config: { max_connections: 500 } })],
     patch: { spec: { config: { max_connections: 800 } } },
-    says: "plan: online: config.max_connections 500 -> 800 on 3 instances",
+    expectedMessage: "plan: online: config.max_connections 500 -> 800 on 3 instances",
   },
   {
-    there: [healthyClusterFixture()],
+    existing: [healthyClusterFixture()],
     patch: { spec: { config: { innodb_page_cleaners: 2 } } },
-    says: "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
+    expectedMessage: "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
   },
   {
-    there: [healthyClusterFixture({ storage: { scaleIn: "delete" } })],
+    existing: [healthyClusterFixture({ storage: { scaleIn: "delete" } })],
     patch: { spec: { instances: 2 } },
-    says: "plan: remove: shop-2 and its volume; voters 3 -> 2",
+    expectedMessage: "plan: remove: shop-2 and its volume; voters 3 -> 2",
   },
   {
-    there: [{ ...healthyClusterFixture({ version: "9.7" }), manager: "argocd-controller" }],
+    existing: [{ ...healthyClusterFixture({ version: "9.7" }), fieldManager: "argocd-controller" }],
     patch: { spec: { version: "9.7.4" } },
-    says: "advice: argocd manages spec.version and will revert this change. Change the source manifest instead.",
+    expectedMessage:
+      "advice: argocd manages spec.version and will revert this change. Change the source manifest instead.",
   },
   {
-    there: [healthyClusterFixture()],
+    existing: [healthyClusterFixture()],
     patch: { metadata: { labels: { team: "shop" } } },
-    says: "plan: nothing changes",
+    expectedMessage: "plan: nothing changes",
   },
-  { there: [healthyClusterFixture()], remove: true, says: "plan: delete: 3 instances; volumes are kept" },
   {
-    there: [
+    existing: [healthyClusterFixture()],
+    remove: true,
+    expectedMessage: "plan: delete: 3 instances; volumes are kept",
+  },
+  {
+    existing: [
       healthyClusterFixture(),
       ...Array.from({ length: 12 }, (_, i) => resourceFixture("MySQLBackup", {}, `nightly-${i}`)),
     ],
     remove: true,
-    says: "plan: delete: 3 instances; volumes and 12 backups are kept",
+    expectedMessage: "plan: delete: 3 instances; volumes and 12 backups are kept",
   },
   {
     create: resourceFixture("MySQLBackupSchedule", { schedule: "0 2 30 2 *" }),
-    says: "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Use a value such as 30 2 * * *.",
+    expectedMessage:
+      "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Use a value such as 30 2 * * *.",
   },
   {
     create: clusterFixture({ topology: "async" }),
-    says: "advice: with topology async, a failover can lose the most recent commits.",
+    expectedMessage: "advice: with topology async, a failover can lose the most recent commits.",
   },
 ];

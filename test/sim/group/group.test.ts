@@ -25,8 +25,8 @@ function maybeInjectFault(simulation: GroupReplicationSimulation, chance: Random
   if (what < 0.03) simulation.kill(node);
   else if (what < 0.07) simulation.start(node);
   else if (what < 0.08) for (const one of simulation.nodes) simulation.kill(one);
-  else if (what < 0.09) simulation.cut = new Set([node]);
-  else if (what < 0.11) simulation.cut.clear();
+  else if (what < 0.09) simulation.partitioned = new Set([node]);
+  else if (what < 0.11) simulation.partitioned.clear();
   else simulation.write(true);
 }
 
@@ -39,7 +39,7 @@ function runSchedule(seed: number, size: number): GroupReplicationSimulation {
     maybeInjectFault(simulation, chance);
     simulation.write();
   });
-  simulation.cut.clear();
+  simulation.partitioned.clear();
   for (const node of simulation.nodes) if (!node.isUp) simulation.start(node);
   run(simulation, 40_000, () => simulation.write());
   return simulation;
@@ -52,7 +52,7 @@ test.each([3, 5])(
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const simulation = runSchedule(seed, size);
       const orders = simulation.nodes.map(
-        (node) => `${node.id} ${simulation.getMemberState(node)} ${JSON.stringify(node.order)}`,
+        (node) => `${node.id} ${simulation.getMemberState(node)} ${JSON.stringify(node.lastAction)}`,
       );
       expect(isHealthy(simulation), `seed ${seed}: ${orders.join("; ")}`).toBe(true);
       const primary = simulation.primary();
@@ -61,7 +61,7 @@ test.each([3, 5])(
         [...simulation.acknowledged].filter((n) => !held.has(n)),
         `seed ${seed}`,
       ).toEqual([]);
-      bootstraps += simulation.foundings.length;
+      bootstraps += simulation.bootstraps.length;
     }
     // The faults must be hard enough to matter.
     expect(bootstraps).toBeGreaterThan(2 * SEEDS);

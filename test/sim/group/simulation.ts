@@ -52,8 +52,8 @@ export class SimulatedGroupMember {
   isCopying = false;
   awaySince: number | undefined;
   asks: GroupBootstrapRequest | undefined;
-  heard = new Map<string, ReceivedGroupReport>();
-  order: GroupAction | undefined;
+  peerReports = new Map<string, ReceivedGroupReport>();
+  lastAction: GroupAction | undefined;
 
   constructor(readonly id: string) {}
 
@@ -78,11 +78,11 @@ export class GroupReplicationSimulation {
   readonly nodes: SimulatedGroupMember[];
   /** The transactions for which clients received OK. */
   readonly acknowledged = new Set<number>();
-  readonly foundings: { readonly by: string; readonly term: number }[] = [];
+  readonly bootstraps: { readonly memberId: string; readonly term: number }[] = [];
   /** Members that can reach only each other. */
-  cut = new Set<SimulatedGroupMember>();
+  partitioned = new Set<SimulatedGroupMember>();
   initialised = false;
-  private next = 1;
+  private nextTransaction = 1;
 
   constructor(
     size: number,
@@ -91,12 +91,12 @@ export class GroupReplicationSimulation {
     this.nodes = Array.from({ length: size }, (_, at) => new SimulatedGroupMember(`shop-${at}.${at}`));
   }
 
-  reaches = (a: SimulatedGroupMember, b: SimulatedGroupMember): boolean =>
-    b.isUp && a.isUp && this.cut.has(a) === this.cut.has(b);
+  canReach = (a: SimulatedGroupMember, b: SimulatedGroupMember): boolean =>
+    b.isUp && a.isUp && this.partitioned.has(a) === this.partitioned.has(b);
 
   kill(node: SimulatedGroupMember): void {
     Object.assign(node, { isUp: false, memory: new Set(), asks: undefined, group: undefined });
-    node.heard.clear();
+    node.peerReports.clear();
   }
 
   start(node: SimulatedGroupMember): void {
@@ -123,7 +123,7 @@ export class GroupReplicationSimulation {
     group: SimulatedReplicationGroup,
     node: SimulatedGroupMember,
   ): SimulatedGroupMember[] =>
-    group.members.filter((other) => other.group === group && (other === node || this.reaches(node, other)));
+    group.members.filter((other) => other.group === group && (other === node || this.canReach(node, other)));
   private isMajority = (group: SimulatedReplicationGroup, part: readonly SimulatedGroupMember[]): boolean =>
     2 * part.length > group.members.length;
 
@@ -132,7 +132,7 @@ export class GroupReplicationSimulation {
     return this.nodes.find((node) => {
       const inside =
         node.group && this.listReachable(node.group, node).filter((one) => this.getMemberState(one) === "in");
-      return this.getMemberState(node) === "in" && inside?.[0] === node && node.order?.do === "open";
+      return this.getMemberState(node) === "in" && inside?.[0] === node && node.lastAction?.do === "open";
     });
   }
 
@@ -140,7 +140,7 @@ export class GroupReplicationSimulation {
   write(dies = false): void {
     const primary = this.primary();
     if (!primary?.group) return;
-    const n = this.next++;
+    const n = this.nextTransaction++;
     primary.group.log.add(n);
     for (const other of this.listReachable(primary.group, primary)) this.deliver(primary.group, other);
     if (dies) return this.kill(primary);
@@ -201,42 +201,48 @@ export class GroupReplicationSimulation {
   private broadcastReport(node: SimulatedGroupMember): void {
     const report = this.buildReport(node);
     for (const other of this.nodes) {
-      if (other === node || !this.reaches(node, other) || this.random() < 0.1) continue;
-      const before = other.heard.get(node.id);
+      if (other === node || !this.canReach(node, other) || this.random() < 0.1) continue;
+      const before = other.peerReports.get(node.id);
       const isSame = before?.standing === report.standing && before.has === report.has;
-      const since = isSame ? before.since : this.now;
-      other.heard.set(node.id, { ...report, at: this.now, since });
+      const changedAt = isSame ? before.changedAt : this.now;
+      other.peerReports.set(node.id, { ...report, receivedAt: this.now, changedAt });
     }
   }
 
-  private get wanted(): DesiredGroupState {
+  private get desiredState(): DesiredGroupState {
     const members = this.nodes.map(({ id }) => getInstanceName(id));
-    return { members, initialised: this.initialised, stopped: false, lacksBackup: false, published: "" };
+    return {
+      members,
+      initialised: this.initialised,
+      stopped: false,
+      awaitsRestore: false,
+      lastObservedGtids: "",
+    };
   }
 
   private tickAgent(node: SimulatedGroupMember): void {
-    const { now, wanted } = this;
-    const others = [...node.heard.values()];
-    const agreement = decideBootstrapVote(this.buildReport(node), others, now);
+    const { now, desiredState: desired } = this;
+    const peerReports = [...node.peerReports.values()];
+    const agreement = decideBootstrapVote(this.buildReport(node), peerReports, now);
     if (agreement) this.persistVote(node, agreement);
-    const self = this.buildReport(node);
-    if (self.standing === "in" && node.group) {
-      const { term, view, members } = node.group;
-      const seen = { term, view, lists: members.map(({ id }) => id) };
-      node.last = computeLastGroup(node.last, seen, { others, wanted, now });
+    const ownReport = this.buildReport(node);
+    if (ownReport.standing === "in" && node.group) {
+      const { term, view: viewNumber, members } = node.group;
+      const seen = { term, viewNumber, listedMembers: members.map(({ id }) => id) };
+      node.last = computeLastGroup(node.last, seen, { peerReports, desired, now });
       node.term = Math.max(node.term, term);
     }
     const isExpelled = node.group !== undefined && !node.group.members.includes(node);
-    node.order = decideGroupAction({ self, others, wanted, now, expelled: isExpelled });
-    this.execute(node, node.order);
+    node.lastAction = decideGroupAction({ ownReport, peerReports, desired, now, expelled: isExpelled });
+    this.execute(node, node.lastAction);
   }
 
-  private persistVote(node: SimulatedGroupMember, { term, to, group }: GroupBootstrapVote): void {
-    Object.assign(node, { term, agreedTo: to, last: group });
+  private persistVote(node: SimulatedGroupMember, { term, candidate, group }: GroupBootstrapVote): void {
+    Object.assign(node, { term, agreedTo: candidate, last: group });
   }
 
   private execute(node: SimulatedGroupMember, order: GroupAction): void {
-    if (order.do === "ask") {
+    if (order.do === "requestVotes") {
       this.persistVote(node, buildBootstrapVote(node.id, order.request.term));
       node.asks = order.request;
     }
@@ -255,12 +261,12 @@ export class GroupReplicationSimulation {
     if (other) throw new Error(`${node.id} bootstrapped a second group while ${other.id} was in one`);
     node.group = { term, view: 1, members: [node], log: new Set([...node.disk, ...node.memory]) };
     Object.assign(node, { asks: undefined, joinsUntil: this.now + 1_000, awaySince: undefined });
-    this.foundings.push({ by: node.id, term });
+    this.bootstraps.push({ memberId: node.id, term });
     this.initialised = true;
   }
 
   private join(node: SimulatedGroupMember): void {
-    const seed = this.nodes.find((one) => this.reaches(node, one) && this.getMemberState(one) === "in");
+    const seed = this.nodes.find((one) => this.canReach(node, one) && this.getMemberState(one) === "in");
     if (!seed?.group || seed.group.members.includes(node)) return;
     const { group } = seed;
     // A member clones only after a long absence, when the others have flushed everything that it has.

@@ -9,7 +9,7 @@ const status: MySQLClusterStatus = {
   members: [{ name: "shop-0", role: "primary", ready: true, disk: { free: "0Gi", total: "100Gi" } }],
 };
 const announced = (donor: "replica" | "primary", config = {}) =>
-  formatCloneEstimate({ copies: 1, size: "200Gi", status, donor, config });
+  formatCloneEstimate({ cloneCount: 1, volumeSize: "200Gi", status, donor, config });
 
 test.each(["replica", "primary"] as const)(
   "the plan estimates a clone from a %s with the agents' bandwidth limit",

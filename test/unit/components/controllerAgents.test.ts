@@ -33,13 +33,13 @@ beforeAll(async () => {
   const api: AgentApi = {
     status: () => status,
     putIntent: failUnexpectedCall,
-    generation: () => 1,
-    transfer: (body) => (handlers.transfer ?? failUnexpectedCall)(body),
+    intentGeneration: () => 1,
+    switchover: (body) => (handlers.switchover ?? failUnexpectedCall)(body),
     membersPort: () => undefined,
-    raft: failUnexpectedCall,
+    handlePeerMessage: failUnexpectedCall,
     publish: failUnexpectedCall,
     recover: failUnexpectedCall,
-    renew: (bundle, sha256) => (handlers.renew ?? failUnexpectedCall)(bundle, sha256),
+    upgradeAgent: (bundle, sha256) => (handlers.upgradeAgent ?? failUnexpectedCall)(bundle, sha256),
   };
   const certificates = { current: () => own, onChange: () => undefined };
   const app = createAgentApiApp(api, () => true);
@@ -54,11 +54,11 @@ test("the agent client reads a member's status", async () => {
 });
 
 test("a switchover request is accepted, or rejected with the agent's reason", async () => {
-  handlers = { transfer: () => ({ accepted: true, term: 7 }) };
+  handlers = { switchover: () => ({ accepted: true, term: 7 }) };
   const wanted = { reason: "rolling restart" };
   expect(await agents.transfer(address, credentials, wanted)).toEqual({ accepted: true, term: 7 });
   const refusal = { accepted: false, reason: "shop-1 lags by 4 s" } as const;
-  handlers = { transfer: () => refusal };
+  handlers = { switchover: () => refusal };
   expect(await agents.transfer(address, credentials, wanted)).toEqual(refusal);
 });
 
@@ -67,7 +67,7 @@ test("a bundle of several megabytes arrives intact with its checksum", async () 
   const sha256 = createHash("sha256").update(code).digest("hex");
   let got: string | undefined;
   handlers = {
-    renew: async (bundle, named): Promise<AgentUpdateResponse> => {
+    upgradeAgent: async (bundle, named): Promise<AgentUpdateResponse> => {
       got = `${createHash("sha256").update(bundle).digest("hex")} ${named}`;
       return { sha256, restarts: true };
     },
@@ -82,7 +82,7 @@ test("a bundle of several megabytes arrives intact with its checksum", async () 
 test.each([409, 422, 503] as const)(
   "a bundle rejected with status %i produces the agent's reason",
   async (code) => {
-    handlers = { renew: async () => ({ status: code, reason: "the bundle does not start" }) };
+    handlers = { upgradeAgent: async () => ({ status: code, reason: "the bundle does not start" }) };
     const bundle = { code: Buffer.from("x"), sha256: "0" };
     await expect(agents.upgradeAgent(address, credentials, bundle)).rejects.toThrow(
       "the bundle does not start",

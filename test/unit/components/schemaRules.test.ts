@@ -7,14 +7,17 @@ import { UNLISTED_SCHEMA_CASES } from "../../samples/admission/unlistedSchemaCas
 import { SCHEMA_REJECTION_CASES } from "../../samples/admission/schemaCases";
 import { listSchemaRules } from "../../samples/admission/schemaRules";
 
-const CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].map(({ create, there = [], says }) => ({
-  kind: (create ?? there[0])?.kind,
-  says,
-}));
+const CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].map(
+  ({ create, existing = [], expectedMessage }) => ({
+    kind: (create ?? existing[0])?.kind,
+    expectedMessage,
+  }),
+);
 
 test("every rule of the schemas has a case", () => {
   const uncovered = listSchemaRules().filter(
-    (rule) => !CASES.some(({ kind, says }) => kind === rule.kind && rule.pattern.test(says)),
+    (rule) =>
+      !CASES.some(({ kind, expectedMessage }) => kind === rule.kind && rule.pattern.test(expectedMessage)),
   );
   expect(uncovered.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([]);
 });

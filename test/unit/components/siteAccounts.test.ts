@@ -14,7 +14,7 @@ import {
   type SiteAgents,
 } from "../../kit/controller/siteAccountsHarness";
 
-let w: SiteAccountsHarness;
+let harness: SiteAccountsHarness;
 let inspectionError: Error | undefined;
 const mysql = new Map<string, DesiredUser>();
 
@@ -22,7 +22,7 @@ const simulateAgent = (site: AccountSite): SiteAgents => ({
   accounts: async () => ({ isComplete: false, users: [], databases: [] }),
   putPasswords: async () => ({ since: "", known: 0 }),
   async putAccounts(_address, _credentials, { users, handover }) {
-    if (site !== w.writer) throw new Error("not writable");
+    if (site !== harness.writableSite) throw new Error("not writable");
     const states = users.map((user) => {
       const found = mysql.get(user.name);
       if (found && !user.adopt && !isOwnedBy(found.owner, user, handover))
@@ -39,14 +39,14 @@ const simulateAgent = (site: AccountSite): SiteAgents => ({
       const found = mysql.get(name);
       return found ? [{ ...found, owner, recordedOwner: found.owner }] : [];
     });
-    return { isWritable: site === w.writer, users, databases: [] };
+    return { isWritable: site === harness.writableSite, users, databases: [] };
   },
 });
 
 function createSites(isRemote: boolean): void {
   mysql.clear();
   inspectionError = undefined;
-  w = new SiteAccountsHarness(
+  harness = new SiteAccountsHarness(
     {
       east: { agents: simulateAgent("east"), clusterId: "e" },
       west: { agents: simulateAgent("west"), clusterId: "w" },
@@ -59,17 +59,17 @@ const isAccepted = (password: string) =>
   mysql.get("api")?.hashes.some((hash) => matchesPasswordHash(hash, password));
 
 async function settle(sites: readonly AccountSite[] = ACCOUNT_SITES): Promise<void> {
-  for (let round = 0; round < 4; round++) for (const site of sites) await w.reconcile(site);
+  for (let round = 0; round < 4; round++) for (const site of sites) await harness.reconcile(site);
 }
 
 async function applyAtBothSites(spec: object = {}): Promise<void> {
-  for (const site of ACCOUNT_SITES) w.apply(`MySQLUser ${site}/api`, spec);
+  for (const site of ACCOUNT_SITES) harness.apply(`MySQLUser ${site}/api`, spec);
   await settle();
 }
 
 async function promote(site: AccountSite, running?: readonly AccountSite[]): Promise<void> {
-  w.writer = site;
-  w.restartController();
+  harness.writableSite = site;
+  harness.restartController();
   await settle(running);
 }
 
@@ -85,22 +85,22 @@ describe.each([
       const { hashes } = mysql.get("api")!;
       await promote(site);
       expect(mysql.get("api")).toMatchObject({ owner: `${site}/api`, hashes });
-      expect(w.find(`MySQLUser ${site}/api`)?.status).not.toHaveProperty("counterpart");
-      const previous = w.readSecret(`${site}/api-mysql`);
-      w.advanceHours(49);
+      expect(harness.find(`MySQLUser ${site}/api`)?.status).not.toHaveProperty("counterpart");
+      const previous = harness.readSecret(`${site}/api-mysql`);
+      harness.advanceHours(49);
       await settle();
-      const current = w.readSecret("east/api-mysql");
+      const current = harness.readSecret("east/api-mysql");
       expect(current).not.toBe(previous);
-      expect(w.readSecret("west/api-mysql")).toBe(current);
+      expect(harness.readSecret("west/api-mysql")).toBe(current);
       expect([previous, current].map(isAccepted)).toEqual([true, true]);
       for (const one of ACCOUNT_SITES)
-        expect(w.describeStatus(`MySQLUser ${one}/api`)).toMatch(/^AsExpected/);
+        expect(harness.describeStatus(`MySQLUser ${one}/api`)).toMatch(/^AsExpected/);
     }
   });
 
   test("keep a password that was rotated just before the promotion, even if the first inspection fails", async () => {
     await applyAtBothSites({ rotate: "48h" });
-    w.advanceHours(49);
+    harness.advanceHours(49);
     await settle(["east"]);
     const { hashes } = mysql.get("api")!;
     inspectionError = new Error("timed out");
@@ -108,30 +108,32 @@ describe.each([
     inspectionError = undefined;
     await settle(["west"]);
     expect(mysql.get("api")).toMatchObject({ owner: "west/api", hashes });
-    expect(w.readSecret("west/api-mysql")).toBe(w.readSecret("east/api-mysql"));
+    expect(harness.readSecret("west/api-mysql")).toBe(harness.readSecret("east/api-mysql"));
   });
 
   test("hand the account over after the source has been deleted", async () => {
     await applyAtBothSites();
     const { hashes } = mysql.get("api")!;
-    await w.kube.delete(buildRemoteClusterRef("east"));
+    await harness.kube.delete(buildRemoteClusterRef("east"));
     await promote("west", ["west"]);
     expect(mysql.get("api")).toMatchObject({ owner: "west/api", hashes });
   });
 
   test("never share a supplied password, report a difference, and overlap the two after a promotion", async () => {
-    for (const site of ACCOUNT_SITES) w.putSecret(`${site}/own`, { password: "first" }, "api");
+    for (const site of ACCOUNT_SITES) harness.putSecret(`${site}/own`, { password: "first" }, "api");
     await applyAtBothSites({ password: { secretName: "own" } });
-    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^AsExpected/);
+    expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^AsExpected/);
     expect(mysql.get("api")?.sealedLogin).toBeUndefined();
-    w.putSecret("west/own", { password: "second" }, "api");
+    harness.putSecret("west/own", { password: "second" }, "api");
     await settle();
-    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^DiffersFromSource: The password in Secret own/);
-    expect(w.readSecret("west/api-mysql")).toBe("first");
+    expect(harness.describeStatus("MySQLUser west/api")).toMatch(
+      /^DiffersFromSource: The password in Secret own/,
+    );
+    expect(harness.readSecret("west/api-mysql")).toBe("first");
     await promote("west");
     expect(["first", "second"].map(isAccepted)).toEqual([true, true]);
-    expect(w.describeStatus("MySQLUser east/api")).toMatch(/^DiffersFromSource/);
-    w.advanceHours(25);
+    expect(harness.describeStatus("MySQLUser east/api")).toMatch(/^DiffersFromSource/);
+    harness.advanceHours(25);
     await settle();
     expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
   });
@@ -141,55 +143,57 @@ describe("a resource of the replica cluster", () => {
   beforeEach(() => createSites(false));
 
   test("publishes no password of its own while the source's may still arrive", async () => {
-    w.apply("MySQLUser west/api");
+    harness.apply("MySQLUser west/api");
     await settle();
-    expect(w.readSecret("west/api-mysql")).toBe("");
-    w.advanceHours(1);
+    expect(harness.readSecret("west/api-mysql")).toBe("");
+    harness.advanceHours(1);
     await settle();
-    const password = w.readSecret("west/api-mysql");
+    const password = harness.readSecret("west/api-mysql");
     await promote("west");
     expect(isAccepted(password)).toBe(true);
   });
 
   test("is deleted at once and drops nothing, not even after a promotion", async () => {
     await applyAtBothSites();
-    w.delete("MySQLUser west/api");
-    await w.reconcile("west");
-    const stored = w.find("MySQLUser west/api");
+    harness.delete("MySQLUser west/api");
+    await harness.reconcile("west");
+    const stored = harness.find("MySQLUser west/api");
     expect(stored?.metadata.finalizers ?? []).toEqual([]);
-    if (stored) await w.kube.delete(toObjectRef(stored));
+    if (stored) await harness.kube.delete(toObjectRef(stored));
     await promote("west");
-    expect(isAccepted(w.readSecret("east/api-mysql"))).toBe(true);
+    expect(isAccepted(harness.readSecret("east/api-mysql"))).toBe(true);
   });
 
   test("reports that the source has dropped its account", async () => {
     await applyAtBothSites();
-    w.delete("MySQLUser east/api");
+    harness.delete("MySQLUser east/api");
     await settle();
-    expect(w.describeStatus("MySQLUser west/api")).toMatch(/^NotReplicated: .* a promotion would create it/);
+    expect(harness.describeStatus("MySQLUser west/api")).toMatch(
+      /^NotReplicated: .* a promotion would create it/,
+    );
   });
 
   test("with agents of an earlier release asks for an update, and is applied after a promotion", async () => {
     inspectionError = new AgentTooOldError("too old");
-    w.apply("MySQLUser west/api");
+    harness.apply("MySQLUser west/api");
     await settle();
-    expect(w.describeStatus("MySQLUser west/api")).toContain("spec.update.agent: now");
+    expect(harness.describeStatus("MySQLUser west/api")).toContain("spec.update.agent: now");
     await promote("west");
-    expect(isAccepted(w.readSecret("west/api-mysql"))).toBe(true);
+    expect(isAccepted(harness.readSecret("west/api-mysql"))).toBe(true);
   });
 });
 
 describe("tenants", () => {
   async function declare(isRemote: boolean, atSource: string, atReplica: string): Promise<void> {
     createSites(isRemote);
-    w.applyCluster("east", { allowedNamespaces: ["a", "b"], trustedNamespaces: ["west", "ops-east"] });
-    w.applyCluster("west", {
+    harness.applyCluster("east", { allowedNamespaces: ["a", "b"], trustedNamespaces: ["west", "ops-east"] });
+    harness.applyCluster("west", {
       allowedNamespaces: ["a", "b", "east", "ops-east"],
       trustedNamespaces: ["ops-west"],
     });
-    w.apply(`MySQLUser ${atSource}`, { name: "api", clusterNamespace: "east" });
-    w.apply(`MySQLUser ${atReplica}`, { name: "api", clusterNamespace: "west" });
-    w.advanceHours(1);
+    harness.apply(`MySQLUser ${atSource}`, { name: "api", clusterNamespace: "east" });
+    harness.apply(`MySQLUser ${atReplica}`, { name: "api", clusterNamespace: "west" });
+    harness.advanceHours(1);
     await settle();
   }
 
@@ -202,18 +206,20 @@ describe("tenants", () => {
     ["a/api", "west/api", false],
   ])("the password and account of %s pass to %s: %s", async (atSource, atReplica, passes) => {
     await declare(false, atSource, atReplica);
-    expect(isAccepted(w.readSecret(`${atReplica}-mysql`))).toBe(passes);
-    expect(w.readSecret(`${atReplica}-mysql`, "password-hashes").includes(mysql.get("api")!.hashes[0])).toBe(
-      passes,
-    );
+    expect(isAccepted(harness.readSecret(`${atReplica}-mysql`))).toBe(passes);
+    expect(
+      harness.readSecret(`${atReplica}-mysql`, "password-hashes").includes(mysql.get("api")!.hashes[0]),
+    ).toBe(passes);
     await promote("west");
     expect(mysql.get("api")?.owner).toBe(passes ? atReplica : atSource);
   });
 
   test("a tenant learns nothing from a trusted namespace of the same name in another Kubernetes cluster", async () => {
     await declare(true, "east/api", "east/standby");
-    expect(isAccepted(w.readSecret("east/standby-mysql"))).toBe(false);
-    expect(w.readSecret("east/standby-mysql", "password-hashes")).not.toContain(mysql.get("api")!.hashes[0]);
+    expect(isAccepted(harness.readSecret("east/standby-mysql"))).toBe(false);
+    expect(harness.readSecret("east/standby-mysql", "password-hashes")).not.toContain(
+      mysql.get("api")!.hashes[0],
+    );
   });
 
   test.each([undefined, "a/shop"])(
@@ -221,8 +227,8 @@ describe("tenants", () => {
     async (replicatedFrom) => {
       await declare(false, "a/api", "b/api");
       await promote("west");
-      w.kube.put({
-        ...w.find("MySQLUser b/api"),
+      harness.kube.put({
+        ...harness.find("MySQLUser b/api"),
         status: { counterpart: "a/api", replicatedFrom },
       } as AccountResource);
       await settle();
@@ -234,13 +240,13 @@ describe("tenants", () => {
     await declare(false, "a/api", "b/api");
     mysql.set("api", { ...mysql.get("api")!, owner: "b/api" });
     await settle(["west"]);
-    expect(isAccepted(w.readSecret("b/api-mysql"))).toBe(false);
+    expect(isAccepted(harness.readSecret("b/api-mysql"))).toBe(false);
   });
 
   test("no password is shared after the source has withdrawn its consent", async () => {
     createSites(false);
-    w.applyCluster("east", { trustedNamespaces: [] });
+    harness.applyCluster("east", { trustedNamespaces: [] });
     await applyAtBothSites();
-    expect(w.readSecret("west/api-mysql")).toBe("");
+    expect(harness.readSecret("west/api-mysql")).toBe("");
   });
 });

@@ -35,7 +35,7 @@ async function switchOverWithFault(fault: Fault, at: number): Promise<string | u
     return true;
   };
   for (const site of [a, b])
-    site.intercept = (sql, execute) => {
+    site.interceptStatement = (sql, execute) => {
       if (site.acceptsWrites) acknowledged.push(site.commit());
       site.replicateFrom(site === a ? b : a);
       if (fault === "MySQL refuses a statement" && strikes(sql)) throw createMysqlError(1205);
@@ -66,10 +66,10 @@ async function switchOverWithFault(fault: Fault, at: number): Promise<string | u
   await vi.advanceTimersByTimeAsync(SETTLE_MS);
   expect([a, b].filter((site) => site.acceptsWrites).length, `writers after ${failed}`).toBe(1);
   if (a.acceptsWrites)
-    expect(await switchOverSites(a, { leader: b, clusterId: b.id }), failed).toEqual({ is: "done" });
+    expect(await switchOverSites(a, { leader: b, clusterId: b.id }), failed).toEqual({ kind: "done" });
   expect([a.readOnly, a.offline, b.acceptsWrites, hadTwoWriters], failed).toEqual([true, false, true, false]);
   expect(
-    acknowledged.filter((gtid) => !b.log.has(gtid)),
+    acknowledged.filter((gtid) => !b.transactions.has(gtid)),
     failed,
   ).toEqual([]);
   return failed;
@@ -90,7 +90,7 @@ test("a forced promotion completes on retry whichever statement fails", async ()
   for (let at = 0; at === failed.length; at++) {
     const { b } = await start();
     let step = 0;
-    b.intercept = (sql, execute) => {
+    b.interceptStatement = (sql, execute) => {
       const rows = execute();
       if (step++ !== at) return rows;
       failed.push(sql);
@@ -106,9 +106,9 @@ test("refuses a switchover to a replica that has transactions which the writer h
   const { a, b } = await start();
   const lost = a.commit();
   b.replicateFrom(a);
-  a.log.delete(lost);
+  a.transactions.delete(lost);
   expect(await switchOverSites(a, { leader: b, clusterId: b.id })).toEqual({
-    is: "putBack",
+    kind: "aborted",
     reason: expect.stringContaining(`has 1 transaction that its source has lost (${lost})`),
   });
   expect([a.acceptsWrites, b.acceptsWrites]).toEqual([true, false]);
@@ -121,42 +121,42 @@ test("closes an open leader when it learns that the rows name another writer", a
   expect(b.acceptsWrites).toBe(true);
   b.server.clusterIds = [b.id];
   await vi.advanceTimersByTimeAsync(SETTLE_MS);
-  expect([b.readOnly, b.offline, b.keeper.status?.phase]).toEqual([true, false, "follows"]);
+  expect([b.readOnly, b.offline, b.roleManager.status?.phase]).toEqual([true, false, "follows"]);
 });
 
 // The search is exhaustive, so it can exceed the default time limit on a busy machine.
 test("no order of switchover steps, failovers, forced promotions and re-creations opens both sites", async () => {
   type Event = (own: SimulatedSite, peer: SimulatedSite) => unknown;
-  const epochOf = (site: SimulatedSite): number => site.keeper.status?.epoch ?? 0;
+  const getEpoch = (site: SimulatedSite): number => site.roleManager.status?.epoch ?? 0;
   const events: Record<string, Event> = {
     close: (own) => own.order({ do: "close", forMs: 500 }),
-    give: (own, peer) => epochOf(own) < 2 && own.order({ do: "give", to: peer.id }),
+    give: (own, peer) => getEpoch(own) < 2 && own.order({ do: "give", to: peer.id }),
     replicate: (own, peer) => own.replicateFrom(peer),
     wait: () => vi.advanceTimersByTimeAsync(1_000),
     elect: (own) => own.elect(),
     delete(own) {
       own.isUp = false;
-      own.server.deposed = undefined;
+      own.server.demotionNotice = undefined;
       own.myCnf = formatWriterEpochLine(Infinity);
     },
     force: (own, peer) =>
       !peer.isUp &&
-      own.keeper.status?.phase === "follows" &&
-      epochOf(own) < 2 &&
-      own.order({ do: "take", epoch: epochOf(own) + 1 }),
+      own.roleManager.status?.phase === "follows" &&
+      getEpoch(own) < 2 &&
+      own.order({ do: "take", epoch: getEpoch(own) + 1 }),
     async establish(site, peer) {
-      const own = site.keeper.status;
-      if (own?.phase !== "unconfirmed") return;
+      const localStatus = site.roleManager.status;
+      if (localStatus?.phase !== "unconfirmed") return;
       const role = decideSiteRole({
-        own,
-        ownIds: [site.id],
+        localStatus,
+        localIds: [site.id],
         minimumWriterEpoch: parseWriterEpochLine(site.myCnf),
         hasReplicaOf: true,
-        peer: peer.keeper.status,
+        peerStatus: peer.roleManager.status,
         peerId: peer.id,
       });
-      if (role.is === "deposed") site.keeper.recordDemotion(role.by);
-      if (role.is === "writer") await site.order({ do: "reopen", confirmedEpoch: own.epoch });
+      if (role.kind === "deposed") site.roleManager.recordDemotion(role.notice);
+      if (role.kind === "writer") await site.order({ do: "reopen", confirmedEpoch: localStatus.epoch });
     },
   };
   const choices = Object.keys(events).flatMap((name) => [["a", name] as const, ["b", name] as const]);
@@ -170,11 +170,16 @@ test("no order of switchover steps, failovers, forced promotions and re-creation
     }
     expect(a.acceptsWrites && b.acceptsWrites, path.join(" ")).toBe(false);
     const state = JSON.stringify(
-      [a, b].map((site) => [[...site.log.values()], site.keeper.status?.phase, epochOf(site), site.myCnf]),
+      [a, b].map((site) => [
+        [...site.transactions.values()],
+        site.roleManager.status?.phase,
+        getEpoch(site),
+        site.myCnf,
+      ]),
     );
     if (!seen.has(state)) paths.push(...choices.map((choice) => [...path, choice]));
     seen.add(state);
-    phases.add(a.keeper.status?.phase);
+    phases.add(a.roleManager.status?.phase);
   }
   expect([...phases]).toEqual(expect.arrayContaining(["closed", "follows", "unconfirmed", "returns"]));
 }, 300_000);

@@ -22,7 +22,7 @@ test.each(["router", "proxysql"] as const)(
     await harness.createReadyCluster();
     const before = readAppSecret(harness);
     harness.applySpec({ proxy: { type } });
-    await harness.run();
+    await harness.reconcile();
     expect(readAppSecret(harness)).toEqual({
       ...before,
       "split-host": HOST,
@@ -32,7 +32,7 @@ test.each(["router", "proxysql"] as const)(
       "split-jdbc-url": before["jdbc-url"]?.replace(":3306", ":3308"),
     });
     harness.applySpec({ proxy: { type: "haproxy" } });
-    await harness.run();
+    await harness.reconcile();
     expect(readAppSecret(harness)).toEqual(before);
   },
 );
@@ -43,7 +43,7 @@ test("the split URLs follow the password, and avoid an unrelated Service with th
   await harness.createReadyCluster(ROUTER);
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-app" };
   await harness.kube.patch(ref, { data: { password: btoa("new") } });
-  await harness.run();
+  await harness.reconcile();
   expect(readAppSecret(harness)["split-uri"]).toBe(
     "mysql://app:new@shop-proxy.retail.svc.cluster.local:3308/app",
   );
@@ -51,18 +51,18 @@ test("the split URLs follow the password, and avoid an unrelated Service with th
 
 test("a MySQLUser's Secret has each connection string for port 3308 while the cluster has that port", async () => {
   const harness = new AccountsTestHarness();
-  const { places } = harness.controller;
+  const { clusterRegistry } = harness.controller;
   harness.applyUser("api", {});
   await harness.reconcile();
   const before = harness.readSecret("api-mysql");
-  const access = places.get("retail/shop")!;
-  places.update("retail/shop", { ...access, split: { host: HOST, port: 3308 } });
+  const access = clusterRegistry.get("retail/shop")!;
+  clusterRegistry.update("retail/shop", { ...access, splitAddress: { host: HOST, port: 3308 } });
   await harness.reconcile();
   const after = harness.readSecret("api-mysql");
   expect(after).toMatchObject(before);
   for (const key of ["host", "port", "uri", "node-url", "jdbc-url", "go-dsn", "python-url", "php-dsn"])
     expect(after[`split-${key}`]).toBe(before[key]?.replace(/\b3306\b/, "3308"));
-  places.update("retail/shop", access);
+  clusterRegistry.update("retail/shop", access);
   await harness.reconcile();
   expect(harness.readSecret("api-mysql")).toEqual(before);
 });

@@ -34,26 +34,26 @@ afterAll(() => {
   server.close();
 });
 
-class Quiet implements KubeWatchSource {
-  readonly from: string[] = [];
+class IdleWatchSource implements KubeWatchSource {
+  readonly resourceVersions: string[] = [];
 
   async page(): Promise<KubeListPage> {
     return { items: [], resourceVersion: "10" };
   }
 
-  watch(_query: KubeListQuery, from: string, heard: KubeWatchListener): Promise<void> {
-    this.from.push(from);
-    const stream = { what: "watch Pod", heard, silenceMs: SILENCE_MS };
+  watch(_query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void> {
+    this.resourceVersions.push(from);
+    const stream = { action: "watch Pod", listener, idleTimeoutMs: SILENCE_MS };
     return streamWatchEvents(new URL("/pods?watch=true", base), options, stream);
   }
 }
 
 async function watched(forMs: number) {
-  const quiet = new Quiet();
+  const quiet = new IdleWatchSource();
   const failed: string[] = [];
   const hooks = {
-    changed: () => undefined,
-    failed: (_query: KubeListQuery, error: unknown) => void failed.push((error as Error).message),
+    onChange: () => undefined,
+    onError: (_query: KubeListQuery, error: unknown) => void failed.push((error as Error).message),
   };
   const informer = new KubeInformer(quiet, { apiVersion: "v1", kind: "Pod" }, hooks);
   informer.start();
@@ -63,7 +63,7 @@ async function watched(forMs: number) {
     if (synced.length > 0 || informer.synced) synced.push(informer.synced);
   }
   informer.stop();
-  return { from: quiet.from, failed, synced };
+  return { from: quiet.resourceVersions, failed, synced };
 }
 
 test("an idle watch is reopened from the same resource version", async () => {

@@ -18,12 +18,15 @@ const PAGE = join(ROOT, "docs/admission.md");
 
 /** The cases that test/process/core/admission.test.ts runs. */
 const REJECTION_CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES, ...WEBHOOK_REJECTION_CASES];
-const listMessages = (cases: readonly AdmissionCase[]): readonly string[] => cases.map(({ says }) => says);
+const listMessages = (cases: readonly AdmissionCase[]): readonly string[] =>
+  cases.map(({ expectedMessage }) => expectedMessage);
 
 describe("every documented message has an API server test", () => {
-  test.each(ALL_REJECTION_ROWS)("$says", ({ says }) => expect(listMessages(REJECTION_CASES)).toContain(says));
-  test.each(ADMISSION_ADVICE_ROWS)("$says", ({ says }) =>
-    expect(listMessages(ADMISSION_WARNING_CASES)).toContain(says),
+  test.each(ALL_REJECTION_ROWS)("$says", ({ expectedMessage }) =>
+    expect(listMessages(REJECTION_CASES)).toContain(expectedMessage),
+  );
+  test.each(ADMISSION_ADVICE_ROWS)("$says", ({ expectedMessage }) =>
+    expect(listMessages(ADMISSION_WARNING_CASES)).toContain(expectedMessage),
   );
 });
 
@@ -34,14 +37,16 @@ test("every documented webhook message has a unit test", () => {
     .join("\n");
   const inSchema = listMessages([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]);
   const untested = [...ALL_REJECTION_ROWS, ...ADMISSION_ADVICE_ROWS].filter(
-    ({ says }) => !inSchema.includes(says) && !units.includes(withoutValues(extractRuleText(says))),
+    ({ expectedMessage }) =>
+      !inSchema.includes(expectedMessage) && !units.includes(withoutValues(extractRuleText(expectedMessage))),
   );
-  expect(untested.map(({ says }) => says)).toEqual([]);
+  expect(untested.map(({ expectedMessage }) => expectedMessage)).toEqual([]);
 });
 
 /** Extracts the rule from a message: "spec.x: is reserved; got y. Remove it." gives "is reserved". */
-function extractRuleText(says: string): string {
-  const [, words = ""] = /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(says) ?? [];
+function extractRuleText(expectedMessage: string): string {
+  const [, words = ""] =
+    /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(expectedMessage) ?? [];
   return words;
 }
 
@@ -55,9 +60,10 @@ function withoutValues(text: string): string {
 const EXEMPT_MESSAGES = /spec\.type: .* got promote\./;
 
 test("every tested rejection rule is documented", () => {
-  const here = ALL_REJECTION_ROWS.map(({ says }) => extractRuleText(says));
+  const here = ALL_REJECTION_ROWS.map(({ expectedMessage }) => extractRuleText(expectedMessage));
   const missing = [...SCHEMA_REJECTION_CASES, ...WEBHOOK_REJECTION_CASES].filter(
-    ({ says }) => !EXEMPT_MESSAGES.test(says) && !here.some((rule) => says.includes(rule)),
+    ({ expectedMessage }) =>
+      !EXEMPT_MESSAGES.test(expectedMessage) && !here.some((rule) => expectedMessage.includes(rule)),
   );
   expect(listMessages(missing)).toEqual([]);
 });

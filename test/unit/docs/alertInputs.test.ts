@@ -21,7 +21,10 @@ async function scrapeController(
   sources: Partial<ControllerMetricSources> = {},
 ): Promise<string> {
   const cluster: MySQLCluster = { ...buildSampleCluster(), status: { term: 1 }, ...changes };
-  const text = await createTestControllerMetrics({ known: () => [cluster], ...sources }).registry.metrics();
+  const text = await createTestControllerMetrics({
+    cachedClusters: () => [cluster],
+    ...sources,
+  }).registry.metrics();
   return text.replaceAll(/namespace="retail",cluster="shop",?/g, "").replaceAll("{}", "");
 }
 
@@ -30,7 +33,7 @@ test("an agent omits the values that it does not know", async () => {
     status: () => buildSampleMemberStatus("shop-1"),
     history: () => EMPTY_MEMBER_HISTORY,
     canCommit: () => false,
-    waiting: () => undefined,
+    waitingCommits: () => undefined,
   }).text();
   expect(text).toContain("\nporpoise_primary 0\n");
   expect(text).not.toMatch(/^porpoise_(site_lag|commits_waiting|certificate|acknowledgement)/m);
@@ -70,7 +73,7 @@ test("the controller reports failed backups, schedules and failed accounts", asy
   const text = await scrapeController(
     {},
     {
-      backupHistory: () => ({ good: backup, failed: backup, expectedSinceMs: 9_000 }),
+      backupHistory: () => ({ lastSuccessful: backup, lastFailed: backup, expectedSinceMs: 9_000 }),
       failedAccounts: () => [{ kind: "MySQLUser" }, { kind: "MySQLUser" }],
     },
   );

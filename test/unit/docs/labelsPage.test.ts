@@ -19,7 +19,7 @@ const FOLDERS = [
 /** The pattern excludes the API version, porpoise.dev/v1. */
 const KEY = /\bporpoise\.dev\/[a-z][a-z-]+\b/g;
 
-const keysIn = (text: string): readonly string[] => [...text.matchAll(KEY)].map(([key]) => key);
+const extractKeys = (text: string): readonly string[] => [...text.matchAll(KEY)].map(([key]) => key);
 const sources = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
@@ -30,10 +30,10 @@ const sources = FOLDERS.flatMap((folder) =>
 const page = readFileSync(join(ROOT, "docs/labels.md"), "utf8");
 
 test("the labels page documents exactly the labels and annotations in use", () => {
-  const used = new Set(sources.flatMap(keysIn));
+  const used = new Set(sources.flatMap(extractKeys));
   const declared = Object.values({ ...LABEL, ...ANNOTATION }).filter((key) =>
     key.startsWith("porpoise.dev/"),
   );
   expect([...used]).toEqual(expect.arrayContaining(declared));
-  expect([...new Set(keysIn(page))].sort()).toEqual([...used].sort());
+  expect([...new Set(extractKeys(page))].sort()).toEqual([...used].sort());
 });

@@ -50,8 +50,8 @@ const sortByName = (some: readonly MetricDescription[]) =>
 
 test("the manual lists exactly the controller's metrics", async () => {
   const { registry } = createControllerMetrics({
-    depth: () => 0,
-    oldestMs: () => 0,
+    queueDepth: () => 0,
+    longestWaitMs: () => 0,
     watches: () => [],
     namespaces: () => [],
   });
@@ -70,8 +70,12 @@ test("the manual lists exactly the admission metrics", async () => {
 test("the metrics endpoint serves only Porpoise, process and Node.js metrics", async () => {
   const monitor = new HealthServer();
   monitor.addRegistry(
-    createControllerMetrics({ depth: () => 3, oldestMs: () => 0, watches: () => [], namespaces: () => [] })
-      .registry,
+    createControllerMetrics({
+      queueDepth: () => 3,
+      longestWaitMs: () => 0,
+      watches: () => [],
+      namespaces: () => [],
+    }).registry,
   );
   monitor.addRegistry(new AdmissionMetrics(() => 0).registry);
   const text = await monitor.metrics();
@@ -103,10 +107,10 @@ test("the manual lists exactly the agent's metrics", async () => {
       }) as MemberStatus,
     history: () => EMPTY_MEMBER_HISTORY,
     canCommit: () => false,
-    waiting: () => 0,
+    waitingCommits: () => 0,
   });
-  metrics.traffic.verb("fence", "ok", 0.015);
-  metrics.traffic.message("heartbeat", "in");
+  metrics.metricsRecorder.recordAction("fence", "ok", 0.015);
+  metrics.metricsRecorder.recordMessage("heartbeat", "in");
   expect(sortByName(readDocumentedMetrics("Each agent exports these metrics"))).toEqual(
     sortByName(parseExposition(await metrics.text())),
   );

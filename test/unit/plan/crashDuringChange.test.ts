@@ -42,14 +42,14 @@ const STEP = process.env["KILLS"] === "all" ? 1 : chooseTestSize({ quick: 36, fu
 test("a change converges to the same state after a crash at any write", { timeout: 600_000 }, async () => {
   const undisturbed = await simulateChange();
   const expected = undisturbed.snapshotOutcome();
-  expect(undisturbed.writes).toBeGreaterThan(50);
+  expect(undisturbed.writeCount).toBeGreaterThan(50);
   let tried = 0;
-  for (const [i, hits] of CRASH_TARGETS.entries())
-    for (const [j, moment] of CRASH_TIMINGS.entries())
-      for (let at = (2 * i + j) % STEP; at < undisturbed.writes; at += STEP) {
-        const fault = { at, hits, moment };
+  for (const [i, victim] of CRASH_TARGETS.entries())
+    for (const [j, timing] of CRASH_TIMINGS.entries())
+      for (let writeIndex = (2 * i + j) % STEP; writeIndex < undisturbed.writeCount; writeIndex += STEP) {
+        const fault = { writeIndex, victim, timing };
         const cluster = await simulateChange(fault);
-        expect(cluster.struck, JSON.stringify(fault)).toBe(true);
+        expect(cluster.hasInjectedCrash, JSON.stringify(fault)).toBe(true);
         expect(cluster.snapshotOutcome(), JSON.stringify(fault)).toEqual(expected);
         tried += 1;
       }

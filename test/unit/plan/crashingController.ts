@@ -18,9 +18,9 @@ export type CrashTiming = "before" | "after";
 
 export interface CrashAtWrite {
   /** The index of the write, counted from the start of the change. */
-  readonly at: number;
-  readonly hits: "controller" | "primary's node" | "replica's node";
-  readonly moment: CrashTiming;
+  readonly writeIndex: number;
+  readonly victim: "controller" | "primary's node" | "replica's node";
+  readonly timing: CrashTiming;
 }
 
 /** Thrown by every call that the controller makes after it has crashed. */
@@ -28,39 +28,39 @@ class ControllerCrashedError extends Error {}
 
 export class CrashInjectingCluster extends ConvergingClusterSimulation {
   /** The number of writes since the change was applied. */
-  writes = 0;
-  struck = false;
+  writeCount = 0;
+  hasInjectedCrash = false;
   private fault: CrashAtWrite | undefined;
-  private isDead = false;
+  private isControllerDead = false;
 
   async applyWithCrash(spec: MySQLClusterSpec, fault?: CrashAtWrite): Promise<void> {
-    this.writes = 0;
+    this.writeCount = 0;
     this.fault = fault;
     this.restartController();
     await this.applyAndSettle(spec);
   }
 
-  override async run() {
+  override async reconcile() {
     try {
-      return await super.run();
+      return await super.reconcile();
     } catch (error) {
-      if (!this.isDead) throw error;
+      if (!this.isControllerDead) throw error;
       return undefined;
     } finally {
       // The new controller has no in-memory state.
-      if (this.isDead) this.restartController();
+      if (this.isControllerDead) this.restartController();
     }
   }
 
   private restartController(): void {
-    this.isDead = false;
-    const { bundle } = this.ports;
+    this.isControllerDead = false;
+    const { bundle } = this.dependencies;
     const ports = createFakeControllerDependencies(
       this.wrapClient(this.kube),
       this.wrapClient(this.agents),
       () => this.nowMs,
     );
-    this.ports = { ...ports, ...(bundle && { bundle }) };
+    this.dependencies = { ...ports, ...(bundle && { bundle }) };
   }
 
   /** Wraps a client to count its writes, inject the crash, and fail all calls afterwards. */
@@ -70,11 +70,11 @@ export class CrashInjectingCluster extends ConvergingClusterSimulation {
         const found: unknown = Reflect.get(target, name, target);
         if (typeof found !== "function") return found;
         return async (...args: unknown[]): Promise<unknown> => {
-          if (this.isDead) throw new ControllerCrashedError("killed");
-          const isHit = WRITES.has(String(name)) && this.writes++ === this.fault?.at;
-          if (isHit && this.fault?.moment === "before") this.injectCrash(this.fault);
+          if (this.isControllerDead) throw new ControllerCrashedError("killed");
+          const isHit = WRITES.has(String(name)) && this.writeCount++ === this.fault?.writeIndex;
+          if (isHit && this.fault?.timing === "before") this.injectCrash(this.fault);
           const answer: unknown = await (found as (...all: unknown[]) => unknown).apply(target, args);
-          if (isHit && this.fault?.moment === "after") this.injectCrash(this.fault);
+          if (isHit && this.fault?.timing === "after") this.injectCrash(this.fault);
           return answer;
         };
       },
@@ -82,15 +82,15 @@ export class CrashInjectingCluster extends ConvergingClusterSimulation {
   }
 
   /** Throws if the crash hits the controller. */
-  private injectCrash({ hits }: CrashAtWrite): void {
-    this.struck = true;
-    if (hits === "controller") {
-      this.isDead = true;
+  private injectCrash({ victim }: CrashAtWrite): void {
+    this.hasInjectedCrash = true;
+    if (victim === "controller") {
+      this.isControllerDead = true;
       throw new ControllerCrashedError("killed");
     }
     const { leader } = this.agents;
     const running = this.listInstancesWith("Pod", "");
-    const lost = hits === "primary's node" ? leader : running.find((name) => name !== leader);
+    const lost = victim === "primary's node" ? leader : running.find((name) => name !== leader);
     this.kube.objects.delete(`Pod retail/${lost}-0`);
   }
 
@@ -113,7 +113,7 @@ export class CrashInjectingCluster extends ConvergingClusterSimulation {
     const { phase, ready, instances } = this.cluster().status ?? {};
     return {
       ...Object.fromEntries(kinds.map((kind) => [kind, specs(kind)])),
-      told: Object.fromEntries(intents.sort(([a], [b]) => (a < b ? -1 : 1))),
+      intents: Object.fromEntries(intents.sort(([a], [b]) => (a < b ? -1 : 1))),
       status: { phase, ready, instances },
     };
   }

@@ -16,23 +16,23 @@ export interface ChangeEffects {
    * The actions in order, such as "switchover shop-1", "restart shop-0", "renew shop-2", "leaves shop-3" and
    * "down shop-1+shop-2".
    */
-  readonly acts: readonly string[];
+  readonly actions: readonly string[];
   /** `added` and `removed` hold instance names. */
-  readonly added: readonly string[];
-  readonly removed: readonly string[];
-  readonly services: readonly string[];
+  readonly addedInstances: readonly string[];
+  readonly removedInstances: readonly string[];
+  readonly serviceChanges: readonly string[];
   /** The deleted volumes. */
-  readonly lost: readonly string[];
+  readonly deletedVolumes: readonly string[];
   /** The options changed online on remaining members, such as "shop-0 max_connections". */
-  readonly told: readonly string[];
+  readonly onlineOptions: readonly string[];
   /** The expanded volumes, such as "shop-0 20Gi". */
-  readonly grown: readonly string[];
+  readonly expandedVolumes: readonly string[];
   /** The other fields of the intent that changed. */
-  readonly fields: readonly string[];
+  readonly intentFields: readonly string[];
   /** The instances whose CPU or memory was resized in place. */
-  readonly resized: readonly string[];
+  readonly resizedInstances: readonly string[];
   /** The recreated pods of remaining instances. */
-  readonly renewed: readonly string[];
+  readonly recreatedPods: readonly string[];
 }
 
 const KUBERNETES_MINOR_VERSION = 34;
@@ -49,8 +49,8 @@ export async function planAndApplyChange(
   planner: ChangePlanner = computeChangePlan,
 ): Promise<{
   readonly steps: readonly ChangePlanStep[];
-  readonly announced: ChangeEffects;
-  readonly happened: ChangeEffects;
+  readonly planned: ChangeEffects;
+  readonly observed: ChangeEffects;
 }> {
   const { primary } = cluster.cluster().status ?? {};
   const specs = { before: applyClusterDefaults(before), after: applyClusterDefaults(after) };
@@ -62,14 +62,18 @@ export async function planAndApplyChange(
   });
   const start = snapshot(cluster);
   await cluster.applyAndSettle(after);
-  const happened = computeObservedEffects(start, snapshot(cluster), steps);
-  return { steps, announced: computePlannedEffects(steps, { happened, old: start.old }), happened };
+  const observed = computeObservedEffects(start, snapshot(cluster), steps);
+  return {
+    steps,
+    planned: computePlannedEffects(steps, { observed, outdatedAgents: start.outdatedAgents }),
+    observed,
+  };
 }
 
 interface Snapshot {
   /** The instances whose agent is from the previous release. */
-  readonly old: ReadonlySet<string>;
-  readonly sets: readonly string[];
+  readonly outdatedAgents: ReadonlySet<string>;
+  readonly statefulSets: readonly string[];
   readonly services: readonly string[];
   readonly pods: ReadonlyMap<string, string>;
   readonly calls: readonly string[];
@@ -85,8 +89,10 @@ function snapshot({ kube, agents }: ConvergingClusterSimulation): Snapshot {
     isThere(`PersistentVolumeClaim retail/${resourceNames.dataVolume(set)}`) ||
     isThere(`Pod retail/${resourceNames.pod(set)}`);
   return {
-    old: new Set([...agents.bundles].flatMap(([name, sha256]) => (sha256 === "old" ? [name] : []))),
-    sets: named("StatefulSet").filter(hasRun),
+    outdatedAgents: new Set(
+      [...agents.bundleByInstance].flatMap(([name, sha256]) => (sha256 === "old" ? [name] : [])),
+    ),
+    statefulSets: named("StatefulSet").filter(hasRun),
     services: named("Service"),
     pods: new Map(kube.all("Pod").map(({ metadata }) => [metadata.name, metadata.uid ?? ""])),
     calls: [...kube.calls],
@@ -106,19 +112,21 @@ function computeObservedEffects(
   const stays = [...from.pods.keys()].filter((pod) => to.pods.has(pod));
   const told = stays.flatMap((pod) => diffIntents(pod, from, to));
   return {
-    acts: extractActions(calls, steps),
-    added: without(to.sets, from.sets),
-    removed: without(from.sets, to.sets),
-    services: [
+    actions: extractActions(calls, steps),
+    addedInstances: without(to.statefulSets, from.statefulSets),
+    removedInstances: without(from.statefulSets, to.statefulSets),
+    serviceChanges: [
       ...without(to.services, from.services).map((name) => `+${name}`),
       ...without(from.services, to.services).map((name) => `-${name}`),
     ],
-    lost: calls.flatMap((call) => /^delete PersistentVolumeClaim retail\/(.*)$/.exec(call)?.[1] ?? []).sort(),
-    grown: calls.flatMap((call) => /^grow (.*)$/.exec(call)?.[1] ?? []).sort(),
-    resized: resizesIn(calls),
-    told: told.flatMap(({ options }) => options).sort(),
-    fields: [...new Set(told.flatMap(({ fields }) => fields))].sort(),
-    renewed: stays.filter((pod) => from.pods.get(pod) !== to.pods.get(pod)).sort(),
+    deletedVolumes: calls
+      .flatMap((call) => /^delete PersistentVolumeClaim retail\/(.*)$/.exec(call)?.[1] ?? [])
+      .sort(),
+    expandedVolumes: calls.flatMap((call) => /^grow (.*)$/.exec(call)?.[1] ?? []).sort(),
+    resizedInstances: resizesIn(calls),
+    onlineOptions: told.flatMap(({ options }) => options).sort(),
+    intentFields: [...new Set(told.flatMap(({ fields }) => fields))].sort(),
+    recreatedPods: stays.filter((pod) => from.pods.get(pod) !== to.pods.get(pod)).sort(),
   };
 }
 
@@ -152,18 +160,20 @@ const resizesIn = (calls: readonly string[]): string[] =>
 
 /** Extracts the actions from the recorded calls. Instances that stop together count as one action. */
 function extractActions(calls: readonly string[], steps: readonly ChangePlanStep[]): string[] {
-  const acts = calls.flatMap((call) => {
+  const actions = calls.flatMap((call) => {
     const pod = /^delete Pod retail\/(.*)-0$/.exec(call)?.[1];
     if (pod !== undefined) return [`restart ${pod}`];
     return /^(switchover|leaves|down|renew) /.test(call) ? [call] : [];
   });
-  const stop = steps.find((step) => step.do === "stop");
-  if (stop?.do !== "stop") return acts;
-  const down = acts.filter((act) => act.startsWith("down ")).map((act) => act.slice("down ".length));
+  const stop = steps.find((step) => step.action === "stop");
+  if (stop?.action !== "stop") return actions;
+  const down = actions
+    .filter((action) => action.startsWith("down "))
+    .map((action) => action.slice("down ".length));
   const sized = stop.waves.map((wave) => down.splice(0, wave.length).sort().join("+"));
   const waves = sized.filter((wave) => wave !== "");
   return [
-    ...acts.filter((act) => !act.startsWith("down ")),
+    ...actions.filter((action) => !action.startsWith("down ")),
     ...[...waves, ...down].map((wave) => `down ${wave}`),
   ];
 }
@@ -184,56 +194,63 @@ const INTENT_FIELD_BY_SPEC_PATH: Readonly<Record<string, string>> = {
 
 interface EffectFacts {
   /** Used only to identify the primary where the plan cannot predict it. */
-  readonly happened: ChangeEffects;
+  readonly observed: ChangeEffects;
   /** The instances whose agent is from the previous release, which the specs do not show. */
-  readonly old: ReadonlySet<string>;
+  readonly outdatedAgents: ReadonlySet<string>;
 }
 
 function computePlannedEffects(
   steps: readonly ChangePlanStep[],
-  { happened, old }: EffectFacts,
+  { observed, outdatedAgents }: EffectFacts,
 ): ChangeEffects {
-  const waits = steps.findIndex((step) => step.do === "wait");
+  const waits = steps.findIndex((step) => step.action === "wait");
   const now = waits < 0 ? steps : steps.slice(0, waits);
   const members = (kind: "add" | "remove") =>
-    now.flatMap((step) => (step.do === kind ? step.members.map(({ name }) => name) : [])).sort();
+    now.flatMap((step) => (step.action === kind ? step.members.map(({ name }) => name) : [])).sort();
   return {
-    acts: [
-      ...now.flatMap((step) => listStepActions(step, happened.acts)),
+    actions: [
+      ...now.flatMap((step) => listStepActions(step, observed.actions)),
       ...now.flatMap((step) =>
-        step.do === "renew" ? listAgentUpdates(step, { steps: now, happened, old }) : [],
+        step.action === "renew" ? listAgentUpdates(step, { steps: now, observed, outdatedAgents }) : [],
       ),
     ],
-    added: members("add"),
-    removed: members("remove"),
-    services: [
-      ...now.flatMap((step) => (step.do === "serve" ? [`+${step.service}`] : [])).sort(),
-      ...now.flatMap((step) => (step.do === "unserve" ? [`-${step.service}`] : [])).sort(),
+    addedInstances: members("add"),
+    removedInstances: members("remove"),
+    serviceChanges: [
+      ...now.flatMap((step) => (step.action === "createService" ? [`+${step.service}`] : [])).sort(),
+      ...now.flatMap((step) => (step.action === "deleteService" ? [`-${step.service}`] : [])).sort(),
     ],
-    lost: now
+    deletedVolumes: now
       .flatMap((step) => {
-        if (step.do === "exchange") return step.steps.filter((one) => one.do === "exchange");
-        return step.do === "remove" && step.volumes === "delete" ? step.members : [];
+        if (step.action === "replaceVolume")
+          return step.steps.filter((one) => one.action === "replaceVolume");
+        return step.action === "remove" && step.volumes === "delete" ? step.members : [];
       })
       .map(({ name }) => resourceNames.dataVolume(name))
       .sort(),
-    resized: now.flatMap((step) => (step.do === "resize" ? step.members.map(({ name }) => name) : [])).sort(),
-    told: now
-      .flatMap((step) => (step.do === "online" ? step.members.map((name) => `${name} ${step.option}`) : []))
+    resizedInstances: now
+      .flatMap((step) => (step.action === "resize" ? step.members.map(({ name }) => name) : []))
       .sort(),
-    grown: now
+    onlineOptions: now
       .flatMap((step) =>
-        step.do === "grow" ? step.members.map((name) => `${name} ${canonicaliseQuantity(step.toBytes)}`) : [],
+        step.action === "online" ? step.members.map((name) => `${name} ${step.option}`) : [],
       )
       .sort(),
-    fields: [
-      ...new Set(now.flatMap((step) => (step.do === "set" ? mapToIntentField(step.field) : []))),
+    expandedVolumes: now
+      .flatMap((step) =>
+        step.action === "grow"
+          ? step.members.map((name) => `${name} ${canonicaliseQuantity(step.toBytes)}`)
+          : [],
+      )
+      .sort(),
+    intentFields: [
+      ...new Set(now.flatMap((step) => (step.action === "set" ? mapToIntentField(step.field) : []))),
     ].sort(),
-    renewed: now
+    recreatedPods: now
       .flatMap((step) =>
-        step.do === "exchange" || (step.do === "restart" && !step.byHand) ? step.steps : [],
+        step.action === "replaceVolume" || (step.action === "restart" && !step.isOnDelete) ? step.steps : [],
       )
-      .flatMap((step) => (step.do === "switchover" ? [] : [resourceNames.pod(step.name)]))
+      .flatMap((step) => (step.action === "switchover" ? [] : [resourceNames.pod(step.name)]))
       .sort(),
   };
 }
@@ -246,28 +263,36 @@ function mapToIntentField(field: string): string[] {
 
 /** Only outdated agents are updated, and none while manual restarts are pending. */
 function listAgentUpdates(
-  step: Extract<ChangePlanStep, { readonly do: "renew" }>,
-  { steps, happened, old }: EffectFacts & { readonly steps: readonly ChangePlanStep[] },
+  step: Extract<ChangePlanStep, { readonly action: "renew" }>,
+  { steps, observed, outdatedAgents }: EffectFacts & { readonly steps: readonly ChangePlanStep[] },
 ): string[] {
-  if (steps.some((one) => one.do === "restart" && one.byHand)) return [];
-  const acts = step.steps.filter(({ name }) => old.has(name)).map(({ do: act, name }) => `${act} ${name}`);
-  return step.leaderUnknown ? leaderLast(acts, "renew", happened.acts) : acts;
+  if (steps.some((one) => one.action === "restart" && one.isOnDelete)) return [];
+  const actions = step.steps
+    .filter(({ name }) => outdatedAgents.has(name))
+    .map(({ action, name }) => `${action} ${name}`);
+  return step.leaderUnknown ? leaderLast(actions, "renew", observed.actions) : actions;
 }
 
 /** Moves the instance that switched over to the end. */
-function leaderLast(acts: readonly string[], act: string, happened: readonly string[]): string[] {
-  const leader = happened.find((one) => one.startsWith("switchover "))?.split(" ")[1];
-  if (leader === undefined) return [...acts];
-  return [...acts.filter((one) => one !== `${act} ${leader}`), `switchover ${leader}`, `${act} ${leader}`];
+function leaderLast(actions: readonly string[], action: string, observed: readonly string[]): string[] {
+  const leader = observed.find((one) => one.startsWith("switchover "))?.split(" ")[1];
+  if (leader === undefined) return [...actions];
+  return [
+    ...actions.filter((one) => one !== `${action} ${leader}`),
+    `switchover ${leader}`,
+    `${action} ${leader}`,
+  ];
 }
 
-function listStepActions(step: ChangePlanStep, happened: readonly string[]): string[] {
+function listStepActions(step: ChangePlanStep, observed: readonly string[]): string[] {
   // The primary after a start is unpredictable. If it is being removed, it switches over.
-  if (step.do === "start") return happened.filter((act) => act.startsWith("leaves "));
-  if (step.do === "stop") return step.waves.map((wave) => `down ${[...wave].sort().join("+")}`);
-  if (step.do === "remove" && step.switchover)
-    return happened.filter((act) => act.startsWith("leaves ")).slice(0, 1);
-  if (step.do !== "exchange" && (step.do !== "restart" || step.byHand)) return [];
-  const acts = step.steps.map(({ do: act, name }) => `${act === "exchange" ? "restart" : act} ${name}`);
-  return step.leaderUnknown ? leaderLast(acts, "restart", happened) : acts;
+  if (step.action === "start") return observed.filter((action) => action.startsWith("leaves "));
+  if (step.action === "stop") return step.waves.map((wave) => `down ${[...wave].sort().join("+")}`);
+  if (step.action === "remove" && step.switchover)
+    return observed.filter((action) => action.startsWith("leaves ")).slice(0, 1);
+  if (step.action !== "replaceVolume" && (step.action !== "restart" || step.isOnDelete)) return [];
+  const actions = step.steps.map(
+    ({ action, name }) => `${action === "replaceVolume" ? "restart" : action} ${name}`,
+  );
+  return step.leaderUnknown ? leaderLast(actions, "restart", observed) : actions;
 }

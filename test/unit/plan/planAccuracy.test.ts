@@ -37,7 +37,7 @@ async function expectPlanMatchesEffects(
 ): Promise<void> {
   const cluster = await createSettledCluster(before, chosen);
   const now = await planAndApplyChange(cluster, { before, after }, planner);
-  expect(now.happened, JSON.stringify(now.steps)).toEqual(now.announced);
+  expect(now.observed, JSON.stringify(now.steps)).toEqual(now.planned);
   if (after.paused !== true) return;
   // After resuming, the deferred changes must also match their plan.
   const resumed = { ...after, paused: false };
@@ -46,7 +46,7 @@ async function expectPlanMatchesEffects(
     { before: { ...before, paused: true }, after: resumed },
     planner,
   );
-  expect(then.happened, JSON.stringify(then.steps)).toEqual(then.announced);
+  expect(then.observed, JSON.stringify(then.steps)).toEqual(then.planned);
 }
 
 const limited = (memory: string) => ({ resources: { requests: { memory }, limits: { memory } } });
@@ -151,21 +151,24 @@ describe("the comparison detects a wrong plan with", () => {
   );
   const mutants: Readonly<Record<string, (steps: readonly ChangePlanStep[]) => readonly ChangePlanStep[]>> = {
     "the restart order reversed": (steps) =>
-      steps.map((step) => (step.do === "restart" ? { ...step, steps: [...step.steps].reverse() } : step)),
+      steps.map((step) => (step.action === "restart" ? { ...step, steps: [...step.steps].reverse() } : step)),
     "no switchover": (steps) =>
       steps.map((step) =>
-        step.do === "restart" ? { ...step, steps: step.steps.filter((one) => one.do === "restart") } : step,
+        step.action === "restart"
+          ? { ...step, steps: step.steps.filter((one) => one.action === "restart") }
+          : step,
       ),
-    "the agent updates omitted": (steps) => steps.filter((step) => step.do !== "renew"),
+    "the agent updates omitted": (steps) => steps.filter((step) => step.action !== "renew"),
     "a static option treated as dynamic": (steps) =>
       steps.map((step): ChangePlanStep => {
         const isFor =
           (option: string) =>
-          ({ need }: OutdatedMember) =>
-            need.options.includes(option);
-        if (step.do !== "restart" || !step.outdated.some(isFor("innodb_page_cleaners"))) return step;
-        const members = step.steps.flatMap((one) => (one.do === "restart" ? [one.name] : []));
-        return { do: "online", option: "innodb_page_cleaners", members };
+          ({ restartReason }: OutdatedMember) =>
+            restartReason.changedOptions.includes(option);
+        if (step.action !== "restart" || !step.outdatedMembers.some(isFor("innodb_page_cleaners")))
+          return step;
+        const members = step.steps.flatMap((one) => (one.action === "restart" ? [one.name] : []));
+        return { action: "online", option: "innodb_page_cleaners", members };
       }),
   };
   test.each(Object.keys(mutants))("%s", async (name) => {

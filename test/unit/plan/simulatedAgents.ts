@@ -12,25 +12,25 @@ const parseInstanceFromHost = (host: string): string => (host.split(".")[0] ?? "
 
 export class SimulatedRaftAgents extends FakeAgents {
   /** The names of the instances that have a running pod. */
-  private running: readonly string[] = [];
+  private runningInstances: readonly string[] = [];
   private readonly latestIntents = new Map<string, ClusterIntent>();
   private voters: readonly string[] = [];
-  private version = 1;
+  private membershipVersion = 1;
   private term = 0;
   /** The last term in which each instance was the leader. */
   private readonly lastLeaderTerms = new Map<string, number>();
   leader: string | undefined;
   /** SHA-256 of the agent that pods start with. */
-  release = "old";
+  releaseSha256 = "old";
   /** The SHA-256 of the agent that each instance runs. */
-  readonly bundles = new Map<string, string>();
+  readonly bundleByInstance = new Map<string, string>();
 
   /**
    * `recordAction` receives switchovers and agent updates. `choose` picks the leader among the candidates.
    */
   constructor(
-    private readonly recordAction: (what: string) => void,
-    private readonly choose: <T>(of: readonly T[]) => T | undefined,
+    private readonly recordAction: (action: string) => void,
+    private readonly chooseLeader: <T>(candidates: readonly T[]) => T | undefined,
   ) {
     super();
   }
@@ -42,7 +42,7 @@ export class SimulatedRaftAgents extends FakeAgents {
 
   override async transfer({ host }: AgentAddress) {
     const from = parseInstanceFromHost(host);
-    const to = this.choose(this.listCandidates(from));
+    const to = this.chooseLeader(this.listCandidates(from));
     if (from !== this.leader || to === undefined)
       return { accepted: false, reason: "no eligible target" } as const;
     this.recordAction(`switchover ${from}`);
@@ -58,13 +58,13 @@ export class SimulatedRaftAgents extends FakeAgents {
     { sha256 }: AgentBundle,
   ) {
     const name = parseInstanceFromHost(host);
-    const to = name === this.leader ? this.choose(this.listCandidates(name)) : undefined;
+    const to = name === this.leader ? this.chooseLeader(this.listCandidates(name)) : undefined;
     if (to !== undefined) {
       this.recordAction(`switchover ${name}`);
       this.setLeader(to);
     }
     this.recordAction(`renew ${name}`);
-    this.bundles.set(name, sha256);
+    this.bundleByInstance.set(name, sha256);
     this.publishStatuses();
     return { sha256, restarts: true };
   }
@@ -72,7 +72,7 @@ export class SimulatedRaftAgents extends FakeAgents {
   /** Simulates a new pod. `isEmpty` means that it has no persistent state. */
   start(name: string, isEmpty = false): void {
     if (isEmpty) this.latestIntents.delete(name);
-    this.bundles.set(name, this.release);
+    this.bundleByInstance.set(name, this.releaseSha256);
   }
 
   getLatestIntent(name: string): ClusterIntent | undefined {
@@ -81,7 +81,7 @@ export class SimulatedRaftAgents extends FakeAgents {
 
   /** Advances the simulation. `running` lists the instances with a pod, and `kept` those with a volume. */
   tick(running: readonly string[], kept: readonly string[]): void {
-    this.running = running;
+    this.runningInstances = running;
     for (const name of this.latestIntents.keys()) if (!kept.includes(name)) this.latestIntents.delete(name);
     if (this.voters.length === 0) this.bootstrap();
     if (this.leader !== undefined && !running.includes(this.leader)) this.leader = undefined;
@@ -97,31 +97,31 @@ export class SimulatedRaftAgents extends FakeAgents {
     const wanted = intent === undefined ? [] : listDesiredVoters(intent);
     if (wanted.length === 0 || !wanted.every((name) => this.latestIntents.has(name))) return;
     this.voters = wanted;
-    this.setLeader(this.choose(this.listCandidates("")) ?? "");
+    this.setLeader(this.chooseLeader(this.listCandidates("")) ?? "");
   }
 
   private elect(): void {
-    const alive = this.voters.filter((name) => this.running.includes(name));
+    const alive = this.voters.filter((name) => this.runningInstances.includes(name));
     const isToStop = alive.some((name) => isStopped(this.latestIntents.get(name)));
     if (isToStop || alive.length < computeElectionQuorum(this.voters.length)) return;
-    const next = this.choose(this.listCandidates(""));
+    const next = this.chooseLeader(this.listCandidates(""));
     if (next !== undefined) this.setLeader(next);
   }
 
   /** Makes one membership change. A leader that is being removed switches over first. */
   private reconcileMembership(intent: ClusterIntent): void {
     const wanted = listDesiredVoters(intent);
-    const fresh = wanted.find((name) => !this.voters.includes(name) && this.running.includes(name));
+    const fresh = wanted.find((name) => !this.voters.includes(name) && this.runningInstances.includes(name));
     const extra = this.voters.filter((name) => !wanted.includes(name)).at(-1);
     if (fresh !== undefined) this.voters = [...this.voters, fresh];
     else if (extra !== undefined && extra === this.leader) {
-      const to = this.choose(this.listCandidates(extra).filter((name) => wanted.includes(name)));
+      const to = this.chooseLeader(this.listCandidates(extra).filter((name) => wanted.includes(name)));
       if (to === undefined) return;
       this.recordAction(`leaves ${extra}`);
       this.setLeader(to);
     } else if (extra !== undefined) this.voters = this.voters.filter((name) => name !== extra);
     else return;
-    this.version += 1;
+    this.membershipVersion += 1;
   }
 
   /** Returns the running voters with data, except `from`. */
@@ -130,7 +130,7 @@ export class SimulatedRaftAgents extends FakeAgents {
       (name) =>
         name !== from &&
         name !== "shop-witness" &&
-        this.running.includes(name) &&
+        this.runningInstances.includes(name) &&
         this.latestIntents.has(name),
     );
   }
@@ -142,15 +142,21 @@ export class SimulatedRaftAgents extends FakeAgents {
 
   private publishStatuses(): void {
     this.members.clear();
-    for (const name of this.running) this.members.set(name, this.buildStatus(name));
+    for (const name of this.runningInstances) this.members.set(name, this.buildStatus(name));
   }
 
   private buildStatus(name: string): MemberStatus {
     const intent = this.latestIntents.get(name);
-    const { voters, version, term } = this;
+    const { voters, membershipVersion, term } = this;
     const ids = voters.map((voter) => `${voter}.1`);
-    const configuration = { term, version, voters: ids, witnesses: [], k: Math.floor(voters.length / 2) };
-    const alive = voters.filter((voter) => this.running.includes(voter)).length;
+    const configuration = {
+      term,
+      version: membershipVersion,
+      voters: ids,
+      witnesses: [],
+      k: Math.floor(voters.length / 2),
+    };
+    const alive = voters.filter((voter) => this.runningInstances.includes(voter)).length;
     const quorum = { voters: voters.length, needed: computeElectionQuorum(voters.length), alive };
     const own = intent && {
       generation: intent.generation,
@@ -161,7 +167,7 @@ export class SimulatedRaftAgents extends FakeAgents {
     const record = { at: "2026-11-21T12:00:00Z", to: name, reason: "transfer", phasesMs: {} } as const;
     const common = {
       mysqldBytes: 2 ** 20,
-      bundle: { sha256: this.bundles.get(name) ?? "" },
+      bundle: { sha256: this.bundleByInstance.get(name) ?? "" },
       generation: 0,
       ...own,
       term,

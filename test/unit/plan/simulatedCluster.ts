@@ -29,11 +29,11 @@ const podUsing = (claim: string): string => `Pod retail/${claim.replace(/^data-/
 /** An in-memory Kubernetes API that also records scaling to zero and volume expansion. */
 class RecordingKube extends FakeKube {
   /** The instances whose pods were orphaned from their StatefulSet and keep running. */
-  readonly released = new Set<string>();
+  readonly orphanedInstances = new Set<string>();
 
-  override async release(ref: KubeObjectRef, uid?: string): Promise<void> {
-    this.released.add(ref.name);
-    await super.release(ref, uid);
+  override async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
+    this.orphanedInstances.add(ref.name);
+    await super.deleteAndOrphan(ref, uid);
   }
 
   /** Kubernetes keeps a claim that a pod uses. */
@@ -63,15 +63,15 @@ const STABLE_PHASES = new Set(["Ready", "Stopped", "Paused"]);
 export class ConvergingClusterSimulation extends ClusterTestHarness {
   override readonly kube = new RecordingKube();
   override readonly agents: SimulatedRaftAgents;
-  private chosen = 0;
+  private choiceIndex = 0;
 
   /** `choices` selects the winning candidate in each successive election. */
   constructor(choices: readonly number[]) {
     super();
-    const choose = <T>(of: readonly T[]): T | undefined =>
-      of[(choices[this.chosen++ % choices.length] ?? 0) % Math.max(1, of.length)];
-    this.agents = new SimulatedRaftAgents((what) => this.kube.calls.push(what), choose);
-    this.ports = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
+    const choose = <T>(candidates: readonly T[]): T | undefined =>
+      candidates[(choices[this.choiceIndex++ % choices.length] ?? 0) % Math.max(1, candidates.length)];
+    this.agents = new SimulatedRaftAgents((action) => this.kube.calls.push(action), choose);
+    this.dependencies = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
   }
 
   async createAndSettle(spec: MySQLClusterSpec): Promise<void> {
@@ -81,8 +81,8 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
 
   /** Simulates a release with a new agent bundle. Existing pods keep running the old agent. */
   async upgradeOperator(): Promise<void> {
-    this.agents.release = "new";
-    this.ports = { ...this.ports, bundle: { code: Buffer.from("agent"), sha256: "new" } };
+    this.agents.releaseSha256 = "new";
+    this.dependencies = { ...this.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
     await this.settle();
   }
 
@@ -97,7 +97,7 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
     for (let run = 0; run < MAX_RECONCILES && quiet < IDLE_RECONCILES; run++) {
       const before = this.listActions().length;
       const objects = this.kube.objects.size;
-      await this.run();
+      await this.reconcile();
       this.syncStatefulSets();
       const { status, metadata, spec } = this.cluster();
       const pods = this.listInstancesWith("Pod", "");
@@ -178,9 +178,10 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
   }
 
   private collectGarbage(sets: ReadonlySet<string>): void {
-    sets.forEach((set) => this.kube.released.delete(set));
+    sets.forEach((set) => this.kube.orphanedInstances.delete(set));
     for (const pod of this.listInstancesWith("Pod", ""))
-      if (!sets.has(pod) && !this.kube.released.has(pod)) this.kube.objects.delete(`Pod retail/${pod}-0`);
+      if (!sets.has(pod) && !this.kube.orphanedInstances.has(pod))
+        this.kube.objects.delete(`Pod retail/${pod}-0`);
     this.finaliseDeletedClaims();
     for (const { metadata } of this.kube.all("PersistentVolumeClaim")) {
       const owner = metadata.ownerReferences?.[0]?.name;

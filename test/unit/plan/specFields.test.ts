@@ -82,14 +82,14 @@ const listAdmissionErrors = (after: MySQLClusterSpec, before: MySQLClusterSpec):
 test.each(sampleVariants(SPEC_FIELD_CASES, 3))(
   "setting, changing and removing $name gives the same state as a new cluster",
   { timeout: 60_000 },
-  async ({ base = {}, one, other, isState }) => {
+  async ({ base = {}, firstSpec, secondSpec, onlyChecksRevert }) => {
     const cluster = new ConvergingClusterSimulation([0]);
     await cluster.createAndSettle(base);
     let before = base;
-    for (const spec of [{ ...base, ...one }, { ...base, ...other }, base]) {
+    for (const spec of [{ ...base, ...firstSpec }, { ...base, ...secondSpec }, base]) {
       expect(listAdmissionErrors(spec, before)).toEqual([]);
       await cluster.applyAndSettle(spec);
-      if (isState !== true || spec === base)
+      if (onlyChecksRevert !== true || spec === base)
         expect(snapshotManagedState(cluster)).toEqual(await snapshotNewCluster(spec));
       before = spec;
     }
@@ -125,7 +125,9 @@ test("every supported spec field has a test case or is listed as tested elsewher
     .filter((leaf) => !left.some((entry) => isBelow(leaf, entry)))
     .filter(
       (leaf) =>
-        !SPEC_FIELD_CASES.some(({ one, other }) => [one, other].some((spec) => has(spec, leaf.split(".")))),
+        !SPEC_FIELD_CASES.some(({ firstSpec, secondSpec }) =>
+          [firstSpec, secondSpec].some((spec) => has(spec, leaf.split("."))),
+        ),
     );
   expect(missing).toEqual([]);
 });

@@ -5,10 +5,10 @@ export interface SpecFieldCase {
   readonly name: string;
   /** The spec that `one` and `other` are merged into. */
   readonly base?: MySQLClusterSpec;
-  readonly one: MySQLClusterSpec;
-  readonly other: MySQLClusterSpec;
+  readonly firstSpec: MySQLClusterSpec;
+  readonly secondSpec: MySQLClusterSpec;
   /** A cluster created in this state has nothing to compare, so only the return to `base` is checked. */
-  readonly isState?: true;
+  readonly onlyChecksRevert?: true;
 }
 
 type Pod = NonNullable<MySQLClusterSpec["pod"]>;
@@ -89,8 +89,8 @@ const buildCase = (
   base?: MySQLClusterSpec,
 ): SpecFieldCase => ({
   name,
-  one: make(1),
-  other: make(2),
+  firstSpec: make(1),
+  secondSpec: make(2),
   ...(base && { base }),
 });
 
@@ -98,30 +98,36 @@ const pool = { name: "reports" };
 const store = (n: number) => ({ name: "s3", secretName: `keys${n}` });
 
 export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
-  { name: "instances", one: { instances: 5 }, other: { instances: 1 } },
-  { name: "skipOrdinals", one: { skipOrdinals: [1] }, other: { skipOrdinals: [0, 2] } },
-  { name: "version", one: { version: "9.7.4" }, other: { version: "9.7" } },
+  { name: "instances", firstSpec: { instances: 5 }, secondSpec: { instances: 1 } },
+  { name: "skipOrdinals", firstSpec: { skipOrdinals: [1] }, secondSpec: { skipOrdinals: [0, 2] } },
+  { name: "version", firstSpec: { version: "9.7.4" }, secondSpec: { version: "9.7" } },
   buildCase("image", (n) => ({ image: `mirror/mysql:9.7.${n}` })),
-  { name: "imagePullPolicy", one: { imagePullPolicy: "Always" }, other: { imagePullPolicy: "Never" } },
+  {
+    name: "imagePullPolicy",
+    firstSpec: { imagePullPolicy: "Always" },
+    secondSpec: { imagePullPolicy: "Never" },
+  },
   buildCase("imagePullSecrets", (n) => ({ imagePullSecrets: [{ name: `registry${n}` }] })),
   buildCase("resources", (n) => ({ resources: resources(n) })),
   {
     name: "storage.scaleIn",
-    one: { storage: { scaleIn: "delete" } },
-    other: { storage: { scaleIn: "retain" } },
+    firstSpec: { storage: { scaleIn: "delete" } },
+    secondSpec: { storage: { scaleIn: "retain" } },
   },
   buildCase("storage.extra", (n) => ({
     storage: { extra: [{ name: "logs", size: "20Gi", storageClass: "cheap", mountPath: `/logs${n}` }] },
   })),
   {
     name: "config",
-    one: { config: { max_connections: 300, wait_timeout: 60, innodb_page_cleaners: 2, loose_x: 1 } },
-    other: { config: { max_connections: 400, sql_mode: "ANSI", innodb_page_cleaners: 4 } },
+    firstSpec: { config: { max_connections: 300, wait_timeout: 60, innodb_page_cleaners: 2, loose_x: 1 } },
+    secondSpec: { config: { max_connections: 400, sql_mode: "ANSI", innodb_page_cleaners: 4 } },
   },
   {
     name: "failover",
-    one: { failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" } },
-    other: {
+    firstSpec: {
+      failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" },
+    },
+    secondSpec: {
       failover: {
         heartbeat: "100ms",
         electionTimeout: "3s",
@@ -134,38 +140,38 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   },
   {
     name: "failover.durability",
-    one: { failover: { durability: "disk" } },
-    other: { failover: { durability: "process" } },
+    firstSpec: { failover: { durability: "disk" } },
+    secondSpec: { failover: { durability: "process" } },
   },
   {
     name: "topology",
-    one: { topology: "async" },
-    other: { topology: "async", failover: { wait: "5m" } },
+    firstSpec: { topology: "async" },
+    secondSpec: { topology: "async", failover: { wait: "5m" } },
   },
   {
     name: "group.consistency",
     base: { topology: "group" },
-    one: { group: { consistency: "after" } },
-    other: { group: { consistency: "before" } },
+    firstSpec: { group: { consistency: "after" } },
+    secondSpec: { group: { consistency: "before" } },
   },
   {
     name: "group.multiPrimary",
     base: { topology: "group" },
-    one: { group: { multiPrimary: true } },
-    other: { group: { multiPrimary: true, writers: "all" } },
+    firstSpec: { group: { multiPrimary: true } },
+    secondSpec: { group: { multiPrimary: true, writers: "all" } },
   },
   buildCase("services.primary", (n) => ({ services: { primary: service(n) } })),
   buildCase("services.instances", (n) => ({ services: { instances: withoutPort(service(n)) } })),
   {
     name: "services.instances.enabled",
-    one: { services: { instances: { enabled: true } } },
-    other: { services: { instances: { enabled: false } } },
+    firstSpec: { services: { instances: { enabled: true } } },
+    secondSpec: { services: { instances: { enabled: false } } },
   },
   buildCase("services.binlog", (n) => ({ services: { binlog: { ...service(n), instances: n } } })),
   {
     name: "services.binlog.enabled",
-    one: { services: { binlog: { enabled: true } } },
-    other: { services: { binlog: { enabled: false } } },
+    firstSpec: { services: { binlog: { enabled: true } } },
+    secondSpec: { services: { binlog: { enabled: false } } },
   },
   buildCase("services.replicas", (n) => ({
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
@@ -199,7 +205,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   ),
   {
     name: "update",
-    one: {
+    firstSpec: {
       update: {
         strategy: "onDelete",
         agent: "now",
@@ -209,7 +215,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
         primary: "manual",
       },
     },
-    other: { update: { strategy: "rolling", agent: "now", settle: "1h", preflight: "autoscaler" } },
+    secondSpec: { update: { strategy: "rolling", agent: "now", settle: "1h", preflight: "autoscaler" } },
   },
   buildCase("maintenance", (n) => ({
     maintenance: {
@@ -221,7 +227,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   })),
   {
     name: "tls",
-    one: {
+    firstSpec: {
       tls: {
         required: true,
         sans: ["db.example.com"],
@@ -230,9 +236,9 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
         minVersion: "1.3",
       },
     },
-    other: { tls: { sans: ["db2.example.com"], minVersion: "1.2" } },
+    secondSpec: { tls: { sans: ["db2.example.com"], minVersion: "1.2" } },
   },
-  { name: "rootAccess", one: { rootAccess: "remote" }, other: { rootAccess: "local" } },
+  { name: "rootAccess", firstSpec: { rootAccess: "remote" }, secondSpec: { rootAccess: "local" } },
   buildCase("passwords", (n) => ({
     passwords: {
       length: 20 + n,
@@ -405,14 +411,14 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   buildCase("overrides", (n) => ({
     overrides: [{ ordinals: [1], weight: 60 * n - 50, resources: resources(n), pod: pod(n) }],
   })),
-  { name: "readOnly", one: { readOnly: true }, other: { readOnly: false } },
-  { name: "stopped", isState: true, one: { stopped: true }, other: { stopped: false } },
-  { name: "paused", isState: true, one: { paused: true }, other: { paused: false } },
+  { name: "readOnly", firstSpec: { readOnly: true }, secondSpec: { readOnly: false } },
+  { name: "stopped", onlyChecksRevert: true, firstSpec: { stopped: true }, secondSpec: { stopped: false } },
+  { name: "paused", onlyChecksRevert: true, firstSpec: { paused: true }, secondSpec: { paused: false } },
   {
     name: "deletion",
     base: { backup: { stores: [{ name: "disk", pvc: { claimName: "claim" } }] } },
-    one: { deletion: { protect: true, volumes: "delete", finalBackup: true } },
-    other: { deletion: { protect: false, volumes: "delete" } },
+    firstSpec: { deletion: { protect: true, volumes: "delete", finalBackup: true } },
+    secondSpec: { deletion: { protect: false, volumes: "delete" } },
   },
   buildCase("allowedNamespaces", (n) => ({ allowedNamespaces: [`n${n}`], trustedNamespaces: [`t${n}`] })),
   buildCase("inheritedMetadata", (n) => ({

@@ -19,12 +19,19 @@ import {
 import { computeTestClusterStatus } from "../../kit/controller/status";
 import { sampleLeaderRole, sampleRaftState as core } from "../../samples/raft";
 
-const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewed: [] };
+const tls = { notAfter: new Date("2027-02-01T00:00:00Z"), renewalMessages: [] };
 const pod = { uid: "u", ip: "10.0.0.1", node: "node1", phase: "Running", terminating: false };
 
 const instance = (ordinal: number, status: Partial<MemberStatus> = {}): ObservedInstance => {
   const name = `shop-${ordinal}`;
-  return { name, wanted: true, kind: "voter", group: "", pod, member: buildSampleMemberStatus(name, status) };
+  return {
+    name,
+    isInSpec: true,
+    kind: "voter",
+    group: "",
+    pod,
+    member: buildSampleMemberStatus(name, status),
+  };
 };
 const primary = instance(0, { role: "primary" });
 const withoutAgentStatus = ({ member: _, ...rest }: ObservedInstance): ObservedInstance => rest;
@@ -75,7 +82,7 @@ describe("the Stalled condition reports a member", () => {
       {
         ...withoutAgentStatus(instance(1)),
         pod: undefined,
-        refused: { reason: "QuotaExceeded", message: "exceeded quota" },
+        podRejection: { reason: "QuotaExceeded", message: "exceeded quota" },
       },
       "cannot create the pod for shop-1: exceeded quota",
     ],
@@ -83,7 +90,7 @@ describe("the Stalled condition reports a member", () => {
       "has a container that does not start",
       {
         ...withoutAgentStatus(instance(1)),
-        pod: { ...pod, trouble: { reason: "CreateContainerError", message: "no such file" } },
+        pod: { ...pod, problem: { reason: "CreateContainerError", message: "no such file" } },
       },
       "pod: no such file",
     ],
@@ -95,7 +102,7 @@ describe("the Stalled condition reports a member", () => {
     ["has an unresponsive agent", withoutAgentStatus(instance(1)), "agent is not responding"],
     [
       "is being restored from a backup",
-      { ...withoutAgentStatus(instance(1)), pod: undefined, fillsFrom: "nightly" },
+      { ...withoutAgentStatus(instance(1)), pod: undefined, populatingFrom: "nightly" },
       "populating the volume from MySQLBackup nightly",
     ],
     ["is blocked by a lock", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
@@ -169,7 +176,7 @@ describe("the Stalled condition reports a primary", () => {
       kind: "add",
       member: "shop-2.1",
       stage,
-      since: 0,
+      stageStartedAt: 0,
     } as ConfigurationChange);
     const membership = {
       kind: "add",
@@ -217,16 +224,16 @@ describe("the Stalled condition for the controller's next step", () => {
   });
   test.each(waitDescriptions)("reports a wait for %s", (waitsFor) => {
     const instances = [primary, instance(1), instance(2)];
-    const outdated = [{ name: "shop-1", why: "image" }];
-    expectStalledMessage({ instances, rollout: { outdated, byHand: false, waitsFor } }, waitsFor);
-    expectStalledMessage({ instances, rollout: { outdated, byHand: true, waitsFor } }, "delete the pods");
-    expectStalledMessage({ instances, rollout: { outdated: [], byHand: false, waitsFor } }, waitsFor);
+    const outdated = [{ name: "shop-1", reason: "image" }];
+    expectStalledMessage({ instances, rollout: { outdated, isOnDelete: false, waitsFor } }, waitsFor);
+    expectStalledMessage({ instances, rollout: { outdated, isOnDelete: true, waitsFor } }, "delete the pods");
+    expectStalledMessage({ instances, rollout: { outdated: [], isOnDelete: false, waitsFor } }, waitsFor);
   });
   test("reports a member that is waiting to be removed", () => {
     const instances = [primary, instance(1), instance(2)];
     const waiting = [{ name: "shop-3", waitsFor: "shop-0 to remove its vote" }];
     expectStalledMessage(
-      { instances, retirement: { waiting, removed: [] } },
+      { instances, scaleIn: { waiting, removed: [] } },
       "Removing shop-3: waiting for shop-0 to remove its vote",
     );
   });

@@ -26,7 +26,7 @@ const REMOVED_NAMES: Readonly<Record<string, string>> = {
 const RECORDED_TYPE_NAMES = ["reasons: BadReason", "reasons: Condition", "reasons: Observed"];
 
 /** scripts/chart.ts generates the chart values for the images. */
-const imageValues = Object.values(COMPONENT_IMAGES).map(({ value }) => `values.${value}`);
+const imageValues = Object.values(COMPONENT_IMAGES).map(({ chartValue }) => `values.${chartValue}`);
 
 let today: PublicNames;
 beforeAll(async () => {
@@ -42,13 +42,13 @@ test.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])(
   (commit) => {
     const file = join(__dirname, "../../released/names", `${commit}.json`);
     const released = JSON.parse(readFileSync(file, "utf8")) as PublicNames;
-    const gone = Object.entries(released).flatMap(([sort, words]) => {
-      const known = new Set<string>([...today[sort as keyof PublicNames], ...imageValues]);
+    const removed = Object.entries(released).flatMap(([category, words]) => {
+      const known = new Set<string>([...today[category as keyof PublicNames], ...imageValues]);
       return words
         .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
-        .map((word) => `${sort}: ${word}`);
+        .map((word) => `${category}: ${word}`);
     });
-    expect(gone.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
+    expect(removed.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
   },
 );
 
@@ -56,7 +56,7 @@ test("the Secrets still have the keys of release 0.2.0", () => {
   const login = { username: "app", password: "x", database: "app" };
   const app = buildAppSecretValues({ host: "shop", port: 3306, replicasHost: "shop-replicas" }, login, "CA");
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
-  const user = buildConnectionSecretValues({ ...login, cluster, host: "shop", port: 3306, authority: "CA" });
+  const user = buildConnectionSecretValues({ ...login, cluster, host: "shop", port: 3306, caBundle: "CA" });
   const common = [
     "username",
     "password",

@@ -61,7 +61,7 @@ function findNamingViolations(name: string, { help, type, samples }: Family): st
 }
 
 /** Maps each name from an earlier release to its replacement. */
-const FORMER: Readonly<Record<string, string>> = {
+const FORMER_NAMES: Readonly<Record<string, string>> = {
   porpoise_last_sweep_seconds: "porpoise_last_sweep_timestamp_seconds",
   porpoise_watch_missed: "porpoise_watch_missed_total",
   porpoise_webhook_certificate_end_seconds: "porpoise_webhook_certificate_expiration_timestamp_seconds",
@@ -74,14 +74,14 @@ async function controllerText(): Promise<string> {
   const lastEnd = { at: new Date(NOW * 1_000).toISOString() };
   const crashedMember = { name: "shop-0", role: "replica", ready: false, lastEnd } as const;
   const metrics = createControllerMetrics({
-    depth: () => 1,
-    oldestMs: () => 10,
-    watches: () => [{ watch: "pods", ageMs: 1_000, missed: 3, refused: false }],
-    namespaces: () => [{ namespace: "retail", refused: false }],
-    known: () => [{ ...buildSampleCluster(), status: { members: [crashedMember] } }],
+    queueDepth: () => 1,
+    longestWaitMs: () => 10,
+    watches: () => [{ watch: "pods", ageMs: 1_000, missedChanges: 3, isDenied: false }],
+    namespaces: () => [{ namespace: "retail", isDenied: false }],
+    cachedClusters: () => [{ ...buildSampleCluster(), status: { members: [crashedMember] } }],
     backupHistory: () => ({
       expectedSinceMs: NOW * 1_000,
-      full: { key: "retail/sunday", name: "sunday", endedMs: NOW * 1_000, sizeBytes: 1_024 },
+      lastFull: { key: "retail/sunday", name: "sunday", endedMs: NOW * 1_000, sizeBytes: 1_024 },
     }),
     schedules: () => [
       {
@@ -98,11 +98,13 @@ async function controllerText(): Promise<string> {
       },
     ],
     backups: () => [{ cluster: "retail/shop", endedSeconds: NOW }],
-    archives: () => [{ cluster: "retail/shop", lagSeconds: 12, fromSeconds: NOW, toSeconds: NOW }],
+    archives: () => [
+      { cluster: "retail/shop", lagSeconds: 12, windowStartSeconds: NOW, windowEndSeconds: NOW },
+    ],
   });
-  metrics.lastSweep.set(NOW);
-  metrics.certificateEnd.set(NOW);
-  metrics.api({ verb: "get", kind: "Secret", status: 200, seconds: 0.01 });
+  metrics.lastResync.set(NOW);
+  metrics.certificateExpiry.set(NOW);
+  metrics.recordApiRequest({ verb: "get", kind: "Secret", status: 200, seconds: 0.01 });
   monitor.addRegistry(metrics.registry);
   return monitor.metrics();
 }
@@ -112,8 +114,8 @@ function agentText(): Promise<string> {
     status: () => buildSampleMemberStatus("shop-0", { lagMs: 1_500 }),
     history: () => ({ ...EMPTY_MEMBER_HISTORY, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),
     canCommit: () => false,
-    waiting: () => 3,
-    certificateEndsAt: () => NOW * 1_000,
+    waitingCommits: () => 3,
+    certificateExpiresAt: () => NOW * 1_000,
   });
   return metrics.text();
 }
@@ -122,18 +124,18 @@ test.each([
   ["the controller's", controllerText, 15],
   ["admission's", () => new AdmissionMetrics(() => NOW).registry.metrics(), 5],
   ["an agent's", agentText, 12],
-])("%s metrics follow the Prometheus naming conventions", async (_, text, least) => {
+])("%s metrics follow the Prometheus naming conventions", async (_, text, minFamilies) => {
   const families = await text().then(parse);
   const ours = [...families].filter(([name]) => name.startsWith("porpoise_"));
-  expect(ours.length).toBeGreaterThanOrEqual(least);
-  const current = ours.filter(([name]) => !(name in FORMER));
+  expect(ours.length).toBeGreaterThanOrEqual(minFamilies);
+  const current = ours.filter(([name]) => !(name in FORMER_NAMES));
   expect(current.flatMap(([name, family]) => findNamingViolations(name, family))).toEqual([]);
 });
 
 test("each renamed metric is still exposed under its former name, with the same values", async () => {
   const texts = [await controllerText(), await new AdmissionMetrics(() => NOW).registry.metrics()];
   const families = new Map(texts.flatMap((text) => [...parse(text)]));
-  for (const [former, name] of Object.entries(FORMER)) {
+  for (const [former, name] of Object.entries(FORMER_NAMES)) {
     const values = (of: string) => [...(families.get(of)?.samples.values() ?? [])];
     expect(values(former), former).toHaveLength(1);
     expect(values(name), name).toEqual(values(former));

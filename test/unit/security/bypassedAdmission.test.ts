@@ -9,58 +9,61 @@ import { buildSampleCluster } from "../../kit/controller/fakes";
 import { ClusterTestHarness } from "../../kit/controller/clusterHarness";
 import { reviewClusterChange, validateCluster } from "../../../webhooks/mysqlcluster/validate";
 
-let world: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  world = new ClusterTestHarness();
-  world.ports = { ...world.ports, rules: (cluster, previous) => validateCluster(cluster, previous) };
+  harness = new ClusterTestHarness();
+  harness.dependencies = {
+    ...harness.dependencies,
+    validate: (cluster, previous) => validateCluster(cluster, previous),
+  };
 });
 
 const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
 
 test("a new cluster with an invalid spec is Stalled with the admission error and gets no resources", async () => {
-  world.kube.put(buildSampleCluster(unsupported));
-  await world.run();
-  const stalled = world.condition("Stalled");
+  harness.kube.put(buildSampleCluster(unsupported));
+  await harness.reconcile();
+  const stalled = harness.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
   expect(stalled.message).toContain("spec.logs.resources");
   expect(stalled.message).toContain("has no effect");
-  expect(world.cluster().status?.phase).toBe("Failed");
-  expect(world.events("Refused")).toEqual([stalled.message]);
-  expect([...world.kube.objects.keys()].filter((key) => !/^(MySQLCluster|Event) /.test(key))).toEqual([]);
-  await world.run();
-  expect(world.events("Refused")).toHaveLength(1);
+  expect(harness.cluster().status?.phase).toBe("Failed");
+  expect(harness.events("Refused")).toEqual([stalled.message]);
+  expect([...harness.kube.objects.keys()].filter((key) => !/^(MySQLCluster|Event) /.test(key))).toEqual([]);
+  await harness.reconcile();
+  expect(harness.events("Refused")).toHaveLength(1);
 });
 
 test("a running cluster with an invalid spec is left unchanged and resumes after a revert", async () => {
-  await world.createReadyCluster();
+  await harness.createReadyCluster();
   const untouched = () =>
-    JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
+    JSON.stringify([...harness.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
   const before = untouched();
-  const intents = [...world.agents.intents.values()].flat().length;
-  world.applySpec({ ...unsupported, instances: 5 });
-  await world.run();
-  expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
-  expect(world.cluster().status?.phase).toBe("Ready");
-  expect(world.condition("Available").status).toBe("True");
-  expect(world.condition("Ready").status).toBe("False");
+  const intents = [...harness.agents.intents.values()].flat().length;
+  harness.applySpec({ ...unsupported, instances: 5 });
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
+  expect(harness.cluster().status?.phase).toBe("Ready");
+  expect(harness.condition("Available").status).toBe("True");
+  expect(harness.condition("Ready").status).toBe("False");
   expect(untouched()).toBe(before);
-  expect([...world.agents.intents.values()].flat()).toHaveLength(intents);
-  world.applySpec({});
-  world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  await world.run();
-  expect(world.condition("Stalled").status).toBe("False");
+  expect([...harness.agents.intents.values()].flat()).toHaveLength(intents);
+  harness.applySpec({});
+  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  await harness.reconcile();
+  expect(harness.condition("Stalled").status).toBe("False");
 });
 
 test("a running cluster with an invalid spec still has its certificates renewed", async () => {
-  await world.createReadyCluster();
-  const certificate = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
+  await harness.createReadyCluster();
+  const certificate = () => JSON.stringify(harness.kube.find("Secret retail/shop-agent"));
   const before = certificate();
-  world.applySpec({ ...unsupported });
-  await world.run();
+  harness.applySpec({ ...unsupported });
+  await harness.reconcile();
   expect(certificate()).toBe(before);
-  world.nowMs += 80 * 24 * 3_600_000;
-  await world.run();
-  expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
+  harness.nowMs += 80 * 24 * 3_600_000;
+  await harness.reconcile();
+  expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
   expect(certificate()).not.toBe(before);
 });
 
@@ -106,36 +109,39 @@ describe("a change that bypassed admission is validated against the existing res
     ],
   ];
   const untouched = () =>
-    JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
+    JSON.stringify([...harness.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
 
-  test.each(changes)("%s is rejected, and admission allows reverting it", async (_, before, after, says) => {
-    await world.createReadyCluster(before);
-    const kept = untouched();
-    world.applySpec(after);
-    await world.run();
-    const stalled = world.condition("Stalled");
-    expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
-    expect(stalled.message).toContain(says);
-    await world.run(); // The generation has been observed by now.
-    expect(world.condition("Stalled")).toEqual(stalled);
-    expect(untouched()).toBe(kept);
-    expect(world.cluster().status?.phase).toBe("Ready");
-    const back = { ...world.cluster(), spec: before };
-    expect(reviewClusterChange(back, world.cluster()).filter(({ severity }) => severity === "error")).toEqual(
-      [],
-    );
-    world.applySpec(before);
-    world.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
-  });
+  test.each(changes)(
+    "%s is rejected, and admission allows reverting it",
+    async (_, before, after, expectedMessage) => {
+      await harness.createReadyCluster(before);
+      const kept = untouched();
+      harness.applySpec(after);
+      await harness.reconcile();
+      const stalled = harness.condition("Stalled");
+      expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
+      expect(stalled.message).toContain(expectedMessage);
+      await harness.reconcile(); // The generation has been observed by now.
+      expect(harness.condition("Stalled")).toEqual(stalled);
+      expect(untouched()).toBe(kept);
+      expect(harness.cluster().status?.phase).toBe("Ready");
+      const back = { ...harness.cluster(), spec: before };
+      expect(
+        reviewClusterChange(back, harness.cluster()).filter(({ severity }) => severity === "error"),
+      ).toEqual([]);
+      harness.applySpec(before);
+      harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+      await harness.reconcile();
+      expect(harness.condition("Stalled").status).toBe("False");
+    },
+  );
 
   test("a revert that introduces another error is rejected", async () => {
-    await world.createReadyCluster(large);
-    world.applySpec({ storage: { size: "5Gi", storageClass: "fast" } });
-    await world.run();
+    await harness.createReadyCluster(large);
+    harness.applySpec({ storage: { size: "5Gi", storageClass: "fast" } });
+    await harness.reconcile();
     const next = (spec: MySQLClusterSpec) =>
-      reviewClusterChange({ ...world.cluster(), spec }, world.cluster())
+      reviewClusterChange({ ...harness.cluster(), spec }, harness.cluster())
         .filter(({ severity }) => severity === "error")
         .map(formatValidationProblem);
     expect(next({ ...large, config: { log_bin: false } })).toHaveLength(1);
@@ -144,59 +150,59 @@ describe("a change that bypassed admission is validated against the existing res
 
   test("automatically expanded volumes do not block changes to other fields", async () => {
     const storage = { ...large.storage, autoGrow: { max: "100Gi" } };
-    await world.createReadyCluster({ storage });
-    for (const [name, member] of world.agents.members)
-      world.agents.members.set(name, { ...member, disk: { totalBytes: 10 * 2 ** 30, freeBytes: 0 } });
+    await harness.createReadyCluster({ storage });
+    for (const [name, member] of harness.agents.members)
+      harness.agents.members.set(name, { ...member, disk: { totalBytes: 10 * 2 ** 30, freeBytes: 0 } });
     for (let run = 0; run < 8; run++) {
-      await world.run();
-      world.expandVolumes();
-      world.syncStatefulSets();
+      await harness.reconcile();
+      harness.expandVolumes();
+      harness.syncStatefulSets();
     }
-    world.applySpec({ storage, config: { max_connections: 300 } });
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
+    harness.applySpec({ storage, config: { max_connections: 300 } });
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
   });
 
   test("valid changes and equivalent values are accepted", async () => {
-    await world.createReadyCluster({ ...large, version: "9.7", ...pool });
+    await harness.createReadyCluster({ ...large, version: "9.7", ...pool });
     const fewer = { storage: { ...large.storage, size: "10240Mi" }, version: "9.7.4", instances: 2 };
-    world.applySpec({ ...fewer, readReplicas: [{ name: "us", storage: { size: "1Gi" } }] });
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
+    harness.applySpec({ ...fewer, readReplicas: [{ name: "us", storage: { size: "1Gi" } }] });
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
   });
 
   test("an allowed patch downgrade still requires an image", async () => {
-    await world.createReadyCluster({ version: "9.7.4" });
-    world.applySpec({ version: "9.7.3" });
-    await world.run();
+    await harness.createReadyCluster({ version: "9.7.4" });
+    harness.applySpec({ version: "9.7.3" });
+    await harness.reconcile();
     const allowed = { metadata: { annotations: { "porpoise.dev/allow": "downgrade" } } };
-    await world.kube.patch({ ...world.cluster(), name: "shop", namespace: "retail" }, allowed);
-    await world.run();
-    expect(world.condition("Stalled").message).toBe(
+    await harness.kube.patch({ ...harness.cluster(), name: "shop", namespace: "retail" }, allowed);
+    await harness.reconcile();
+    expect(harness.condition("Stalled").message).toBe(
       "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
     );
-    world.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
+    harness.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
   });
 
   test("a custom image's tag is not compared with the version, and an accepted spec is not validated again", async () => {
-    await world.createReadyCluster({ image: "corp/mysql:9.8.0", version: "9.7.4" });
-    world.applySpec({ image: "corp/mysql:9.7.1", version: "9.7.3" });
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
-    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
-    await world.run();
-    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
-    await world.run();
-    expect(world.condition("Stalled").status).toBe("False");
+    await harness.createReadyCluster({ image: "corp/mysql:9.8.0", version: "9.7.4" });
+    harness.applySpec({ image: "corp/mysql:9.7.1", version: "9.7.3" });
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
+    harness.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
+    await harness.reconcile();
+    harness.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
+    await harness.reconcile();
+    expect(harness.condition("Stalled").status).toBe("False");
     // A rule added by a new release applies only to the next change.
-    const rules = vi.fn(() => [rejectField(["spec"], "is refused from now on", { remedy: "Wait." })]);
-    world.ports = { ...world.ports, rules };
-    await world.run();
-    expect([rules.mock.calls.length, world.condition("Stalled").status]).toEqual([0, "False"]);
-    world.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 3 });
-    await world.run();
-    expect([rules.mock.calls.length, world.condition("Stalled").status]).toEqual([1, "True"]);
+    const validate = vi.fn(() => [rejectField(["spec"], "is refused from now on", { remedy: "Wait." })]);
+    harness.dependencies = { ...harness.dependencies, validate };
+    await harness.reconcile();
+    expect([validate.mock.calls.length, harness.condition("Stalled").status]).toEqual([0, "False"]);
+    harness.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 3 });
+    await harness.reconcile();
+    expect([validate.mock.calls.length, harness.condition("Stalled").status]).toEqual([1, "True"]);
   });
 });

@@ -18,29 +18,35 @@ const VERBS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the RBAC resource of a kind, such as "services" or "rbac.authorization.k8s.io/roles". */
-function resourceOf(call: string, { apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">): string {
+function getResourceName(
+  call: string,
+  { apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">,
+): string {
   const plural = buildKubeApiPath({ apiVersion, kind }).split("/").at(-1) ?? "";
   const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
   return `${group}${plural}${call === "patchStatus" ? "/status" : ""}`;
 }
 
 /** Creates a simulated cluster that records its API calls in the form "get services". */
-function recorded(): { readonly world: ClusterTestHarness; readonly asked: Set<string> } {
-  const world = new ClusterTestHarness();
-  const asked = new Set<string>();
-  const kube = new Proxy(world.kube, {
+function createRecordingHarness(): {
+  readonly harness: ClusterTestHarness;
+  readonly usedPermissions: Set<string>;
+} {
+  const harness = new ClusterTestHarness();
+  const usedPermissions = new Set<string>();
+  const kube = new Proxy(harness.kube, {
     get(target, name) {
       const value: unknown = Reflect.get(target, name);
       const verbs = VERBS[String(name)];
       if (typeof value !== "function" || verbs === undefined) return value;
       return (first: KubeObject | KubeObjectRef, ...rest: unknown[]) => {
-        for (const verb of verbs) asked.add(`${verb} ${resourceOf(String(name), first)}`);
+        for (const verb of verbs) usedPermissions.add(`${verb} ${getResourceName(String(name), first)}`);
         return (value as (...all: unknown[]) => unknown).call(target, first, ...rest);
       };
     },
   });
-  world.ports = createFakeControllerDependencies(kube, world.agents, () => world.nowMs);
-  return { world, asked };
+  harness.dependencies = createFakeControllerDependencies(kube, harness.agents, () => harness.nowMs);
+  return { harness, usedPermissions };
 }
 
 const granted = new Set(
@@ -54,20 +60,20 @@ const granted = new Set(
 );
 
 test("creating, scaling, stopping and deleting a cluster uses only granted permissions", async () => {
-  const { world, asked } = recorded();
-  await world.createReadyCluster({ readReplicas: [{ name: "eu" }] });
-  world.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
-  world.agents.members.delete("shop-2");
-  world.simulateHealthyMembers(["shop-0", "shop-1"]);
-  for (let i = 0; i < 3; i++) await world.run();
-  world.applySpec({ instances: 2, stopped: true });
-  await world.run();
-  const { metadata } = world.cluster();
-  world.kube.put({
-    ...world.cluster(),
+  const { harness, usedPermissions } = createRecordingHarness();
+  await harness.createReadyCluster({ readReplicas: [{ name: "eu" }] });
+  harness.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
+  harness.agents.members.delete("shop-2");
+  harness.simulateHealthyMembers(["shop-0", "shop-1"]);
+  for (let i = 0; i < 3; i++) await harness.reconcile();
+  harness.applySpec({ instances: 2, stopped: true });
+  await harness.reconcile();
+  const { metadata } = harness.cluster();
+  harness.kube.put({
+    ...harness.cluster(),
     metadata: { ...metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
   });
-  for (let i = 0; i < 3; i++) await world.run();
-  expect(asked.size).toBeGreaterThan(25);
-  expect([...asked].filter((one) => !granted.has(one))).toEqual([]);
+  for (let i = 0; i < 3; i++) await harness.reconcile();
+  expect(usedPermissions.size).toBeGreaterThan(25);
+  expect([...usedPermissions].filter((one) => !granted.has(one))).toEqual([]);
 });

@@ -36,13 +36,17 @@ const allowed = (rules: readonly RbacRule[]): readonly string[] =>
   );
 const granted = new Set(allowed(config.pepr.rbac));
 
-const declares = (rights: readonly RbacPermission[], verb: RbacVerb, { apiVersion, kind }: Kind): boolean =>
-  rights.some(
-    (right) =>
-      (right.part ?? right.names) === undefined &&
-      right.apiVersion === apiVersion &&
-      right.kinds.includes(kind) &&
-      right.verbs.includes(verb),
+const declares = (
+  permissions: readonly RbacPermission[],
+  verb: RbacVerb,
+  { apiVersion, kind }: Kind,
+): boolean =>
+  permissions.some(
+    (permission) =>
+      (permission.subresource ?? permission.names) === undefined &&
+      permission.apiVersion === apiVersion &&
+      permission.kinds.includes(kind) &&
+      permission.verbs.includes(verb),
   );
 
 function listWatchedKinds(): ReadonlySet<string> {
@@ -57,8 +61,8 @@ function listWatchedKinds(): ReadonlySet<string> {
   const silent = () => undefined;
   const cache = createWatchCache(source, {
     namespaces: [],
-    refusals: { refused: silent, granted: silent },
-    board: new WatchHealthTracker(() => 0),
+    namespaceAccess: { onDenied: silent, onGranted: silent },
+    watchHealth: new WatchHealthTracker(() => 0),
     log: { info: silent, warn: silent, error: silent },
     watches: describeWatches(),
     enqueue: silent,
@@ -68,15 +72,17 @@ function listWatchedKinds(): ReadonlySet<string> {
   return kinds;
 }
 
-const declared = CONTROLLER_PERMISSIONS.flatMap((right) => right.kinds.map((kind) => ({ ...right, kind })));
+const declared = CONTROLLER_PERMISSIONS.flatMap((permission) =>
+  permission.kinds.map((kind) => ({ ...permission, kind })),
+);
 
-test.each(declared)("$kind $part: $verbs are granted, and the kind is watched if declared", (right) => {
-  const { apiVersion, kind, verbs } = right;
-  const what = `${getApiGroup(right)}/${getRbacResourceName(right, kind)}`;
+test.each(declared)("$kind $part: $verbs are granted, and the kind is watched if declared", (permission) => {
+  const { apiVersion, kind, verbs } = permission;
+  const what = `${getApiGroup(permission)}/${getRbacResourceName(permission, kind)}`;
   expect(verbs.filter((verb) => !granted.has(`${verb} ${what}`))).toEqual([]);
   // Porpoise's own kinds are watched by the capabilities that reconcile them.
   if (apiVersion !== API_VERSION)
-    expect(listWatchedKinds().has(kind)).toBe(declares(CONTROLLER_PERMISSIONS, "watch", right));
+    expect(listWatchedKinds().has(kind)).toBe(declares(CONTROLLER_PERMISSIONS, "watch", permission));
 });
 
 const golden = globSync("capabilities/**/testdata/*.yaml", { cwd: join(__dirname, "../../..") });
@@ -90,18 +96,18 @@ test.each(golden)(
     expect(objects.length).toBeGreaterThan(0);
     expect(objects.filter((object) => !declares(CONTROLLER_PERMISSIONS, "create", object))).toEqual([]);
     const roles = objects.filter(({ kind }) => kind === "Role") as (KubeObject & V1Role)[];
-    const given = allowed(roles.flatMap(({ rules = [] }) => rules as readonly RbacRule[]));
-    expect(given.filter((right) => !granted.has(right))).toEqual([]);
+    const grantedByRoles = allowed(roles.flatMap(({ rules = [] }) => rules as readonly RbacRule[]));
+    expect(grantedByRoles.filter((permission) => !granted.has(permission))).toEqual([]);
   },
 );
 
 /** Records which reconciler creates each object. */
 function recordCreatedObjects(
-  world: RestoreTestHarness,
+  harness: RestoreTestHarness,
 ): { readonly reconciler: Reconciler; readonly object: KubeObject }[] {
   const created: ReturnType<typeof recordCreatedObjects> = [];
   let running: Reconciler | undefined;
-  const reconcilers = world.ports.reconcilers.map((reconciler) => ({
+  const reconcilers = harness.dependencies.reconcilers.map((reconciler) => ({
     ...reconciler,
     reconcile: (context: Parameters<Reconciler["reconcile"]>[0]) => {
       running = reconciler;
@@ -109,36 +115,36 @@ function recordCreatedObjects(
     },
   }));
   for (const verb of ["apply", "create"] as const) {
-    const call = world.kube[verb].bind(world.kube) as (object: KubeObject) => Promise<never>;
-    world.kube[verb] = (object: KubeObject) => {
+    const call = harness.kube[verb].bind(harness.kube) as (object: KubeObject) => Promise<never>;
+    harness.kube[verb] = (object: KubeObject) => {
       if (running) created.push({ reconciler: running, object });
       return call(object);
     };
   }
-  world.ports = { ...world.ports, reconcilers };
+  harness.dependencies = { ...harness.dependencies, reconcilers };
   return created;
 }
 
 test("each reconciler creates only the kinds that it declares itself", async () => {
-  const world = new RestoreTestHarness();
-  const created = recordCreatedObjects(world);
-  await world.createReadyCluster({
+  const harness = new RestoreTestHarness();
+  const created = recordCreatedObjects(harness);
+  await harness.createReadyCluster({
     networkPolicy: {},
     backup: SAMPLE_BACKUP_STORES,
     readReplicas: [{ name: "eu" }],
   });
-  world.createRestore("back");
-  for (let i = 0; i < 3; i++) await world.run();
+  harness.createRestore("back");
+  for (let i = 0; i < 3; i++) await harness.reconcile();
   expect(new Set(created.map(({ reconciler }) => reconciler.name)).size).toBeGreaterThan(7);
   const own = created.filter(({ object }) => object.kind !== "Event");
   const undeclared = own.filter(
-    ({ reconciler, object }) => !declares(reconciler.rights ?? [], "create", object),
+    ({ reconciler, object }) => !declares(reconciler.permissions ?? [], "create", object),
   );
   expect(undeclared.map(({ reconciler, object }) => `${reconciler.name}: ${object.kind}`)).toEqual([]);
   const services = own.filter(({ object }) => object.kind === "Service");
-  const { name, spec } = { name: "shop", spec: world.cluster().spec };
-  const named = ({ serves = [] }: Reconciler) =>
-    serves.flatMap((line) => line.of(name, spec)).map((one) => one.name);
+  const { name, spec } = { name: "shop", spec: harness.cluster().spec };
+  const named = ({ services = [] }: Reconciler) =>
+    services.flatMap((line) => line.listServices(name, spec)).map((one) => one.name);
   expect(
     services.filter(({ reconciler, object }) => !named(reconciler).includes(object.metadata.name)),
   ).toEqual([]);
@@ -146,7 +152,7 @@ test("each reconciler creates only the kinds that it declares itself", async () 
 });
 
 test("each Service is created by exactly one reconciler", () => {
-  const served = describeReconcilers().flatMap(({ serves = [] }) => serves);
+  const served = describeReconcilers().flatMap(({ services = [] }) => services);
   expect(new Set(served)).toEqual(new Set(Object.values(SERVICE_DEFINITIONS)));
   expect(served).toHaveLength(Object.keys(SERVICE_DEFINITIONS).length);
 });

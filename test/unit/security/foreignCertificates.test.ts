@@ -53,14 +53,17 @@ beforeAll(async () => {
     };
   const api: AgentApi = {
     status: note("status", status),
-    putIntent: note("intent", Promise.resolve({ taken: true, changed: true, intent: {} as ClusterIntent })),
-    generation: () => 1,
-    transfer: note("transfer", { accepted: true, term: 7 }),
+    putIntent: note(
+      "intent",
+      Promise.resolve({ accepted: true, changed: true, intent: {} as ClusterIntent }),
+    ),
+    intentGeneration: () => 1,
+    switchover: note("transfer", { accepted: true, term: 7 }),
     membersPort: () => undefined,
-    raft: note("raft", undefined),
+    handlePeerMessage: note("raft", undefined),
     publish: note("publish", Promise.resolve({ result: "written" })),
     recover: note("recover", Promise.resolve({ status: 409, reason: "no" })),
-    renew: note("renew", Promise.resolve({ sha256: "", restarts: false })),
+    upgradeAgent: note("renew", Promise.resolve({ sha256: "", restarts: false })),
   };
   const own = { cert: controller.certificate, key: controller.key, ca: authority.certificate };
   const certificates = { current: () => own, onChange: () => undefined };
@@ -88,11 +91,11 @@ test("the controller resends the intent to an agent that reports an unknown epoc
 
 describe.each(["another workload", "a cluster of the same name elsewhere"])(
   "%s with a certificate of the same CA",
-  (who) => {
-    const ask = async (method: "GET" | "PUT" | "POST", path: string): Promise<number> => {
-      const { certificate: cert = "", key = "", authority: ca = "" } = foreignCredentials[who] ?? {};
-      const newAgent = (): https.Agent => new https.Agent({ cert, key, ca, servername: host });
-      const client = createHttpsClient({ port: server.port, newAgent, resetOnFailure: false });
+  (clientKind) => {
+    const requestStatus = async (method: "GET" | "PUT" | "POST", path: string): Promise<number> => {
+      const { certificate: cert = "", key = "", authority: ca = "" } = foreignCredentials[clientKind] ?? {};
+      const createHttpsAgent = (): https.Agent => new https.Agent({ cert, key, ca, servername: host });
+      const client = createHttpsClient({ port: server.port, createHttpsAgent, resetOnFailure: false });
       const body = method === "GET" ? undefined : JSON.stringify({ stopped: true, epoch: 9e15 });
       try {
         return (await client.request(address.ip, { method, path, body, timeoutMs: 5_000 })).status;
@@ -112,12 +115,12 @@ describe.each(["another workload", "a cluster of the same name elsewhere"])(
       ["GET", "/v1/primary-addresses"],
     ] as const)("%s %s is rejected", async (method, path) => {
       handledRequests.length = 0;
-      expect(await ask(method, path)).toBe(403);
+      expect(await requestStatus(method, path)).toBe(403);
       expect(handledRequests).toEqual([]);
     });
 
     test("may ping the agent", async () => {
-      expect(await ask("GET", "/v1/ping")).toBe(204);
+      expect(await requestStatus("GET", "/v1/ping")).toBe(204);
     });
   },
 );

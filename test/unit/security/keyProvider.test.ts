@@ -35,8 +35,12 @@ const SECRETS = { encryption: { keyring: { secretName: "a" } }, backup: { encryp
 const KEYRING_FILE = { encryption: { keyring: { file: "/keys/keyring" } } };
 const BACKUP_FILE = { backup: { encryption: { file: "/keys/backup" } } };
 const FILES = { ...KEYRING_FILE, ...BACKUP_FILE, keyProvider };
-const store = { place: { s3: { bucket: "shop" } } };
-const ARCHIVE = { clusterId: "id", asked: { intervalMs: 1, keepMs: 1 } as never, place: store };
+const store = { location: { s3: { bucket: "shop" } } };
+const ARCHIVE = {
+  clusterId: "id",
+  archiveSettings: { intervalMs: 1, keepMs: 1 } as never,
+  resolvedStore: store,
+};
 
 function buildPods(spec: MySQLClusterSpec) {
   const cluster = buildSampleCluster({ instances: 2, witness: {}, ...spec });
@@ -55,15 +59,15 @@ function buildPods(spec: MySQLClusterSpec) {
     deadlineSeconds: 1,
     config: {},
   };
-  const buildJob = (command: BackupJobInput["command"], config = {}, asMember?: object) =>
+  const buildJob = (command: BackupJobInput["command"], config = {}, memberPlacement?: object) =>
     buildMysqldJob(
       { ...input, command, config },
       {
         cluster,
         settings,
-        asMember,
+        memberPlacement,
         resources: {},
-        data: { name: "scratch" },
+        dataVolume: { name: "scratch" },
         dataPath: "/scratch",
         secrets: mountBackupEncryptionKey(cluster),
       },
@@ -79,7 +83,7 @@ function buildPods(spec: MySQLClusterSpec) {
     restore: buildJob("restore", locateBackupEncryptionKey(cluster), {}),
     clone: buildJob("clone", {}, {}),
     exchange: buildJob("exchange"),
-    expiry: buildStoreOnlyJob({ ...input, command: "delete" }, settings, cluster).spec!.template,
+    expiryTimer: buildStoreOnlyJob({ ...input, command: "delete" }, settings, cluster).spec!.template,
     archiver: buildArchiverDeployment({ ...ARCHIVE, cluster }, settings).spec!.template,
     archiveLink: buildLink(store),
     liveLink: buildLink(),
@@ -140,30 +144,38 @@ test("lets the archiver report its state with the provider's ServiceAccount", ()
 const running = (name: string) => ({ name, started: true, state: { running: {} } });
 
 test.each<
-  [string, { spec?: MySQLClusterSpec; seconds?: number; mounted?: true; init?: object[] }, string | undefined]
+  [
+    string,
+    { spec?: MySQLClusterSpec; podAgeSeconds?: number; isMounted?: true; initStatuses?: object[] },
+    string | undefined,
+  ]
 >([
   ["a volume", {}, "waiting for its volumes"],
   [
     "an init container",
-    { mounted: true, init: [running("provider"), running("injected")] },
+    { isMounted: true, initStatuses: [running("provider"), running("injected")] },
     "logs shop-0-0 -c injected",
   ],
-  ["an image, after its sidecar has started", { mounted: true, init: [running("provider")] }, undefined],
-  ["a volume, for a short time", { seconds: 30 }, undefined],
+  [
+    "an image, after its sidecar has started",
+    { isMounted: true, initStatuses: [running("provider")] },
+    undefined,
+  ],
+  ["a volume, for a short time", { podAgeSeconds: 30 }, undefined],
   ["a volume, with its key in a Secret", { spec: SECRETS }, undefined],
 ])("mentions the key provider, if it can be the cause, for a pod that waits for %s", (_, state, expected) => {
-  const { spec = FILES, seconds = 180, mounted, init } = state;
+  const { spec = FILES, podAgeSeconds = 180, isMounted, initStatuses } = state;
   const conditions = [
     { type: "PodScheduled", status: "True", lastTransitionTime: new Date(0).toISOString() },
-    { type: "PodReadyToStartContainers", status: mounted ? "True" : "False" },
+    { type: "PodReadyToStartContainers", status: isMounted ? "True" : "False" },
   ];
-  const status = { phase: "Pending", conditions, initContainerStatuses: init };
+  const status = { phase: "Pending", conditions, initContainerStatuses: initStatuses };
   const pod = {
     spec: buildPods(spec).instance.spec,
     metadata: { name: "shop-0-0" },
     status,
   } as unknown as Pod;
-  expect(findKeyProviderWait(pod, new Date(1_000 * seconds))?.message).toEqual(
+  expect(findKeyProviderWait(pod, new Date(1_000 * podAgeSeconds))?.message).toEqual(
     expected && expect.stringContaining(expected),
   );
 });

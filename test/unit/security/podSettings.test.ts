@@ -50,10 +50,21 @@ function expectClusterSettings(
 
 describe("long-running pods", () => {
   const cluster = buildSampleCluster({ ...SPEC, services: { binlog: {} } });
-  const certificate = { digest: "", isOthers: false, hasRsaKey: false };
+  const certificate = { digest: "", isExternal: false, hasRsaKey: false };
   const proxy = { cluster, clusterId: "id", proxy: {}, kind: haproxyKind, certificate };
-  const archiver = { cluster, clusterId: "id", asked: { intervalMs: 1, keepMs: 1 }, place: { place: {} } };
-  const exporter = { cluster, wanted: {}, isCertified: false, isAnnotated: false, isReady: true };
+  const archiver = {
+    cluster,
+    clusterId: "id",
+    archiveSettings: { intervalMs: 1, keepMs: 1 },
+    resolvedStore: { location: {} },
+  };
+  const exporter = {
+    cluster,
+    monitoring: {},
+    hasExternalCert: false,
+    usesScrapeAnnotations: false,
+    isReady: true,
+  };
   const gateway = { cluster, settings, controlSource: { host: "shop", port: 3306 }, internalUsers: [] };
   const member = listDeclaredMembers(cluster)[0];
   const templates: Record<string, V1PodTemplateSpec | undefined> = {
@@ -106,115 +117,119 @@ describe("long-running pods", () => {
 });
 
 describe("Jobs", () => {
-  function putStore(w: RestoreTestHarness, spec: object = {}, namespace = "retail"): void {
+  function putStore(harness: RestoreTestHarness, spec: object = {}, namespace = "retail"): void {
     const metadata = { name: "shared", namespace, uid: "abcdef01", generation: 1 };
     const store = { apiVersion: API_VERSION, kind: "MySQLBackupStore", metadata };
-    w.kube.put({ ...store, spec: { s3: { bucket: "all" }, ...spec } } as KubeObject);
+    harness.kube.put({ ...store, spec: { s3: { bucket: "all" }, ...spec } } as KubeObject);
   }
 
   async function createCluster(spec: MySQLClusterSpec = SPEC): Promise<RestoreTestHarness> {
-    const w = new RestoreTestHarness();
-    putStore(w);
-    await w.createReadyCluster(spec);
-    return w;
+    const harness = new RestoreTestHarness();
+    putStore(harness);
+    await harness.createReadyCluster(spec);
+    return harness;
   }
 
-  async function deleteBackup(w: RestoreTestHarness, store: object = STORE): Promise<void> {
-    w.createBackup("old", { deletionPolicy: "delete" });
-    const backup = w.backup("old")!;
-    const metadata = { ...backup.metadata, deletionTimestamp: new Date(w.nowMs).toISOString() };
-    w.kube.put({ ...backup, metadata, status: { phase: "Succeeded", path: "x", store } } as KubeObject);
-    await w.sweep();
+  async function deleteBackup(harness: RestoreTestHarness, store: object = STORE): Promise<void> {
+    harness.createBackup("old", { deletionPolicy: "delete" });
+    const backup = harness.backup("old")!;
+    const metadata = { ...backup.metadata, deletionTimestamp: new Date(harness.nowMs).toISOString() };
+    harness.kube.put({ ...backup, metadata, status: { phase: "Succeeded", path: "x", store } } as KubeObject);
+    await harness.sweep();
   }
 
-  async function startRestore(w: RestoreTestHarness, databases?: string[]): Promise<void> {
-    w.createRestore("back", { ...(databases && { databases }) });
-    await w.run();
-    await w.run();
+  async function startRestore(harness: RestoreTestHarness, databases?: string[]): Promise<void> {
+    harness.createRestore("back", { ...(databases && { databases }) });
+    await harness.reconcile();
+    await harness.reconcile();
     const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
-    for (const user of w.kube.all("MySQLUser")) w.kube.put({ ...user, status: { conditions } } as KubeObject);
-    await w.run();
+    for (const user of harness.kube.all("MySQLUser"))
+      harness.kube.put({ ...user, status: { conditions } } as KubeObject);
+    await harness.reconcile();
   }
 
-  async function startBackup(w: RestoreTestHarness): Promise<void> {
-    w.restartController(); // Connects the backups reconciler.
-    w.createBackup("nightly");
-    await w.run();
+  async function startBackup(harness: RestoreTestHarness): Promise<void> {
+    harness.restartController(); // Connects the backups reconciler.
+    harness.createBackup("nightly");
+    await harness.reconcile();
   }
 
-  async function finishJob(w: RestoreTestHarness, result: object, exitCode = 0): Promise<void> {
-    w.startJobs();
-    w.finishJob(w.jobs()[0].metadata.name, result, exitCode);
-    await w.run();
-    await w.run();
+  async function finishJob(harness: RestoreTestHarness, result: object, exitCode = 0): Promise<void> {
+    harness.startJobs();
+    harness.finishJob(harness.jobs()[0].metadata.name, result, exitCode);
+    await harness.reconcile();
+    await harness.reconcile();
   }
 
-  const findPod = (w: RestoreTestHarness, command: string): V1PodSpec | undefined =>
-    w
+  const findPod = (harness: RestoreTestHarness, command: string): V1PodSpec | undefined =>
+    harness
       .jobs()
       .map(({ spec }) => spec?.template.spec)
       .find((pod) => pod?.containers[0]?.command?.includes(command));
 
-  test.each<[string, string, (w: RestoreTestHarness) => Promise<void>]>([
+  test.each<[string, string, (harness: RestoreTestHarness) => Promise<void>]>([
     ["a backup", "backup", startBackup],
     ["the deletion of a backup", "delete", deleteBackup],
     [
       "the cleanup of a failed backup",
       "delete",
-      (w) => startBackup(w).then(() => finishJob(w, { error: "no" }, 1)),
+      (harness) => startBackup(harness).then(() => finishJob(harness, { error: "no" }, 1)),
     ],
-    ["the check of a store", "list", (w) => w.sweep()],
-    ["a restore of databases or tables", "databases", (w) => startRestore(w, ["shop"])],
+    ["the check of a store", "list", (harness) => harness.sweep()],
+    ["a restore of databases or tables", "databases", (harness) => startRestore(harness, ["shop"])],
     [
       "the swap of restored databases",
       "exchange",
-      (w) => startRestore(w, ["shop"]).then(() => finishJob(w, SUCCESSFUL_BACKUP_RESULT)),
+      (harness) => startRestore(harness, ["shop"]).then(() => finishJob(harness, SUCCESSFUL_BACKUP_RESULT)),
     ],
   ])("%s has the settings of spec.backup.job.pod, and otherwise of spec.pod", async (_, command, start) => {
-    const w = await createCluster();
-    await start(w);
-    const pod = findPod(w, command);
+    const harness = await createCluster();
+    await start(harness);
+    const pod = findPod(harness, command);
     expectClusterSettings(pod, "batch");
     expect(pod?.serviceAccountName).toBe("uploader");
     expect(pod?.containers[0]?.env).toContainEqual(JOB_POD.env[0]);
   });
 
   test("an in-place restore has the settings of its member", async () => {
-    const w = await createCluster({ ...SPEC, overrides: [{ ordinals: [0, 1, 2], pod: placeOn("own") }] });
-    await startRestore(w);
-    expectClusterSettings(findPod(w, "restore"), "own");
+    const harness = await createCluster({
+      ...SPEC,
+      overrides: [{ ordinals: [0, 1, 2], pod: placeOn("own") }],
+    });
+    await startRestore(harness);
+    expectClusterSettings(findPod(harness, "restore"), "own");
   });
 
   test("the restore into a new cluster has the settings of spec.pod", async () => {
-    const w = new RestoreTestHarness();
-    putStore(w);
-    w.kube.put(buildSampleCluster({ ...SPEC, bootstrap: { restore: { store: "main", path: "x" } } }));
-    await w.run();
-    expectClusterSettings(findPod(w, "restore"), "mysql");
+    const harness = new RestoreTestHarness();
+    putStore(harness);
+    harness.kube.put(buildSampleCluster({ ...SPEC, bootstrap: { restore: { store: "main", path: "x" } } }));
+    await harness.reconcile();
+    expectClusterSettings(findPod(harness, "restore"), "mysql");
   });
 
   test("the deletion of a backup omits the backups' additional containers", async () => {
     const pod = { sidecars: [{ name: "beside" }], initContainers: [{ name: "first" }] };
-    const w = await createCluster({ backup: { stores: [STORE], job: { pod } } });
-    await deleteBackup(w);
-    const { containers = [], initContainers = [] } = findPod(w, "delete") ?? {};
+    const harness = await createCluster({ backup: { stores: [STORE], job: { pod } } });
+    await deleteBackup(harness);
+    const { containers = [], initContainers = [] } = findPod(harness, "delete") ?? {};
     expect([...initContainers, ...containers].map(({ name }) => name)).toEqual(["backup"]);
   });
 
   const storePod = { ...placeOn("store"), imagePullSecrets: [{ name: "own" }] };
 
   test.each(["list", "delete"])("without a cluster, the %s Job has the store's settings", async (command) => {
-    const w = new RestoreTestHarness();
-    putStore(w, { pod: storePod });
-    await deleteBackup(w);
-    expect(findPod(w, command)).toMatchObject(storePod);
+    const harness = new RestoreTestHarness();
+    putStore(harness, { pod: storePod });
+    await deleteBackup(harness);
+    expect(findPod(harness, command)).toMatchObject(storePod);
   });
 
   test("a store's settings do not apply in another namespace", async () => {
-    const w = new RestoreTestHarness();
-    putStore(w, { pod: storePod, allowedNamespaces: ["retail"] }, "platform");
-    await deleteBackup(w, { name: "main", ref: { name: "shared", namespace: "platform" } });
-    expect(findPod(w, "delete")).not.toHaveProperty("imagePullSecrets");
+    const harness = new RestoreTestHarness();
+    putStore(harness, { pod: storePod, allowedNamespaces: ["retail"] }, "platform");
+    await deleteBackup(harness, { name: "main", ref: { name: "shared", namespace: "platform" } });
+    expect(findPod(harness, "delete")).not.toHaveProperty("imagePullSecrets");
   });
 });
 
@@ -236,7 +251,7 @@ describe("the SELinux level", () => {
       config: {},
       owner,
       deadlineSeconds: 1,
-      store: { place: {} },
+      store: { location: {} },
     };
     return [
       buildMemberPodTemplate({ cluster, member, options: {}, settings: actual }),

@@ -22,7 +22,7 @@ export async function openArchivedLogs(
   const store = await openBackupStore(config.store);
   const archive = await openBinlogArchive(store, config.clusterId, await readBackupKey(config.key));
   const { gtids, segments } = await selectArchiveSegments(archive, request);
-  const first = archive.numbers.length === 0 ? undefined : await archive.readSegment(0);
+  const first = archive.segmentNumbers.length === 0 ? undefined : await archive.readSegment(0);
   const firstCommitMicros = first && parseTimestampMicros(first.firstCommit);
   return { coverage: { gtids: formatGtidSet(gtids), firstCommitMicros }, logs: listLogs(archive, segments) };
 }
@@ -32,14 +32,14 @@ function* listLogs(
   segments: readonly SelectedSegment[],
 ): Generator<SearchableLog> {
   const ahead: SearchableLog[] = [];
-  for (const [position, { index, wanted, formerTimeline }] of segments.entries()) {
+  for (const [position, { index, gtidsToSearch, formerTimeline }] of segments.entries()) {
     const started = startSmallDownload(archive, index);
     ahead.push({
-      name: `segment ${archive.numbers[index]}`,
+      name: `segment ${archive.segmentNumbers[index]}`,
       formerTimeline,
-      includesGtid: (gtid) => hasGtid(wanted, gtid),
+      includesGtid: (gtid) => hasGtid(gtidsToSearch, gtid),
       async *read() {
-        const data = (await started) ?? archive.open(await archive.readSegment(index));
+        const data = (await started) ?? archive.openSegment(await archive.readSegment(index));
         yield* data as AsyncIterable<Buffer>;
       },
       getFraction: () => position / segments.length,
@@ -58,7 +58,7 @@ async function startSmallDownload(
     const segment = await archive.readSegment(index);
     return segment.bytes > MAX_READ_AHEAD_BYTES
       ? undefined
-      : archive.open(segment).on("error", () => undefined);
+      : archive.openSegment(segment).on("error", () => undefined);
   } catch {
     return undefined;
   }

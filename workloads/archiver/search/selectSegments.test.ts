@@ -10,7 +10,7 @@ const UUID = "aaaaaaaa-0000-0000-0000-000000000001";
 const EVERYTHING = { tables: [], kinds: [], minRows: 0 };
 
 const toHistory = (segments: readonly ArchiveSegment[], reads = new Set<number>()): ArchiveHistory => ({
-  numbers: segments.map(({ number }) => number),
+  segmentNumbers: segments.map(({ number }) => number),
   readSegment: async (index) => (reads.add(index), segments[index]),
   scan: () => Promise.reject(new Error("the selection must not read data")),
 });
@@ -25,19 +25,23 @@ const buildSegment = (number: number, more: Partial<ArchiveSegment> = {}): Archi
 test("selects every segment with a wanted transaction, across gaps and missing segments", async () => {
   const random = createSeededRandom(1);
   for (let round = 0; round < 60; round += 1) {
-    const { pieces, count } = generateArchiveHistory(random);
-    const stored = pieces.filter((piece) => piece === pieces.at(-1) || random() > 0.1);
-    const [since = 0, until = 0, skipped = 0] = [1, 2, 3].map(() => 1 + Math.floor(random() * count));
+    const { segments: pieces, transactionCount } = generateArchiveHistory(random);
+    const stored = pieces.filter((segment) => segment === pieces.at(-1) || random() > 0.1);
+    const [since = 0, until = 0, skipped = 0] = [1, 2, 3].map(
+      () => 1 + Math.floor(random() * transactionCount),
+    );
     const filter = { ...EVERYTHING, sinceMicros: since * 1e6, untilMicros: until * 1e6 };
     const { gtids, segments } = await selectArchiveSegments(toHistory(stored), {
       filter,
-      skip: `${UUID}:${skipped}-${count}`,
+      skip: `${UUID}:${skipped}-${transactionCount}`,
     });
-    expect(gtids).toEqual(parseGtidSet(stored.map((piece) => piece.gtids).join()));
+    expect(gtids).toEqual(parseGtidSet(stored.map((segment) => segment.gtids).join()));
     for (let number = since; number <= until; number += 1) {
       const gtid = `${UUID}:${number}`;
-      const holder = stored.findIndex((piece) => hasGtid(parseGtidSet(piece.gtids), gtid));
-      const isSearched = segments.some(({ index, wanted }) => index === holder && hasGtid(wanted, gtid));
+      const holder = stored.findIndex((segment) => hasGtid(parseGtidSet(segment.gtids), gtid));
+      const isSearched = segments.some(
+        ({ index, gtidsToSearch }) => index === holder && hasGtid(gtidsToSearch, gtid),
+      );
       expect(isSearched).toBe(holder >= 0 && number < skipped);
     }
   }

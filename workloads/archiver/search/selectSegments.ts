@@ -22,7 +22,7 @@ import { parseTimestampMicros } from "../../binlog/timestamp";
 export interface SelectedSegment {
   readonly index: number;
   /** The transactions to search. */
-  readonly wanted: GtidSet;
+  readonly gtidsToSearch: GtidSet;
   readonly formerTimeline?: number;
 }
 
@@ -34,12 +34,12 @@ export interface SegmentSelection {
 
 /** Splits the archive at its gaps and wherever a segment is missing, so that each range is unbroken. */
 async function splitIntoUnbrokenRanges(history: ArchiveHistory): Promise<SegmentIndexRange[]> {
-  const { numbers } = history;
+  const { segmentNumbers } = history;
   const gapStarts = new Set((await splitArchiveAtGaps(history)).map(([from]) => from));
-  const starts = numbers.flatMap((number, index) =>
-    gapStarts.has(index) || numbers[index - 1] !== number - 1 ? [index] : [],
+  const starts = segmentNumbers.flatMap((number, index) =>
+    gapStarts.has(index) || segmentNumbers[index - 1] !== number - 1 ? [index] : [],
   );
-  return starts.map((from, at) => [from, starts[at + 1] ?? numbers.length]);
+  return starts.map((from, at) => [from, starts[at + 1] ?? segmentNumbers.length]);
 }
 
 export async function selectArchiveSegments(
@@ -50,28 +50,28 @@ export async function selectArchiveSegments(
   const segments: SelectedSegment[] = [];
   for (const range of await splitIntoUnbrokenRanges(history)) {
     const [first, last] = [await history.readSegment(range[0]), await history.readSegment(range[1] - 1)];
-    const held = subtractGtidSet(getGtidsAfterSegment(last), getGtidsBeforeSegment(first));
+    const archived = subtractGtidSet(getGtidsAfterSegment(last), getGtidsBeforeSegment(first));
     const isCurrent =
-      getTimelineId(last) === getTimelineId(await history.readSegment(history.numbers.length - 1));
-    if (isCurrent) gtids = unionGtidSets(gtids, held);
+      getTimelineId(last) === getTimelineId(await history.readSegment(history.segmentNumbers.length - 1));
+    if (isCurrent) gtids = unionGtidSets(gtids, archived);
     // In a former timeline, a GTID can stand for another transaction than it does on the members.
-    const wanted = isCurrent ? subtractGtidSet(held, parseGtidSet(skip)) : held;
+    const gtidsToSearch = isCurrent ? subtractGtidSet(archived, parseGtidSet(skip)) : archived;
     const from = await findFirstSegmentIndex(
       history,
       range,
       (segment) =>
         parseTimestampMicros(segment.lastCommit) >= sinceMicros &&
-        !containsGtidSet(subtractGtidSet(wanted, getGtidsAfterSegment(segment)), wanted),
+        !containsGtidSet(subtractGtidSet(gtidsToSearch, getGtidsAfterSegment(segment)), gtidsToSearch),
     );
     const to = await findFirstSegmentIndex(
       history,
       [from, range[1]],
       (segment) =>
         parseTimestampMicros(segment.firstCommit) > untilMicros ||
-        containsGtidSet(getGtidsBeforeSegment(segment), wanted),
+        containsGtidSet(getGtidsBeforeSegment(segment), gtidsToSearch),
     );
     const formerTimeline = isCurrent ? undefined : getTimelineId(last);
-    for (let index = from; index < to; index += 1) segments.push({ index, wanted, formerTimeline });
+    for (let index = from; index < to; index += 1) segments.push({ index, gtidsToSearch, formerTimeline });
   }
   return { gtids, segments };
 }

@@ -26,7 +26,7 @@ test.each(Object.entries(SAMPLE_TABLESPACE_PAGE_SIZES))(
     for (let page = 0; page < 5; page += 1) {
       const damaged = Buffer.from(file);
       damaged[page * pageBytes + 47] ^= 0x40;
-      expect((await check(damaged)).corrupt).toMatchObject({ page, fault: "checksum" });
+      expect((await check(damaged)).corruptPage).toMatchObject({ page, fault: "checksum" });
     }
   },
 );
@@ -40,13 +40,13 @@ test.each<[string, string, number, (file: Buffer) => Buffer]>([
   ["an empty file", "header", 0, (file) => file.subarray(0, 0)],
   ["an impossible page size", "header", 0, (file) => file.fill(0xff, 54, 58)],
 ])("reports %s", async (_, fault, page, damage) => {
-  expect((await check(damage(readSampleTablespace("plain")))).corrupt).toMatchObject({ page, fault });
+  expect((await check(damage(readSampleTablespace("plain")))).corruptPage).toMatchObject({ page, fault });
 });
 
 test.each([undefined, Buffer.alloc(32)])(
   "does not pass encrypted pages without their master key (%#)",
   async (key) => {
-    const { corrupt } = await checkTablespace([readSampleTablespace("encrypted-lz4")], () => key);
-    expect(corrupt).toEqual({ page: 1, fault: "key" });
+    const { corruptPage } = await checkTablespace([readSampleTablespace("encrypted-lz4")], () => key);
+    expect(corruptPage).toEqual({ page: 1, fault: "key" });
   },
 );

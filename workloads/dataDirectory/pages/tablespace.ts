@@ -18,7 +18,7 @@ export interface TablespaceCheckResult {
   /** Pages written with innodb_checksum_algorithm=none. */
   readonly withoutChecksum: number;
   /** The check stops at the first corrupt page. */
-  readonly corrupt?: CorruptPage;
+  readonly corruptPage?: CorruptPage;
 }
 
 /** Offsets in a page. The fields from `spaceId` to `flags` exist in page 0 only. */
@@ -39,7 +39,7 @@ const INDEX_PAGE_TYPES = [17854, 17855];
 const UNDO_IDS = { first: 0xf000_0000, last: 0xffff_ffef };
 const ZEROS = Buffer.alloc(65_536);
 
-interface Layout {
+interface TablespaceLayout {
   readonly spaceId: number;
   /** The size of a page in the file. */
   readonly pageBytes: number;
@@ -51,7 +51,7 @@ interface Layout {
   readonly freeLimit: number;
 }
 
-function parseLayout(header: Buffer): Layout | undefined {
+function parseLayout(header: Buffer): TablespaceLayout | undefined {
   const flags = header.readUInt32BE(OFFSET.flags);
   const [compressedShift, shift] = [(flags >> 1) & 15, (flags >> 6) & 15 || 5];
   if (shift < 3 || shift > 7 || compressedShift > Math.min(shift, 5)) return undefined;
@@ -70,7 +70,11 @@ function parseLayout(header: Buffer): Layout | undefined {
  * Page 0 holds, after its extent descriptors: a marker (3 bytes), the master key's number (4) and server
  * UUID (36), the encrypted tablespace key and IV (64), and their checksum (4).
  */
-function unwrapKey(firstPage: Buffer, layout: Layout, masterKeys: MasterKeyLookup): Buffer | undefined {
+function unwrapKey(
+  firstPage: Buffer,
+  layout: TablespaceLayout,
+  masterKeys: MasterKeyLookup,
+): Buffer | undefined {
   const info = firstPage.subarray(
     OFFSET.extents + (layout.descriptorBytes * layout.pageBytes) / layout.extentPages,
   );
@@ -84,27 +88,27 @@ function unwrapKey(firstPage: Buffer, layout: Layout, masterKeys: MasterKeyLooku
 }
 
 class PageScanner {
-  readonly counts = { verified: 0, withoutChecksum: 0 };
+  readonly pageCounts = { verified: 0, withoutChecksum: 0 };
   /** The number of the next page. */
-  position = 0;
-  private key: Buffer | undefined;
+  nextPage = 0;
+  private tablespaceKey: Buffer | undefined;
   /** The page with the extent descriptors for the current position. */
-  private descriptors: Buffer = ZEROS;
+  private descriptorPage: Buffer = ZEROS;
 
   constructor(
-    readonly layout: Layout,
+    readonly layout: TablespaceLayout,
     private readonly masterKeys: MasterKeyLookup,
   ) {}
 
   check(stored: Buffer): CorruptPage | undefined {
     const { spaceId, pageBytes, extentPages } = this.layout;
-    const page = this.position++;
+    const page = this.nextPage++;
     // Before MySQL 8.0.20 these two extents were the doublewrite buffer, with copies of other files' pages.
     if (spaceId === 0 && page >= extentPages && page < 3 * extentPages) return undefined;
     if (stored.equals(ZEROS.subarray(0, pageBytes)))
       return this.mustExist(page) ? { page, fault: "zeroed" } : undefined;
-    if (isEncryptedPage(stored) && this.key === undefined) return { page, fault: "key" };
-    const decoded = decodeInnodbPage(stored, this.key);
+    if (isEncryptedPage(stored) && this.tablespaceKey === undefined) return { page, fault: "key" };
+    const decoded = decodeInnodbPage(stored, this.tablespaceKey);
     return decoded === undefined ? { page, fault: "checksum" } : this.checkDecoded(page, decoded);
   }
 
@@ -122,9 +126,9 @@ class PageScanner {
     const isInPlace =
       decoded.readUInt32BE(OFFSET.number) === page && decoded.readUInt32BE(OFFSET.pageSpaceId) === spaceId;
     if (!isInPlace && this.mustExist(page)) return { page, fault: "misplaced" };
-    if (page === 0) this.key = unwrapKey(decoded, this.layout, this.masterKeys);
-    if (page % pageBytes === 0) this.descriptors = decoded;
-    this.counts[result === "valid" ? "verified" : "withoutChecksum"] += 1;
+    if (page === 0) this.tablespaceKey = unwrapKey(decoded, this.layout, this.masterKeys);
+    if (page % pageBytes === 0) this.descriptorPage = decoded;
+    this.pageCounts[result === "valid" ? "verified" : "withoutChecksum"] += 1;
     return undefined;
   }
 
@@ -137,7 +141,7 @@ class PageScanner {
     // One descriptor page describes as many pages as a page has bytes.
     const index = page % pageBytes;
     if (index === 0) return true;
-    const extent = this.descriptors.subarray(
+    const extent = this.descriptorPage.subarray(
       OFFSET.extents + descriptorBytes * Math.floor(index / extentPages),
     );
     const bit = 2 * (index % extentPages);
@@ -163,16 +167,16 @@ export async function checkTablespace(
     }
     const { pageBytes } = scanner.layout;
     for (; rest.length >= pageBytes; rest = rest.subarray(pageBytes)) {
-      const corrupt = scanner.check(rest.subarray(0, pageBytes));
-      if (corrupt) return { ...scanner.counts, corrupt };
+      const corruptPage = scanner.check(rest.subarray(0, pageBytes));
+      if (corruptPage) return { ...scanner.pageCounts, corruptPage };
     }
   }
   if (scanner === undefined)
-    return { verified: 0, withoutChecksum: 0, corrupt: { page: 0, fault: "header" } };
+    return { verified: 0, withoutChecksum: 0, corruptPage: { page: 0, fault: "header" } };
   // At the latest, this loop ends at the next descriptor page.
-  for (let page = scanner.position; page < Math.max(1, scanner.layout.freeLimit); page += 1) {
-    if (scanner.mustExist(page)) return { ...scanner.counts, corrupt: { page, fault: "truncated" } };
+  for (let page = scanner.nextPage; page < Math.max(1, scanner.layout.freeLimit); page += 1) {
+    if (scanner.mustExist(page)) return { ...scanner.pageCounts, corruptPage: { page, fault: "truncated" } };
     if (page % scanner.layout.pageBytes === 0) break;
   }
-  return scanner.counts;
+  return scanner.pageCounts;
 }

@@ -1,18 +1,18 @@
 /** Creates schema objects on a Job's mysqld from the exact bytes of their definitions. */
 import { escape, escapeId } from "mysql2";
 import { createConnection, type Connection } from "mysql2/promise";
-import type { ExcludableKind } from "../../../api/kinds/migrationExclusions";
+import type { SchemaObjectKind } from "../../../api/kinds/migrationExclusions";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { SQL_LOADER_ACCOUNT } from "../../dump/createDatadir";
 import { quoteQualifiedName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
 import { getMysqlErrno } from "../server";
 
 export interface SchemaObject extends QualifiedObjectName {
-  readonly kind: ExcludableKind;
+  readonly kind: SchemaObjectKind;
   /** The table of a trigger. */
   readonly table?: string;
   /** Assignments for the session variables with which the object was created. */
-  readonly session: readonly string[];
+  readonly sessionSettings: readonly string[];
   readonly definition: Buffer;
   readonly databaseCollation?: ExternalObjectDefinition["databaseCollation"];
 }
@@ -30,7 +30,7 @@ const BINARY_CHARSET = 63;
 
 export class DefinitionSession {
   /** The system variables that the previous attempt assigned. */
-  private assigned: readonly string[] = [];
+  private assignedVariables: readonly string[] = [];
 
   private constructor(private readonly connection: Connection) {}
 
@@ -55,7 +55,7 @@ export class DefinitionSession {
       name === undefined ? undefined : this.attempt(object, [], `ALTER DATABASE COLLATE ${escape(name)}`);
     const error =
       (await setCollation(original)) ??
-      (await this.attempt(object, [...object.session, ...overrides], object.definition));
+      (await this.attempt(object, [...object.sessionSettings, ...overrides], object.definition));
     return (await setCollation(current)) ?? error;
   }
 
@@ -84,10 +84,12 @@ export class DefinitionSession {
     statement: string | Buffer,
   ): Promise<ServerRejection | undefined> {
     try {
-      await this.send(`SET ${[...this.assigned.map((name) => `${name}=DEFAULT`), UTF8_SESSION].join(", ")}`);
+      await this.send(
+        `SET ${[...this.assignedVariables.map((name) => `${name}=DEFAULT`), UTF8_SESSION].join(", ")}`,
+      );
       await this.send(`USE ${escapeId(object.db, true)}`);
       if (settings.length > 0) await this.send(`SET ${settings.join(", ")}`);
-      this.assigned = settings.flatMap((assignment) => /^\w+/.exec(assignment) ?? []);
+      this.assignedVariables = settings.flatMap((assignment) => /^\w+/.exec(assignment) ?? []);
       await this.send(statement);
       return undefined;
     } catch (cause) {

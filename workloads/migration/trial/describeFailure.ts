@@ -14,7 +14,7 @@ export interface FailureDescription {
 const LOOSE_GROUPING: ReadonlySet<number> = new Set([1055, 1140, 3065]);
 
 export const isLooseGrouping = (cause: SchemaTrialCause): boolean =>
-  cause.is === "unusableView" && LOOSE_GROUPING.has(cause.error.errno);
+  cause.kind === "unusableView" && LOOSE_GROUPING.has(cause.error.errno);
 
 export const formatSchemaObject = ({
   kind,
@@ -38,10 +38,10 @@ export function describeTrialFailure(
   series: string,
 ): FailureDescription {
   const subject = `The ${formatSchemaObject(object)}`;
-  switch (cause.is) {
+  switch (cause.kind) {
     case "dependent":
       return {
-        problem: `${subject} depends on the rejected ${formatSchemaObject(cause.on)}.`,
+        problem: `${subject} depends on the rejected ${formatSchemaObject(cause.dependency)}.`,
         remedy: "Fix that object",
       };
     case "missingFunctions":
@@ -60,7 +60,8 @@ export function describeTrialFailure(
     case "rejected":
       return {
         problem: `${subject} cannot be created on MySQL ${series} (${formatRejection(cause.error)}).`,
-        remedy: cause.is === "rejected" ? suggestChange(cause) : `Set ${cause.option}: "OFF" in spec.config`,
+        remedy:
+          cause.kind === "rejected" ? suggestChange(cause) : `Set ${cause.option}: "OFF" in spec.config`,
       };
   }
 }
@@ -69,7 +70,7 @@ function suggestChange({
   error,
   reservedWords,
   hashFunctions,
-}: Extract<SchemaTrialCause, { is: "rejected" }>): string {
+}: Extract<SchemaTrialCause, { kind: "rejected" }>): string {
   if (reservedWords.length > 0)
     return `Put backticks around the names that are now reserved words (${reservedWords.join(", ")})`;
   if (hashFunctions.length > 0)

@@ -12,7 +12,7 @@ import { findMissingFunctions, findNewReservedWords, SYNTAX_ERROR, type DialectQ
 export interface SchemaTrialInput {
   /** In an order in which they can be created, tables first. Their databases and definers must exist. */
   readonly objects: readonly SchemaObject[];
-  readonly source: DialectQuery;
+  readonly querySource: DialectQuery;
   /**
    * Grants the definers' privileges. It runs after the tables and again after the other objects: a view on a
    * view needs its definer's privileges, while a privilege on a view needs the view.
@@ -23,16 +23,16 @@ export interface SchemaTrialInput {
 export type SchemaTrialCause =
   /** `reservedWords` and `hashFunctions` are the likely reasons that the definition shows. */
   | {
-      readonly is: "rejected";
+      readonly kind: "rejected";
       readonly error: ServerRejection;
       readonly reservedWords: readonly string[];
       readonly hashFunctions: readonly string[];
     }
   /** The object was created once the option was OFF. */
-  | { readonly is: "needsOptionOff"; readonly error: ServerRejection; readonly option: string }
-  | { readonly is: "unusableView"; readonly error: ServerRejection }
-  | { readonly is: "missingFunctions"; readonly functions: readonly string[] }
-  | { readonly is: "dependent"; readonly on: SchemaObject };
+  | { readonly kind: "needsOptionOff"; readonly error: ServerRejection; readonly option: string }
+  | { readonly kind: "unusableView"; readonly error: ServerRejection }
+  | { readonly kind: "missingFunctions"; readonly functions: readonly string[] }
+  | { readonly kind: "dependent"; readonly dependency: SchemaObject };
 
 export interface SchemaTrialFailure {
   readonly object: SchemaObject;
@@ -61,9 +61,9 @@ const COMMON_KEYWORDS = ["ROW", "FUNCTION"];
 /** The objects that the server accepts remain on it. */
 export async function runSchemaTrial(
   server: JobMysqld,
-  { objects, source, grantPrivileges }: SchemaTrialInput,
+  { objects, querySource, grantPrivileges }: SchemaTrialInput,
 ): Promise<SchemaTrialResult> {
-  const servers = { source, target: (sql: string) => server.query(sql) };
+  const servers = { source: querySource, target: (sql: string) => server.query(sql) };
   const [tables, others] = [
     objects.filter(({ kind }) => kind === "TABLE"),
     objects.filter(({ kind }) => kind !== "TABLE"),
@@ -71,22 +71,22 @@ export async function runSchemaTrial(
   const reservedWords = await findNewReservedWords(servers);
   const missing = await findMissingFunctions(new Set(others.flatMap(listCalls)), servers);
   const failures: SchemaTrialFailure[] = [];
-  const absent: SchemaObject[] = [];
+  const rejectedObjects: SchemaObject[] = [];
   await DefinitionSession.use(server.socket, async (session) => {
     for (const group of [tables, others]) {
       for (const object of group) {
         const { error, causes } = await createRelaxingOptions(session, object);
         if (error) {
-          causes.push(explainRejection(object, error, { absent, reservedWords }));
-          absent.push(object);
+          causes.push(explainRejection(object, error, { rejectedObjects, reservedWords }));
+          rejectedObjects.push(object);
         }
         failures.push(...causes.map((cause) => ({ object, cause })));
       }
       await grantPrivileges?.();
     }
-    for (const object of others.filter((one) => one.kind === "VIEW" && !absent.includes(one))) {
+    for (const object of others.filter((one) => one.kind === "VIEW" && !rejectedObjects.includes(one))) {
       const error = await session.probeView(object);
-      if (error) failures.push({ object, cause: { is: "unusableView", error } });
+      if (error) failures.push({ object, cause: { kind: "unusableView", error } });
     }
   });
   return { failures: [...failures, ...findCallers(others, missing)], reservedWords };
@@ -111,7 +111,7 @@ async function createRelaxingOptions(
     const helpful = [...relaxed].filter(([name]) => name !== option);
     return {
       error,
-      causes: helpful.map(([name, first]) => ({ is: "needsOptionOff", option: name, error: first })),
+      causes: helpful.map(([name, first]) => ({ kind: "needsOptionOff", option: name, error: first })),
     };
   }
 }
@@ -120,17 +120,18 @@ function explainRejection(
   object: SchemaObject,
   error: ServerRejection,
   {
-    absent,
+    rejectedObjects,
     reservedWords,
-  }: { readonly absent: readonly SchemaObject[]; readonly reservedWords: ReadonlySet<string> },
+  }: { readonly rejectedObjects: readonly SchemaObject[]; readonly reservedWords: ReadonlySet<string> },
 ): SchemaTrialCause {
-  const on = MISSING_DEPENDENCY.has(error.errno) && absent.find((other) => dependsOn(object, other));
-  if (on) return { is: "dependent", on };
+  const dependency =
+    MISSING_DEPENDENCY.has(error.errno) && rejectedObjects.find((other) => dependsOn(object, other));
+  if (dependency) return { kind: "dependent", dependency };
   const reserved = listWords(object).filter(
     ({ word, isCall }) => !isCall && reservedWords.has(word) && !COMMON_KEYWORDS.includes(word),
   );
   return {
-    is: "rejected",
+    kind: "rejected",
     error,
     reservedWords: error.errno === SYNTAX_ERROR ? [...new Set(reserved.map(({ word }) => word))] : [],
     hashFunctions: DISALLOWED_FUNCTION.has(error.errno)
@@ -154,13 +155,13 @@ function findCallers(objects: readonly SchemaObject[], missing: ReadonlySet<stri
     const functions = listCalls(object).filter(
       (name) => missing.has(name) && !stored.has(`${object.db}.${name}`),
     );
-    return functions.length === 0 ? [] : [{ object, cause: { is: "missingFunctions", functions } }];
+    return functions.length === 0 ? [] : [{ object, cause: { kind: "missingFunctions", functions } }];
   });
 }
 
-const listWords = ({ definition, session }: SchemaObject): DefinitionWord[] =>
+const listWords = ({ definition, sessionSettings }: SchemaObject): DefinitionWord[] =>
   listDefinitionWords(definition.toString(), {
-    backslashEscapes: !session.join().includes("NO_BACKSLASH_ESCAPES"),
+    backslashEscapes: !sessionSettings.join().includes("NO_BACKSLASH_ESCAPES"),
   });
 
 const listCalls = (object: SchemaObject): string[] => [

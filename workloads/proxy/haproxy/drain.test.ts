@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { selectSessionsToClose, parseHaproxySessions, type HaproxySession } from "./drain";
 
-const session = (id: string, calls = "1"): HaproxySession => ({ id, calls });
+const session = (id: string, activityCounter = "1"): HaproxySession => ({ id, activityCounter });
 
 test("parses only the client sessions from show sess", () => {
   const text = [

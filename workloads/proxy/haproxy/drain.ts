@@ -12,13 +12,13 @@ const STEP_MS = 250;
 export interface HaproxySession {
   readonly id: string;
   /** A counter that increases whenever the session is active. */
-  readonly calls: string;
+  readonly activityCounter: string;
 }
 
 /** Returns the client sessions in the output of `show sess`. */
 export function parseHaproxySessions(text: string): readonly HaproxySession[] {
   return [...text.matchAll(/^(0x[0-9a-f]+): .*\bfe=(?:router_)?(?:writes|reads)\b.*?\bcalls=(\w+)/gm)].map(
-    ([, id = "", calls = ""]) => ({ id, calls }),
+    ([, id = "", activityCounter = ""]) => ({ id, activityCounter }),
   );
 }
 
@@ -28,27 +28,28 @@ export function selectSessionsToClose(
   before: readonly HaproxySession[],
   stepsLeft: number,
 ): readonly HaproxySession[] {
-  const previousCalls = new Map(before.map(({ id, calls }) => [id, calls]));
-  const isIdle = ({ id, calls }: HaproxySession): boolean => previousCalls.get(id) === calls;
+  const previousCalls = new Map(before.map(({ id, activityCounter }) => [id, activityCounter]));
+  const isIdle = ({ id, activityCounter }: HaproxySession): boolean =>
+    previousCalls.get(id) === activityCounter;
   const sorted = [...now.filter(isIdle), ...now.filter((one) => !isIdle(one))];
   return sorted.slice(0, Math.ceil(now.length / Math.max(1, stepsLeft)));
 }
 
 /** Never throws: an unresponsive proxy has no clients to drain. */
-export async function drainHaproxy(ports: {
-  readonly run: string;
-  readonly log: (message: string, about?: object) => void;
+export async function drainHaproxy(dependencies: {
+  readonly runDirectory: string;
+  readonly log: (message: string, fields?: object) => void;
 }): Promise<void> {
-  const { run, log } = ports;
+  const { runDirectory, log } = dependencies;
   try {
     await sleep(ENDPOINT_PROPAGATION_MS);
     let before: readonly HaproxySession[] = [];
     for (let left = STEPS; left > 0; left -= 1) {
-      const now = parseHaproxySessions(await sendHaproxyCommands(run, ["show sess"]));
+      const now = parseHaproxySessions(await sendHaproxyCommands(runDirectory, ["show sess"]));
       if (now.length === 0) break;
       const batch = selectSessionsToClose(now, before, left);
       await sendHaproxyCommands(
-        run,
+        runDirectory,
         batch.map(({ id }) => `shutdown session ${id}`),
       );
       before = now;

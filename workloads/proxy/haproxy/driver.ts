@@ -14,10 +14,10 @@ export function createHaproxyDriver(config: HaproxySidecarConfig, log: ProxyLogg
   const sync = new HaproxyBackendSync({ config, log });
   startPlaceholderServer(config.run, () => sync.resync());
   return {
-    setBackends: (wanted) => sync.set(wanted),
+    setBackends: (desired) => sync.setBackends(desired),
     // Router listens before it has metadata, and rejects clients with error 2003 until then. Its second
     // refresh proves that it has applied the first.
     isUp: () => sync.isUp() && (!config.router || routerRefreshes >= 2),
-    drain: () => drainHaproxy({ run: config.run, log }),
+    drain: () => drainHaproxy({ runDirectory: config.run, log }),
   };
 }

@@ -8,13 +8,13 @@ const buildAddress = (instance: string, ip = `10.0.0.${instance.at(-1)}`): Backe
 });
 const config = { mysqlPort: 3306, check: "check port 8080" };
 const planCommands = (
-  found: readonly HaproxyServer[],
+  observed: readonly HaproxyServer[],
   write: readonly BackendAddress[],
   read: readonly BackendAddress[] = [],
-) => planHaproxyCommands({ found, wanted: { write, read }, config });
+) => planHaproxyCommands({ observed, desired: { write, read }, config });
 const server = (path: string, state: HaproxyServer["state"], ip?: string): HaproxyServer => {
   const [group, name = ""] = path.split("/");
-  return { group: group as HaproxyServer["group"], name, state, ip: buildAddress(name, ip).ip };
+  return { backend: group as HaproxyServer["backend"], name, state, ip: buildAddress(name, ip).ip };
 };
 
 test("adds all servers to a freshly started HAProxy", () => {

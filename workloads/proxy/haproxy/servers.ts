@@ -5,7 +5,7 @@ import type { BackendAddress } from "../../../api/wire/route";
 import type { DesiredBackends } from "../routingState";
 
 export interface HaproxyServer {
-  readonly group: ProxyBackendName;
+  readonly backend: ProxyBackendName;
   readonly name: string;
   readonly ip: string;
   readonly state: "ready" | "drain" | "maint";
@@ -22,12 +22,12 @@ export function parseHaproxyServers(text: string): readonly HaproxyServer[] {
   const at = (name: string): number => columns.indexOf(name);
   return lines.flatMap((line) => {
     const values = line.split(" ");
-    const group = PROXY_BACKENDS.find((one) => one === values[at("be_name")]);
+    const backend = PROXY_BACKENDS.find((one) => one === values[at("be_name")]);
     const name = values[at("srv_name")] ?? "";
-    if (line.startsWith("#") || group === undefined || name === PLACEHOLDER_SERVER_NAME) return [];
+    if (line.startsWith("#") || backend === undefined || name === PLACEHOLDER_SERVER_NAME) return [];
     const admin = Number(values[at("srv_admin_state")]);
     const state = admin & MAINTENANCE ? "maint" : admin & DRAINED ? "drain" : "ready";
-    return [{ group, name, ip: values[at("srv_addr")] ?? "", state }];
+    return [{ backend, name, ip: values[at("srv_addr")] ?? "", state }];
   });
 }
 
@@ -35,8 +35,8 @@ export function parseHaproxyServers(text: string): readonly HaproxyServer[] {
 export const PLACEHOLDER_SERVER_NAME = "waiting";
 
 export interface HaproxySyncInput {
-  readonly found: readonly HaproxyServer[];
-  readonly wanted: DesiredBackends;
+  readonly observed: readonly HaproxyServer[];
+  readonly desired: DesiredBackends;
   readonly config: Pick<HaproxySidecarConfig, "mysqlPort" | "check">;
 }
 
@@ -48,12 +48,12 @@ export function planHaproxyCommands(input: HaproxySyncInput): readonly string[] 
   return PROXY_BACKENDS.flatMap((group) => [...planDisabling(input, group), ...planEnabling(input, group)]);
 }
 
-const isWanted = ({ group, name }: HaproxyServer, wanted: DesiredBackends): boolean =>
-  wanted[group].some(({ instance }) => instance === name);
+const isDesired = ({ backend, name }: HaproxyServer, wanted: DesiredBackends): boolean =>
+  wanted[backend].some(({ instance }) => instance === name);
 
-function planDisabling({ found, wanted }: HaproxySyncInput, group: ProxyBackendName): readonly string[] {
-  const servers = found.filter((server) => server.group === group);
-  const open = servers.filter((server) => server.state === "ready" && !isWanted(server, wanted));
+function planDisabling({ observed, desired }: HaproxySyncInput, group: ProxyBackendName): readonly string[] {
+  const servers = observed.filter((server) => server.backend === group);
+  const open = servers.filter((server) => server.state === "ready" && !isDesired(server, desired));
   return open.map(({ name }) =>
     // Existing read sessions continue. On the write backend, running commits finish and the agent closes the
     // other sessions.
@@ -62,11 +62,11 @@ function planDisabling({ found, wanted }: HaproxySyncInput, group: ProxyBackendN
 }
 
 function planEnabling(
-  { found, wanted, config }: HaproxySyncInput,
+  { observed, desired, config }: HaproxySyncInput,
   group: ProxyBackendName,
 ): readonly string[] {
-  const known = new Map(found.filter((one) => one.group === group).map((one) => [one.name, one]));
-  return wanted[group].flatMap((backend) => {
+  const known = new Map(observed.filter((one) => one.backend === group).map((one) => [one.name, one]));
+  return desired[group].flatMap((backend) => {
     const { instance, ip } = backend;
     const server = known.get(instance);
     const path = `${group}/${instance}`;

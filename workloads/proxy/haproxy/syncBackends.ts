@@ -14,24 +14,24 @@ const RETRY_DELAY_MS = 100;
 
 export interface HaproxySyncDependencies {
   readonly config: Pick<HaproxySidecarConfig, "run" | "mysqlPort" | "check">;
-  readonly log: (message: string, about?: object) => void;
+  readonly log: (message: string, fields?: object) => void;
 }
 
 export class HaproxyBackendSync {
   /** HAProxy's current servers, or undefined if they must be read again. */
-  private found: readonly HaproxyServer[] | undefined;
-  private wanted: DesiredBackends | undefined;
+  private observedServers: readonly HaproxyServer[] | undefined;
+  private desiredBackends: DesiredBackends | undefined;
   private isSyncing = false;
   private isResponding = false;
 
-  constructor(private readonly ports: HaproxySyncDependencies) {
+  constructor(private readonly dependencies: HaproxySyncDependencies) {
     setInterval(() => this.resync(), RESYNC_INTERVAL_MS).unref();
     this.resync();
   }
 
   /** Discards the cached state, because HAProxy may have restarted. */
   resync(): void {
-    this.found = undefined;
+    this.observedServers = undefined;
     this.startSync();
   }
 
@@ -41,8 +41,8 @@ export class HaproxyBackendSync {
   }
 
   /** Returns immediately and applies the change in the background. */
-  set(wanted: DesiredBackends): void {
-    this.wanted = wanted;
+  setBackends(wanted: DesiredBackends): void {
+    this.desiredBackends = wanted;
     this.startSync();
   }
 
@@ -58,7 +58,7 @@ export class HaproxyBackendSync {
         isDone = await this.step();
         this.isResponding = true;
       } catch {
-        this.found = undefined;
+        this.observedServers = undefined;
         this.isResponding = false;
         await sleep(RETRY_DELAY_MS);
       }
@@ -67,15 +67,16 @@ export class HaproxyBackendSync {
 
   /** @returns true if HAProxy is in the desired state */
   private async step(): Promise<boolean> {
-    const { config, log } = this.ports;
-    const found =
-      this.found ?? parseHaproxyServers(await sendHaproxyCommands(config.run, ["show servers state"]));
-    this.found = found;
-    const { wanted } = this;
-    const commands = wanted === undefined ? [] : planHaproxyCommands({ found, wanted, config });
+    const { config, log } = this.dependencies;
+    const observed =
+      this.observedServers ??
+      parseHaproxyServers(await sendHaproxyCommands(config.run, ["show servers state"]));
+    this.observedServers = observed;
+    const { desiredBackends: desired } = this;
+    const commands = desired === undefined ? [] : planHaproxyCommands({ observed, desired, config });
     if (commands.length === 0) return true;
     const answer = await sendHaproxyCommands(config.run, commands);
-    this.found = undefined;
+    this.observedServers = undefined;
     log("updated HAProxy's servers", { commands, answer: answer.split("\n").filter((line) => line !== "") });
     // Without a delay, a rejected command would be retried in a tight loop.
     if (/no such|can't|unable|must|require|invalid|unknown/i.test(answer)) await sleep(RETRY_DELAY_MS);

@@ -16,22 +16,24 @@ const RETRY_DELAY_MS = 100;
 
 /** Calls `onOccupied` each time the sidecar takes the slot, which happens after every HAProxy start. */
 export function startPlaceholderServer(folder: string, onOccupied: () => void): void {
-  const inside = `${folder}/${PLACEHOLDER_SERVER_SOCKETS.inside}`;
-  rmSync(inside, { force: true });
+  const serverSocket = `${folder}/${PLACEHOLDER_SERVER_SOCKETS.inside}`;
+  rmSync(serverSocket, { force: true });
   const server = createServer((socket) => {
     const timer = setTimeout(() => socket.destroy(), STRAY_CLIENT_TIMEOUT_MS);
     socket.once("data", () => clearTimeout(timer));
     socket.on("error", () => undefined);
   });
-  server.listen(inside, () => occupySlot(`${folder}/${PLACEHOLDER_SERVER_SOCKETS.entrance}`, onOccupied));
+  server.listen(serverSocket, () =>
+    occupySlot(`${folder}/${PLACEHOLDER_SERVER_SOCKETS.entrance}`, onOccupied),
+  );
 }
 
 /** Connects through HAProxy, and reconnects whenever HAProxy restarts. */
-function occupySlot(entrance: string, onOccupied: () => void): void {
-  const socket = connect(entrance, () => {
+function occupySlot(frontendSocket: string, onOccupied: () => void): void {
+  const socket = connect(frontendSocket, () => {
     socket.write("ours\n");
     onOccupied();
   });
   socket.on("error", () => undefined);
-  socket.on("close", () => void setTimeout(() => occupySlot(entrance, onOccupied), RETRY_DELAY_MS));
+  socket.on("close", () => void setTimeout(() => occupySlot(frontendSocket, onOccupied), RETRY_DELAY_MS));
 }

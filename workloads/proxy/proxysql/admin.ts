@@ -13,7 +13,7 @@ export class ProxysqlAdminConnection {
   private constructor(
     private readonly connection: Connection,
     /** Resolves when ProxySQL exits or the connection fails. */
-    readonly gone: Promise<void>,
+    readonly disconnected: Promise<void>,
   ) {}
 
   /** @throws Error if ProxySQL does not respond. */

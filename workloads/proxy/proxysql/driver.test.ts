@@ -40,7 +40,7 @@ beforeEach(() => {
 });
 afterEach(async () => {
   driver.stop();
-  await proxysql.end();
+  await proxysql.simulateExit();
   rmSync(folder, { recursive: true });
 });
 
@@ -69,7 +69,7 @@ test("reapplies the servers and accounts after ProxySQL restarts", async () => {
     { clusterId: "a", term: 3, poolSizes: new Map() },
   );
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
-  await proxysql.end();
+  await proxysql.simulateExit();
   await waitUntil("ProxySQL to become unready", async () => !driver.isUp());
   proxysql = new FakeProxysql(folder);
   await waitUntil("the primary again", async () => writers().includes("10.0.0.1"));
@@ -89,12 +89,12 @@ test("reloads TLS when the certificate changes", async () => {
   write([]);
   await waitUntil(
     "the first TLS reload",
-    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1,
+    async () => proxysql.adminCommands.filter((one) => /TLS/.test(one)).length === 1,
   );
   writeFileSync(join(folder, "tls.crt"), "second");
   await waitUntil(
     "the second TLS reload",
-    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 2,
+    async () => proxysql.adminCommands.filter((one) => /TLS/.test(one)).length === 2,
   );
 });
 
@@ -106,5 +106,5 @@ test("draining waits for existing clients without pausing ProxySQL", async () =>
   expect(await Promise.race([ended, sleep(4_000).then(() => "draining")])).toBe("draining");
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='0'");
   await ended;
-  expect(proxysql.orders).not.toContain("PROXYSQL PAUSE");
+  expect(proxysql.adminCommands).not.toContain("PROXYSQL PAUSE");
 }, 20_000);

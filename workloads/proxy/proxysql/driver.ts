@@ -20,18 +20,18 @@ const RETRY_DELAY_MS = 100;
 const APPLY_TIMEOUT_MS = 1_000;
 
 /** The parts of the configuration. Each is applied when its digest changes. */
-type Part = "accounts" | "certificate" | "servers";
+type ConfigSection = "accounts" | "certificate" | "servers";
 
 export class ProxysqlDriver implements ProxyDriver {
-  private wanted: { readonly to: DesiredBackends; readonly context: BackendContext } | undefined;
-  private readonly appliedDigests = new Map<Part, string>();
+  private desiredState: { readonly backends: DesiredBackends; readonly context: BackendContext } | undefined;
+  private readonly appliedDigests = new Map<ConfigSection, string>();
   private admin: ProxysqlAdminConnection | undefined;
   private insertHolds: ProxysqlInsertHolds | undefined;
   private wake: () => void = () => undefined;
   private isStopped = false;
   /** The callers of `setBackends` that are waiting for their change to be applied. */
-  private readonly waiting: (() => void)[] = [];
-  readonly holds = true;
+  private readonly applyWaiters: (() => void)[] = [];
+  readonly canPauseClients = true;
 
   constructor(
     private readonly config: ProxysqlSidecarConfig,
@@ -40,16 +40,18 @@ export class ProxysqlDriver implements ProxyDriver {
     void this.maintainConnection();
   }
 
-  async setBackends(to: DesiredBackends, context: BackendContext): Promise<void> {
-    this.wanted = { to, context };
-    const done = new Promise<void>((resolve) => this.waiting.push(resolve));
+  async setBackends(backends: DesiredBackends, context: BackendContext): Promise<void> {
+    this.desiredState = { backends, context };
+    const done = new Promise<void>((resolve) => this.applyWaiters.push(resolve));
     this.wake();
     // The wait is bounded, because the agent is not polled again until this returns.
     await Promise.race([done, sleep(APPLY_TIMEOUT_MS, undefined, { ref: false })]);
   }
 
   isPreparingSwitchover(): boolean {
-    return this.isUp() && this.wanted?.context.plansSwitchover === true && !this.insertHolds?.isPrepared;
+    return (
+      this.isUp() && this.desiredState?.context.plansSwitchover === true && !this.insertHolds?.isPrepared
+    );
   }
 
   isUp(): boolean {
@@ -86,13 +88,15 @@ export class ProxysqlDriver implements ProxyDriver {
 
   /** @throws Error when the connection closes. */
   private async syncUntilDisconnected(admin: ProxysqlAdminConnection): Promise<never> {
-    const gone = admin.gone.then(() => Promise.reject(new Error("the ProxySQL admin connection closed")));
+    const gone = admin.disconnected.then(() =>
+      Promise.reject(new Error("the ProxySQL admin connection closed")),
+    );
     gone.catch(() => undefined);
     this.insertHolds = new ProxysqlInsertHolds(admin, this.config.variables);
     for (;;) {
       const changed = new Promise<void>((resolve) => (this.wake = resolve));
       await this.syncServers(admin);
-      await this.insertHolds.sync(this.wanted?.context.plansSwitchover === true, performance.now());
+      await this.insertHolds.sync(this.desiredState?.context.plansSwitchover === true, performance.now());
       await this.syncAccounts(admin);
       await this.syncCertificate(admin);
       await Promise.race([gone, changed, sleep(POLL_INTERVAL_MS)]);
@@ -101,15 +105,15 @@ export class ProxysqlDriver implements ProxyDriver {
 
   private async syncServers(admin: ProxysqlAdminConnection): Promise<void> {
     // Clients wait until a leader has reported.
-    if (!this.wanted) return;
-    const { to, context } = this.wanted;
-    const waiting = this.waiting.splice(0);
+    if (!this.desiredState) return;
+    const { backends, context } = this.desiredState;
+    const waiting = this.applyWaiters.splice(0);
     const { mysqlPort: port, maxConnections } = this.config;
-    const statements = buildProxysqlServerStatements(to, { ...context, port, maxConnections });
+    const statements = buildProxysqlServerStatements(backends, { ...context, port, maxConnections });
     await this.applyIfChanged(admin, "servers", {
       digest: statements.join(),
       statements,
-      about: to,
+      logFields: backends,
     });
     for (const resolve of waiting) resolve();
   }
@@ -120,11 +124,11 @@ export class ProxysqlDriver implements ProxyDriver {
     );
     if (text === undefined) return;
     const accounts = JSON.parse(text) as readonly ProxyAccount[];
-    const about = { accounts: accounts.length };
+    const logFields = { accounts: accounts.length };
     await this.applyIfChanged(admin, "accounts", {
       digest: computeDigest(text),
       statements: buildProxysqlAccountStatements(accounts, this.config.requiresTls),
-      about,
+      logFields,
     });
   }
 
@@ -140,13 +144,13 @@ export class ProxysqlDriver implements ProxyDriver {
 
   private async applyIfChanged(
     admin: ProxysqlAdminConnection,
-    part: Part,
-    { digest, statements, about }: { digest: string; statements: readonly string[]; about?: object },
+    part: ConfigSection,
+    { digest, statements, logFields }: { digest: string; statements: readonly string[]; logFields?: object },
   ): Promise<void> {
     if (this.appliedDigests.get(part) === digest) return;
     await admin.execute(statements);
     this.appliedDigests.set(part, digest);
-    this.log(`updated ProxySQL's ${part}`, about);
+    this.log(`updated ProxySQL's ${part}`, logFields);
   }
 
   /**

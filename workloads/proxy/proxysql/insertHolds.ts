@@ -40,8 +40,8 @@ export class ProxysqlInsertHolds {
    * rejects). In the state kept, the holds stay in force during a switchover.
    */
   private state: "unknown" | "normal" | "kept" | "expiring" | "suspended" | "restored" = "unknown";
-  private plannedAt = -Infinity;
-  private restoredAt = 0;
+  private plannedAtMs = -Infinity;
+  private restoredAtMs = 0;
 
   /** `customVariables` are those of `proxy.config`, which are never overridden. */
   constructor(
@@ -57,11 +57,11 @@ export class ProxysqlInsertHolds {
   /** Call this periodically. `now` is monotonic time in milliseconds. @throws if the connection fails */
   async sync(isSwitchoverPlanned: boolean, now: number): Promise<void> {
     // An earlier run of the sidecar may have left the holds suspended.
-    if (this.state === "unknown") this.state = (await this.readRule()).rejects ? "expiring" : "normal";
+    if (this.state === "unknown") this.state = (await this.readRule()).isRejecting ? "expiring" : "normal";
     if (isSwitchoverPlanned) {
-      this.plannedAt = now;
+      this.plannedAtMs = now;
       await this.suspend();
-    } else if (now - this.plannedAt >= RESTORE_DELAY_MS) await this.restore(now);
+    } else if (now - this.plannedAtMs >= RESTORE_DELAY_MS) await this.restore(now);
   }
 
   private async suspend(): Promise<void> {
@@ -83,17 +83,17 @@ export class ProxysqlInsertHolds {
     if (this.state === "normal") return;
     if (this.state !== "restored") {
       await this.admin.execute(buildHoldStatements(HOLD));
-      [this.state, this.restoredAt] = ["restored", now];
+      [this.state, this.restoredAtMs] = ["restored", now];
     }
     // The rule rejects for as long as the last insert without a hold would have had one.
-    if (now - this.restoredAt < HOLD.timeoutMs) return;
+    if (now - this.restoredAtMs < HOLD.timeoutMs) return;
     await this.admin.execute(buildRuleStatements("NULL", (await this.readRule()).isUsed));
     this.state = "normal";
   }
 
   /** A missing rule could not reject anything, so it counts as used. */
-  private async readRule(): Promise<{ readonly rejects: boolean; readonly isUsed: boolean }> {
+  private async readRule(): Promise<{ readonly isRejecting: boolean; readonly isUsed: boolean }> {
     const [row] = await this.admin.query(READ_RULE);
-    return { rejects: Number(row?.["rejects"]) === 1, isUsed: Number(row?.["used"]) !== 0 };
+    return { isRejecting: Number(row?.["rejects"]) === 1, isUsed: Number(row?.["used"]) !== 0 };
   }
 }

@@ -19,7 +19,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   admin.close();
-  await proxysql.end();
+  await proxysql.simulateExit();
   rmSync(run, { recursive: true });
 });
 
@@ -32,9 +32,9 @@ const applyBackends = (
   term: number,
   { clusterId = "a", poolSizes = new Map(), draining }: Partial<BackendContext> = {},
 ): Promise<void> => {
-  const wanted: DesiredBackends = { write: buildAddresses(write), read: buildAddresses(read) };
+  const desired: DesiredBackends = { write: buildAddresses(write), read: buildAddresses(read) };
   return admin.execute(
-    buildProxysqlServerStatements(wanted, {
+    buildProxysqlServerStatements(desired, {
       clusterId,
       term,
       poolSizes,

@@ -10,7 +10,7 @@ export type RouterMetadataRows = readonly (readonly string[])[];
 
 const CLUSTER = "porpoise";
 
-interface Member {
+interface RouterMember {
   readonly id: string;
   readonly address: string;
   readonly role: "PRIMARY" | "SECONDARY";
@@ -21,13 +21,13 @@ interface Member {
  * Router polls the first member, which must be this metadata server. It is listed as a primary, because those
  * come first, and is hidden from clients.
  */
-const listMembers = ({ asked, write, read }: RouterMetadataConfig): readonly Member[] => [
+const listMembers = ({ asked, write, read }: RouterMetadataConfig): readonly RouterMember[] => [
   { id: "asked", address: asked, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
   { id: "write", address: write, role: "PRIMARY", attributes: "{}" },
   { id: "read", address: read, role: "SECONDARY", attributes: "{}" },
 ];
 
-type Answer = (members: readonly Member[]) => RouterMetadataRows;
+type Answer = (members: readonly RouterMember[]) => RouterMetadataRows;
 
 /** Router sends this query in each refresh of its metadata. */
 export const MEMBER_ROLES_QUERY = /^\s*select member_id\b/i;

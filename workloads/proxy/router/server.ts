@@ -14,7 +14,7 @@ export function startRouterMetadataServer(
       if (MEMBER_ROLES_QUERY.test(statement)) onRefresh?.();
       const rows = answerRouterMetadataQuery(statement, config);
       // Router checks the number of columns but ignores their names.
-      return rows && { names: (rows[0] ?? [""]).map((_, at) => `c${at}`), rows };
+      return rows && { columnNames: (rows[0] ?? [""]).map((_, at) => `c${at}`), rows };
     },
   });
 }

@@ -14,9 +14,9 @@ import {
 
 export interface ArchiveProgress {
   /** The first and last segments that have a manifest. Absent if the archive is empty. */
-  readonly first?: ArchiveSegment;
-  readonly last?: ArchiveSegment;
-  readonly reached?: ArchiveCheckpoint;
+  readonly firstSegment?: ArchiveSegment;
+  readonly lastSegment?: ArchiveSegment;
+  readonly lastCheckpoint?: ArchiveCheckpoint;
   /** The holes up to the last segment, oldest first. Absent until the segments have been checked. */
   readonly holes?: readonly ArchiveGap[];
   /** The total size of the archive's folder. */
@@ -26,7 +26,7 @@ export interface ArchiveProgress {
 export interface ArchiveListing {
   readonly objects: readonly StoredObject[];
   /** The numbers of the segments that have a manifest, ascending. */
-  readonly numbers: readonly number[];
+  readonly segmentNumbers: readonly number[];
 }
 
 /**
@@ -37,7 +37,7 @@ export async function listArchive(segments: BinlogSegmentStore): Promise<Archive
   const objects = await segments.list();
   const numbers = new Set(listSegmentNumbers(objects));
   const suggested = new Set([...numbers, ...groupSegmentData(objects).keys()]);
-  const checkpointed = (await segments.marks.read())?.number ?? 0;
+  const checkpointed = (await segments.checkpoints.read())?.number ?? 0;
   const starts = [...suggested].filter((number) => !suggested.has(number - 1));
   const unchecked = [...starts, ...[...numbers].map((number) => number + 1), checkpointed];
   for (const number of unchecked) {
@@ -46,7 +46,7 @@ export async function listArchive(segments: BinlogSegmentStore): Promise<Archive
     numbers.add(number);
     unchecked.push(number + 1);
   }
-  return { objects, numbers: [...numbers].sort((a, b) => a - b) };
+  return { objects, segmentNumbers: [...numbers].sort((a, b) => a - b) };
 }
 
 /** @throws Error if the first or last segment has been modified */
@@ -54,12 +54,18 @@ export async function readArchiveProgress(
   segments: BinlogSegmentStore,
   listing?: ArchiveListing,
 ): Promise<ArchiveProgress> {
-  const { objects, numbers } = listing ?? (await listArchive(segments));
-  const last = await readLastSegment(segments, numbers.at(-1));
-  let first: ArchiveSegment | undefined;
-  for (const number of numbers) first ??= await segments.readVerified(number).catch(ignoreInvalidSegment);
-  const reached = await segments.readCheckpoint(last);
-  return { first, last, reached, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
+  const { objects, segmentNumbers } = listing ?? (await listArchive(segments));
+  const lastSegment = await readLastSegment(segments, segmentNumbers.at(-1));
+  let firstSegment: ArchiveSegment | undefined;
+  for (const number of segmentNumbers)
+    firstSegment ??= await segments.readVerified(number).catch(ignoreInvalidSegment);
+  const lastCheckpoint = await segments.readCheckpoint(lastSegment);
+  return {
+    firstSegment,
+    lastSegment,
+    lastCheckpoint,
+    bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0),
+  };
 }
 
 async function readLastSegment(
@@ -80,39 +86,46 @@ export const getGtidsBeforeSegment = ({ before, lost = "" }: ArchiveSegment): Gt
 
 /** Omits gaps before the first segment, because `begins` already covers them. */
 export function buildArchiveOutline(progress: ArchiveProgress): BinlogArchiveOutline {
-  const { first, last, reached, holes = [] } = progress;
-  const gaps = last?.gaps?.filter(({ number }) => number > (first?.number ?? 0)) ?? [];
-  const begins = first ? formatGtidSet(getGtidsBeforeSegment(first)) : (reached?.gtids ?? "");
-  const startedAt = first?.timeline?.startedAt;
-  return { begins, startedAt, gaps, holes: [...holes, ...findHoleAtEnd(progress)], reached };
+  const { firstSegment, lastSegment, lastCheckpoint: checkpoint, holes = [] } = progress;
+  const gaps = lastSegment?.gaps?.filter(({ number }) => number > (firstSegment?.number ?? 0)) ?? [];
+  const gtidsBefore = firstSegment
+    ? formatGtidSet(getGtidsBeforeSegment(firstSegment))
+    : (checkpoint?.gtids ?? "");
+  const timelineStartedAt = firstSegment?.timeline?.startedAt;
+  return { gtidsBefore, timelineStartedAt, gaps, holes: [...holes, ...findHoleAtEnd(progress)], checkpoint };
 }
 
 /** The checkpoint reveals that the newest segments are missing, until they have been archived again. */
-function findHoleAtEnd({ last, reached }: ArchiveProgress): readonly ArchiveGap[] {
-  const firstMissing = (last?.number ?? 0) + 1;
-  if (reached === undefined || reached.number < firstMissing) return [];
-  const { gtids, at: until, number } = reached;
-  return [{ gtids, after: last?.lastCommit, until, number: number + 1, firstMissing }];
+function findHoleAtEnd({ lastSegment, lastCheckpoint }: ArchiveProgress): readonly ArchiveGap[] {
+  const firstMissing = (lastSegment?.number ?? 0) + 1;
+  if (lastCheckpoint === undefined || lastCheckpoint.number < firstMissing) return [];
+  const { gtids, at: until, number } = lastCheckpoint;
+  return [{ gtids, after: lastSegment?.lastCommit, until, number: number + 1, firstMissing }];
 }
 
 /**
  * Returns the gaps that the next segment repeats. Forks outlive their segments, because retention keeps the last
  * backup of every timeline.
  */
-export const listGapsToRecord = ({ first, last }: ArchiveProgress): readonly ArchiveGap[] =>
-  last?.gaps?.filter(({ number, fork }) => fork !== undefined || number > (first?.number ?? 0)) ?? [];
+export const listGapsToRecord = ({ firstSegment, lastSegment }: ArchiveProgress): readonly ArchiveGap[] =>
+  lastSegment?.gaps?.filter(
+    ({ number, fork }) => fork !== undefined || number > (firstSegment?.number ?? 0),
+  ) ?? [];
 
 /** Releases up to 0.4.0 forgot a fork once the segments before it were pruned, but each segment names its own. */
-export function listTimelineStarts({ first, last }: ArchiveProgress): string[] {
-  const forks = last?.gaps?.flatMap(({ fork, until }) => (fork ? [until] : [])) ?? [];
-  const named = [first, last].flatMap((segment) => segment?.timeline?.startedAt ?? []);
+export function listTimelineStarts({ firstSegment, lastSegment }: ArchiveProgress): string[] {
+  const forks = lastSegment?.gaps?.flatMap(({ fork, until }) => (fork ? [until] : [])) ?? [];
+  const named = [firstSegment, lastSegment].flatMap((segment) => segment?.timeline?.startedAt ?? []);
   return [...new Set([...forks, ...named])].sort((a, b) => Date.parse(a) - Date.parse(b));
 }
 
 /** Returns the latest archived point in time, which is where a new gap would start. */
-export function getLastArchivedTime({ last, reached }: ArchiveProgress): string | undefined {
-  const isOfLast = reached !== undefined && reached.number === (last?.number ?? 0);
-  return isOfLast && reached.at > (last?.lastCommit ?? "") ? reached.at : last?.lastCommit;
+export function getLastArchivedTime({ lastSegment, lastCheckpoint }: ArchiveProgress): string | undefined {
+  const isForLastSegment =
+    lastCheckpoint !== undefined && lastCheckpoint.number === (lastSegment?.number ?? 0);
+  return isForLastSegment && lastCheckpoint.at > (lastSegment?.lastCommit ?? "")
+    ? lastCheckpoint.at
+    : lastSegment?.lastCommit;
 }
 
 export const addSegmentToProgress = (
@@ -120,7 +133,7 @@ export const addSegmentToProgress = (
   segment: ArchiveSegment,
 ): ArchiveProgress => ({
   ...progress,
-  first: progress.first ?? segment,
-  last: segment,
+  firstSegment: progress.firstSegment ?? segment,
+  lastSegment: segment,
   bytes: progress.bytes + segment.bytes,
 });

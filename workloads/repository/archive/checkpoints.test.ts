@@ -31,9 +31,9 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const listNames = async (where: BackupObjectStore): Promise<string[]> => {
+const listNames = async (objectStore: BackupObjectStore): Promise<string[]> => {
   const names: string[] = [];
-  for await (const { key } of where.list(`${LOG}/`)) names.push(key.slice(LOG.length + 1));
+  for await (const { key } of objectStore.list(`${LOG}/`)) names.push(key.slice(LOG.length + 1));
   return names.sort();
 };
 const reached = (second: number, last = 1): ArchiveCheckpoint => ({
@@ -51,50 +51,50 @@ async function storeSegment(
   const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
   const before = number === 1 ? "" : `${SERVER}:1-${number - 1}`;
   const facts = { before, gtids: `${SERVER}:${number}`, firstCommit: at, lastCommit: at };
-  return segments.add(number, { data, facts: { ...facts, serverUuid: SERVER, version: "9.7.4" } });
+  return segments.add(number, { data, metadata: { ...facts, serverUuid: SERVER, version: "9.7.4" } });
 }
 
 test("skips checkpoints while nothing is committed and stores the latest one on flush", async () => {
   const segments = new BinlogSegmentStore(store, ID);
-  for (const second of [1, 2, 3]) await segments.marks.write(reached(second));
+  for (const second of [1, 2, 3]) await segments.checkpoints.write(reached(second));
   expect(written).toHaveLength(1);
   expect(await segments.readCheckpoint()).toEqual(reached(3));
   expect(await new BinlogSegmentStore(store, ID).readCheckpoint()).toEqual(reached(1));
-  await segments.marks.write(reached(4, 2));
+  await segments.checkpoints.write(reached(4, 2));
   expect(written).toHaveLength(2);
-  await segments.marks.write(reached(5, 2));
-  await segments.marks.flush();
-  await segments.marks.flush();
+  await segments.checkpoints.write(reached(5, 2));
+  await segments.checkpoints.flush();
+  await segments.checkpoints.flush();
   expect(written).toHaveLength(3);
   expect(await new BinlogSegmentStore(store, ID).readCheckpoint()).toEqual(reached(5, 2));
 });
 
 test("writes a new checkpoint object each time when the store forbids overwriting and deleting", async () => {
-  let isKept = true;
+  let isRetained = true;
   const refuse = (): Promise<never> => Promise.reject(new RetentionPolicyError("not before tomorrow"));
   const strict: BackupObjectStore = Object.assign(Object.create(store) as BackupObjectStore, {
-    delete: (keys: readonly string[]) => (isKept && keys.length > 0 ? refuse() : store.delete(keys)),
+    delete: (keys: readonly string[]) => (isRetained && keys.length > 0 ? refuse() : store.delete(keys)),
     put: async (key: string, body: Readable) =>
-      isKept && (await listNames(store)).includes(key.slice(LOG.length + 1))
+      isRetained && (await listNames(store)).includes(key.slice(LOG.length + 1))
         ? refuse()
         : store.put(key, body),
   });
   const segments = new BinlogSegmentStore(strict, ID);
   for (const number of [1, 2, 3]) {
     await storeSegment(segments, number);
-    await segments.marks.write(reached(number, number));
+    await segments.checkpoints.write(reached(number, number));
   }
   const names = ["reached-20261122T023002.123456Z.json", "reached-20261122T023003.123456Z.json"];
   expect((await listNames(strict)).slice(6)).toEqual([...names, "reached.json"]);
   const progress = await readArchiveProgress(new BinlogSegmentStore(strict, ID));
-  expect(progress.reached).toEqual(reached(3, 3));
+  expect(progress.lastCheckpoint).toEqual(reached(3, 3));
   const prune = async (): Promise<void> => {
     await pruneArchive(segments, 3);
     await removeLeftovers(segments, await segments.list());
   };
   await prune();
   expect(await listNames(strict)).toHaveLength(9);
-  isKept = false; // The retention period has expired.
+  isRetained = false; // The retention period has expired.
   await prune();
   expect((await listNames(strict)).slice(2)).toEqual([names[1], "reached.json"]);
 });
@@ -105,13 +105,13 @@ describe("encrypted archive", () => {
   test("ignores a checkpoint that is unsigned or copied from another cluster", async () => {
     const segments = new BinlogSegmentStore(store, ID, KEY);
     await storeSegment(segments, 1);
-    await new BinlogSegmentStore(store, ID).marks.write(reached(9));
-    expect((await readArchiveProgress(segments)).reached).toBeUndefined();
-    await new BinlogSegmentStore(store, OTHER, KEY).marks.write(reached(9));
+    await new BinlogSegmentStore(store, ID).checkpoints.write(reached(9));
+    expect((await readArchiveProgress(segments)).lastCheckpoint).toBeUndefined();
+    await new BinlogSegmentStore(store, OTHER, KEY).checkpoints.write(reached(9));
     await copy(`${OTHER}/log/reached.json`, `${LOG}/reached.json`);
-    expect((await readArchiveProgress(segments)).reached).toBeUndefined();
-    await segments.marks.write(reached(2));
-    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toMatchObject(
+    expect((await readArchiveProgress(segments)).lastCheckpoint).toBeUndefined();
+    await segments.checkpoints.write(reached(2));
+    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint).toMatchObject(
       reached(2),
     );
   });
@@ -119,12 +119,14 @@ describe("encrypted archive", () => {
   test("trusts a checkpoint signed with the previous key until a segment uses the new key", async () => {
     const before = new BinlogSegmentStore(store, ID, FORMER);
     await storeSegment(before, 1);
-    await before.marks.write(reached(1));
-    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toMatchObject(
+    await before.checkpoints.write(reached(1));
+    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint).toMatchObject(
       reached(1),
     );
     await storeSegment(new BinlogSegmentStore(store, ID, KEY), 2);
-    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).reached).toBeUndefined();
+    expect(
+      (await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint,
+    ).toBeUndefined();
   });
 
   test("does not resume from a segment that was modified or belongs to another cluster", async () => {

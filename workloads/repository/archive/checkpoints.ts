@@ -32,8 +32,8 @@ const hasAdvanced = (one: ArchiveCheckpoint | undefined, other: ArchiveCheckpoin
 
 export class ArchiveCheckpoints {
   /** The last checkpoint that this process stored. */
-  private stored: ArchiveCheckpoint | undefined;
-  private storedAt = -Infinity;
+  private lastStored: ArchiveCheckpoint | undefined;
+  private storedAtMs = -Infinity;
   /** A newer checkpoint that is not stored yet. */
   private pending: ArchiveCheckpoint | undefined;
   private isOverwriteForbidden = false;
@@ -41,7 +41,7 @@ export class ArchiveCheckpoints {
   constructor(
     private readonly store: BackupObjectStore,
     private readonly folder: string,
-    private readonly key: Buffer | undefined,
+    private readonly signingKey: Buffer | undefined,
   ) {}
 
   /** Returns the latest checkpoint, if there is one. */
@@ -54,23 +54,26 @@ export class ArchiveCheckpoints {
     return found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1);
   }
 
-  async write(reached: ArchiveCheckpoint): Promise<void> {
-    this.pending = reached;
-    if (hasAdvanced(this.stored, reached) || performance.now() - this.storedAt >= IDLE_CHECKPOINT_INTERVAL_MS)
+  async write(lastCheckpoint: ArchiveCheckpoint): Promise<void> {
+    this.pending = lastCheckpoint;
+    if (
+      hasAdvanced(this.lastStored, lastCheckpoint) ||
+      performance.now() - this.storedAtMs >= IDLE_CHECKPOINT_INTERVAL_MS
+    )
       await this.flush();
   }
 
   /** Stores the pending checkpoint. */
   async flush(): Promise<void> {
-    const { pending: newer } = this;
-    if (newer === undefined) return;
+    const { pending } = this;
+    if (pending === undefined) return;
     if (!this.isOverwriteForbidden)
-      this.isOverwriteForbidden = await this.put(ARCHIVE_CHECKPOINT_FILE, newer).then(
+      this.isOverwriteForbidden = await this.put(ARCHIVE_CHECKPOINT_FILE, pending).then(
         () => false,
         ignoreRetentionError,
       );
-    if (this.isOverwriteForbidden) await this.put(formatDatedName(newer), newer);
-    [this.stored, this.storedAt, this.pending] = [newer, performance.now(), undefined];
+    if (this.isOverwriteForbidden) await this.put(formatDatedName(pending), pending);
+    [this.lastStored, this.storedAtMs, this.pending] = [pending, performance.now(), undefined];
   }
 
   /**
@@ -87,9 +90,12 @@ export class ArchiveCheckpoints {
     return names.sort();
   }
 
-  private async put(name: string, reached: ArchiveCheckpoint): Promise<void> {
+  private async put(name: string, lastCheckpoint: ArchiveCheckpoint): Promise<void> {
     const path = joinObjectKey(this.folder, name);
-    const signed = this.key === undefined ? reached : signManifest({ ...reached, path }, this.key);
+    const signed =
+      this.signingKey === undefined
+        ? lastCheckpoint
+        : signManifest({ ...lastCheckpoint, path }, this.signingKey);
     await this.store.put(path, Readable.from([Buffer.from(`${JSON.stringify(signed, undefined, 1)}\n`)]));
   }
 
@@ -98,7 +104,7 @@ export class ArchiveCheckpoints {
     const path = joinObjectKey(this.folder, name);
     try {
       const checkpoint = parseArchiveCheckpoint(path, await readObjectText(this.store, path));
-      return isSignedWithKey(checkpoint, this.key) && !isAuthentic(path, checkpoint, this.key)
+      return isSignedWithKey(checkpoint, this.signingKey) && !isAuthentic(path, checkpoint, this.signingKey)
         ? undefined
         : checkpoint;
     } catch (error) {

@@ -7,22 +7,23 @@ import type { ArchivedCommit, SegmentScanResult } from "../../binlog/transaction
 
 export interface ArchiveHistory {
   /** The numbers of the stored segments, ascending. A segment's index is its position in this list. */
-  readonly numbers: readonly number[];
-  readonly reached?: ArchiveCheckpoint;
+  readonly segmentNumbers: readonly number[];
+  readonly lastCheckpoint?: ArchiveCheckpoint;
   readSegment(index: number): Promise<ArchiveSegment>;
   /** Reads a segment's data up to the first transaction for which `isBeyond` returns true. */
   scan(
     segment: ArchiveSegment,
-    isBeyond: (transaction: ArchivedCommit) => boolean,
+    isPastTarget: (transaction: ArchivedCommit) => boolean,
   ): Promise<SegmentScanResult>;
 }
 
 /** Checks that nothing is missing between the segment at this index and the one before it. */
 export const followsPreviousSegment = (
-  { numbers }: ArchiveHistory,
+  { segmentNumbers }: ArchiveHistory,
   index: number,
   { lost }: ArchiveSegment,
-): boolean => index > 0 && numbers[index - 1] === (numbers[index] ?? 0) - 1 && lost === undefined;
+): boolean =>
+  index > 0 && segmentNumbers[index - 1] === (segmentNumbers[index] ?? 0) - 1 && lost === undefined;
 
 /** Segment indexes from `from` (inclusive) to `to` (exclusive). */
 export type SegmentIndexRange = readonly [from: number, to: number];
@@ -32,20 +33,20 @@ export type SegmentIndexRange = readonly [from: number, to: number];
  * the history may have restarted.
  */
 export async function splitArchiveAtGaps(history: ArchiveHistory): Promise<readonly SegmentIndexRange[]> {
-  const { numbers } = history;
-  if (numbers.length === 0) return [];
-  const { gaps = [] } = await history.readSegment(numbers.length - 1);
+  const { segmentNumbers } = history;
+  if (segmentNumbers.length === 0) return [];
+  const { gaps = [] } = await history.readSegment(segmentNumbers.length - 1);
   const begins = [
     0,
     ...gaps.flatMap(({ number }) =>
       Math.max(
         0,
-        numbers.findIndex((stored) => stored >= number),
+        segmentNumbers.findIndex((stored) => stored >= number),
       ),
     ),
   ];
   const from = [...new Set(begins)].sort((a, b) => a - b);
-  return from.map((index, at) => [index, from[at + 1] ?? numbers.length]);
+  return from.map((index, at) => [index, from[at + 1] ?? segmentNumbers.length]);
 }
 
 /**

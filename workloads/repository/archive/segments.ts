@@ -30,7 +30,7 @@ const DATA = /^(\d{10})-[0-9a-f]+\.binlog\.zst$/;
 /** The store returned a segment's manifest, but it cannot be parsed. */
 export class InvalidSegmentError extends Error {
   constructor(
-    readonly number: number,
+    readonly segmentNumber: number,
     cause: unknown,
   ) {
     super(getErrorMessage(cause), { cause });
@@ -38,7 +38,7 @@ export class InvalidSegmentError extends Error {
 }
 
 export class BinlogSegmentStore {
-  readonly marks: ArchiveCheckpoints;
+  readonly checkpoints: ArchiveCheckpoints;
   private readonly folder: string;
 
   /** @param key the user's encryption key. Without it, segments are stored unencrypted. */
@@ -48,7 +48,7 @@ export class BinlogSegmentStore {
     private readonly key?: Buffer,
   ) {
     this.folder = joinObjectKey(clusterId, ARCHIVE_FOLDER);
-    this.marks = new ArchiveCheckpoints(store, this.folder, key);
+    this.checkpoints = new ArchiveCheckpoints(store, this.folder, key);
   }
 
   /** Lists the objects with keys relative to the archive's folder. */
@@ -73,8 +73,8 @@ export class BinlogSegmentStore {
 
   /** Returns the latest checkpoint if it can be trusted, given the last segment. */
   async readCheckpoint(last?: ArchiveSegment): Promise<ArchiveCheckpoint | undefined> {
-    const mark = await this.marks.read();
-    return mark && isCheckpointTrusted(mark, last, this.key) ? mark : undefined;
+    const checkpoint = await this.checkpoints.read();
+    return checkpoint && isCheckpointTrusted(checkpoint, last, this.key) ? checkpoint : undefined;
   }
 
   /**
@@ -101,7 +101,7 @@ export class BinlogSegmentStore {
    */
   async add(
     number: number,
-    { data, facts }: { readonly data: AsyncIterable<Buffer>; readonly facts: BinlogSegmentMetadata },
+    { data, metadata }: { readonly data: AsyncIterable<Buffer>; readonly metadata: BinlogSegmentMetadata },
   ): Promise<ArchiveSegment | undefined> {
     const { key } = this;
     const name = `${formatSegmentNumber(number)}-${randomBytes(4).toString("hex")}.binlog.zst`;
@@ -121,7 +121,7 @@ export class BinlogSegmentStore {
       },
     );
     if (stored === undefined) throw new Error(`binary log segment ${number} has no data`);
-    const segment: ArchiveSegment = { format: 1, number, data: name, ...stored, ...facts };
+    const segment: ArchiveSegment = { format: 1, number, data: name, ...stored, ...metadata };
     const path = this.getManifestPath(number);
     const signed = key === undefined ? segment : signManifest({ ...segment, path }, key);
     const text = `${JSON.stringify(signed, undefined, 1)}\n`;

@@ -23,13 +23,13 @@ export interface PrimaryGtidState {
 }
 
 export interface ArchiveStartPoint {
-  readonly before: GtidSet;
+  readonly archivedGtids: GtidSet;
   /** A gap after `before`, which the next segment records. */
-  readonly lost: GtidSet;
+  readonly lostGtids: GtidSet;
   /** Archived transactions that the primary does not have. If there are any, the timeline cannot continue. */
-  readonly undone: GtidSet;
+  readonly rolledBackGtids: GtidSet;
   /** The last archived transaction or, where a timeline starts, the last one before it. */
-  readonly previous?: CommitStamp;
+  readonly previousCommit?: CommitStamp;
   /** No member could confirm the last archived transaction, so the gap after it must not be filled. */
   readonly isUnverified?: boolean;
   /** The next segment starts this timeline. */
@@ -41,18 +41,22 @@ export interface ArchiveStartPoint {
  * @param bases the GTID sets of the complete backups, oldest first
  */
 export function computeArchiveStartPoint(
-  known: GtidSet | undefined,
+  archived: GtidSet | undefined,
   bases: readonly GtidSet[],
   { gtids: executed, purged }: PrimaryGtidState,
 ): ArchiveStartPoint {
-  if (known === undefined) {
+  if (archived === undefined) {
     const isContinuedByLogs = (base: GtidSet): boolean =>
       containsGtidSet(base, purged) && containsGtidSet(executed, base);
     return {
-      before: bases.find(isContinuedByLogs) ?? executed,
-      lost: EMPTY_GTID_SET,
-      undone: EMPTY_GTID_SET,
+      archivedGtids: bases.find(isContinuedByLogs) ?? executed,
+      lostGtids: EMPTY_GTID_SET,
+      rolledBackGtids: EMPTY_GTID_SET,
     };
   }
-  return { before: known, lost: subtractGtidSet(purged, known), undone: subtractGtidSet(known, executed) };
+  return {
+    archivedGtids: archived,
+    lostGtids: subtractGtidSet(purged, archived),
+    rolledBackGtids: subtractGtidSet(archived, executed),
+  };
 }

@@ -20,16 +20,16 @@ export interface StoredBinlogArchive extends ArchiveHistory {
    * only passes over may use a previous key.
    * @throws BackupKeyError
    */
-  assertOpens(piece: ArchiveSegment): void;
+  verifySegment(segment: ArchiveSegment): void;
   /** @throws Error if the archive is encrypted and segments may have been removed from its end */
-  assertEnd(): void;
+  verifyArchiveEnd(): void;
   /** Streams a segment's binary log, which is verified only when the stream ends. @throws BackupKeyError */
-  open(piece: ArchiveSegment): Readable;
+  openSegment(segment: ArchiveSegment): Readable;
   /**
    * Explains a failed read. A corrupt segment usually fails to decompress before its digest is checked, so
    * this checks the digest.
    */
-  explain(piece: ArchiveSegment, error: unknown): Promise<Error>;
+  explainReadError(segment: ArchiveSegment, error: unknown): Promise<Error>;
 }
 
 /**
@@ -45,70 +45,74 @@ export async function openBinlogArchive(
   const segments = new BinlogSegmentStore(store, cluster, key);
   // The checkpoint is read before the listing. Archiving continues meanwhile, and the checkpoint must not
   // refer to a segment that was not listed.
-  const checkpoint = await segments.marks.read();
+  const checkpoint = await segments.checkpoints.read();
   const objects = await segments.list();
   const sizesByName = new Map(objects.map(({ key: name, bytes }) => [name, bytes]));
-  const numbers = listSegmentNumbers(objects).filter((number) => !ignored.includes(number));
+  const segmentNumbers = listSegmentNumbers(objects).filter((number) => !ignored.includes(number));
   const folder = joinObjectKey(cluster, ARCHIVE_FOLDER);
   const get = (name: string): Promise<Readable> => store.get(joinObjectKey(folder, name));
   const cache = new Map<number, Promise<ArchiveSegment>>();
   const read = async (number: number): Promise<ArchiveSegment> => {
     const name = joinObjectKey(folder, `${formatSegmentNumber(number)}.json`);
-    const piece = await segments.read(number);
-    if (piece === undefined)
+    const segment = await segments.read(number);
+    if (segment === undefined)
       throw new Error(`${name} was deleted while the archive was being read. Try again`);
-    return piece;
+    return segment;
   };
-  const assertOpens = (piece: ArchiveSegment): void =>
-    verifyManifestSignature(joinObjectKey(folder, `${formatSegmentNumber(piece.number)}.json`), piece, key);
-  const lastNumber = numbers.at(-1);
+  const verifySegment = (segment: ArchiveSegment): void =>
+    verifyManifestSignature(
+      joinObjectKey(folder, `${formatSegmentNumber(segment.number)}.json`),
+      segment,
+      key,
+    );
+  const lastNumber = segmentNumbers.at(-1);
   const last = lastNumber === undefined ? undefined : await read(lastNumber);
-  const reached = checkpoint && isCheckpointTrusted(checkpoint, last, key) ? checkpoint : undefined;
-  const assertEnd = (): void => {
+  const lastCheckpoint = checkpoint && isCheckpointTrusted(checkpoint, last, key) ? checkpoint : undefined;
+  const verifyArchiveEnd = (): void => {
     if (last === undefined || key === undefined) return;
-    assertOpens(last);
-    if (last.path !== undefined && reached === undefined)
+    verifySegment(last);
+    if (last.path !== undefined && lastCheckpoint === undefined)
       throw new Error(
         `cannot verify where the binary log archive of cluster ${cluster} ends, so its last segments may have been removed. Specify a time or a GTID instead of latest`,
       );
   };
-  const open = (piece: ArchiveSegment): Readable => {
-    assertOpens(piece);
-    return decompress(readBackupParts([toBackupPart(piece)], { get, key }));
+  const openSegment = (segment: ArchiveSegment): Readable => {
+    verifySegment(segment);
+    return decompress(readBackupParts([toBackupPart(segment)], { get, key }));
   };
-  const explain = async (piece: ArchiveSegment, error: unknown): Promise<Error> => {
+  const explainReadError = async (segment: ArchiveSegment, error: unknown): Promise<Error> => {
     const checked =
       error instanceof CorruptBackupPartError
         ? undefined
-        : await verifyBackupParts([toBackupPart(piece)], get).catch(getErrorMessage);
-    const text = `cannot read binary log segment ${piece.number}: ${checked ?? getErrorMessage(error)}`;
+        : await verifyBackupParts([toBackupPart(segment)], get).catch(getErrorMessage);
+    const text = `cannot read binary log segment ${segment.number}: ${checked ?? getErrorMessage(error)}`;
     return new Error(text, { cause: error });
   };
   return {
-    numbers,
-    assertOpens,
-    assertEnd,
-    open,
-    explain,
-    ...(reached && { reached }),
+    segmentNumbers,
+    verifySegment,
+    verifyArchiveEnd,
+    openSegment,
+    explainReadError,
+    ...(lastCheckpoint && { lastCheckpoint }),
     readSegment(index) {
-      const number = numbers[index] ?? 0;
-      const piece = cache.get(number) ?? read(number);
-      cache.set(number, piece);
-      return piece;
+      const number = segmentNumbers[index] ?? 0;
+      const segment = cache.get(number) ?? read(number);
+      cache.set(number, segment);
+      return segment;
     },
-    async scan(piece, isBeyond) {
-      const data = open(piece);
+    async scan(segment, isPastTarget) {
+      const data = openSegment(segment);
       try {
-        return await scanBinlogSegment(data as AsyncIterable<Buffer>, isBeyond);
+        return await scanBinlogSegment(data as AsyncIterable<Buffer>, isPastTarget);
       } catch (error) {
-        throw await explain(piece, error);
+        throw await explainReadError(segment, error);
       } finally {
         data.destroy();
       }
     },
-    describeMissingData: (wanted) =>
-      wanted.flatMap(({ data, bytes }) => {
+    describeMissingData: (requested) =>
+      requested.flatMap(({ data, bytes }) => {
         const found = sizesByName.get(data);
         if (found === undefined) return [`${joinObjectKey(folder, data)} is missing`];
         return found === bytes

@@ -56,14 +56,15 @@ const FORKED = [
 const ONLY_OLD = FORKED.slice(0, 2);
 const ONLY_NEW = [buildSegment(1, NEW, 11), buildSegment(2, NEW, 21)];
 
-const buildHistory = (pieces: readonly ArchiveSegment[]): ArchiveHistory => ({
-  numbers: pieces.map(({ number }) => number),
-  readSegment: async (place) => pieces[place],
-  async scan({ gtids, firstCommit }, isBeyond) {
+const buildHistory = (segments: readonly ArchiveSegment[]): ArchiveHistory => ({
+  segmentNumbers: segments.map(({ number }) => number),
+  readSegment: async (index) => segments[index],
+  async scan({ gtids, firstCommit }, isPastTarget) {
     const [first, last] = parseGtidSet(gtids).get(A)![0];
     const committed = (number: number): number => parseTimestampMicros(firstCommit) + (number - first) * 1e6;
     let next = first;
-    while (next <= last && !isBeyond({ gtid: `${A}:${next}`, committed: committed(next) })) next += 1;
+    while (next <= last && !isPastTarget({ gtid: `${A}:${next}`, committedMicros: committed(next) }))
+      next += 1;
     return { gtids: parseGtidSet(`${A}:${first}-${next - 1}`), lastCommit: committed(next - 1) };
   },
 });
@@ -78,16 +79,19 @@ const backup = (offset: number, number: number, isStamped = true) => ({
 type Backup = ReturnType<typeof backup>;
 
 /** @returns the path of the chosen backup, then the numbers of the segments */
-async function plan(pieces: readonly ArchiveSegment[], backups: readonly Backup[], to: RestoreTarget) {
-  const shelf = {
+async function plan(segments: readonly ArchiveSegment[], backups: readonly Backup[], to: RestoreTarget) {
+  const candidates = {
     paths: backups.map(({ path }) => path),
     read: async (path: string) => ({
       path,
       manifest: backups.find((one) => one.path === path) as BackupManifest,
     }),
   };
-  const planned = await planPointInTimeRecovery(buildHistory(pieces), shelf, { to, skip: EMPTY_GTID_SET });
-  return [planned.base.path, ...planned.pieces.map(({ number }) => number)];
+  const planned = await planPointInTimeRecovery(buildHistory(segments), candidates, {
+    to,
+    skipGtids: EMPTY_GTID_SET,
+  });
+  return [planned.base.path, ...planned.segments.map(({ number }) => number)];
 }
 
 const LATEST = { latest: true };
@@ -134,15 +138,15 @@ describe("an archive that has seen only one of the histories", () => {
 
 describe("retention", () => {
   const since = new Date(at(0));
-  const progressOf = (pieces: readonly ArchiveSegment[]) => ({
-    first: pieces[0],
-    last: pieces.at(-1),
-    reached: { format: 1, at: at(140), gtids: "", number: pieces.length } as const,
+  const buildProgress = (segments: readonly ArchiveSegment[]) => ({
+    firstSegment: segments[0],
+    lastSegment: segments.at(-1),
+    lastCheckpoint: { format: 1, at: at(140), gtids: "", number: segments.length } as const,
     bytes: 0,
   });
 
   test("reports the fork until a backup of the new timeline exists", () => {
-    const outline = buildArchiveOutline(progressOf(FORKED));
+    const outline = buildArchiveOutline(buildProgress(FORKED));
     expect(computeRecoveryWindow([backup(OLD, 28)], outline, since)).toMatchObject({
       gap: FORK,
       to: FORK.after,
@@ -156,15 +160,15 @@ describe("retention", () => {
 
   test("keeps the segments of the oldest backup's own timeline", async () => {
     const read = async (number: number) => FORKED[number - 1];
-    expect(await findFirstNeededSegment(read, progressOf(FORKED), backup(OLD, 28))).toBe(2);
-    expect(await findFirstNeededSegment(read, progressOf(FORKED), backup(NEW, 18))).toBe(3);
+    expect(await findFirstNeededSegment(read, buildProgress(FORKED), backup(OLD, 28))).toBe(2);
+    expect(await findFirstNeededSegment(read, buildProgress(FORKED), backup(NEW, 18))).toBe(3);
   });
 
   test("does not rely on abandoned backups", async () => {
     const backups = [backup(OLD, 14), backup(OLD, 20), backup(OLD, 33), backup(NEW, 24)];
     const foreign = new ForeignBackupDetector();
-    await foreign.check(backups, progressOf(ONLY_NEW), since, async () => buildHistory(ONLY_NEW));
-    expect(foreign.exclude(backups, progressOf(ONLY_NEW))).toEqual([backup(NEW, 24)]);
+    await foreign.check(backups, buildProgress(ONLY_NEW), since, async () => buildHistory(ONLY_NEW));
+    expect(foreign.excludeForeign(backups, buildProgress(ONLY_NEW))).toEqual([backup(NEW, 24)]);
   });
 });
 
@@ -179,21 +183,21 @@ test("feeds a replica cluster from a forked archive only when its GTIDs cannot b
 });
 
 test.each<[Partial<ArchiveContinuityFacts>, object]>([
-  [{ search: "found" }, { action: "continue" }],
-  [{ search: "different" }, { action: "fork", cause: "diverged" }],
-  [{ missing: 3 }, { action: "wait" }],
+  [{ searchResult: "found" }, { action: "continue" }],
+  [{ searchResult: "different" }, { action: "fork", cause: "diverged" }],
+  [{ missingTransactions: 3 }, { action: "wait" }],
   [
-    { missing: 3, waitedMs: 61_000 },
+    { missingTransactions: 3, waitedMs: 61_000 },
     { action: "fork", cause: "diverged" },
   ],
-  [{ search: "unavailable", hasGap: true }, { action: "continue" }],
-  [{ search: "unavailable", waitedMs: 61_000 }, { action: "wait" }],
+  [{ searchResult: "unavailable", hasGap: true }, { action: "continue" }],
+  [{ searchResult: "unavailable", waitedMs: 61_000 }, { action: "wait" }],
   [
-    { search: "unavailable", waitedMs: 301_000 },
+    { searchResult: "unavailable", waitedMs: 301_000 },
     { action: "fork", cause: "unverified" },
   ],
 ])("given %j, the archiver decides %j", (facts, decision) => {
-  expect(decideArchiveContinuity({ missing: 0, hasGap: false, waitedMs: 0, ...facts })).toMatchObject(
-    decision,
-  );
+  expect(
+    decideArchiveContinuity({ missingTransactions: 0, hasGap: false, waitedMs: 0, ...facts }),
+  ).toMatchObject(decision);
 });

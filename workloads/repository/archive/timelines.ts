@@ -24,44 +24,46 @@ export interface TimelineHistory extends ArchiveHistory {
   readonly startedAt?: string;
   /** The latest time that it covers. Absent for the current timeline. */
   readonly endedAt?: string;
-  readonly last?: ArchiveSegment;
+  readonly lastSegment?: ArchiveSegment;
 }
 
 /** The current timeline, then the earlier ones, newest first. */
 export type ArchiveTimelines = readonly [TimelineHistory, ...TimelineHistory[]];
 
 export function splitArchiveIntoTimelines(history: ArchiveHistory): Promise<ArchiveTimelines> {
-  return timelinesBefore(history, history.numbers.length);
+  return listTimelinesBefore(history, history.segmentNumbers.length);
 }
 
-async function timelinesBefore(history: ArchiveHistory, end: number): Promise<ArchiveTimelines> {
-  const { numbers } = history;
-  const last = end === 0 ? undefined : await history.readSegment(end - 1);
-  const id = getTimelineId(last);
+async function listTimelinesBefore(history: ArchiveHistory, end: number): Promise<ArchiveTimelines> {
+  const { segmentNumbers } = history;
+  const lastSegment = end === 0 ? undefined : await history.readSegment(end - 1);
+  const id = getTimelineId(lastSegment);
   const start =
     id === 1 ? 0 : await findFirstSegmentIndex(history, [0, end], (segment) => getTimelineId(segment) >= id);
   const ended =
-    last && end < numbers.length ? endOfTimeline(last, await history.readSegment(end)) : undefined;
+    lastSegment && end < segmentNumbers.length
+      ? buildEndCheckpoint(lastSegment, await history.readSegment(end))
+      : undefined;
   const timeline: TimelineHistory = {
     id,
-    last,
-    startedAt: last?.timeline?.startedAt,
+    lastSegment,
+    startedAt: lastSegment?.timeline?.startedAt,
     endedAt: ended?.at,
-    numbers: numbers.slice(start, end),
-    reached: ended ?? history.reached,
+    segmentNumbers: segmentNumbers.slice(start, end),
+    lastCheckpoint: ended ?? history.lastCheckpoint,
     readSegment: (index) => history.readSegment(start + index),
-    scan: (segment, isBeyond) => history.scan(segment, isBeyond),
+    scan: (segment, isPastTarget) => history.scan(segment, isPastTarget),
   };
-  return start === 0 ? [timeline] : [timeline, ...(await timelinesBefore(history, start))];
+  return start === 0 ? [timeline] : [timeline, ...(await listTimelinesBefore(history, start))];
 }
 
-function endOfTimeline(last: ArchiveSegment, next: ArchiveSegment): ArchiveCheckpoint {
+function buildEndCheckpoint(last: ArchiveSegment, next: ArchiveSegment): ArchiveCheckpoint {
   const at = next.gaps?.find(({ number }) => number === last.number + 1)?.after ?? last.lastCommit;
   return { format: 1, at, gtids: formatGtidSet(getGtidsAfterSegment(last)), number: last.number };
 }
 
-const coversGtids = ({ last }: TimelineHistory, gtids: GtidSet): boolean =>
-  last !== undefined && containsGtidSet(getGtidsAfterSegment(last), gtids);
+const coversGtids = ({ lastSegment }: TimelineHistory, gtids: GtidSet): boolean =>
+  lastSegment !== undefined && containsGtidSet(getGtidsAfterSegment(lastSegment), gtids);
 
 /** Returns the timeline that was current at the given time. */
 export const findTimelineAtTime = (timelines: ArchiveTimelines, time: string): TimelineHistory | undefined =>
@@ -77,8 +79,8 @@ export function selectTimeline(
 ): TimelineHistory {
   const [current] = timelines;
   if (time !== undefined) return findTimelineAtTime(timelines, time) ?? current;
-  const wanted = parseGtidSet(gtid ?? beforeGtid ?? "");
-  return timelines.find((timeline) => coversGtids(timeline, wanted)) ?? current;
+  const requested = parseGtidSet(gtid ?? beforeGtid ?? "");
+  return timelines.find((timeline) => coversGtids(timeline, requested)) ?? current;
 }
 
 /** Explains the latest fork in the error of a rejected restore. */
@@ -98,11 +100,11 @@ export async function timelineContainsCommit(
   timeline: TimelineHistory,
   stamp: CommitStamp,
 ): Promise<boolean | undefined> {
-  const archivedAt = await archivedCommitTime(timeline, stamp);
+  const archivedAt = await findArchivedCommitTime(timeline, stamp);
   return archivedAt === undefined ? undefined : archivedAt === parseTimestampMicros(stamp.committedAt);
 }
 
-async function archivedCommitTime(
+async function findArchivedCommitTime(
   timeline: TimelineHistory,
   stamp: CommitStamp,
 ): Promise<EpochMicroseconds | undefined> {
@@ -119,7 +121,7 @@ async function archivedCommitTime(
     if (segment.lastCommit === stamp.committedAt) return parseTimestampMicros(segment.lastCommit);
     let committedAt: EpochMicroseconds | undefined;
     await timeline.scan(segment, (transaction) => {
-      if (transaction.gtid === gtid) committedAt = transaction.committed;
+      if (transaction.gtid === gtid) committedAt = transaction.committedMicros;
       return committedAt !== undefined;
     });
     return committedAt;
@@ -151,10 +153,10 @@ export async function isBackupOnTimeline(
   const { lastTransaction, begunAt } = backup;
   const isContained = lastTransaction && (await timelineContainsCommit(timeline, lastTransaction));
   if (isContained !== undefined) return isContained;
-  const { startedAt, endedAt, last } = timeline;
+  const { startedAt, endedAt, lastSegment } = timeline;
   if (startedAt !== undefined && Date.parse(begunAt) < Date.parse(startedAt)) return false;
   if (endedAt !== undefined && Date.parse(begunAt) > Date.parse(endedAt)) return false;
-  return !isBackupRolledBack(last, backup);
+  return !isBackupRolledBack(lastSegment, backup);
 }
 
 /**
@@ -164,7 +166,10 @@ export async function isBackupOnTimeline(
 export function followsCurrentTimeline([current, ...earlier]: ArchiveTimelines, executed: GtidSet): boolean {
   const shared = subtractGtidSet(
     executed,
-    subtractGtidSet(executed, current.last ? getGtidsAfterSegment(current.last) : EMPTY_GTID_SET),
+    subtractGtidSet(
+      executed,
+      current.lastSegment ? getGtidsAfterSegment(current.lastSegment) : EMPTY_GTID_SET,
+    ),
   );
   return earlier.every((timeline) => !coversGtids(timeline, shared));
 }

@@ -34,10 +34,14 @@ test.each([
   const folder = mkdtempSync(join(tmpdir(), "guest-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const store = await openBackupStore({ kind: "directory", path: folder });
-  const progress = { phase: () => undefined, add: () => undefined, at: () => undefined };
-  const around = { store, progress, signal: new AbortController().signal };
+  const progress = { startPhase: () => undefined, addBytes: () => undefined, setBytes: () => undefined };
+  const dependencies = { store, progress, signal: new AbortController().signal };
   const key = Buffer.alloc(32, 1);
-  await storeBackupManifest(MANIFEST, { config: { path: PATH, scratch: folder, isGuest }, around, key });
+  await storeBackupManifest(MANIFEST, {
+    config: { path: PATH, scratch: folder, isGuest },
+    dependencies,
+    key,
+  });
   const stored = JSON.parse((await readManifestText(store, PATH)) ?? "") as BackupManifest;
   verifyManifestSignature(PATH, stored, key);
   expect(isDurable(describeManifest(PATH, stored))).toBe(expected);

@@ -15,13 +15,13 @@ export interface BackupPartWriteOptions {
   readonly key?: Buffer;
   readonly partBytes?: number;
   /** Names a part by its zero-based index. Defaults to the names of a physical backup. */
-  readonly nameOf?: (number: number) => string;
+  readonly formatName?: (number: number) => string;
 }
 
 /** Stores the parts one after another, holding only the data in transit in memory. */
 export async function storeBackupParts(
   source: AsyncIterable<Buffer>,
-  { put, key, partBytes = BACKUP_PART_BYTES, nameOf = formatBackupPartName }: BackupPartWriteOptions,
+  { put, key, partBytes = BACKUP_PART_BYTES, formatName = formatBackupPartName }: BackupPartWriteOptions,
 ): Promise<BackupPart[]> {
   const chunks = source[Symbol.asyncIterator]();
   const next = async (): Promise<Buffer | undefined> => {
@@ -45,7 +45,7 @@ export async function storeBackupParts(
         yield chunk;
       }
     };
-    const name = nameOf(parts.length);
+    const name = formatName(parts.length);
     await put(name, Readable.from(body(), { objectMode: false }));
     parts.push({ name, bytes, sha256: hash.digest("hex"), ...(iv && { iv: iv.toString("hex") }) });
   }

@@ -27,7 +27,7 @@ async function startBackup(refusal: StoreError): Promise<readonly string[]> {
       if (keys.some((key) => there.includes(key))) throw refusal;
     },
   });
-  const progress = { phase: () => undefined, add: () => undefined, at: () => undefined };
+  const progress = { startPhase: () => undefined, addBytes: () => undefined, setBytes: () => undefined };
   const config = { path: "a/base/b", scratch: join(folder, "scratch"), account: folder } as BackupJobConfig;
   return runBackupOnce(
     config,

@@ -184,7 +184,7 @@ export async function writeDataDirectory(
         `the backup contains more than the ${maxBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
       );
     await mkdir(content ? dirname(path) : path, { recursive: true, mode: 0o750 });
-    if (content) pendingSyncs.push((await writeFileWithBackgroundSync(path, content, 0o640)).onDisk);
+    if (content) pendingSyncs.push((await writeFileWithBackgroundSync(path, content, 0o640)).whenSynced);
     if (pendingSyncs.length > MAX_PENDING_SYNCS) await pendingSyncs.shift();
     folders.add(dirname(path));
   }

@@ -44,8 +44,8 @@ export const BASE_BACKUP_FOLDERS = ["base", "snapshot"] as const;
 
 /** Sorts oldest first, using the timestamp at the start of each backup's folder name. */
 export const sortBackupPathsByAge = (paths: readonly string[]): string[] => {
-  const nameOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
-  return [...paths].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  const getName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
+  return [...paths].sort((a, b) => (getName(a) < getName(b) ? -1 : 1));
 };
 
 interface ObjectSize {
@@ -59,9 +59,9 @@ export function describeMissingBackupParts(
   { parts }: { readonly parts: readonly BackupPart[] },
   stored: readonly ObjectSize[],
 ): string[] {
-  const bytesOf = new Map(stored.map(({ key, bytes }) => [key, bytes]));
+  const sizesByKey = new Map(stored.map(({ key, bytes }) => [key, bytes]));
   return parts.flatMap(({ name, bytes }) => {
-    const found = bytesOf.get(joinObjectKey(path, name));
+    const found = sizesByKey.get(joinObjectKey(path, name));
     if (found === undefined) return [`${name} is missing`];
     return found === bytes ? [] : [`${name} has ${found} bytes instead of ${bytes}`];
   });

@@ -27,10 +27,11 @@ export function parseBackupManifest(path: string, text: string): BackupManifest 
 function assertPartNames(
   path: string,
   parts: readonly BackupPart[],
-  nameOf: (number: number) => string,
+  formatName: (number: number) => string,
 ): void {
   for (const [at, { name }] of parts.entries())
-    if (name !== nameOf(at)) throw createManifestError(path, `lists part ${name} instead of ${nameOf(at)}`);
+    if (name !== formatName(at))
+      throw createManifestError(path, `lists part ${name} instead of ${formatName(at)}`);
 }
 
 /** Returns the format that a manifest with these fields must have. */

@@ -13,14 +13,14 @@ const formatGib = (bytes: number): string => `${(bytes / GIB).toFixed(2)} GiB`;
 export function findRestoreIncompatibility(
   path: string,
   { version, dataBytes }: Pick<BackupManifest, "version" | "dataBytes">,
-  server: { readonly version: string; readonly freeBytes: number; readonly spareBytes?: number },
+  server: { readonly version: string; readonly freeBytes: number; readonly reservedBytes?: number },
 ): string | undefined {
   if (compareSeries(getMysqlSeriesName(version), getMysqlSeriesName(server.version)) > 0)
     return `backup ${path} is from MySQL ${version}, but the target runs ${server.version}, which cannot read data from a newer release series. Restore it into a MySQL ${getMysqlSeriesName(version)} cluster`;
   const [next] = listIntermediateSeries(getMysqlSeriesName(version), getMysqlSeriesName(server.version));
   if (next !== undefined)
     return `backup ${path} is from MySQL ${version}, but the target runs ${server.version}, and an upgrade cannot skip a release series. Restore it into a MySQL ${next} cluster, then upgrade that cluster`;
-  const needed = dataBytes + MARGIN_BYTES + (server.spareBytes ?? 0);
+  const needed = dataBytes + MARGIN_BYTES + (server.reservedBytes ?? 0);
   if (server.freeBytes < needed)
     return `backup ${path} needs ${formatGib(needed)}, but the volume has only ${formatGib(server.freeBytes)} free. Use a larger volume`;
   return undefined;

@@ -19,7 +19,7 @@ import { tryParseJson } from "../../../utils/tryParseJson";
 const MAX_PATHS_REPORTED = 5;
 
 const isFullData = (key: string): boolean => /\/data\.[^/]+$/.test(key);
-const mayBeOfDifferential = (key: string): boolean =>
+const mayBelongToDifferential = (key: string): boolean =>
   /\/changes\.[^/]+$|\/base\/[^/]+\/manifest\.json$/.test(key);
 
 interface Dependency {
@@ -35,7 +35,9 @@ async function readDependencies(
   store: BackupObjectStore,
   objects: readonly StoredObject[],
 ): Promise<Dependency[]> {
-  const paths = objects.filter(({ key }) => mayBeOfDifferential(key)).map(({ key }) => getParentFolder(key));
+  const paths = objects
+    .filter(({ key }) => mayBelongToDifferential(key))
+    .map(({ key }) => getParentFolder(key));
   const full = new Set(objects.filter(({ key }) => isFullData(key)).map(({ key }) => getParentFolder(key)));
   const found: Dependency[] = [];
   for (const path of [...new Set(paths)].sort()) {

@@ -196,7 +196,11 @@ describe("taking a differential backup", () => {
   test("reports progress while it reads unchanged pages", async () => {
     await backups.backUp(FULL, BEFORE);
     let bytes = 0;
-    const progress = { phase: () => (bytes = 0), add: (more: number) => (bytes += more), at() {} };
+    const progress = {
+      startPhase: () => (bytes = 0),
+      addBytes: (more: number) => (bytes += more),
+      setBytes() {},
+    };
     const { dataBytes } = await backups.backUp(DIFFERENTIAL, BEFORE, { base: FULL, progress });
     expect(bytes).toBe(dataBytes);
   });

@@ -19,7 +19,7 @@ export interface DownloadContext {
   readonly store: BackupObjectStore;
   readonly key: Buffer | undefined;
   readonly progress: JobProgressTracker;
-  readonly pace: ByteRateLimiter;
+  readonly throttle: ByteRateLimiter;
   readonly signal: AbortSignal;
 }
 
@@ -32,7 +32,7 @@ export async function downloadDataDirectory(
   const { path } = backup;
   const { parts, dataBytes } = backup.manifest;
   const base = await openBaseForRestore(backup, context);
-  context.progress.phase("fetching", sumPartBytes([...parts, ...(base?.manifest.parts ?? [])]));
+  context.progress.startPhase("fetching", sumPartBytes([...parts, ...(base?.manifest.parts ?? [])]));
   if (base === undefined)
     return downloadBackupStream(path, parts, context, (tar) =>
       unpackDataDirectory(tar, directory, dataBytes),
@@ -70,15 +70,15 @@ function explainMergeFailure(error: unknown, path: string, base: StoredPhysicalB
 export async function downloadBackupStream(
   path: string,
   parts: readonly BackupPart[],
-  { store, key, progress, pace, signal }: DownloadContext,
+  { store, key, progress, throttle, signal }: DownloadContext,
   consume: (source: AsyncIterable<Buffer>) => Promise<void>,
 ): Promise<void> {
   let current = "";
   const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, (current = name)));
   const stored = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of readBackupParts(parts, { get, key })) {
-      await pace(chunk.length);
-      progress.add(chunk.length);
+      await throttle(chunk.length);
+      progress.addBytes(chunk.length);
       yield chunk;
     }
   };

@@ -36,10 +36,10 @@ const MAX_FALLBACK_MESSAGE_LENGTH = 500;
 
 export interface UploadContext {
   readonly config: Pick<BackupJobConfig, "path" | "base" | "scratch" | "compression" | "bytesPerSecond">;
-  readonly around: Pick<DownloadContext, "store" | "progress" | "signal">;
+  readonly dependencies: Pick<DownloadContext, "store" | "progress" | "signal">;
   readonly key: Buffer | undefined;
   /** A limiter that concurrent uploads share. By default, each has its own. */
-  readonly pace?: ByteRateLimiter;
+  readonly throttle?: ByteRateLimiter;
 }
 
 interface UploadSource {
@@ -85,7 +85,7 @@ async function uploadWithFallback(source: UploadSource, context: UploadContext):
     return await uploadDifferential(source, base, context);
   } catch (error) {
     if (!(error instanceof UnusableBaseError)) throw error;
-    await deleteStoredBackup(context.around.store, path).catch((failure: unknown) => {
+    await deleteStoredBackup(context.dependencies.store, path).catch((failure: unknown) => {
       if (!(failure instanceof RetentionPolicyError)) throw failure;
     });
     const message = error.message.slice(0, MAX_FALLBACK_MESSAGE_LENGTH);
@@ -95,8 +95,8 @@ async function uploadWithFallback(source: UploadSource, context: UploadContext):
 
 async function uploadFull(source: UploadSource, context: UploadContext): Promise<UploadedObjects> {
   const { directory, entries, dataBytes, hashesFile } = source;
-  const { progress } = context.around;
-  progress.phase("storing", dataBytes);
+  const { progress } = context.dependencies;
+  progress.startPhase("storing", dataBytes);
   const file = await open(hashesFile, "w", 0o600);
   try {
     const parts = await recordPageHashes(
@@ -104,9 +104,9 @@ async function uploadFull(source: UploadSource, context: UploadContext): Promise
       (bytes) => file.appendFile(bytes),
       (readFile) => compressAndStore(packDataDirectory(directory, entries, readFile), context),
     );
-    progress.at(dataBytes, dataBytes + (await file.stat()).size);
+    progress.setBytes(dataBytes, dataBytes + (await file.stat()).size);
     const hashes = readLazily(hashesFile);
-    const pageHashes = await uploadBackupStream(hashes, { ...context, nameOf: formatHashesPartName });
+    const pageHashes = await uploadBackupStream(hashes, { ...context, formatName: formatHashesPartName });
     return { format: 1, parts, pageHashes };
   } finally {
     await file.close();
@@ -119,9 +119,9 @@ async function uploadDifferential(
   basePath: string,
   context: UploadContext,
 ): Promise<UploadedObjects> {
-  const { store, progress } = context.around;
+  const { store, progress } = context.dependencies;
   const base = buildBaseReference(await downloadBaseHashes(basePath, hashesFile, context));
-  progress.phase("storing", dataBytes);
+  progress.startPhase("storing", dataBytes);
   const changes = encodeChanges(entries, readFile, readLazily(hashesFile));
   const parts = await compressAndStore(changes, context, formatChangesPartName).catch((error: unknown) => {
     throw error instanceof InvalidRecordStreamError ? createHashesError(basePath, error) : error;
@@ -135,17 +135,21 @@ async function uploadDifferential(
 async function downloadBaseHashes(
   path: string,
   file: string,
-  { config, around, key }: UploadContext,
+  { config, dependencies, key }: UploadContext,
 ): Promise<StoredPhysicalBackup> {
   if (getParentFolder(path) !== getParentFolder(config.path))
     throw new UnusableBaseError("BaseIncompatible", path, "it is not in the same folder as this backup");
-  const context = { ...around, key, pace: createByteRateLimiter(config.bytesPerSecond, around.signal) };
+  const context = {
+    ...dependencies,
+    key,
+    throttle: createByteRateLimiter(config.bytesPerSecond, dependencies.signal),
+  };
   try {
     const base = await openBase(path, context);
     const { pageHashes = [] } = base.manifest;
     if (pageHashes.length === 0)
       throw new UnusableBaseError("BaseIncompatible", path, "backups from before 0.4.0 have no page hashes");
-    around.progress.phase("storing", sumPartBytes(pageHashes));
+    dependencies.progress.startPhase("storing", sumPartBytes(pageHashes));
     await downloadBackupStream(path, pageHashes, context, (hashes) =>
       writeFile(file, hashes, { mode: 0o600 }),
     );
@@ -168,12 +172,12 @@ async function* readLazily(file: string): AsyncGenerator<Buffer> {
 
 async function* reportProgress(
   data: AsyncIterable<Buffer>,
-  { around: { progress, signal } }: UploadContext,
+  { dependencies: { progress, signal } }: UploadContext,
 ): AsyncGenerator<Buffer> {
   for await (const chunk of data) {
     // Unchanged pages never reach the upload, so it cannot be the one to stop the reading.
     signal.throwIfAborted();
-    progress.add(chunk.length);
+    progress.addBytes(chunk.length);
     yield chunk;
   }
 }
@@ -181,18 +185,19 @@ async function* reportProgress(
 /** Compresses a stream and uploads it in parts, counting its bytes as progress. */
 export const uploadBackupStream = (
   data: AsyncIterable<Buffer>,
-  context: UploadContext & Pick<BackupPartWriteOptions, "nameOf">,
-): Promise<readonly BackupPart[]> => compressAndStore(reportProgress(data, context), context, context.nameOf);
+  context: UploadContext & Pick<BackupPartWriteOptions, "formatName">,
+): Promise<readonly BackupPart[]> =>
+  compressAndStore(reportProgress(data, context), context, context.formatName);
 
 async function compressAndStore(
   data: AsyncIterable<Buffer>,
-  { config, around: { store, signal }, key, pace: sharedPace }: UploadContext,
-  nameOf?: BackupPartWriteOptions["nameOf"],
+  { config, dependencies: { store, signal }, key, throttle: sharedThrottle }: UploadContext,
+  formatName?: BackupPartWriteOptions["formatName"],
 ): Promise<readonly BackupPart[]> {
-  const pace = sharedPace ?? createByteRateLimiter(config.bytesPerSecond, signal);
-  const paced = async function* (source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const throttle = sharedThrottle ?? createByteRateLimiter(config.bytesPerSecond, signal);
+  const throttled = async function* (source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of source) {
-      await pace(chunk.length);
+      await throttle(chunk.length);
       yield chunk;
     }
   };
@@ -202,9 +207,9 @@ async function compressAndStore(
     (source: AsyncIterable<Buffer>) =>
       compressZstdStream(source, config.compression === "none" ? { level: ZSTD_LEVEL_UNCOMPRESSED } : {}),
     async (source: AsyncIterable<Buffer>) => {
-      parts = await storeBackupParts(paced(source), {
+      parts = await storeBackupParts(throttled(source), {
         key,
-        nameOf,
+        formatName,
         put: (name, body) => store.put(joinObjectKey(config.path, name), body),
       });
     },

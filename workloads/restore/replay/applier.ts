@@ -74,40 +74,40 @@ async function renameFiles(from: readonly string[], to: readonly string[]): Prom
 export interface BinlogApplierOptions {
   readonly datadir: string;
   /** The folder for relay logs, which is emptied first. */
-  readonly folder: string;
+  readonly relayLogFolder: string;
   /** The data format and memory options. */
   readonly options: JobMysqldOptions;
   /** Transactions that must never be applied, now or later. */
-  readonly skip: GtidSet;
+  readonly skipGtids: GtidSet;
 }
 
 export class BinlogApplier {
   private constructor(
     private readonly server: JobMysqld,
-    private readonly folder: string,
+    private readonly relayLogFolder: string,
   ) {}
 
-  static async start(program: JobMysqldConfig, input: BinlogApplierOptions): Promise<BinlogApplier> {
-    const { datadir, folder, options, skip } = input;
-    await rm(folder, { recursive: true, force: true });
-    await mkdir(folder, { mode: 0o750 });
+  static async start(mysqld: JobMysqldConfig, input: BinlogApplierOptions): Promise<BinlogApplier> {
+    const { datadir, relayLogFolder, options, skipGtids } = input;
+    await rm(relayLogFolder, { recursive: true, force: true });
+    await mkdir(relayLogFolder, { mode: 0o750 });
     const password = `Aa1-${randomBytes(16).toString("hex")}`; // The prefix satisfies password policies.
     const account = [
       `CREATE USER '${ACCOUNT}'@localhost IDENTIFIED BY '${password}';`,
       `GRANT ALL ON *.* TO '${ACCOUNT}'@localhost WITH GRANT OPTION;`,
     ];
-    await writeFile(join(folder, ACCOUNT_FILE), `${account.join("\n")}\n`, { mode: 0o600 });
-    const server = await JobMysqld.start({ ...program, account: { user: ACCOUNT, password } }, datadir, {
+    await writeFile(join(relayLogFolder, ACCOUNT_FILE), `${account.join("\n")}\n`, { mode: 0o600 });
+    const server = await JobMysqld.start({ ...mysqld, account: { user: ACCOUNT, password } }, datadir, {
       ...options,
-      ...buildApplierOptions(folder),
+      ...buildApplierOptions(relayLogFolder),
     });
-    const applier = new BinlogApplier(server, folder);
+    const applier = new BinlogApplier(server, relayLogFolder);
     try {
-      await rm(join(folder, ACCOUNT_FILE));
+      await rm(join(relayLogFolder, ACCOUNT_FILE));
       await server.query("RESET REPLICA ALL");
       // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
       await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
-      if (skip.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(skip)}'`);
+      if (skipGtids.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(skipGtids)}'`);
       return applier;
     } catch (error) {
       await server.kill();
@@ -126,7 +126,7 @@ export class BinlogApplier {
     gtids: GtidSet,
     onProgress: (applied: number) => void,
   ): Promise<void> {
-    const batch = { files: files.map((file) => join(this.folder, file)), gtids, onProgress };
+    const batch = { files: files.map((file) => join(this.relayLogFolder, file)), gtids, onProgress };
     // A privileged session can log statements, which the fast channel rejects. The second attempt skips the
     // transactions that the first one applied.
     const failure =
@@ -137,7 +137,7 @@ export class BinlogApplier {
 
   /** @returns why the batch was not applied completely */
   private async runChannel(settings: string, batch: RelayLogBatch): Promise<string | undefined> {
-    const { server, folder } = this;
+    const { server, relayLogFolder } = this;
     const { files } = batch;
     await server.query(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none' ${settings}`,
@@ -145,7 +145,7 @@ export class BinlogApplier {
     // A GTID-only channel cannot be pointed at a file, so the files replace empty relay logs of its own. It
     // keeps the first and the last.
     for (let count = 0; count <= files.length; count += 1) await server.query("FLUSH RELAY LOGS");
-    const index = await readFile(join(folder, "log.index"), "utf8");
+    const index = await readFile(join(relayLogFolder, "log.index"), "utf8");
     const logs = index
       .trimEnd()
       .split("\n")
@@ -156,14 +156,15 @@ export class BinlogApplier {
     await server.query("STOP REPLICA");
     await renameFiles(logs, files);
     await server.query("RESET REPLICA ALL");
-    for (const name of await readdir(folder)) if (name.startsWith("log.")) await rm(join(folder, name));
+    for (const name of await readdir(relayLogFolder))
+      if (name.startsWith("log.")) await rm(join(relayLogFolder, name));
     return failure;
   }
 
   private async waitUntilApplied({ gtids, onProgress }: RelayLogBatch): Promise<string | undefined> {
     for (let idle = 0; ; await sleep(POLL_INTERVAL_MS)) {
       const state = await this.readState();
-      const remaining = subtractGtidSet(gtids, state.executed);
+      const remaining = subtractGtidSet(gtids, state.executedGtids);
       onProgress(1 - countGtids(remaining) / Math.max(1, countGtids(gtids)));
       if (remaining.size === 0) return undefined;
       if (state.failure !== undefined) return `binary log replay failed: ${state.failure}`;
@@ -179,7 +180,10 @@ export class BinlogApplier {
     // Reading the workers while they exit can crash mysqld, and they exit when the channel rejects an event.
     const isReading = String(status["Replica_SQL_Running"]) === "Yes" && !hasReadAllLogs(status);
     const workers = isReading ? [] : await this.server.query(WORKERS);
-    return { executed: parseGtidSet(String(executed?.["gtids"])), ...evaluateApplierStatus(status, workers) };
+    return {
+      executedGtids: parseGtidSet(String(executed?.["gtids"])),
+      ...evaluateApplierStatus(status, workers),
+    };
   }
 
   /** Shuts down cleanly so that the data needs no recovery. */
@@ -187,13 +191,13 @@ export class BinlogApplier {
     await this.server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
     await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
     await this.server.stop();
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.relayLogFolder, { recursive: true, force: true });
   }
 
   /** Cleans up after a failure. Does nothing after `stop`. */
   async kill(): Promise<void> {
     await this.server.kill();
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.relayLogFolder, { recursive: true, force: true });
   }
 }
 
@@ -207,7 +211,7 @@ interface ApplierStatus {
   readonly isIdle: boolean;
 }
 
-type ApplierState = ApplierStatus & { readonly executed: GtidSet };
+type ApplierState = ApplierStatus & { readonly executedGtids: GtidSet };
 
 const hasReadAllLogs = (status: SqlResultRow): boolean =>
   String(status["Replica_SQL_Running_State"]).includes("has read all relay log");

@@ -14,10 +14,10 @@ afterEach(() => rmSync(folder, { recursive: true }));
 /** Each segment is a batch of its own. */
 const buildReplay = (segments: readonly Readable[]) =>
   ({
-    plan: { gtids: EMPTY_GTID_SET, pieces: segments.map((_, number) => ({ number, bytes: 1, gtids: "" })) },
-    archive: { open: ({ number }: { number: number }) => segments[number] },
-    around: { signal: new AbortController().signal },
-    pace: () => Promise.resolve(),
+    plan: { gtids: EMPTY_GTID_SET, segments: segments.map((_, number) => ({ number, bytes: 1, gtids: "" })) },
+    archive: { openSegment: ({ number }: { number: number }) => segments[number] },
+    dependencies: { signal: new AbortController().signal },
+    throttle: () => Promise.resolve(),
     batchBytes: 1,
   }) as unknown as BinlogReplayOptions;
 

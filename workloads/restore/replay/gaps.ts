@@ -14,52 +14,59 @@ import { getGtidsBeforeSegment } from "../../repository/archive/archiveProgress"
 import type { ArchiveHistory } from "../../repository/archive/history";
 
 export interface BinlogReplayChain {
-  readonly history: Pick<ArchiveHistory, "numbers" | "reached">;
+  readonly history: Pick<ArchiveHistory, "segmentNumbers" | "lastCheckpoint">;
   readonly base: StoredPhysicalBackup;
-  readonly target: GtidSet;
+  readonly targetGtids: GtidSet;
   /** The segments after the backup, in order. */
-  readonly pieces: readonly ArchiveSegment[];
+  readonly segments: readonly ArchiveSegment[];
 }
 
 /** @throws Error describing the first gap and what can still be restored */
 export function assertNoArchiveGap(chain: BinlogReplayChain): void {
-  const { base, pieces, target } = chain;
-  let have = parseGtidSet(base.manifest.gtids);
-  let until = base.manifest.endedAt;
-  for (const next of pieces) {
-    const hole = subtractGtidSet(getGtidsBeforeSegment(next), have);
-    if (hole.size > 0) throw new Error(describeGap(chain, { hole, until, next }));
-    have = unionGtidSets(have, parseGtidSet(next.gtids));
-    until = next.lastCommit;
+  const { base, segments, targetGtids } = chain;
+  let covered = parseGtidSet(base.manifest.gtids);
+  let restorableUntil = base.manifest.endedAt;
+  for (const nextSegment of segments) {
+    const missingGtids = subtractGtidSet(getGtidsBeforeSegment(nextSegment), covered);
+    if (missingGtids.size > 0)
+      throw new Error(describeGap(chain, { missingGtids, restorableUntil, nextSegment }));
+    covered = unionGtidSets(covered, parseGtidSet(nextSegment.gtids));
+    restorableUntil = nextSegment.lastCommit;
   }
-  const hole = subtractGtidSet(target, have);
-  if (hole.size > 0) throw new Error(describeGap(chain, { hole, until }));
+  const missingGtids = subtractGtidSet(targetGtids, covered);
+  if (missingGtids.size > 0) throw new Error(describeGap(chain, { missingGtids, restorableUntil }));
 }
 
 interface Gap {
-  readonly hole: GtidSet;
+  readonly missingGtids: GtidSet;
   /** The last restorable time before the gap. */
-  readonly until: string;
+  readonly restorableUntil: string;
   /** The segment after the gap, if there is one. */
-  readonly next?: ArchiveSegment;
+  readonly nextSegment?: ArchiveSegment;
 }
 
-function describeGap({ history, base }: BinlogReplayChain, { hole, until, next }: Gap): string {
-  const when = next === undefined ? `after ${until}` : `between ${until} and ${next.firstCommit}`;
+function describeGap(
+  { history, base }: BinlogReplayChain,
+  { missingGtids, restorableUntil, nextSegment }: Gap,
+): string {
+  const when =
+    nextSegment === undefined
+      ? `after ${restorableUntil}`
+      : `between ${restorableUntil} and ${nextSegment.firstCommit}`;
   return (
-    `the binary log archive has a gap after backup ${base.path}: it is missing ${formatCount(countGtids(hole), "transaction")} committed ` +
-    `${when} (${abbreviate(formatGtidSet(hole))}). ${describeCause(history, next)} ` +
-    `Restore to ${until} or earlier, or to a time after a later backup finished`
+    `the binary log archive has a gap after backup ${base.path}: it is missing ${formatCount(countGtids(missingGtids), "transaction")} committed ` +
+    `${when} (${abbreviate(formatGtidSet(missingGtids))}). ${describeCause(history, nextSegment)} ` +
+    `Restore to ${restorableUntil} or earlier, or to a time after a later backup finished`
   );
 }
 
 function describeCause(
-  { numbers, reached }: BinlogReplayChain["history"],
+  { segmentNumbers, lastCheckpoint }: BinlogReplayChain["history"],
   next: ArchiveSegment | undefined,
 ): string {
   if (next?.lost !== undefined) return "MySQL purged the binary logs before they were archived.";
-  const to = next === undefined ? (reached?.number ?? 0) : next.number - 1;
-  const from = (numbers.filter((number) => number <= to).at(-1) ?? to) + 1;
+  const to = next === undefined ? (lastCheckpoint?.number ?? 0) : next.number - 1;
+  const from = (segmentNumbers.filter((number) => number <= to).at(-1) ?? to) + 1;
   if (from > to) return "No archived segment covers the gap.";
   return from === to
     ? `Segment ${to} is not in the store.`

@@ -17,42 +17,44 @@ const B = "bbbbbbbb-0000-4000-8000-000000000002";
 const START = parseTimestampMicros("2026-11-21T00:00:00Z");
 const SECOND = 1e6;
 
-interface Committed {
+interface Commit {
   readonly gtid: string;
-  readonly committed: number;
+  readonly committedMicros: number;
 }
 
-const formatGtids = (all: readonly Committed[]): string =>
+const formatGtids = (all: readonly Commit[]): string =>
   formatGtidSet(parseGtidSet(all.map(({ gtid }) => gtid).join(",")));
 
 interface Scenario {
   /** Every transaction that the cluster committed, in order. */
-  readonly all: readonly Committed[];
+  readonly transactions: readonly Commit[];
   /** The range of transactions in each segment. Transactions between two segments were lost. */
-  readonly pieces: readonly (readonly [from: number, to: number])[];
+  readonly segments: readonly (readonly [from: number, to: number])[];
   /** The number of transactions in each backup. A backup finishes half a second after its last one. */
-  readonly backups: readonly number[];
-  readonly reachedAt?: number;
+  readonly backupSizes: readonly number[];
+  readonly checkpointMicros?: number;
   /** The numbers of deleted segments. */
-  readonly deleted?: readonly number[];
+  readonly deletedSegments?: readonly number[];
 }
 
 /** Segment 1 starts after the first backup, or at 0. */
 function buildHistory({
-  all,
-  pieces,
-  reachedAt,
-  deleted = [],
+  transactions,
+  segments,
+  checkpointMicros,
+  deletedSegments = [],
 }: Scenario): ArchiveHistory & { reads: number } {
-  const make = (at: number): ArchiveSegment => {
-    const [from, to] = pieces[at] ?? [0, 0];
-    const held = all.slice(from, to);
-    const until = pieces[at - 1]?.[1] ?? from;
-    const times = [held[0], held.at(-1)].map((one) => formatCommitTime(one?.committed ?? 0));
-    const gaps = pieces.slice(0, at + 1).flatMap(([begin], each) => {
-      const after = pieces[each - 1]?.[1] ?? begin;
+  const buildSegment = (at: number): ArchiveSegment => {
+    const [from, to] = segments[at] ?? [0, 0];
+    const held = transactions.slice(from, to);
+    const until = segments[at - 1]?.[1] ?? from;
+    const times = [held[0], held.at(-1)].map((one) => formatCommitTime(one?.committedMicros ?? 0));
+    const gaps = segments.slice(0, at + 1).flatMap(([begin], each) => {
+      const after = segments[each - 1]?.[1] ?? begin;
       const number = each + 1;
-      return begin > after ? [{ gtids: formatGtids(all.slice(after, begin)), until: "", number }] : [];
+      return begin > after
+        ? [{ gtids: formatGtids(transactions.slice(after, begin)), until: "", number }]
+        : [];
     });
     return {
       ...(gaps.length > 0 && { gaps }),
@@ -61,41 +63,41 @@ function buildHistory({
       data: `${at + 1}.binlog.zst`,
       bytes: 1,
       sha256: "",
-      before: formatGtids(all.slice(0, until)),
+      before: formatGtids(transactions.slice(0, until)),
       gtids: formatGtids(held),
-      ...(from > until && { lost: formatGtids(all.slice(until, from)) }),
+      ...(from > until && { lost: formatGtids(transactions.slice(until, from)) }),
       firstCommit: times[0] ?? "",
       lastCommit: times[1] ?? "",
       serverUuid: A,
       version: "9.7.4",
     };
   };
-  const stored = pieces.flatMap((_, at) => (deleted.includes(at + 1) ? [] : [at]));
-  const end = pieces.at(-1)?.[1] ?? 0;
+  const stored = segments.flatMap((_, at) => (deletedSegments.includes(at + 1) ? [] : [at]));
+  const end = segments.at(-1)?.[1] ?? 0;
   const history: ArchiveHistory & { reads: number } = {
     reads: 0,
-    numbers: stored.map((at) => at + 1),
-    ...(reachedAt !== undefined && {
-      reached: {
+    segmentNumbers: stored.map((at) => at + 1),
+    ...(checkpointMicros !== undefined && {
+      lastCheckpoint: {
         format: 1 as const,
-        at: formatCommitTime(reachedAt),
-        gtids: formatGtids(all.slice(0, end)),
-        number: pieces.length,
+        at: formatCommitTime(checkpointMicros),
+        gtids: formatGtids(transactions.slice(0, end)),
+        number: segments.length,
       },
     }),
-    readSegment(place: number) {
+    readSegment(position: number) {
       history.reads += 1;
-      return Promise.resolve(make(stored[place] ?? -1));
+      return Promise.resolve(buildSegment(stored[position] ?? -1));
     },
-    scan({ number }: ArchiveSegment, isBeyond: (one: Committed) => boolean) {
-      const [from, to] = pieces[number - 1] ?? [0, 0];
-      const held = all.slice(from, to);
-      const end = held.findIndex(isBeyond);
+    scan({ number }: ArchiveSegment, isPastTarget: (one: Commit) => boolean) {
+      const [from, to] = segments[number - 1] ?? [0, 0];
+      const held = transactions.slice(from, to);
+      const end = held.findIndex(isPastTarget);
       const kept = end < 0 ? held : held.slice(0, end);
-      const last = kept.at(-1)?.committed;
+      const last = kept.at(-1)?.committedMicros;
       return Promise.resolve({
         gtids: parseGtidSet(formatGtids(kept)),
-        ...(end >= 0 && { end: 100 + end }),
+        ...(end >= 0 && { stopOffset: 100 + end }),
         ...(last !== undefined && { lastCommit: last }),
       });
     },
@@ -103,16 +105,16 @@ function buildHistory({
   return history;
 }
 
-const getBackupEndTime = (all: readonly Committed[], count: number): number =>
-  (all[count - 1]?.committed ?? START) + SECOND / 2;
+const getBackupEndTime = (all: readonly Commit[], count: number): number =>
+  (all[count - 1]?.committedMicros ?? START) + SECOND / 2;
 
-function buildCandidates({ all, backups }: Scenario): BaseBackupCandidates {
+function buildCandidates({ transactions, backupSizes }: Scenario): BaseBackupCandidates {
   return {
-    paths: backups.map((count) => `id/base/${count}`),
+    paths: backupSizes.map((count) => `id/base/${count}`),
     read(path) {
       const count = Number(path.split("/").at(-1));
-      const endedAt = formatCommitTime(getBackupEndTime(all, count));
-      const manifest = { gtids: formatGtids(all.slice(0, count)), endedAt } as BackupManifest;
+      const endedAt = formatCommitTime(getBackupEndTime(transactions, count));
+      const manifest = { gtids: formatGtids(transactions.slice(0, count)), endedAt } as BackupManifest;
       return Promise.resolve({ path, manifest });
     },
   };
@@ -121,14 +123,14 @@ function buildCandidates({ all, backups }: Scenario): BaseBackupCandidates {
 const plan = (scenario: Scenario, to: RestoreTarget, skip = ""): Promise<PointInTimeRecoveryPlan> =>
   planPointInTimeRecovery(buildHistory(scenario), buildCandidates(scenario), {
     to,
-    skip: parseGtidSet(skip),
+    skipGtids: parseGtidSet(skip),
   });
 
 /** Builds transactions committed at these seconds: the first ten by server A and the rest by B. */
-const at = (...seconds: readonly number[]): Committed[] =>
+const at = (...seconds: readonly number[]): Commit[] =>
   seconds.map((second, each) => ({
     gtid: each < 10 ? `${A}:${each + 1}` : `${B}:${each - 9}`,
-    committed: START + second * SECOND,
+    committedMicros: START + second * SECOND,
   }));
 const time = (second: number): RestoreTarget => ({ time: formatCommitTime(START + second * SECOND) });
 
@@ -137,111 +139,115 @@ const time = (second: number): RestoreTarget => ({ time: formatCommitTime(START 
  * first 8, and each segment contains 3.
  */
 const USUAL: Scenario = {
-  all: at(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
-  pieces: [2, 5, 8, 11].map((from) => [from, from + 3]),
-  backups: [2, 8],
-  reachedAt: START + 3_600 * SECOND,
+  transactions: at(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
+  segments: [2, 5, 8, 11].map((from) => [from, from + 3]),
+  backupSizes: [2, 8],
+  checkpointMicros: START + 3_600 * SECOND,
 };
-const GAP: Scenario = { ...USUAL, pieces: [[2, 5], [5, 8], [10, 12], [12, 14]], backups: [2] }; // prettier-ignore
+const GAP: Scenario = { ...USUAL, segments: [[2, 5], [5, 8], [10, 12], [12, 14]], backupSizes: [2] }; // prettier-ignore
 
 interface Case {
   readonly name: string;
-  readonly world?: Scenario;
+  readonly scenario?: Scenario;
   readonly to: RestoreTarget;
   readonly skip?: string;
   /** The expected number of transactions, size of the base backup, segment numbers and stop offset. */
-  readonly is: readonly [count: number, base: number, pieces: readonly number[], end?: number];
+  readonly expected: readonly [count: number, base: number, pieces: readonly number[], end?: number];
 }
 
 const CASES: readonly Case[] = [
-  { name: "a time between two commits", to: time(9.5), is: [9, 8, [3], 101] },
-  { name: "the exact time of a commit", to: time(9), is: [9, 8, [3], 101] },
-  { name: "one microsecond before a commit", to: time(8.999_999), is: [8, 8, []] },
-  { name: "the end of a segment", to: time(11.5), is: [11, 8, [3]] },
-  { name: "a time before the newest backup", to: time(7.2), is: [7, 2, [1, 2], 102] },
-  { name: "a time other than the latest (B3)", to: time(13), is: [13, 8, [3, 4], 102] },
-  { name: "an idle period after the last commit (B4)", to: time(3_000), is: [14, 8, [3, 4]] },
-  { name: "the end of the archive", to: { latest: true }, is: [14, 8, [3, 4]] },
-  { name: "a GTID", to: { gtid: `${A}:10` }, is: [10, 8, [3], 102] },
-  { name: "the last transaction of a GTID set", to: { gtid: `${A}:1-9,${B}:1` }, is: [11, 8, [3]] },
-  { name: "just before a GTID", to: { beforeGtid: `${B}:1` }, is: [10, 8, [3], 102] },
-  { name: "just before the first transaction after a backup", to: { beforeGtid: `${A}:9` }, is: [8, 8, []] },
+  { name: "a time between two commits", to: time(9.5), expected: [9, 8, [3], 101] },
+  { name: "the exact time of a commit", to: time(9), expected: [9, 8, [3], 101] },
+  { name: "one microsecond before a commit", to: time(8.999_999), expected: [8, 8, []] },
+  { name: "the end of a segment", to: time(11.5), expected: [11, 8, [3]] },
+  { name: "a time before the newest backup", to: time(7.2), expected: [7, 2, [1, 2], 102] },
+  { name: "a time other than the latest (B3)", to: time(13), expected: [13, 8, [3, 4], 102] },
+  { name: "an idle period after the last commit (B4)", to: time(3_000), expected: [14, 8, [3, 4]] },
+  { name: "the end of the archive", to: { latest: true }, expected: [14, 8, [3, 4]] },
+  { name: "a GTID", to: { gtid: `${A}:10` }, expected: [10, 8, [3], 102] },
+  { name: "the last transaction of a GTID set", to: { gtid: `${A}:1-9,${B}:1` }, expected: [11, 8, [3]] },
+  { name: "just before a GTID", to: { beforeGtid: `${B}:1` }, expected: [10, 8, [3], 102] },
+  {
+    name: "just before the first transaction after a backup",
+    to: { beforeGtid: `${A}:9` },
+    expected: [8, 8, []],
+  },
   {
     name: "a time, using a backup from before a skipped transaction",
     to: time(11.5),
     skip: `${A}:4`,
-    is: [11, 2, [1, 2, 3]],
+    expected: [11, 2, [1, 2, 3]],
   },
   {
     name: "a backup that is ahead of the archive",
-    world: { ...USUAL, backups: [2, 15] },
+    scenario: { ...USUAL, backupSizes: [2, 15] },
     to: { latest: true },
-    is: [15, 15, []],
+    expected: [15, 15, []],
   },
   {
     name: "a time after a gap that a backup covers",
-    world: { ...GAP, backups: [2, 10] },
+    scenario: { ...GAP, backupSizes: [2, 10] },
     to: time(13),
-    is: [13, 10, [3, 4], 101],
+    expected: [13, 10, [3, 4], 101],
   },
-  { name: "the last commit before a gap", world: GAP, to: time(8), is: [8, 2, [1, 2]] },
+  { name: "the last commit before a gap", scenario: GAP, to: time(8), expected: [8, 2, [1, 2]] },
   {
     name: "the last commit before a missing segment",
-    world: { ...USUAL, backups: [2], deleted: [3] },
+    scenario: { ...USUAL, backupSizes: [2], deletedSegments: [3] },
     to: time(8),
-    is: [8, 2, [1, 2]],
+    expected: [8, 2, [1, 2]],
   },
   {
     name: "the last commit before the missing end of the archive",
-    world: { ...USUAL, backups: [2], deleted: [3, 4] },
+    scenario: { ...USUAL, backupSizes: [2], deletedSegments: [3, 4] },
     to: time(8),
-    is: [8, 2, [1, 2]],
+    expected: [8, 2, [1, 2]],
   },
   {
     name: "a time after a missing segment that a backup covers",
-    world: { ...USUAL, deleted: [2] },
+    scenario: { ...USUAL, deletedSegments: [2] },
     to: time(13),
-    is: [13, 8, [3, 4], 102],
+    expected: [13, 8, [3, 4], 102],
   },
   {
     name: "a time just after a backup when nothing has been written since (B4)",
-    world: { ...USUAL, pieces: [], all: at(1, 2), backups: [2] },
+    scenario: { ...USUAL, segments: [], transactions: at(1, 2), backupSizes: [2] },
     to: time(2.7),
-    is: [2, 2, []],
+    expected: [2, 2, []],
   },
   {
     name: "a time between a backup and the first archived commit",
-    world: { ...USUAL, all: at(1, 2, 30, 31, 32), pieces: [[2, 5]], backups: [2] },
+    scenario: { ...USUAL, transactions: at(1, 2, 30, 31, 32), segments: [[2, 5]], backupSizes: [2] },
     to: time(10),
-    is: [2, 2, []],
+    expected: [2, 2, []],
   },
 ];
 
 test.each(CASES)(
   "plans a recovery to $name",
-  async ({ world: scenario = USUAL, to, skip, is: [count, base, pieces, end] }) => {
+  async ({ scenario = USUAL, to, skip, expected: [count, base, pieces, end] }) => {
     // For an empty archive, `reached.json` records the cluster's GTID set.
     const known =
-      scenario.pieces.length > 0
+      scenario.segments.length > 0
         ? scenario
-        : { ...scenario, pieces: [[scenario.all.length, scenario.all.length] as const] };
+        : { ...scenario, segments: [[scenario.transactions.length, scenario.transactions.length] as const] };
     const history = buildHistory(known);
     const own =
-      scenario.pieces.length > 0
+      scenario.segments.length > 0
         ? history
-        : { ...history, numbers: [], reached: { ...history.reached!, number: 0 } };
+        : { ...history, segmentNumbers: [], lastCheckpoint: { ...history.lastCheckpoint!, number: 0 } };
     const found = await planPointInTimeRecovery(own, buildCandidates(scenario), {
       to,
-      skip: parseGtidSet(skip ?? ""),
+      skipGtids: parseGtidSet(skip ?? ""),
     });
     expect({
       gtids: formatGtidSet(found.gtids),
       base: found.base.path,
-      pieces: found.pieces.map(({ number }) => number),
-      end: found.end,
-      skipped: formatGtidSet(found.skipped),
+      pieces: found.segments.map(({ number }) => number),
+      end: found.stopOffset,
+      skipped: formatGtidSet(found.skippedGtids),
     }).toEqual({
-      gtids: formatGtids(scenario.all.slice(0, count)),
+      gtids: formatGtids(scenario.transactions.slice(0, count)),
       base: `id/base/${base}`,
       pieces,
       end,
@@ -292,27 +298,27 @@ const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp
     "the target is within a gap",
     time(9.5),
     /the archive does not cover the period/,
-    { ...GAP, backups: [2, 8] },
+    { ...GAP, backupSizes: [2, 8] },
   ],
   [
     "a segment in the middle is missing (B1)",
     time(13),
     /it is missing 3 transactions committed between .*05.0+Z and .*09.0+Z .* Segment 2 is not in the store\./,
-    { ...USUAL, backups: [2], deleted: [2] },
+    { ...USUAL, backupSizes: [2], deletedSegments: [2] },
   ],
   [
     "the last segments are missing",
     { latest: true },
     /is missing 6 transactions committed after .*08.0+Z .* Segments 3 to 4 are not in the store\./,
-    { ...USUAL, backups: [2], deleted: [3, 4] },
+    { ...USUAL, backupSizes: [2], deletedSegments: [3, 4] },
   ],
   [
     "the target is in the missing end of the archive and only a later backup covers it",
     time(12),
     /the archive does not cover the period/,
-    { ...USUAL, backups: [2, 14], deleted: [4] },
+    { ...USUAL, backupSizes: [2, 14], deletedSegments: [4] },
   ],
-  ["there is no backup", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
+  ["there is no backup", time(9), /has no backup of this cluster/, { ...USUAL, backupSizes: [] }],
 ];
 
 test.each(REFUSED)("rejects a recovery when %s", async (_, to, message, scenario = USUAL) => {
@@ -328,7 +334,7 @@ test("plans a recovery to an idle time before a gap, up to the last checkpoint",
   const planTo = (to: RestoreTarget) =>
     planPointInTimeRecovery({ ...history, readSegment }, buildCandidates(GAP), {
       to,
-      skip: parseGtidSet(""),
+      skipGtids: parseGtidSet(""),
     });
   expect(formatGtidSet((await planTo(time(8.5))).gtids)).toBe(`${A}:1-8`);
   await expect(planTo(time(8.6))).rejects.toThrow(/does not cover the period/);
@@ -336,18 +342,18 @@ test("plans a recovery to an idle time before a gap, up to the last checkpoint",
 
 test("does not read the data of a segment that starts after the target", async () => {
   const history = { ...buildHistory(USUAL), scan: () => Promise.reject(new Error("the data is missing")) };
-  const request = { to: time(11.5), skip: parseGtidSet("") };
-  const { pieces } = await planPointInTimeRecovery(history, buildCandidates(USUAL), request);
-  expect(pieces.map(({ number }) => number)).toEqual([3]);
+  const request = { to: time(11.5), skipGtids: parseGtidSet("") };
+  const { segments } = await planPointInTimeRecovery(history, buildCandidates(USUAL), request);
+  expect(segments.map(({ number }) => number)).toEqual([3]);
 });
 
 test.each([{ latest: true } as const, time(3_000)])(
   "rejects a recovery to %j when the missing last segment may have started a timeline",
   async (to) => {
-    const history = buildHistory({ ...USUAL, deleted: [4] });
-    const rolledBack = { ...history, reached: { ...history.reached!, gtids: `${A}:1-9` } };
+    const history = buildHistory({ ...USUAL, deletedSegments: [4] });
+    const rolledBack = { ...history, lastCheckpoint: { ...history.lastCheckpoint!, gtids: `${A}:1-9` } };
     await expect(
-      planPointInTimeRecovery(rolledBack, buildCandidates(USUAL), { to, skip: parseGtidSet("") }),
+      planPointInTimeRecovery(rolledBack, buildCandidates(USUAL), { to, skipGtids: parseGtidSet("") }),
     ).rejects.toThrow(/the segments after segment 3 are not in the store/);
   },
 );
@@ -362,18 +368,18 @@ test("rejects skipping a transaction that is not archived or is in every backup"
 });
 
 test("reads only a few dozen of 2,000 segments to plan a recovery", async () => {
-  const all = Array.from({ length: 4_000 }, (_, each) => ({
+  const transactions = Array.from({ length: 4_000 }, (_, each) => ({
     gtid: `${A}:${each + 1}`,
-    committed: START + each * SECOND,
+    committedMicros: START + each * SECOND,
   }));
-  const pieces = Array.from({ length: 2_000 }, (_, each) => [each * 2, each * 2 + 2] as const);
-  const scenario = { all, pieces, backups: [3_000], reachedAt: START + 4_000 * SECOND };
+  const segments = Array.from({ length: 2_000 }, (_, each) => [each * 2, each * 2 + 2] as const);
+  const scenario = { transactions, segments, backupSizes: [3_000], checkpointMicros: START + 4_000 * SECOND };
   const history = buildHistory(scenario);
   const found = await planPointInTimeRecovery(history, buildCandidates(scenario), {
     to: time(3_011),
-    skip: parseGtidSet(""),
+    skipGtids: parseGtidSet(""),
   });
-  expect([found.pieces.length, history.reads < 60]).toEqual([6, true]);
+  expect([found.segments.length, history.reads < 60]).toEqual([6, true]);
 });
 
 describe("generated histories", () => {
@@ -388,22 +394,22 @@ describe("generated histories", () => {
       now += 1 + below(next, 3 * SECOND);
       if (next() < 0.05) server = server === A ? B : A;
       last.set(server, (number = (last.get(server) ?? 0) + 1));
-      return { gtid: `${server}:${number}`, committed: now };
+      return { gtid: `${server}:${number}`, committedMicros: now };
     });
-    const pieces: [number, number][] = [];
+    const segments: [number, number][] = [];
     for (let from = below(next, 4); from < all.length;) {
       const to = Math.min(all.length, from + 1 + below(next, 5));
-      pieces.push([from, to]);
+      segments.push([from, to]);
       from = to + (next() < 0.1 ? 1 + below(next, 3) : 0);
     }
-    const archived = pieces.at(-1)?.[1] ?? 0;
+    const archived = segments.at(-1)?.[1] ?? 0;
     const backups = Array.from({ length: 1 + below(next, 4) }, () => below(next, archived) + 1);
     return {
-      all: all.slice(0, archived),
-      pieces,
-      backups: [...new Set(backups)].sort((a, b) => a - b),
-      reachedAt: now + below(next, 100 * SECOND),
-      ...(next() < 0.1 && { deleted: [1 + below(next, pieces.length)] }),
+      transactions: all.slice(0, archived),
+      segments,
+      backupSizes: [...new Set(backups)].sort((a, b) => a - b),
+      checkpointMicros: now + below(next, 100 * SECOND),
+      ...(next() < 0.1 && { deletedSegments: [1 + below(next, segments.length)] }),
     };
   }
 
@@ -412,20 +418,20 @@ describe("generated histories", () => {
    * restorable.
    */
   function expected(
-    { all, pieces, backups, deleted = [] }: Scenario,
+    { transactions, segments, backupSizes, deletedSegments = [] }: Scenario,
     targetTime: number,
   ): number | undefined {
-    const count = all.filter(({ committed }) => committed <= targetTime).length;
+    const count = transactions.filter(({ committedMicros }) => committedMicros <= targetTime).length;
     const archived = new Set(
-      pieces.flatMap(([from, to], each) =>
-        deleted.includes(each + 1) ? [] : Array.from({ length: to - from }, (_, one) => from + one),
+      segments.flatMap(([from, to], each) =>
+        deletedSegments.includes(each + 1) ? [] : Array.from({ length: to - from }, (_, one) => from + one),
       ),
     );
-    const leads = (base: number): boolean => {
+    const reachesTarget = (base: number): boolean => {
       for (let one = base; one < count; one += 1) if (!archived.has(one)) return false;
       return base <= count;
     };
-    return backups.some(leads) ? count : undefined;
+    return backupSizes.some(reachesTarget) ? count : undefined;
   }
 
   test(`the plan contains exactly the transactions committed by the target time (${SEEDS} seeds)`, async () => {
@@ -433,7 +439,7 @@ describe("generated histories", () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const next = createSeededRandom(seed);
       const scenario = generateScenario(next);
-      const targetTime = START + below(next, (scenario.reachedAt ?? 0) - START);
+      const targetTime = START + below(next, (scenario.checkpointMicros ?? 0) - START);
       const count = expected(scenario, targetTime);
       const found = await plan(scenario, { time: formatCommitTime(targetTime) }).catch(
         (error: Error) => error,
@@ -448,16 +454,16 @@ describe("generated histories", () => {
       planned += 1;
       expect([seed, formatGtidSet(found.gtids)]).toEqual([
         seed,
-        formatGtids(scenario.all.slice(0, count ?? -1)),
+        formatGtids(scenario.transactions.slice(0, count ?? -1)),
       ]);
     }
     expect([planned > SEEDS / 4, refused > SEEDS / 20]).toEqual([true, true]);
   });
 
   /** Checks whether the time lies between two commits that no segment shows to be consecutive. */
-  function isAtSeam({ all, pieces, deleted = [] }: Scenario, targetTime: number): boolean {
-    const count = all.filter(({ committed }) => committed <= targetTime).length;
-    const stored = pieces.filter((_, each) => !deleted.includes(each + 1));
+  function isAtSeam({ transactions, segments, deletedSegments = [] }: Scenario, targetTime: number): boolean {
+    const count = transactions.filter(({ committedMicros }) => committedMicros <= targetTime).length;
+    const stored = segments.filter((_, each) => !deletedSegments.includes(each + 1));
     return stored.some(([from], each) => {
       const until = stored[each - 1]?.[1] ?? 0;
       return (each === 0 || from !== until) && until <= count && count <= from;

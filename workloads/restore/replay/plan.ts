@@ -39,11 +39,11 @@ export interface PointInTimeRecoveryPlan {
   /** The exact set that the server must have executed at the end. */
   readonly gtids: GtidSet;
   /** The segments to replay, in order. Empty if the backup itself is the target. */
-  readonly pieces: readonly ArchiveSegment[];
+  readonly segments: readonly ArchiveSegment[];
   /** The offset in the last segment's uncompressed data at which to stop. Absent if all of it is replayed. */
-  readonly end?: number;
+  readonly stopOffset?: number;
   /** Transactions that are marked as executed before the replay, so that they are never applied. */
-  readonly skipped: GtidSet;
+  readonly skippedGtids: GtidSet;
   /** The commit time of the last transaction. Absent if that transaction is only in the backup. */
   readonly restoredTo?: string;
 }
@@ -51,7 +51,7 @@ export interface PointInTimeRecoveryPlan {
 export interface PointInTimeRecoveryRequest {
   readonly to: RestoreTarget;
   /** The transactions to skip. */
-  readonly skip: GtidSet;
+  readonly skipGtids: GtidSet;
 }
 
 /** The backups from which a recovery may start. */
@@ -89,7 +89,7 @@ async function planWithin(
   request: PointInTimeRecoveryRequest,
 ): Promise<PointInTimeRecoveryPlan> {
   const target = await resolveRecoveryTarget(history, request.to);
-  const unknown = subtractGtidSet(request.skip, await readArchiveGtidSet(history));
+  const unknown = subtractGtidSet(request.skipGtids, await readArchiveGtidSet(history));
   if (unknown.size > 0)
     throw new Error(`cannot skip ${formatGtidSet(unknown)}: not found in the binary log archive`);
   const base = await chooseBase(history, candidates, { ...request, target });
@@ -106,24 +106,24 @@ async function chooseBase(
   { paths, read }: BaseBackupCandidates,
   request: ResolvedRequest,
 ): Promise<StoredPhysicalBackup> {
-  const refused: UnusableBackup[] = [];
+  const rejected: UnusableBackup[] = [];
   for (const path of [...paths].reverse()) {
     const found = await read(path);
     if ("problem" in found) {
-      refused.push(found);
+      rejected.push(found);
       continue;
     }
     const rejection = checkBaseBackup(found, request) ?? (await checkTimeline(timeline, found, request));
     if (rejection === undefined) return found;
-    refused.push(rejection);
+    rejected.push(rejection);
   }
-  const oldest = refused.at(-1);
+  const oldest = rejected.at(-1);
   if (oldest === undefined)
     throw new Error("the store has no backup of this cluster to start the recovery from");
-  const others = refused.slice(0, -1).filter(({ reason }) => reason !== "afterTarget");
+  const others = rejected.slice(0, -1).filter(({ reason }) => reason !== "afterTarget");
   const problems = [oldest, ...others.slice(0, MAX_OTHER_PROBLEMS)].map(({ problem }) => problem);
   throw new Error(
-    `no backup can be restored to the target: ${problems.join("; ")}. Choose a later time or transaction${refused.length === 1 ? ", or another backup" : ""}`,
+    `no backup can be restored to the target: ${problems.join("; ")}. Choose a later time or transaction${rejected.length === 1 ? ", or another backup" : ""}`,
   );
 }
 
@@ -151,21 +151,21 @@ const MAX_OTHER_PROBLEMS = 3;
 /** Returns why the recovery cannot start from this backup, or undefined if it can. */
 function checkBaseBackup(
   { path, manifest }: StoredPhysicalBackup,
-  { target, skip, to }: ResolvedRequest,
+  { target, skipGtids, to }: ResolvedRequest,
 ): UnusableBackup | undefined {
   const { endedAt } = manifest;
-  const held = parseGtidSet(manifest.gtids);
-  if (countGtids(subtractGtidSet(skip, held)) < countGtids(skip))
+  const backupGtids = parseGtidSet(manifest.gtids);
+  if (countGtids(subtractGtidSet(skipGtids, backupGtids)) < countGtids(skipGtids))
     return { problem: `backup ${path} from ${endedAt} already contains transactions that should be skipped` };
-  const isReached = containsGtidSet(held, target.gtids);
+  const isReached = containsGtidSet(backupGtids, target.gtids);
   if (to.latest === true && isReached) return undefined; // The backup is ahead of the archive.
-  if (!containsGtidSet(target.gtids, held))
+  if (!containsGtidSet(target.gtids, backupGtids))
     return {
       reason: "afterTarget",
       problem: `backup ${path} from ${endedAt} contains transactions after the target`,
     };
-  if (target.unprovenAt === undefined) return undefined;
-  return isReached && parseTimestampMicros(endedAt) <= target.unprovenAt
+  if (target.unverifiedTargetTime === undefined) return undefined;
+  return isReached && parseTimestampMicros(endedAt) <= target.unverifiedTargetTime
     ? undefined
     : {
         problem: `backup ${path} finished at ${endedAt}, and the archive does not cover the period between that time and the target`,
@@ -176,22 +176,29 @@ function checkBaseBackup(
 async function planFrom(
   history: ArchiveHistory,
   base: StoredPhysicalBackup,
-  { target, skip }: ResolvedRequest,
+  { target, skipGtids }: ResolvedRequest,
 ): Promise<PointInTimeRecoveryPlan> {
-  const held = parseGtidSet(base.manifest.gtids);
-  const { end, lastCommit } = target;
-  const isAhead = !containsGtidSet(target.gtids, held);
+  const backupGtids = parseGtidSet(base.manifest.gtids);
+  const { stopOffset, lastCommit } = target;
+  const isAhead = !containsGtidSet(target.gtids, backupGtids);
   const about = lastCommit === undefined || isAhead ? {} : { restoredTo: formatCommitTime(lastCommit) };
-  if (containsGtidSet(held, target.gtids))
-    return { base, gtids: held, pieces: [], skipped: EMPTY_GTID_SET, ...about };
-  const pieces = await readSegments(
+  if (containsGtidSet(backupGtids, target.gtids))
+    return { base, gtids: backupGtids, segments: [], skippedGtids: EMPTY_GTID_SET, ...about };
+  const segments = await readSegments(
     history,
-    await findFirstSegmentAfterBackup(history, held, target),
-    target.places,
+    await findFirstSegmentAfterBackup(history, backupGtids, target),
+    target.endSegmentIndex,
   );
-  assertNoArchiveGap({ history, base, target: target.gtids, pieces });
-  const skipped = subtractGtidSet(skip, subtractGtidSet(skip, target.gtids));
-  return { base, gtids: target.gtids, pieces, ...(end !== undefined && { end }), skipped, ...about };
+  assertNoArchiveGap({ history, base, targetGtids: target.gtids, segments });
+  const skippedGtids = subtractGtidSet(skipGtids, subtractGtidSet(skipGtids, target.gtids));
+  return {
+    base,
+    gtids: target.gtids,
+    segments,
+    ...(stopOffset !== undefined && { stopOffset }),
+    skippedGtids,
+    ...about,
+  };
 }
 
 /**
@@ -200,32 +207,32 @@ async function planFrom(
  */
 async function findFirstSegmentAfterBackup(
   history: ArchiveHistory,
-  held: GtidSet,
-  { places }: ResolvedRecoveryTarget,
+  backupGtids: GtidSet,
+  { endSegmentIndex }: ResolvedRecoveryTarget,
 ): Promise<number> {
   let begin = 0;
   for (const [from] of await splitArchiveAtGaps(history)) {
-    if (from === 0 || from >= places) continue;
+    if (from === 0 || from >= endSegmentIndex) continue;
     const { lost = "" } = await history.readSegment(from);
-    if (containsGtidSet(held, parseGtidSet(lost))) begin = from;
+    if (containsGtidSet(backupGtids, parseGtidSet(lost))) begin = from;
   }
   return findFirstSegmentIndex(
     history,
-    [begin, places],
-    (segment) => !containsGtidSet(held, getGtidsAfterSegment(segment)),
+    [begin, endSegmentIndex],
+    (segment) => !containsGtidSet(backupGtids, getGtidsAfterSegment(segment)),
   );
 }
 
 const MAX_CONCURRENT_READS = 16;
 
 async function readSegments(history: ArchiveHistory, from: number, to: number): Promise<ArchiveSegment[]> {
-  const pieces: ArchiveSegment[] = [];
+  const segments: ArchiveSegment[] = [];
   for (let index = from; index < to; index += MAX_CONCURRENT_READS) {
     const places = Array.from(
       { length: Math.min(MAX_CONCURRENT_READS, to - index) },
       (_, each) => index + each,
     );
-    pieces.push(...(await Promise.all(places.map((each) => history.readSegment(each)))));
+    segments.push(...(await Promise.all(places.map((each) => history.readSegment(each)))));
   }
-  return pieces;
+  return segments;
 }

@@ -67,7 +67,7 @@ test("waits for the archive to reach a very recent target time", async () => {
   await writeCheckpoint(ago(30));
   const finding = find(ID, ago(1));
   setTimeout(() => void writeCheckpoint(new Date()), 1_000);
-  expect((await finding).plan).toMatchObject({ base: { path: PATH }, pieces: [] });
+  expect((await finding).plan).toMatchObject({ base: { path: PATH }, segments: [] });
 }, 30_000);
 
 test("passes over a backup that a replica made during an upgrade that was rolled back", async () => {
@@ -119,19 +119,19 @@ test("ignores a segment that is archived while a restore to latest is being plan
   const config = { store: { kind: "directory", path: directory }, path: ID, data: "/data" } as const;
   const access = { store: busy, key: undefined, signal: AbortSignal.timeout(50_000) };
   const { plan } = await planBinlogReplay({ ...config, to: { latest: true } }, access);
-  expect(plan).toMatchObject({ base: { path: PATH }, pieces: [] });
+  expect(plan).toMatchObject({ base: { path: PATH }, segments: [] });
 });
 
 describe("archive whose encryption key was changed", () => {
   const [former, present] = ["a", "b"].map((digit) => Buffer.from(digit.repeat(64), "hex"));
   const none = { firstCommit: ago(300).toISOString(), lastCommit: ago(300).toISOString(), version: "9.7.4" };
-  const piece = async (
+  const storeSegment = async (
     number: number,
     { key, ...gtids }: { before: string; gtids: string; key?: Buffer },
   ) => {
     const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
-    const facts = { ...none, ...gtids, serverUuid: uuid };
-    await new BinlogSegmentStore(store, ID, key).add(number, { data, facts });
+    const metadata = { ...none, ...gtids, serverUuid: uuid };
+    await new BinlogSegmentStore(store, ID, key).add(number, { data, metadata });
   };
   const latest = (key: Buffer | undefined) =>
     planBinlogReplay(
@@ -144,14 +144,14 @@ describe("archive whose encryption key was changed", () => {
     ["no key", undefined],
   ])("restores from a later backup although older segments use %s", async (_, key) => {
     for (const number of [1, 2, 3, 4])
-      await piece(number, { before: `${uuid}:1-${number}`, gtids: `${uuid}:${number + 1}`, key });
-    await piece(5, { before: `${uuid}:1-5`, gtids: `${uuid}:6-9`, key: present });
-    await piece(6, { before: `${uuid}:1-9`, gtids: `${uuid}:10-12`, key: present });
+      await storeSegment(number, { before: `${uuid}:1-${number}`, gtids: `${uuid}:${number + 1}`, key });
+    await storeSegment(5, { before: `${uuid}:1-5`, gtids: `${uuid}:6-9`, key: present });
+    await storeSegment(6, { before: `${uuid}:1-9`, gtids: `${uuid}:10-12`, key: present });
     await backUp(PATH, ago(600), present); // It holds 1 to 9.
     const reached = { format: 1, at: ago(30).toISOString(), gtids: `${uuid}:1-12`, number: 6 } as const;
-    await new BinlogSegmentStore(store, ID, present).marks.write(reached);
+    await new BinlogSegmentStore(store, ID, present).checkpoints.write(reached);
     const { plan } = await latest(present);
-    expect(plan.pieces.map(({ number }) => number)).toEqual([6]);
+    expect(plan.segments.map(({ number }) => number)).toEqual([6]);
     await expect(latest(former)).rejects.toThrow(
       /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}/,
     );
@@ -160,12 +160,12 @@ describe("archive whose encryption key was changed", () => {
 
 test("rejects latest, and any time after the last segment, for an encrypted archive without a signed checkpoint", async () => {
   const key = Buffer.alloc(32, 1);
-  const pieces = new BinlogSegmentStore(store, ID, key);
+  const segments = new BinlogSegmentStore(store, ID, key);
   await backUp(PATH, ago(600), key);
   const at = ago(300).toISOString();
   const facts = { before: GTIDS, gtids: `${uuid}:10`, firstCommit: at, lastCommit: at, version: "9.7.4" };
   const data = Readable.from([Buffer.from("a piece")]) as AsyncIterable<Buffer>;
-  await pieces.add(1, { data, facts: { ...facts, serverUuid: uuid } });
+  await segments.add(1, { data, metadata: { ...facts, serverUuid: uuid } });
   // An unsigned checkpoint, as written by an attacker who has removed the later segments.
   await writeCheckpoint(ago(10));
   const access = { store, key, signal: AbortSignal.timeout(50_000) };
@@ -177,8 +177,13 @@ test("rejects latest, and any time after the last segment, for an encrypted arch
   await expect(find({ time: ago(200).toISOString() })).rejects.toThrow(
     /is after the end of the binary log archive/,
   );
-  await pieces.marks.write({ format: 1, at: ago(10).toISOString(), gtids: `${uuid}:1-10`, number: 1 });
-  expect((await find({ latest: true })).plan.pieces).toHaveLength(1);
+  await segments.checkpoints.write({
+    format: 1,
+    at: ago(10).toISOString(),
+    gtids: `${uuid}:1-10`,
+    number: 1,
+  });
+  expect((await find({ latest: true })).plan.segments).toHaveLength(1);
   await store.delete([`${ID}/log/0000000001.json`]);
   await expect(find({ latest: true })).rejects.toThrow("it is missing 1 transaction committed");
 });

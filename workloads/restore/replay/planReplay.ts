@@ -59,8 +59,8 @@ export async function planBinlogReplay(
       return await planWithoutSegments(config, access, damaged);
     } catch (error) {
       const invalid = [error, (error as Error).cause].find((one) => one instanceof InvalidSegmentError);
-      if (invalid === undefined || damaged.includes(invalid.number)) throw error;
-      damaged.push(invalid.number);
+      if (invalid === undefined || damaged.includes(invalid.segmentNumber)) throw error;
+      damaged.push(invalid.segmentNumber);
     }
   }
 }
@@ -78,23 +78,23 @@ async function planWithoutSegments(
     () => openBinlogArchive(access.store, folder, access.key, damaged),
     access,
   );
-  if (archive.numbers.length === 0 && archive.reached === undefined)
+  if (archive.segmentNumbers.length === 0 && archive.lastCheckpoint === undefined)
     throw new Error(
       `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
     );
   const lastDamaged = Math.max(0, ...damaged);
-  if (targetsEndOfArchive(to) && lastDamaged > (archive.numbers.at(-1) ?? 0))
+  if (targetsEndOfArchive(to) && lastDamaged > (archive.segmentNumbers.at(-1) ?? 0))
     throw new Error(
       `the manifest of binary log segment ${lastDamaged}, at the end of the archive, is damaged. Specify a time or a GTID instead of latest`,
     );
   const candidates = await listCandidates(path, folder, access);
   const plan = await planPointInTimeRecovery(archive, candidates, {
     to: to ?? {},
-    skip: parseGtidSet(skipGtids),
+    skipGtids: parseGtidSet(skipGtids),
   });
-  plan.pieces.forEach(archive.assertOpens);
-  if (targetsEndOfArchive(to)) archive.assertEnd();
-  const missing = archive.describeMissingData(plan.pieces);
+  plan.segments.forEach(archive.verifySegment);
+  if (targetsEndOfArchive(to)) archive.verifyArchiveEnd();
+  const missing = archive.describeMissingData(plan.segments);
   if (missing.length > 0)
     throw new Error(`the binary log archive is incomplete: ${missing.slice(0, 5).join("; ")}`);
   return { plan, archive };
@@ -116,7 +116,7 @@ async function waitForArchive(
   const begun = Date.now();
   for (;;) {
     const archive = await open();
-    const at = Date.parse(archive.reached?.at ?? "");
+    const at = Date.parse(archive.lastCheckpoint?.at ?? "");
     const isBehind = time !== undefined && Date.parse(time) > at && at > begun - ARCHIVE_WAIT_MS;
     if (!isBehind || Date.now() - begun > ARCHIVE_WAIT_MS) return archive;
     await sleep(POLL_INTERVAL_MS, undefined, { signal });

@@ -29,7 +29,9 @@ async function readAll(size: number): Promise<BinlogTransactionExtent[]> {
 describe("segment scanning", () => {
   test("finds tagged and untagged transactions however the stream is split", async () => {
     const whole = await readAll(FILE.length);
-    expect(whole.map(({ gtid, offset, end }) => [gtid.replace(SERVER, "own"), offset, end])).toEqual([
+    expect(
+      whole.map(({ gtid, offset, endOffset }) => [gtid.replace(SERVER, "own"), offset, endOffset]),
+    ).toEqual([
       ["own:1", 158, 334],
       ["own:2", 334, 528],
       ["own:3", 528, 793],
@@ -48,9 +50,13 @@ describe("segment scanning", () => {
           ...more,
         }),
       );
-    expect(await scan(third)).toEqual({ gtids: "own:1-2", end: 528, lastCommit: second?.committed });
-    expect(await scan(first)).toEqual({ gtids: "", end: 158 });
-    expect((await scan()).end).toBeUndefined();
+    expect(await scan(third)).toEqual({
+      gtids: "own:1-2",
+      stopOffset: 528,
+      lastCommit: second?.committedMicros,
+    });
+    expect(await scan(first)).toEqual({ gtids: "", stopOffset: 158 });
+    expect((await scan()).stopOffset).toBeUndefined();
   });
 
   test("rejects data that is not a binary log", async () => {

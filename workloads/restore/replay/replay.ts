@@ -33,9 +33,9 @@ export const REPLAY_BATCH_BYTES = 128 * MIB;
 export interface BinlogReplayOptions {
   readonly plan: PointInTimeRecoveryPlan;
   readonly archive: StoredBinlogArchive;
-  readonly program: JobMysqldConfig;
-  readonly around: Pick<BackupJobDependencies, "progress" | "signal">;
-  readonly pace: ByteRateLimiter;
+  readonly mysqld: JobMysqldConfig;
+  readonly dependencies: Pick<BackupJobDependencies, "progress" | "signal">;
+  readonly throttle: ByteRateLimiter;
   /** Defaults to REPLAY_BATCH_BYTES. */
   readonly batchBytes?: number;
 }
@@ -45,22 +45,27 @@ export const getReplayLogDirectory = (datadir: string): string => `${datadir}.re
 
 /** Rolls the restored backup forward to the target. After a failure the data is incomplete. */
 export async function replayBinlogs(datadir: string, context: BinlogReplayOptions): Promise<void> {
-  const { plan, program, around } = context;
-  if (plan.pieces.length === 0) return;
-  await assertReadable(plan.pieces, program);
-  around.progress.phase(
+  const { plan, mysqld, dependencies } = context;
+  if (plan.segments.length === 0) return;
+  await assertReadable(plan.segments, mysqld);
+  dependencies.progress.startPhase(
     "replaying",
-    plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0),
+    plan.segments.reduce((sum, { bytes }) => sum + bytes, 0),
   );
-  const folder = getReplayLogDirectory(datadir);
+  const relayLogFolder = getReplayLogDirectory(datadir);
   const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
   const options = { ...plan.base.manifest.options, ...sizes };
-  const applier = await BinlogApplier.start(program, { datadir, folder, options, skip: plan.skipped });
+  const applier = await BinlogApplier.start(mysqld, {
+    datadir,
+    relayLogFolder,
+    options,
+    skipGtids: plan.skippedGtids,
+  });
   try {
-    await replayBatches(applier, folder, context);
+    await replayBatches(applier, relayLogFolder, context);
     await applier.stop();
   } catch (error) {
-    around.signal.throwIfAborted();
+    dependencies.signal.throwIfAborted();
     throw error;
   } finally {
     await applier.kill();
@@ -68,14 +73,14 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
 }
 
 /** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */
-async function assertReadable(pieces: readonly ArchiveSegment[], program: JobMysqldConfig): Promise<void> {
-  const own = await readMysqldBinaryVersion(program);
+async function assertReadable(pieces: readonly ArchiveSegment[], mysqld: JobMysqldConfig): Promise<void> {
+  const serverVersion = await readMysqldBinaryVersion(mysqld);
   const newer = pieces.find(
-    ({ version }) => compareSeries(getMysqlSeriesName(version), getMysqlSeriesName(own)) > 0,
+    ({ version }) => compareSeries(getMysqlSeriesName(version), getMysqlSeriesName(serverVersion)) > 0,
   );
   if (newer)
     throw new Error(
-      `the binary logs since ${newer.firstCommit} are from MySQL ${newer.version}, but the target runs ${own}. Restore with the newer version, or to an earlier time`,
+      `the binary logs since ${newer.firstCommit} are from MySQL ${newer.version}, but the target runs ${serverVersion}. Restore with the newer version, or to an earlier time`,
     );
 }
 
@@ -89,23 +94,23 @@ interface DownloadedBatch {
 export async function replayBatches(
   applier: Pick<BinlogApplier, "apply">,
   folder: string,
-  context: Omit<BinlogReplayOptions, "program">,
+  context: Omit<BinlogReplayOptions, "mysqld">,
 ): Promise<void> {
-  const { plan, around } = context;
+  const { plan, dependencies } = context;
   const failure = new AbortController();
-  const signal = AbortSignal.any([around.signal, failure.signal]);
+  const signal = AbortSignal.any([dependencies.signal, failure.signal]);
   const download = (from: number) =>
-    downloadBatch(folder, from, { ...context, around: { ...around, signal } });
+    downloadBatch(folder, from, { ...context, dependencies: { ...dependencies, signal } });
   let next = download(0);
   try {
-    for (let [downloaded, appliedBytes] = [0, 0]; downloaded < plan.pieces.length;) {
+    for (let [downloaded, appliedBytes] = [0, 0]; downloaded < plan.segments.length;) {
       const { segments, files } = await next;
       downloaded += segments.length;
       next = download(downloaded);
       next.catch(() => undefined); // The error is thrown when the batch's turn comes.
       const storedBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
       await applier.apply(files, collectTargetGtids(segments, plan), (fraction) =>
-        around.progress.at(appliedBytes + Math.floor(fraction * storedBytes)),
+        dependencies.progress.setBytes(appliedBytes + Math.floor(fraction * storedBytes)),
       );
       appliedBytes += storedBytes;
     }
@@ -118,16 +123,16 @@ export async function replayBatches(
 async function downloadBatch(
   folder: string,
   from: number,
-  context: Omit<BinlogReplayOptions, "program">,
+  context: Omit<BinlogReplayOptions, "mysqld">,
 ): Promise<DownloadedBatch> {
   const { plan, batchBytes = REPLAY_BATCH_BYTES } = context;
   const files: string[] = [];
-  for (let [at, unpacked] = [from, 0]; at < plan.pieces.length && unpacked < batchBytes; at += 1) {
+  for (let [at, unpacked] = [from, 0]; at < plan.segments.length && unpacked < batchBytes; at += 1) {
     const name = `segment.${at}`;
     unpacked += await downloadSegment(join(folder, name), at, context);
     files.push(name);
   }
-  return { segments: plan.pieces.slice(from, from + files.length), files };
+  return { segments: plan.segments.slice(from, from + files.length), files };
 }
 
 /** Returns the segments' transactions, excluding any after the target. */
@@ -140,16 +145,16 @@ function collectTargetGtids(pieces: readonly ArchiveSegment[], { gtids }: PointI
 async function downloadSegment(
   file: string,
   at: number,
-  { plan, archive, around, pace }: Omit<BinlogReplayOptions, "program">,
+  { plan, archive, dependencies, throttle }: Omit<BinlogReplayOptions, "mysqld">,
 ): Promise<number> {
-  const segment = plan.pieces[at] as ArchiveSegment;
+  const segment = plan.segments[at] as ArchiveSegment;
   try {
-    await pipeline(archive.open(segment), createWriteStream(file), { signal: around.signal });
+    await pipeline(archive.openSegment(segment), createWriteStream(file), { signal: dependencies.signal });
   } catch (error) {
-    around.signal.throwIfAborted();
-    throw translateDiskError(error) ?? (await archive.explain(segment, error));
+    dependencies.signal.throwIfAborted();
+    throw translateDiskError(error) ?? (await archive.explainReadError(segment, error));
   }
-  await pace(segment.bytes);
-  if (at === plan.pieces.length - 1 && plan.end !== undefined) await truncate(file, plan.end);
+  await throttle(segment.bytes);
+  if (at === plan.segments.length - 1 && plan.stopOffset !== undefined) await truncate(file, plan.stopOffset);
   return (await stat(file)).size;
 }

@@ -31,16 +31,16 @@ export interface ResolvedRecoveryTarget {
   /** The exact set that the restored server will have executed. */
   readonly gtids: GtidSet;
   /** The index of the first segment that is not needed. */
-  readonly places: number;
+  readonly endSegmentIndex: number;
   /** The byte offset at which to stop in the last segment. Absent if all of it is needed. */
-  readonly end?: number;
+  readonly stopOffset?: number;
   /** The commit time of the last transaction. Absent if it precedes the archive. */
   readonly lastCommit?: EpochMicroseconds;
   /**
    * Set to the target time if the archive does not show when the cluster reached this GTID set. The target is
    * then valid only if a backup with exactly this set had finished by that time.
    */
-  readonly unprovenAt?: EpochMicroseconds;
+  readonly unverifiedTargetTime?: EpochMicroseconds;
 }
 
 /** @throws Error if the target is not in the archive */
@@ -57,26 +57,31 @@ export async function resolveRecoveryTarget(
 
 async function resolveTime(
   history: ArchiveHistory,
-  moment: EpochMicroseconds,
+  targetMicros: EpochMicroseconds,
 ): Promise<ResolvedRecoveryTarget> {
-  const { length } = history.numbers;
-  const place = await findFirstSegmentIndex(
+  const { length } = history.segmentNumbers;
+  const index = await findFirstSegmentIndex(
     history,
     [0, length],
-    ({ lastCommit }) => parseTimestampMicros(lastCommit) > moment,
+    ({ lastCommit }) => parseTimestampMicros(lastCommit) > targetMicros,
   );
-  const beforeGap = await resolveTimeBeforeGap(history, place, moment);
+  const beforeGap = await resolveTimeBeforeGap(history, index, targetMicros);
   if (beforeGap) return beforeGap;
-  if (place < length)
-    return resolveWithinSegment(history, place, { isBeyond: ({ committed }) => committed > moment, moment });
+  if (index < length)
+    return resolveWithinSegment(history, index, {
+      isPastTarget: ({ committedMicros }) => committedMicros > targetMicros,
+      targetMicros,
+    });
   const known = await getLatestArchivedTime(history);
-  if (known === undefined || moment > known)
+  if (known === undefined || targetMicros > known)
     throw new Error(
-      `${formatCommitTime(moment)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${formatCommitTime(known)}`}. Choose an earlier time, or set latest: true`,
+      `${formatCommitTime(targetMicros)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${formatCommitTime(known)}`}. Choose an earlier time, or set latest: true`,
     );
   await assertEndIsCurrent(history);
   const all = await resolveLatest(history);
-  return length === 0 || lacksLastSegments(history) ? { ...all, unprovenAt: moment } : all;
+  return length === 0 || isMissingLastSegments(history)
+    ? { ...all, unverifiedTargetTime: targetMicros }
+    : all;
 }
 
 /**
@@ -85,22 +90,24 @@ async function resolveTime(
  */
 async function resolveTimeBeforeGap(
   history: ArchiveHistory,
-  place: number,
-  moment: EpochMicroseconds,
+  index: number,
+  targetMicros: EpochMicroseconds,
 ): Promise<ResolvedRecoveryTarget | undefined> {
-  if (place === 0) return undefined;
-  const previous = await history.readSegment(place - 1);
-  const next = place < history.numbers.length ? await history.readSegment(place) : undefined;
+  if (index === 0) return undefined;
+  const previous = await history.readSegment(index - 1);
+  const next = index < history.segmentNumbers.length ? await history.readSegment(index) : undefined;
   const idleUntil = next?.gaps?.find(({ number }) => number === previous.number + 1)?.after;
   const lastCommit = parseTimestampMicros(previous.lastCommit);
-  if (moment > Math.max(lastCommit, idleUntil === undefined ? 0 : parseTimestampMicros(idleUntil)))
+  if (targetMicros > Math.max(lastCommit, idleUntil === undefined ? 0 : parseTimestampMicros(idleUntil)))
     return undefined;
-  const hasLaterCommit = next === undefined || parseTimestampMicros(next.firstCommit) > moment;
-  return hasLaterCommit ? { gtids: getGtidsAfterSegment(previous), places: place, lastCommit } : undefined;
+  const hasLaterCommit = next === undefined || parseTimestampMicros(next.firstCommit) > targetMicros;
+  return hasLaterCommit
+    ? { gtids: getGtidsAfterSegment(previous), endSegmentIndex: index, lastCommit }
+    : undefined;
 }
 
-const lacksLastSegments = ({ numbers, reached }: ArchiveHistory): boolean =>
-  reached !== undefined && reached.number > (numbers.at(-1) ?? Infinity);
+const isMissingLastSegments = ({ segmentNumbers, lastCheckpoint }: ArchiveHistory): boolean =>
+  lastCheckpoint !== undefined && lastCheckpoint.number > (segmentNumbers.at(-1) ?? Infinity);
 
 /**
  * Missing segments normally show as missing GTIDs. That fails if they started a timeline, which uses the GTIDs
@@ -108,8 +115,8 @@ const lacksLastSegments = ({ numbers, reached }: ArchiveHistory): boolean =>
  */
 async function assertEndIsCurrent(history: ArchiveHistory): Promise<void> {
   const last = await readLastSegment(history);
-  if (last === undefined || !lacksLastSegments(history)) return;
-  if (containsGtidSet(getGtidsAfterSegment(last), parseGtidSet(history.reached?.gtids ?? "")))
+  if (last === undefined || !isMissingLastSegments(history)) return;
+  if (containsGtidSet(getGtidsAfterSegment(last), parseGtidSet(history.lastCheckpoint?.gtids ?? "")))
     throw new Error(
       `the segments after segment ${last.number} are not in the store, and the cluster may have been rolled back since. Restore to ${last.lastCommit} or earlier, or restore a later backup without a target`,
     );
@@ -118,25 +125,27 @@ async function assertEndIsCurrent(history: ArchiveHistory): Promise<void> {
 /** While the cluster is idle, the checkpoint extends the archive beyond its last commit. */
 async function getLatestArchivedTime(history: ArchiveHistory): Promise<EpochMicroseconds | undefined> {
   const last = await readLastSegment(history);
-  const known = [history.reached?.at, last?.lastCommit].flatMap((text) =>
+  const known = [history.lastCheckpoint?.at, last?.lastCommit].flatMap((text) =>
     text === undefined ? [] : parseTimestampMicros(text),
   );
   return known.length === 0 ? undefined : Math.max(...known);
 }
 
 const readLastSegment = async (history: ArchiveHistory): Promise<ArchiveSegment | undefined> =>
-  history.numbers.length === 0 ? undefined : history.readSegment(history.numbers.length - 1);
+  history.segmentNumbers.length === 0 ? undefined : history.readSegment(history.segmentNumbers.length - 1);
 
 async function resolveLatest(history: ArchiveHistory): Promise<ResolvedRecoveryTarget> {
-  const { numbers, reached } = history;
+  const { segmentNumbers, lastCheckpoint } = history;
   const last = await readLastSegment(history);
   // The checkpoint reveals missing segments at the end, unless it is older than the last segment.
   const checkpointed =
-    reached && reached.number >= (last?.number ?? 0) ? parseGtidSet(reached.gtids) : EMPTY_GTID_SET;
+    lastCheckpoint && lastCheckpoint.number >= (last?.number ?? 0)
+      ? parseGtidSet(lastCheckpoint.gtids)
+      : EMPTY_GTID_SET;
   const gtids = unionGtidSets(last ? getGtidsAfterSegment(last) : EMPTY_GTID_SET, checkpointed);
   return {
     gtids,
-    places: numbers.length,
+    endSegmentIndex: segmentNumbers.length,
     ...(last && { lastCommit: parseTimestampMicros(last.lastCommit) }),
   };
 }
@@ -145,94 +154,102 @@ async function resolveLatest(history: ArchiveHistory): Promise<ResolvedRecoveryT
 export const readArchiveGtidSet = async (history: ArchiveHistory): Promise<GtidSet> =>
   (await resolveLatest(history)).gtids;
 
-async function resolveGtid(history: ArchiveHistory, wanted: GtidSet): Promise<ResolvedRecoveryTarget> {
-  const { place, here } = await findSegment(history, wanted);
-  let left = countGtids(here);
+async function resolveGtid(history: ArchiveHistory, requested: GtidSet): Promise<ResolvedRecoveryTarget> {
+  const { index, matchingGtids } = await findSegment(history, requested);
+  let left = countGtids(matchingGtids);
   // Stops at the transaction after the last requested one.
-  const isBeyond = ({ gtid }: ArchivedCommit): boolean => {
+  const isPastTarget = ({ gtid }: ArchivedCommit): boolean => {
     if (left === 0) return true;
-    if (hasGtid(here, gtid)) left -= 1;
+    if (hasGtid(matchingGtids, gtid)) left -= 1;
     return false;
   };
-  return resolveWithinSegment(history, place, { isBeyond });
+  return resolveWithinSegment(history, index, { isPastTarget });
 }
 
-async function resolveBeforeGtid(history: ArchiveHistory, wanted: GtidSet): Promise<ResolvedRecoveryTarget> {
-  if (countGtids(wanted) > 1)
+async function resolveBeforeGtid(
+  history: ArchiveHistory,
+  requested: GtidSet,
+): Promise<ResolvedRecoveryTarget> {
+  if (countGtids(requested) > 1)
     throw new Error(
-      `beforeGtid ${formatGtidSet(wanted)} is more than one transaction. Specify the first one only`,
+      `beforeGtid ${formatGtidSet(requested)} is more than one transaction. Specify the first one only`,
     );
-  const { place, here } = await findSegment(history, wanted);
-  return resolveWithinSegment(history, place, { isBeyond: ({ gtid }) => hasGtid(here, gtid) });
+  const { index, matchingGtids } = await findSegment(history, requested);
+  return resolveWithinSegment(history, index, { isPastTarget: ({ gtid }) => hasGtid(matchingGtids, gtid) });
 }
 
 interface TargetSegment {
-  readonly place: number;
+  readonly index: number;
   /** The requested transactions that are in this segment. */
-  readonly here: GtidSet;
+  readonly matchingGtids: GtidSet;
 }
 
 /** Finds the segment that contains the last of these transactions. */
-async function findSegment(history: ArchiveHistory, wanted: GtidSet): Promise<TargetSegment> {
-  if (countGtids(wanted) === 0) throw new Error("the target GTID is empty. Specify it in the form uuid:23");
-  const place = await findSegmentIndex(history, wanted);
-  if (place === undefined) {
+async function findSegment(history: ArchiveHistory, requested: GtidSet): Promise<TargetSegment> {
+  if (countGtids(requested) === 0)
+    throw new Error("the target GTID is empty. Specify it in the form uuid:23");
+  const index = await findSegmentIndex(history, requested);
+  if (index === undefined) {
     const { gtids } = await resolveLatest(history);
-    const unknown = formatGtidSet(subtractGtidSet(wanted, gtids)) || formatGtidSet(wanted);
+    const unknown = formatGtidSet(subtractGtidSet(requested, gtids)) || formatGtidSet(requested);
     throw new Error(
       `the binary log archive does not contain ${unknown}. It covers ${formatGtidSet(gtids) || "no transactions"}`,
     );
   }
-  const segment = await history.readSegment(place);
-  const here = subtractGtidSet(wanted, getGtidsBeforeSegment(segment));
-  if (here.size === 0)
+  const segment = await history.readSegment(index);
+  const matchingGtids = subtractGtidSet(requested, getGtidsBeforeSegment(segment));
+  if (matchingGtids.size === 0)
     throw new Error(
-      `${formatGtidSet(wanted)} was committed before the binary log archive ${place === 0 ? "starts" : "resumes after a gap"} at ${segment.firstCommit}, so only a backup can contain it. Choose a later transaction, or restore a backup without a target`,
+      `${formatGtidSet(requested)} was committed before the binary log archive ${index === 0 ? "starts" : "resumes after a gap"} at ${segment.firstCommit}, so only a backup can contain it. Choose a later transaction, or restore a backup without a target`,
     );
-  return { place, here };
+  return { index, matchingGtids };
 }
 
-async function findSegmentIndex(history: ArchiveHistory, wanted: GtidSet): Promise<number | undefined> {
+async function findSegmentIndex(history: ArchiveHistory, requested: GtidSet): Promise<number | undefined> {
   const isKnown = (segment: ArchiveSegment): boolean =>
-    containsGtidSet(getGtidsAfterSegment(segment), wanted);
+    containsGtidSet(getGtidsAfterSegment(segment), requested);
   for (const range of await splitArchiveAtGaps(history)) {
-    const place = await findFirstSegmentIndex(history, range, isKnown);
-    if (place < range[1]) return place;
+    const index = await findFirstSegmentIndex(history, range, isKnown);
+    if (index < range[1]) return index;
   }
   return undefined;
 }
 
 interface StopCondition {
-  readonly isBeyond: (transaction: ArchivedCommit) => boolean;
+  readonly isPastTarget: (transaction: ArchivedCommit) => boolean;
   /** The target time, if the target is a time. */
-  readonly moment?: EpochMicroseconds;
+  readonly targetMicros?: EpochMicroseconds;
 }
 
 async function resolveWithinSegment(
   history: ArchiveHistory,
-  place: number,
-  { isBeyond, moment }: StopCondition,
+  index: number,
+  { isPastTarget, targetMicros }: StopCondition,
 ): Promise<ResolvedRecoveryTarget> {
-  const segment = await history.readSegment(place);
+  const segment = await history.readSegment(index);
   // A segment that starts after the target is not read, because its data may be missing or damaged.
-  const isLater = moment !== undefined && parseTimestampMicros(segment.firstCommit) > moment;
-  const scanned = isLater ? { gtids: EMPTY_GTID_SET } : await history.scan(segment, isBeyond);
-  if (scanned.gtids.size > 0) return buildTarget(segment, place, scanned);
+  const isLater = targetMicros !== undefined && parseTimestampMicros(segment.firstCommit) > targetMicros;
+  const scanned = isLater ? { gtids: EMPTY_GTID_SET } : await history.scan(segment, isPastTarget);
+  if (scanned.gtids.size > 0) return buildTarget(segment, index, scanned);
   const gtids = getGtidsBeforeSegment(segment);
-  if (followsPreviousSegment(history, place, segment)) {
-    const { lastCommit } = await history.readSegment(place - 1);
-    return { gtids, places: place, lastCommit: parseTimestampMicros(lastCommit) };
+  if (followsPreviousSegment(history, index, segment)) {
+    const { lastCommit } = await history.readSegment(index - 1);
+    return { gtids, endSegmentIndex: index, lastCommit: parseTimestampMicros(lastCommit) };
   }
-  return { gtids, places: place, ...(moment !== undefined && { unprovenAt: moment }) };
+  return {
+    gtids,
+    endSegmentIndex: index,
+    ...(targetMicros !== undefined && { unverifiedTargetTime: targetMicros }),
+  };
 }
 
 const buildTarget = (
   segment: ArchiveSegment,
-  place: number,
-  { gtids, end, lastCommit }: SegmentScanResult,
+  index: number,
+  { gtids, stopOffset, lastCommit }: SegmentScanResult,
 ): ResolvedRecoveryTarget => ({
   gtids: unionGtidSets(getGtidsBeforeSegment(segment), gtids),
-  places: place + 1,
-  ...(end !== undefined && { end }),
+  endSegmentIndex: index + 1,
+  ...(stopOffset !== undefined && { stopOffset }),
   ...(lastCommit !== undefined && { lastCommit }),
 });

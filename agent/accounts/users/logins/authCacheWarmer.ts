@@ -52,14 +52,14 @@ const YIELD_EVERY_USERS = 100;
 interface KnownPassword {
   readonly password: string;
   /** When the password arrived. All times in this file are monotonic milliseconds. */
-  readonly toldMs: number;
+  readonly receivedAt: number;
   /** True if an account has this password. */
   isUsed: boolean;
 }
 
 const createKnownPassword = (password: string): KnownPassword => ({
   password,
-  toldMs: performance.now(),
+  receivedAt: performance.now(),
   isUsed: false,
 });
 
@@ -89,28 +89,28 @@ class AuthCacheWarmer {
   /** Keyed by the hash that the controller computed. */
   private readonly passwords = new Map<string, KnownPassword>();
   /** The logins that are in mysqld's cache, by key. */
-  private readonly warm = new Map<string, CacheWarmingLogin>();
+  private readonly cachedLogins = new Map<string, CacheWarmingLogin>();
   /** The keys of rejected logins. Retrying them could lock the account. */
-  private readonly denied = new Set<string>();
+  private readonly rejectedLogins = new Set<string>();
   private pid: number | undefined;
   private lastChecksum = "";
   private lastError = "";
   private isRunning = false;
-  private toldMs = -Infinity;
+  private passwordsReceivedAt = -Infinity;
   private fastPollTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly server: MysqldServer,
     private readonly isResponsive: () => boolean,
   ) {
-    setInterval(() => void this.poll(), server.limits.filesMs).unref();
+    setInterval(() => void this.poll(), server.limits.secretPollMs).unref();
   }
 
   addPasswords(passwords: Readonly<Record<string, string>>): number {
     const entries = Object.entries(passwords);
     for (const [hash, password] of entries) this.passwords.set(hash, createKnownPassword(password));
     if (entries.length > 0) {
-      this.toldMs = performance.now();
+      this.passwordsReceivedAt = performance.now();
       this.lastChecksum = "";
       this.schedulePoll(0);
     }
@@ -124,7 +124,7 @@ class AuthCacheWarmer {
         this.fastPollTimer = undefined;
         const nowMs = performance.now();
         const isAwaited = [...this.passwords.values()].some(({ isUsed }) => !isUsed);
-        if (isAwaited && nowMs < this.toldMs + FAST_POLL_WINDOW_MS)
+        if (isAwaited && nowMs < this.passwordsReceivedAt + FAST_POLL_WINDOW_MS)
           this.schedulePoll(Math.max(FAST_POLL_MS, FAST_POLL_FACTOR * (nowMs - startMs)));
       });
     }, waitMs).unref();
@@ -163,8 +163,8 @@ class AuthCacheWarmer {
   }
 
   private reset(): void {
-    this.warm.clear();
-    this.denied.clear();
+    this.cachedLogins.clear();
+    this.rejectedLogins.clear();
     this.lastChecksum = "";
   }
 
@@ -173,13 +173,13 @@ class AuthCacheWarmer {
    * round-robin.
    */
   private async wasCacheCleared(): Promise<boolean> {
-    const [first] = this.warm;
+    const [first] = this.cachedLogins;
     if (first === undefined) return false;
     const [key, due] = first;
-    this.warm.delete(key);
+    this.cachedLogins.delete(key);
     const isKnown = await this.logIn(due).catch(() => undefined);
     if (isKnown === undefined) this.lastChecksum = "";
-    else this.warm.set(key, due);
+    else this.cachedLogins.set(key, due);
     return isKnown === false;
   }
 
@@ -194,11 +194,11 @@ class AuthCacheWarmer {
       due.push(...planCacheWarmingLogins(namesakes, findPassword));
       if (at % YIELD_EVERY_USERS === 0) await new Promise((next) => setImmediate(next));
     }
-    const keys = new Set(due.map(({ key }) => key));
-    for (const key of this.warm.keys()) if (!keys.has(key)) this.warm.delete(key);
-    const toldMs = ({ hash }: CacheWarmingLogin): number => this.passwords.get(hash)?.toldMs ?? 0;
+    const keys = new Set(due.map(({ cacheKey }) => cacheKey));
+    for (const key of this.cachedLogins.keys()) if (!keys.has(key)) this.cachedLogins.delete(key);
+    const toldMs = ({ hash }: CacheWarmingLogin): number => this.passwords.get(hash)?.receivedAt ?? 0;
     return due
-      .filter(({ key }) => !this.warm.has(key) && !this.denied.has(key))
+      .filter(({ cacheKey }) => !this.cachedLogins.has(cacheKey) && !this.rejectedLogins.has(cacheKey))
       .sort((a, b) => toldMs(b) - toldMs(a));
   }
 
@@ -246,18 +246,19 @@ class AuthCacheWarmer {
    * work.
    */
   private async performLogins(due: readonly CacheWarmingLogin[]): Promise<void> {
-    const { pid, toldMs } = this;
+    const { pid, passwordsReceivedAt } = this;
     for (const [at, one] of due.entries()) {
       if (this.server.runningPid !== pid || !this.canQuery()) return;
       // A new password has arrived and may already be in use, so start again with that one.
-      if (at >= BURST_SIZE && this.toldMs !== toldMs) return void (this.lastChecksum = "");
+      if (at >= BURST_SIZE && this.passwordsReceivedAt !== passwordsReceivedAt)
+        return void (this.lastChecksum = "");
       const startMs = performance.now();
       try {
         if ((await this.logIn(one)) === undefined) this.lastChecksum = "";
-        else this.warm.set(one.key, one);
+        else this.cachedLogins.set(one.cacheKey, one);
       } catch (error) {
         this.logErrorOnce(error);
-        if (getMysqlErrorNumber(error) === ER_ACCESS_DENIED) this.denied.add(one.key);
+        if (getMysqlErrorNumber(error) === ER_ACCESS_DENIED) this.rejectedLogins.add(one.cacheKey);
         else this.lastChecksum = ""; // The next poll retries errors such as too many connections.
       }
       const pauseMs = at < BURST_SIZE ? 0 : PAUSE_FACTOR * (performance.now() - startMs);
@@ -267,9 +268,13 @@ class AuthCacheWarmer {
 
   /** Returns undefined if the account's password has changed. */
   private async logIn(due: CacheWarmingLogin): Promise<boolean | undefined> {
-    const still = await this.server.session("logins").query(buildHasPasswordHashSql(due), QUERY_TIMEOUT_MS);
-    if (still.length === 0) return undefined;
-    return logInToWarmCache(due, this.getTransport(due), (id) => this.server.borrowed.add(id, due.user));
+    const matchingRows = await this.server
+      .session("logins")
+      .query(buildHasPasswordHashSql(due), QUERY_TIMEOUT_MS);
+    if (matchingRows.length === 0) return undefined;
+    return logInToWarmCache(due, this.getTransport(due), (id) =>
+      this.server.auditExclusions.add(id, due.user),
+    );
   }
 
   private logErrorOnce(error: unknown): void {
@@ -279,10 +284,10 @@ class AuthCacheWarmer {
     this.server.options.log("failed to warm the authentication cache for an account", { error: text });
   }
 
-  private getTransport({ way }: CacheWarmingLogin): MysqlLoginTransport {
+  private getTransport({ transport }: CacheWarmingLogin): MysqlLoginTransport {
     const { paths, address, port } = this.server.options;
     // The certificate is not verified because the connection never leaves the pod.
-    return way === "socket"
+    return transport === "socket"
       ? { socketPath: paths.socket }
       : { host: address, port, ssl: { rejectUnauthorized: false } };
   }

@@ -5,13 +5,13 @@ const account = (values: Partial<CacheWarmingAccount>): CacheWarmingAccount => (
   user: "api",
   host: "%",
   hashes: ["h1"],
-  bySocket: true,
-  byNetwork: true,
-  isFree: true,
+  matchesSocket: true,
+  matchesNetwork: true,
+  isUnrestricted: true,
   ...values,
 });
-const local = { host: "localhost", byNetwork: false };
-const network = { host: "10.%", bySocket: false };
+const local = { host: "localhost", matchesNetwork: false };
+const network = { host: "10.%", matchesSocket: false };
 
 const cases: { name: string; accounts: Partial<CacheWarmingAccount>[]; logins: string[] }[] = [
   { name: "logs in through the socket", accounts: [{}], logins: ["api@% p1 socket"] },
@@ -26,7 +26,11 @@ const cases: { name: string; accounts: Partial<CacheWarmingAccount>[]; logins: s
     accounts: [{ hashes: ["other", "h2"] }],
     logins: ["api@% p2 socket"],
   },
-  { name: "skips an account that is locked or requires TLS", accounts: [{ isFree: false }], logins: [] },
+  {
+    name: "skips an account that is locked or requires TLS",
+    accounts: [{ isUnrestricted: false }],
+    logins: [],
+  },
   {
     name: "logs in over TCP if the account's host matches the pod",
     accounts: [network],
@@ -34,7 +38,7 @@ const cases: { name: string; accounts: Partial<CacheWarmingAccount>[]; logins: s
   },
   {
     name: "skips an account whose host does not match the pod",
-    accounts: [{ ...network, byNetwork: false }],
+    accounts: [{ ...network, matchesNetwork: false }],
     logins: [],
   },
   {
@@ -53,6 +57,9 @@ test.each(cases)("cache warming $name", ({ accounts, logins }) => {
   const passwords: Record<string, string> = { h1: "p1", h2: "p2" };
   const due = planCacheWarmingLogins(accounts.map(account), (_, hash) => passwords[hash]);
   expect(
-    due.map(({ user, password, way, key }) => `${user}@${key.split("\n")[1]} ${password} ${way}`),
+    due.map(
+      ({ user, password, transport, cacheKey }) =>
+        `${user}@${cacheKey.split("\n")[1]} ${password} ${transport}`,
+    ),
   ).toEqual(logins);
 });

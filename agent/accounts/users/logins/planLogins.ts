@@ -39,19 +39,19 @@ export interface CacheWarmingAccount {
   readonly host: string;
   /** One hash, or two for an account with dual passwords. */
   readonly hashes: readonly string[];
-  readonly bySocket: boolean;
-  readonly byNetwork: boolean;
+  readonly matchesSocket: boolean;
+  readonly matchesNetwork: boolean;
   /** True if the account may log in without TLS, and a login does not use up one of its resource limits. */
-  readonly isFree: boolean;
+  readonly isUnrestricted: boolean;
 }
 
 export const parseCacheWarmingAccount = (row: SqlRow): CacheWarmingAccount => ({
   user: String(row["user"]),
   host: String(row["host"]),
   hashes: [row["hash"], row["second"]].flatMap((hash) => (typeof hash === "string" ? [hash] : [])),
-  bySocket: Number(row["bySocket"]) === 1,
-  byNetwork: Number(row["byNetwork"]) === 1,
-  isFree: Number(row["isFree"]) === 1,
+  matchesSocket: Number(row["bySocket"]) === 1,
+  matchesNetwork: Number(row["byNetwork"]) === 1,
+  isUnrestricted: Number(row["isFree"]) === 1,
 });
 
 export interface CacheWarmingLogin {
@@ -59,9 +59,9 @@ export interface CacheWarmingLogin {
   readonly host: string;
   readonly password: string;
   readonly hash: string;
-  readonly way: "socket" | "network";
+  readonly transport: "socket" | "network";
   /** Changes whenever an account change evicts the password from mysqld's cache. */
-  readonly key: string;
+  readonly cacheKey: string;
 }
 
 /**
@@ -74,13 +74,13 @@ export function planCacheWarmingLogins(
   findPassword: (account: CacheWarmingAccount, hash: string) => string | undefined,
 ): readonly CacheWarmingLogin[] {
   return namesakes.flatMap((account) => {
-    const way = account.isFree ? chooseTransport(account, namesakes) : undefined;
-    if (way === undefined) return [];
+    const transport = account.isUnrestricted ? chooseTransport(account, namesakes) : undefined;
+    if (transport === undefined) return [];
     const { user, host, hashes } = account;
     return hashes.flatMap((hash) => {
       const password = findPassword(account, hash);
-      const key = [user, host, hash, ...hashes].join("\n");
-      return password === undefined ? [] : [{ user, host, password, hash, way, key }];
+      const cacheKey = [user, host, hash, ...hashes].join("\n");
+      return password === undefined ? [] : [{ user, host, password, hash, transport, cacheKey }];
     });
   });
 }
@@ -88,15 +88,15 @@ export function planCacheWarmingLogins(
 function chooseTransport(
   account: CacheWarmingAccount,
   namesakes: readonly CacheWarmingAccount[],
-): CacheWarmingLogin["way"] | undefined {
-  const ways = [
-    ["socket", (one: CacheWarmingAccount) => one.bySocket],
-    ["network", (one: CacheWarmingAccount) => one.byNetwork],
+): CacheWarmingLogin["transport"] | undefined {
+  const transports = [
+    ["socket", (one: CacheWarmingAccount) => one.matchesSocket],
+    ["network", (one: CacheWarmingAccount) => one.matchesNetwork],
   ] as const;
-  const possible = ways.flatMap(([way, matches]) => {
+  const possible = transports.flatMap(([transport, matches]) => {
     const matching = namesakes.filter(matches);
     const isSafe = matching.every(({ hashes }) => hashes.join() === account.hashes.join());
-    return matching.includes(account) && isSafe ? [{ way, others: matching.length }] : [];
+    return matching.includes(account) && isSafe ? [{ way: transport, others: matching.length }] : [];
   });
   return possible.sort((a, b) => a.others - b.others)[0]?.way;
 }

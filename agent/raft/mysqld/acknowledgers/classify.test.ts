@@ -16,8 +16,12 @@ const external = (id: number, phase: BinlogDumpThread["phase"] = "streaming"): B
   phase,
 });
 const member = (id: number): BinlogDumpThread => ({ ...external(id), isExternal: false });
-const sample = (clients: number, threads: BinlogDumpThread[], uuids: string[] = []): DumpThreadSample => ({
-  clients,
+const sample = (
+  semiSyncClients: number,
+  threads: BinlogDumpThread[],
+  uuids: string[] = [],
+): DumpThreadSample => ({
+  semiSyncClients,
   threads,
   replicas: uuids.map((uuid) => ({ serverId: 1, uuid })),
 });

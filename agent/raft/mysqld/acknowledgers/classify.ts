@@ -22,12 +22,12 @@ export interface RegisteredReplica {
   /** The replica's `report_host`, which may be empty. */
   readonly host?: string;
   /** Absent if it is not a member. Every member outside the read pools counts as a voter. */
-  readonly member?: "voter" | "learner";
+  readonly memberRole?: "voter" | "learner";
 }
 
 export interface DumpThreadSample {
   /** Rpl_semi_sync_source_clients. */
-  readonly clients: number;
+  readonly semiSyncClients: number;
   readonly threads: readonly BinlogDumpThread[];
   readonly replicas: readonly RegisteredReplica[];
 }
@@ -43,14 +43,14 @@ export interface DumpThreadVerdict {
 export interface DumpThreadClassification {
   readonly baseline: DumpThreadSample;
   /** Replicas that have registered, but whose dump thread has not been seen yet. */
-  readonly unmatched: readonly RegisteredReplica[];
+  readonly unmatchedReplicas: readonly RegisteredReplica[];
   /** For each external thread that has begun streaming, by connection ID. */
   readonly verdicts: ReadonlyMap<number, DumpThreadVerdict>;
 }
 
 export const EMPTY_DUMP_THREAD_CLASSIFICATION: DumpThreadClassification = {
-  baseline: { clients: 0, threads: [], replicas: [] },
-  unmatched: [],
+  baseline: { semiSyncClients: 0, threads: [], replicas: [] },
+  unmatchedReplicas: [],
   verdicts: new Map(),
 };
 
@@ -95,7 +95,7 @@ export function classifyDumpThreads(
 
   const { baseline } = state;
   const unmatched = sample.replicas.filter(
-    (replica) => isAmong(state.unmatched, replica) || !isAmong(baseline.replicas, replica),
+    (replica) => isAmong(state.unmatchedReplicas, replica) || !isAmong(baseline.replicas, replica),
   );
   const newThreads = sample.threads.filter(({ id }) => !baseline.threads.some((old) => old.id === id));
   // SHOW REPLICAS has no connection ID. A row can be attributed only to a thread that arrived alone.
@@ -105,7 +105,7 @@ export function classifyDumpThreads(
 
   const verdicts = new Map([...state.verdicts].filter(([id]) => sample.threads.some((one) => one.id === id)));
   for (const { id } of arrivals) verdicts.set(id, observed.get(id) ?? { mode, uuid });
-  return { baseline: sample, unmatched: newThreads.length === 0 ? unmatched : [], verdicts };
+  return { baseline: sample, unmatchedReplicas: newThreads.length === 0 ? unmatched : [], verdicts };
 }
 
 const isAmong = (replicas: readonly RegisteredReplica[], { serverId, uuid }: RegisteredReplica): boolean =>
@@ -123,8 +123,8 @@ function inferMode(
     );
   const countUncertain = ({ threads }: DumpThreadSample): number =>
     threads.filter(({ id }) => !isStable(id) && verdicts.get(id)?.mode !== "async").length;
-  const increase = sample.clients - baseline.clients;
-  if (sample.clients === 0 || increase + countUncertain(baseline) === 0) return "async";
+  const increase = sample.semiSyncClients - baseline.semiSyncClients;
+  if (sample.semiSyncClients === 0 || increase + countUncertain(baseline) === 0) return "async";
   const atLeast = increase - (countUncertain(sample) - arrivals.length);
   return atLeast === arrivals.length ? "semiSync" : "unknown";
 }

@@ -20,7 +20,7 @@ export interface DumpThreadPort {
   /** Returns undefined if the client count changed while the sample was taken. */
   sample(previous: readonly BinlogDumpThread[]): Promise<DumpThreadSample | undefined>;
   /** Reads the threads' user variables. Threads that the Performance Schema does not show are left out. */
-  observe(ids: readonly number[]): Promise<ReadonlyMap<number, DumpThreadVerdict>>;
+  readVerdicts(ids: readonly number[]): Promise<ReadonlyMap<number, DumpThreadVerdict>>;
   /** Closes a connection. A MySQL replica reconnects immediately. */
   disconnect(id: number): Promise<void>;
   /** Ends a replica's stream with error 1236, after which a MySQL replica waits for START REPLICA. */
@@ -41,10 +41,10 @@ export function createDumpThreadPort(server: MysqldServer): DumpThreadPort {
         [COUNT, "SHOW PROCESSLIST", "SHOW REPLICAS", COUNT],
         TIMEOUT_MS,
       );
-      const clients = Number(before?.[0]?.["Value"]);
-      if (clients !== Number(after?.[0]?.["Value"])) return undefined;
+      const semiSyncClients = Number(before?.[0]?.["Value"]);
+      if (semiSyncClients !== Number(after?.[0]?.["Value"])) return undefined;
       return {
-        clients,
+        semiSyncClients,
         threads: findDumpThreads(
           sessions.map(parseProcesslistRow),
           await readAgentUsernames(server),
@@ -53,7 +53,7 @@ export function createDumpThreadPort(server: MysqldServer): DumpThreadPort {
         replicas: replicas.map((row) => parseRegisteredReplica(row, server)),
       };
     },
-    observe: async (ids) => new Map((await query(buildUserVariablesQuery(ids))).map(parseVerdict)),
+    readVerdicts: async (ids) => new Map((await query(buildUserVariablesQuery(ids))).map(parseVerdict)),
     disconnect: (id) => killMysqlConnection(query, id),
     stopReplica: (uuid) => withTimeout(requestDumpAs(server, uuid), TIMEOUT_MS, createTimeoutError),
     async delayLogins(delays) {
@@ -66,7 +66,7 @@ function parseRegisteredReplica(row: SqlRow, { options }: MysqldServer): Registe
   const [user, host, uuid] = [String(row["User"]), String(row["Host"]), String(row["Replica_UUID"])];
   const replica = { serverId: Number(row["Server_Id"]), uuid, host };
   if (!isMemberId(user)) return replica;
-  return { ...replica, member: options.isIntendedLearner?.(user) === true ? "learner" : "voter" };
+  return { ...replica, memberRole: options.isIntendedLearner?.(user) === true ? "learner" : "voter" };
 }
 
 /** A member's receiver has SOURCE_HEARTBEAT_PERIOD=1 (agent/mysqld/sql.ts), which it sends in nanoseconds. */

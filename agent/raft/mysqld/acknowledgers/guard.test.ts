@@ -10,8 +10,8 @@ function setUp(overrides: Partial<DumpThreadPort> = {}) {
   const calls: string[] = [];
   const thread = { id: 9, user: "cdc", host: "10.0.0.9", isExternal: true, phase: "streaming" as const };
   const mysqld: DumpThreadPort = {
-    sample: async () => ({ clients: 1, threads: [{ ...thread }], replicas: [] }),
-    observe: async () => new Map([[thread.id, { mode: "semiSync", uuid: "a" }]]),
+    sample: async () => ({ semiSyncClients: 1, threads: [{ ...thread }], replicas: [] }),
+    readVerdicts: async () => new Map([[thread.id, { mode: "semiSync", uuid: "a" }]]),
     disconnect: async (id) => void calls.push(`disconnect ${id}`),
     stopReplica: async (uuid) => void calls.push(`stop ${uuid}`),
     delayLogins: async (delays) => void calls.push(`delay [${delays.map(({ kind }) => kind).join()}]`),

@@ -52,16 +52,16 @@ export class ExternalSemiSyncGuard {
   private state = EMPTY_DUMP_THREAD_CLASSIFICATION;
   private memberAccountThreads: ObservedThreads = new Map();
   /** The UUIDs of the registered external replicas, newest first. */
-  private arrivals: readonly string[] = [];
+  private externalReplicaUuids: readonly string[] = [];
   /** The last poll that left nothing to do. */
-  private settled: (SemiSyncClientsPoll & { readonly atMs: number }) | undefined;
+  private lastSettledPoll: (SemiSyncClientsPoll & { readonly atMs: number }) | undefined;
   /** Threads that have been told to stop once. */
-  private readonly evicted = new Set<number>();
+  private readonly evictedThreadIds = new Set<number>();
   /** The latest offence of each account and address, newest first. */
   private offences: readonly Offence[] = [];
   private delays: readonly LoginDelay[] = [];
   private isBusy = false;
-  private resets = 0;
+  private resetCount = 0;
 
   constructor(
     private readonly mysqld: DumpThreadPort,
@@ -83,18 +83,18 @@ export class ExternalSemiSyncGuard {
   reset(): void {
     this.state = EMPTY_DUMP_THREAD_CLASSIFICATION;
     this.memberAccountThreads = new Map();
-    this.settled = undefined;
-    this.evicted.clear();
-    this.resets += 1;
+    this.lastSettledPoll = undefined;
+    this.evictedThreadIds.clear();
+    this.resetCount += 1;
   }
 
   /** Never rejects. Whatever fails is tried again at the next poll. */
   async check(poll: SemiSyncClientsPoll): Promise<void> {
     if (this.isBusy || !this.isDue(poll)) return;
     this.isBusy = true;
-    this.settled = undefined;
+    this.lastSettledPoll = undefined;
     try {
-      if (await this.inspect(poll)) this.settled = { ...poll, atMs: performance.now() };
+      if (await this.inspect(poll)) this.lastSettledPoll = { ...poll, atMs: performance.now() };
     } catch (error) {
       this.log("failed to check the binary log clients", { error: getErrorMessage(error) });
     } finally {
@@ -103,30 +103,33 @@ export class ExternalSemiSyncGuard {
   }
 
   private isDue({ fingerprint, isEnforced }: SemiSyncClientsPoll): boolean {
-    const { settled } = this;
-    if (settled?.fingerprint !== fingerprint || settled.isEnforced !== isEnforced) return true;
-    return performance.now() - settled.atMs >= SAMPLE_INTERVAL_MS;
+    const { lastSettledPoll } = this;
+    if (lastSettledPoll?.fingerprint !== fingerprint || lastSettledPoll.isEnforced !== isEnforced)
+      return true;
+    return performance.now() - lastSettledPoll.atMs >= SAMPLE_INTERVAL_MS;
   }
 
   /** Returns false if a thread is still starting or ending, so that the next poll has to sample again. */
   private async inspect({ isEnforced }: SemiSyncClientsPoll): Promise<boolean> {
-    const { resets } = this;
+    const { resetCount } = this;
     const sample = await this.mysqld.sample(this.state.baseline.threads);
     if (sample === undefined) return false;
     const ids = [
       ...findUnclassifiedDumpThreads(this.state, sample),
       ...listMemberAccountThreads(sample).filter(({ id }) => !this.memberAccountThreads.has(id)),
     ].map(({ id }) => id);
-    const observed = ids.length === 0 ? undefined : await this.mysqld.observe(ids).catch(() => undefined);
-    if (resets !== this.resets) return false;
+    const observed =
+      ids.length === 0 ? undefined : await this.mysqld.readVerdicts(ids).catch(() => undefined);
+    if (resetCount !== this.resetCount) return false;
     this.state = classifyDumpThreads(this.state, sample, observed);
-    this.remember(sample, observed ? new Map(ids.map((id) => [id, observed.get(id)])) : new Map());
+    this.recordSample(sample, observed ? new Map(ids.map((id) => [id, observed.get(id)])) : new Map());
 
     let isSettled = sample.threads.every(isDumpThreadStreaming);
     for (const thread of sample.threads.filter(isDumpThreadStreaming)) {
       const verdict = this.findVerdict(thread, sample);
       // The request that stops a replica is itself asynchronous, under the replica's UUID and the agent's account.
-      if (verdict?.mode === "async") this.forgive(verdict.uuid, thread.isExternal ? undefined : thread.user);
+      if (verdict?.mode === "async")
+        this.clearOffences(verdict.uuid, thread.isExternal ? undefined : thread.user);
       else if (verdict !== undefined && isEnforced) {
         isSettled = false;
         await this.evict(thread, verdict);
@@ -136,15 +139,15 @@ export class ExternalSemiSyncGuard {
     return isSettled && !hasStopped;
   }
 
-  private remember(sample: DumpThreadSample, observed: ObservedThreads): void {
+  private recordSample(sample: DumpThreadSample, observed: ObservedThreads): void {
     const find = (id: number) => sample.threads.find((thread) => thread.id === id);
-    for (const id of this.evicted) if (!find(id)) this.evicted.delete(id);
+    for (const id of this.evictedThreadIds) if (!find(id)) this.evictedThreadIds.delete(id);
     this.memberAccountThreads = new Map(
       [...this.memberAccountThreads, ...observed].filter(([id]) => find(id)?.isExternal === false),
     );
     const uuids = listExternalReplicas(sample).map(({ uuid }) => uuid);
-    const earlier = this.arrivals.filter((uuid) => uuids.includes(uuid));
-    this.arrivals = [...uuids.filter((uuid) => !earlier.includes(uuid)), ...earlier];
+    const earlier = this.externalReplicaUuids.filter((uuid) => uuids.includes(uuid));
+    this.externalReplicaUuids = [...uuids.filter((uuid) => !earlier.includes(uuid)), ...earlier];
   }
 
   /** Returns undefined for a thread that may be a member's. */
@@ -164,8 +167,10 @@ export class ExternalSemiSyncGuard {
     const hasSurplus = hasSurplusAcknowledger(sample, this.state.verdicts);
     if (user === undefined || hasSurplus === undefined) return false;
     const known = [...this.state.verdicts.values(), ...this.memberAccountThreads.values()];
-    const suspects = this.arrivals.filter((uuid) => !known.some((verdict) => verdict?.uuid === uuid));
-    if (!hasSurplus) suspects.forEach((uuid) => this.forgive(uuid, user));
+    const suspects = this.externalReplicaUuids.filter(
+      (uuid) => !known.some((verdict) => verdict?.uuid === uuid),
+    );
+    if (!hasSurplus) suspects.forEach((uuid) => this.clearOffences(uuid, user));
     const [uuid] = suspects;
     if (!hasSurplus || uuid === undefined) return false;
     const host = sample.replicas.find((replica) => replica.uuid === uuid)?.host || "unknown";
@@ -175,7 +180,7 @@ export class ExternalSemiSyncGuard {
   }
 
   /** @param user limits this to the offences of one account */
-  private forgive(uuid: string | undefined, user?: string): void {
+  private clearOffences(uuid: string | undefined, user?: string): void {
     if (uuid === undefined) return;
     this.offences = this.offences.filter((one) => one.uuid !== uuid || one.user !== (user ?? one.user));
   }
@@ -186,8 +191,8 @@ export class ExternalSemiSyncGuard {
       this.log("disconnecting a binary log client to find out whether it is semi-synchronous", { client });
       return this.disconnect(thread, "stagger");
     }
-    if (this.evicted.has(thread.id)) return this.disconnect(thread, "throttle");
-    this.evicted.add(thread.id);
+    if (this.evictedThreadIds.has(thread.id)) return this.disconnect(thread, "throttle");
+    this.evictedThreadIds.add(thread.id);
     const isRepeated = this.recordOffence(thread, uuid);
     if (uuid === undefined) return this.disconnect(thread, "throttle");
     if (isRepeated) await this.delayLogins(thread, "throttle");

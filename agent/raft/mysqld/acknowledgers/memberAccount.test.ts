@@ -7,7 +7,7 @@ import { isMemberId } from "./memberAccount";
 
 /** A client of the members' account. They all share one address, as they do behind a service mesh. */
 interface Client extends DumpThreadVerdict {
-  readonly registersAs?: RegisteredReplica["member"] | "external";
+  readonly registersAs?: RegisteredReplica["memberRole"] | "external";
 }
 
 const voter = (uuid: string): Client => ({
@@ -29,7 +29,7 @@ function setUp(hasPerformanceSchema: boolean) {
   let clients: readonly Client[] = [];
   const mysqld: DumpThreadPort = {
     sample: async () => ({
-      clients: clients.filter(({ mode }) => mode === "semiSync").length,
+      semiSyncClients: clients.filter(({ mode }) => mode === "semiSync").length,
       threads: clients.map((client) => ({
         id: getId(client),
         user: "porpoise_repl",
@@ -38,10 +38,12 @@ function setUp(hasPerformanceSchema: boolean) {
         phase: "streaming",
       })),
       replicas: clients.flatMap(({ uuid = "", registersAs }, serverId) =>
-        registersAs ? [{ serverId, uuid, member: registersAs === "external" ? undefined : registersAs }] : [],
+        registersAs
+          ? [{ serverId, uuid, memberRole: registersAs === "external" ? undefined : registersAs }]
+          : [],
       ),
     }),
-    observe: async () =>
+    readVerdicts: async () =>
       new Map(hasPerformanceSchema ? clients.map((client) => [getId(client), client]) : []),
     disconnect: async (id) => void calls.push(`disconnect ${id}`),
     stopReplica: async (uuid) => void calls.push(`stop ${uuid}`),

@@ -18,7 +18,7 @@ export type ObservedThreads = ReadonlyMap<number, DumpThreadVerdict | undefined>
 export const isMemberId = (reportUser: string): boolean => /^.+\.[0-9a-f]{8}$/.test(reportUser);
 
 const listMembers = ({ replicas }: DumpThreadSample): RegisteredReplica[] =>
-  replicas.filter(({ member }) => member !== undefined);
+  replicas.filter(({ memberRole }) => memberRole !== undefined);
 
 /** Returns the streaming threads of the members' account, unless the registered members account for all of them. */
 export function listMemberAccountThreads(sample: DumpThreadSample): BinlogDumpThread[] {
@@ -57,6 +57,6 @@ export function hasSurplusAcknowledger(
       isDumpThreadStreaming(thread) && (!thread.isExternal || verdicts.get(thread.id)?.mode === "async"),
   );
   return isSettled
-    ? sample.clients > listMembers(sample).filter(({ member }) => member === "voter").length
+    ? sample.semiSyncClients > listMembers(sample).filter(({ memberRole }) => memberRole === "voter").length
     : undefined;
 }

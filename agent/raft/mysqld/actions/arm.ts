@@ -24,11 +24,11 @@ import { configureSemiSyncSource } from "./setAcks";
 
 type BatchResults = readonly (readonly SqlRow[])[];
 
-export const armSemiSyncPrimary: MysqldActionHandler<"arm"> = async (context, { k }) => {
+export const armSemiSyncPrimary: MysqldActionHandler<"arm"> = async (context, { requiredAcks }) => {
   const { server, monitor, term } = context;
-  server.quiesced = server.handsOver = false;
-  await armAndAdmit(context, k).catch((error: unknown) => restartIfForeign(context, error));
-  server.barrierBegun = false;
+  server.quiesced = server.isSwitchingOver = false;
+  await armAndAdmit(context, requiredAcks).catch((error: unknown) => restartIfForeign(context, error));
+  server.hasBarrierStarted = false;
   monitor.start(term);
   return { type: "armed", term };
 };
@@ -54,7 +54,7 @@ export async function warmUpPromotionQueries(server: MysqldServer): Promise<void
 /** The prefetched results and their term. They resolve to undefined if the prefetch failed. */
 const prefetched = new WeakMap<
   MysqldServer,
-  { readonly term: RaftTerm; readonly answers: Promise<BatchResults | undefined> }
+  { readonly term: RaftTerm; readonly results: Promise<BatchResults | undefined> }
 >();
 
 /**
@@ -65,10 +65,10 @@ export function prefetchPromotionChecks(server: MysqldServer, term: RaftTerm, la
   const runQueries = async (): Promise<BatchResults | undefined> => {
     const { username } = getReplicationAccount(await server.options.secrets());
     const statements = [buildWaitForGtidsQuery(last, GTID_ARRIVAL_TIMEOUT_S), ...buildCheckQueries(username)];
-    const [[waited] = [], ...answers] = await server.session("arm").batch(statements);
-    return Number(waited?.["late"]) === 0 ? answers : undefined;
+    const [[waited] = [], ...results] = await server.session("arm").batch(statements);
+    return Number(waited?.["late"]) === 0 ? results : undefined;
   };
-  prefetched.set(server, { term, answers: runQueries().catch(() => undefined) });
+  prefetched.set(server, { term, results: runQueries().catch(() => undefined) });
 }
 
 /**
@@ -99,16 +99,18 @@ async function armAndAdmit(context: MysqldActionContext, k: number): Promise<voi
   };
   const prefetch = prefetched.get(server);
   const known =
-    prefetch?.term === context.term && server.wholeIn === context.term ? await prefetch.answers : undefined;
-  context.check();
+    prefetch?.term === context.term && server.fullyAppliedTerm === context.term
+      ? await prefetch.results
+      : undefined;
+  context.throwIfSuperseded();
   const settings = [...FULL_DURABILITY_SQL, "SET GLOBAL rpl_semi_sync_replica_enabled=OFF"];
-  const answers = await configureSemiSyncSource(context, k, [
+  const results = await configureSemiSyncSource(context, k, [
     ...(known ? [] : buildCheckQueries(username)),
     ...settings,
   ]);
-  const [rows = [], site = [], rivals = []] = known ?? answers;
+  const [rows = [], site = [], shadowingAccounts = []] = known ?? results;
   server.hasSiteTable = site.length > 0;
   if (rows.length > 0) await run(rows.map(({ host }) => buildReadmitAddressSql(username, String(host))));
-  await dropShadowingAccountsLocally(server, { username, rivals }, run);
+  await dropShadowingAccountsLocally(server, { username, shadowingAccounts }, run);
   await acceptNewReplicationPassword(server, session, (statement) => run([statement]));
 }

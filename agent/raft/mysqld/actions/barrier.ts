@@ -6,12 +6,12 @@ import type { MysqldActionHandler } from "./context";
 
 export const commitTermBarrier: MysqldActionHandler<"barrier"> = async (context, { clusterId }) => {
   const { server, term } = context;
-  if (server.armedWith < 0)
+  if (server.requiredAcks < 0)
     throw new Error(
       "cannot commit the term's first transaction: this member has not been prepared as primary",
     );
   const gtid = `${clusterId}:${term}`;
-  server.barrierBegun = true;
+  server.hasBarrierStarted = true;
   const [[row] = []] = await context.batch([
     "SELECT @@global.gtid_executed executed",
     "SET GLOBAL super_read_only=OFF", // read_only and offline_mode stay on: only the agent can write.

@@ -49,10 +49,14 @@ const MAX_STALL_MS = 900_000;
 export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
   const { server, term } = context;
   const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
-    const { whole, held, refusal } = await prepare(context, await includeRemoteClusterGtids(server, action));
-    if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
+    const {
+      isDataIntact: whole,
+      sharedGtids,
+      abortReason,
+    } = await prepare(context, await includeRemoteClusterGtids(server, action));
+    if (abortReason !== undefined) return { type: "cloneAborted", term, reason: abortReason };
     try {
-      const source = await selectDonor(server, action, findLastBarrierTerm(held, action.clusterId));
+      const source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
       const role = source.donor === action.leader ? "primary" : "replica";
       await runClone(server, source, action.urgent === true ? "nobody" : role);
     } catch (error) {
@@ -61,18 +65,18 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
           type: "cloneAborted",
           term,
           reason: getErrorMessage(error),
-          ...(isDonorBusyError(error) && { busy: true }),
+          ...(isDonorBusyError(error) && { isDonorBusy: true }),
         };
       throw error;
     }
     await startOnClonedData(server);
     const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
-    return { type: "cloned", term, complete: whole && containsGtidText(has, held) };
+    return { type: "cloned", term, hasAllReceived: whole && containsGtidText(has, sharedGtids) };
   });
   return [end, await buildMysqldReadyEvent(server)];
 };
 
-type CloneAction = Extract<MysqldAction, { verb: "clone" }>;
+type CloneAction = Extract<MysqldAction, { name: "clone" }>;
 
 /** Transactions that the primary has received from a remote cluster since its election are not errant. */
 async function includeRemoteClusterGtids(server: MysqldServer, action: CloneAction): Promise<CloneAction> {
@@ -80,35 +84,39 @@ async function includeRemoteClusterGtids(server: MysqldServer, action: CloneActi
   return { ...action, electedSet: unionGtidText(action.electedSet, held) };
 }
 
-interface Prepared {
+interface ClonePreparation {
   /** mysqld still has all of the member's data. */
-  readonly whole: boolean;
+  readonly isDataIntact: boolean;
   /** The GTIDs that this member received and that the primary also has. */
-  readonly held: GtidText;
+  readonly sharedGtids: GtidText;
   /** Why the clone must not replace the data. */
-  readonly refusal?: string;
+  readonly abortReason?: string;
 }
 
 /** Leaves mysqld running, with replication stopped and clients locked out. */
-async function prepare(context: MysqldActionContext, action: CloneAction): Promise<Prepared> {
+async function prepare(context: MysqldActionContext, action: CloneAction): Promise<ClonePreparation> {
   const { server } = context;
-  let whole = true;
+  let isDataIntact = true;
   if ((await server.readProcessState()).pid === undefined) {
     await server.waitUntilExited();
     // Save first, because starting mysqld may truncate a damaged log.
     await saveErrantTransactionsBeforeClone(context, action, await readGtidsFromLogFiles(server));
-    whole = await bootMysqldForClone(server);
+    isDataIntact = await bootMysqldForClone(server);
   }
   const session = server.session("clone");
   await stopReplicationThreads(session, server.session("stopper"));
   await session.query("SET GLOBAL offline_mode=ON");
   const sets = await server.readGtidSets(session);
   const received = computeReceivedGtids(sets);
-  const held = subtractGtidText(received, findErrantGtids(received, { ...action, term: context.term }));
+  const sharedGtids = subtractGtidText(
+    received,
+    findErrantGtids(received, { ...action, term: context.term }),
+  );
   const saveProblem = await saveErrantTransactionsBeforeClone(context, action, sets);
-  if (action.onlyIfKept === true && saveProblem !== undefined) return { whole, held, refusal: saveProblem };
+  if (action.onlyIfSaved === true && saveProblem !== undefined)
+    return { isDataIntact, sharedGtids, abortReason: saveProblem };
   await session.query("SET GLOBAL super_read_only=OFF"); // CLONE is a write; offline_mode keeps clients out.
-  return { whole: (await rollBackPrepared(session)) === 0 && whole, held };
+  return { isDataIntact: (await rollBackPrepared(session)) === 0 && isDataIntact, sharedGtids };
 }
 
 /** No suitable donor was found, so CLONE was not started. */
@@ -125,7 +133,7 @@ async function selectDonor(
   { donor, leader, clusterId, avoidsLeader }: CloneAction,
   last: RaftTerm,
 ): Promise<{ readonly donor: MemberId; readonly password: string }> {
-  const refusals: string[] = [];
+  const rejections: string[] = [];
   for (const member of new Set([donor, leader])) {
     try {
       if (member === leader && avoidsLeader === true) throw new Error("its data is corrupt");
@@ -138,14 +146,14 @@ async function selectDonor(
         throw new Error(`it runs MySQL ${version}, but this member runs ${String(own)}`);
       const has = findLastBarrierTerm(executed, clusterId);
       if (has >= last) return { donor: member, password };
-      refusals.push(
+      rejections.push(
         `${member}: its data is older than this member's (election term ${has}, compared with ${last})`,
       );
     } catch (error) {
-      refusals.push(`${member}: ${getErrorMessage(error)}`);
+      rejections.push(`${member}: ${getErrorMessage(error)}`);
     }
   }
-  throw new NoDonorError(`failed to clone from ${refusals.join("; ")}`);
+  throw new NoDonorError(`failed to clone from ${rejections.join("; ")}`);
 }
 
 /** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
@@ -210,9 +218,9 @@ async function runClone(
 ): Promise<void> {
   const { options } = server;
   const session = server.session("clone");
-  const known = options.locate(donor);
+  const known = options.resolveAddress(donor);
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
-  const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
+  const { host, port } = isIP(known.host) === 6 ? options.resolveHostname(donor) : known;
   const { username } = getReplicationAccount(await options.secrets());
   const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
   for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
@@ -277,7 +285,7 @@ async function watchProgress(server: MysqldServer, stallMs: number, ended: Abort
     const sample = await readCloneSample(server.session("control"), server.runningPid);
     if (ended.aborted) return;
     server.cloneProgress = updateCloneProgress(server.cloneProgress, sample);
-    if (sample.at - server.cloneProgress.last.at < stallMs) continue;
+    if (sample.sampledAt - server.cloneProgress.lastProgress.sampledAt < stallMs) continue;
     server.stalledClones += 1;
     const error = new Error(
       `the clone made no progress for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking it`,

@@ -20,7 +20,7 @@ export interface MysqldActionContext {
   /** The action's own session, which is aborted if the action is superseded. */
   readonly session: MysqlSession;
   /** @throws ActionSupersededError if the action was cancelled or its term has passed */
-  check(): void;
+  throwIfSuperseded(): void;
   /** Runs one statement. @throws ActionSupersededError; the server's error */
   query(sql: string): Promise<readonly SqlRow[]>;
   /** Runs several statements in one round trip (session.ts). @throws as `query` */
@@ -28,12 +28,12 @@ export interface MysqldActionContext {
   /** Emits an event that cannot wait until the action has ended. */
   emit(event: MysqldActionEvent): void;
   /** Resolves when the actions that this one cancelled (runner.ts, CANCELS) are gone, on the server too. */
-  othersEnded(): Promise<void>;
+  waitForCancelledActions(): Promise<void>;
 }
 
 export type MysqldActionHandler<Name extends MysqldActionName> = (
   context: MysqldActionContext,
-  action: Extract<MysqldAction, { verb: Name }>,
+  action: Extract<MysqldAction, { name: Name }>,
 ) => Promise<RaftEvent | readonly RaftEvent[]>;
 
 /** The action was cancelled or its term has passed. Its statements were killed. */

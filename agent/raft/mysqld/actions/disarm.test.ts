@@ -7,8 +7,8 @@ async function runDisarm({ semi, State }: { readonly semi: number; readonly Stat
   const set: string[] = [];
   let killed = false;
   const server = {
-    armedWith: 1,
-    limits: { readOnlyMs: 1_000 },
+    requiredAcks: 1,
+    limits: { readOnlyTimeoutMs: 1_000 },
     kill: () => Promise.resolve(void (killed = true)),
     processlist: () => Promise.resolve([{ id: 9, user: "root", command: "Query", state: State }]),
     session: () => ({
@@ -19,14 +19,14 @@ async function runDisarm({ semi, State }: { readonly semi: number; readonly Stat
     }),
   };
   const query = () => Promise.resolve([{ semi }]);
-  const context = { server, query, check: () => undefined } as unknown as MysqldActionContext;
+  const context = { server, query, throwIfSuperseded: () => undefined } as unknown as MysqldActionContext;
   const error = await disableSemiSyncSource(context).then(() => undefined, String);
-  return { set, armedWith: server.armedWith, killed, error };
+  return { set, requiredAcks: server.requiredAcks, killed, error };
 }
 
 test("disables semi-sync with a timeout that is long enough for a busy machine", async () => {
   const set = ["SET GLOBAL rpl_semi_sync_source_enabled=OFF"];
-  expect(await runDisarm({ semi: 1, State: "init" })).toEqual({ set, armedWith: -1, killed: false });
+  expect(await runDisarm({ semi: 1, State: "init" })).toEqual({ set, requiredAcks: -1, killed: false });
 });
 
 test("does nothing if semi-sync is already disabled", async () => {

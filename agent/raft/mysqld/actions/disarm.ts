@@ -18,11 +18,15 @@ const SEMI_SYNC_OFF_MS = 5_000;
  * them, so mysqld is killed instead and restarts without the unacknowledged transactions.
  * @throws Error if mysqld was killed; QueryTimeoutError; ActionSupersededError
  */
-export async function disableSemiSyncSource({ server, query, check }: MysqldActionContext): Promise<void> {
+export async function disableSemiSyncSource({
+  server,
+  query,
+  throwIfSuperseded,
+}: MysqldActionContext): Promise<void> {
   const [row] = await query("SELECT @@global.rpl_semi_sync_source_enabled semi");
   if (Number(row?.["semi"]) === 0) return;
   const closed = await isMysqldFenced(server, "disarm", { limitMs: SEMI_SYNC_OFF_MS });
-  check();
+  throwIfSuperseded();
   if (!closed) {
     await server.kill();
     throw new Error(
@@ -33,6 +37,6 @@ export async function disableSemiSyncSource({ server, query, check }: MysqldActi
     server.runningPid,
     server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS),
   );
-  server.armedWith = -1;
-  check();
+  server.requiredAcks = -1;
+  throwIfSuperseded();
 }

@@ -21,14 +21,19 @@ test("a drain tolerates slow responses while it disconnects clients", async () =
     },
   };
   const server = {
-    limits: { readOnlyMs: 1_000, drainStallMs: 10_000 },
+    limits: { readOnlyTimeoutMs: 1_000, drainStallMs: 10_000 },
     options: { secrets: () => Promise.resolve(secrets) },
     session: () => session,
-    logins: { areHeld: false },
+    loginHold: { areHeld: false },
     readGtidSets: () => Promise.resolve({ retrieved: `${A}:1-5`, executed: `${A}:1-5` }),
   };
-  const context = { server, session, term: 3, check: () => undefined } as unknown as MysqldActionContext;
-  expect(await drainRelayLog(context, { verb: "drain" })).toEqual({ type: "drained", term: 3 });
+  const context = {
+    server,
+    session,
+    term: 3,
+    throwIfSuperseded: () => undefined,
+  } as unknown as MysqldActionContext;
+  expect(await drainRelayLog(context, { name: "drain" })).toEqual({ type: "drained", term: 3 });
 });
 
 test("retries killing an applier worker after a timeout", async () => {

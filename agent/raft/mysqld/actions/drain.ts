@@ -26,16 +26,16 @@ export const drainRelayLog: MysqldActionHandler<"drain"> = async (context) => {
   const { server, session, term } = context;
   // The applier is idle and holds no locks, so it is stopped later, when writers are no longer waiting
   // (index.ts).
-  if (server.wholeIn === term && server.logins.areHeld) return { type: "drained", term };
-  if (server.hasOpenTurn) await killStaleDumpThreads(context);
-  server.hasOpenTurn = false;
+  if (server.fullyAppliedTerm === term && server.loginHold.areHeld) return { type: "drained", term };
+  if (server.hasPendingRepoint) await killStaleDumpThreads(context);
+  server.hasPendingRepoint = false;
   // The receiver was stopped for the vote, so nothing more will arrive.
-  const answers = await session.batch(GTID_SETS_QUERIES);
-  context.check();
-  await removeRemoteChannelIfPresent(context, answers[0]);
-  const sets = parseReplicaGtidSets(answers);
+  const results = await session.batch(GTID_SETS_QUERIES);
+  context.throwIfSuperseded();
+  await removeRemoteChannelIfPresent(context, results[0]);
+  const sets = parseReplicaGtidSets(results);
   // No lease depends on this step, so it gets the applier's long timeout. Another election would cost more.
-  const closed = server.logins.areHeld
+  const closed = server.loginHold.areHeld
     ? Promise.resolve()
     : closeMysqldToClients(server, "drain", server.limits.drainStallMs);
   // A partly received transaction holds its locks for as long as the applier runs.
@@ -43,13 +43,13 @@ export const drainRelayLog: MysqldActionHandler<"drain"> = async (context) => {
   if (!hasUnappliedTransactions(sets)) await Promise.all([closed, stop()]);
   else {
     await closed; // Readers hold locks that the applier would wait for.
-    context.check();
+    context.throwIfSuperseded();
     await disableSemiSyncSource(context);
     await context.batch([REMOVE_COMMIT_SIZE_LIMIT_SQL, START_APPLIER_SQL]);
     await applyAll(context, sets.retrieved);
     await stop();
   }
-  context.check();
+  context.throwIfSuperseded();
   return { type: "drained", term };
 };
 
@@ -66,17 +66,17 @@ async function applyAll(context: MysqldActionContext, retrieved: string): Promis
     );
     if (Number(row?.["late"]) === 0) return;
     await endClonesBlockingApplier(context.query, context.server.options);
-    const work = Number((await context.query(INNODB_ACTIVITY_QUERY))[0]?.["work"]);
+    const innodbActivity = Number((await context.query(INNODB_ACTIVITY_QUERY))[0]?.["work"]);
     progress = updateApplierProgress(progress, {
       executed: String(row?.["executed"]),
-      work,
-      at: performance.now(),
+      innodbActivity,
+      sampledAt: performance.now(),
     });
     const status = await readReplicaStatus(context.session);
-    context.check();
+    context.throwIfSuperseded();
     if (status?.["Replica_SQL_Running"] !== "Yes")
       throw new Error(`the replication applier stopped: ${redactMysqlError(status?.["Last_SQL_Error"])}`);
-    if (performance.now() - progress.at > drainStallMs)
+    if (performance.now() - progress.sampledAt > drainStallMs)
       throw new Error(`the replication applier has made no progress for ${drainStallMs / 1_000} s`);
   }
 }

@@ -42,12 +42,12 @@ export const excludeMemberFromReplication: MysqldActionHandler<"exclude"> = asyn
 ) => {
   const { server, term } = context;
   const from = await findMemberAddress(server, member, address);
-  context.check();
+  context.throwIfSuperseded();
   const { username } = getReplicationAccount(await server.options.secrets());
   const password = randomBytes(24).toString("base64url");
   if (from !== undefined)
     await runUnloggedOnPrimary(context, buildExcludeAddressSql({ username, password }, from, member));
-  await killMemberSessions(context, { member, username, from });
+  await killMemberSessions(context, { member, username, address: from });
   if (from !== undefined) server.options.log("blocked a member from replicating", { member, address: from });
   return { type: "excluded", term, member };
 };
@@ -78,10 +78,11 @@ async function findMemberAddress(
   member: string,
   reported: string,
 ): Promise<string | undefined> {
-  const { getLastAddress: heardAt, isAddressReassigned: isTaken, resolve } = server.options;
-  const known = isIP(reported) === 0 ? heardAt(member) : reported;
-  const address = known !== undefined && isIP(known) !== 0 ? known : await lookupMember(resolve(member).host);
-  return address === undefined || isTaken(member, address) ? undefined : address;
+  const { getLastAddress, isAddressReassigned, resolveHostname } = server.options;
+  const known = isIP(reported) === 0 ? getLastAddress(member) : reported;
+  const address =
+    known !== undefined && isIP(known) !== 0 ? known : await lookupMember(resolveHostname(member).host);
+  return address === undefined || isAddressReassigned(member, address) ? undefined : address;
 }
 
 /**
@@ -121,7 +122,7 @@ interface ExcludedMember {
   readonly member: string;
   /** The member's replication account. `from` is the address that is locked out. */
   readonly username: string;
-  readonly from: string | undefined;
+  readonly address: string | undefined;
 }
 
 /**
@@ -133,19 +134,21 @@ async function killMemberSessions(context: MysqldActionContext, excluded: Exclud
   const until = performance.now() + TIMEOUT_MS;
   let mayReturnUntil = 0;
   for (;;) {
-    const { own, servers } = await findRemainingSessions(context, excluded);
+    const { sessionIds, serverUuids } = await findRemainingSessions(context, excluded);
     const elsewhere =
-      own.length > 0 || servers.length === 0 ? [] : await context.query(buildDumpThreadsByUuidQuery(servers));
+      sessionIds.length > 0 || serverUuids.length === 0
+        ? []
+        : await context.query(buildDumpThreadsByUuidQuery(serverUuids));
     const now = performance.now();
     if (elsewhere.length > 0) mayReturnUntil = now + RECONNECT_WINDOW_MS;
-    if (own.length === 0 && servers.length === 0 && now >= mayReturnUntil) return;
+    if (sessionIds.length === 0 && serverUuids.length === 0 && now >= mayReturnUntil) return;
     if (now > until) {
-      const { member, from = "unknown" } = excluded;
+      const { member, address = "unknown" } = excluded;
       throw new Error(
-        `failed to stop ${member} (address ${from}) from replicating from the primary; delete its pod`,
+        `failed to stop ${member} (address ${address}) from replicating from the primary; delete its pod`,
       );
     }
-    for (const id of [...own, ...elsewhere.map((row) => Number(row["id"]))])
+    for (const id of [...sessionIds, ...elsewhere.map((row) => Number(row["id"]))])
       await killMysqlConnection((sql) => context.query(sql), id);
     await sleep(POLL_MS);
   }
@@ -157,19 +160,22 @@ async function killMemberSessions(context: MysqldActionContext, excluded: Exclud
  * acknowledgements.
  */
 async function findRemainingSessions(
-  { server, check }: MysqldActionContext,
-  { member, username, from }: ExcludedMember,
-): Promise<{ readonly own: readonly number[]; readonly servers: readonly string[] }> {
+  { server, throwIfSuperseded }: MysqldActionContext,
+  { member, username, address }: ExcludedMember,
+): Promise<{ readonly sessionIds: readonly number[]; readonly serverUuids: readonly string[] }> {
   // The order matters: a closing session leaves the list of replicas before it leaves the process list.
   const [list = [], replicas = []] = await server
     .session("exclude")
     .batch(["SHOW PROCESSLIST", "SHOW REPLICAS"], TIMEOUT_MS);
-  check();
-  const theirs = list
+  throwIfSuperseded();
+  const memberSessions = list
     .map(parseProcesslistRow)
-    .filter(({ user, host }) => user === username && from !== undefined && mayComeFrom(host, from));
-  const itself = replicas.filter((row) => row["User"] === member);
-  return { own: theirs.map(({ id }) => id), servers: itself.map((row) => String(row["Replica_UUID"])) };
+    .filter(({ user, host }) => user === username && address !== undefined && mayComeFrom(host, address));
+  const memberRows = replicas.filter((row) => row["User"] === member);
+  return {
+    sessionIds: memberSessions.map(({ id }) => id),
+    serverUuids: memberRows.map((row) => String(row["Replica_UUID"])),
+  };
 }
 
 /**
@@ -186,8 +192,8 @@ function mayComeFrom(host: string, address: string): boolean {
  */
 async function runUnloggedOnPrimary(context: MysqldActionContext, statement: string): Promise<void> {
   const { server } = context;
-  if (server.armedWith < 0)
+  if (server.requiredAcks < 0)
     throw new Error("cannot block or unblock a replica: this member has not been prepared as primary");
-  if (!server.barrierBegun) await context.query("SET GLOBAL super_read_only=OFF");
+  if (!server.hasBarrierStarted) await context.query("SET GLOBAL super_read_only=OFF");
   await runUnloggedInAction(context, [statement]);
 }

@@ -9,12 +9,15 @@ interface Case {
 }
 
 /** Builds the action's context from a fake server. By default no other action is running. */
-function createContext(server: object, othersEnded = () => Promise.resolve()): MysqldActionContext {
+function createContext(
+  server: object,
+  waitForCancelledActions = () => Promise.resolve(),
+): MysqldActionContext {
   return {
     server,
     monitor: { stop: () => undefined },
     term: 3,
-    othersEnded,
+    waitForCancelledActions,
   } as unknown as MysqldActionContext;
 }
 
@@ -33,7 +36,7 @@ function context({ quiesced, armedWith, othersMs }: Case): {
     runningPid: 7,
     quiesced,
     armedWith,
-    limits: { readOnlyMs: 5_000 },
+    limits: { readOnlyTimeoutMs: 5_000 },
     options,
     session: () => ({ open: () => Promise.resolve(), row: () => Promise.resolve({ ro: 1, semi: 0 }) }),
     processlist: () => Promise.resolve([]),
@@ -74,7 +77,7 @@ test.each([
   },
 ])("$name", async ({ killed, ...given }) => {
   const fixture = context(given);
-  expect(await fenceMysqld(fixture.context, { verb: "fence" })).toEqual({ type: "fenced", term: 3, killed });
+  expect(await fenceMysqld(fixture.context, { name: "fence" })).toEqual({ type: "fenced", term: 3, killed });
   expect(fixture.killed()).toBe(killed);
 });
 
@@ -96,7 +99,7 @@ async function fenceSlowMysqld(
     runningPid: 7,
     quiesced: false,
     armedWith: 1,
-    limits: { readOnlyMs: 1_000 },
+    limits: { readOnlyTimeoutMs: 1_000 },
     options,
     session: () => ({
       open: () => after(connectMs),
@@ -108,7 +111,7 @@ async function fenceSlowMysqld(
     kill: () => Promise.resolve(),
   };
   const startedAt = performance.now();
-  const ended = Promise.resolve(fenceMysqld(createContext(server), { verb: "fence" })).then((event) => ({
+  const ended = Promise.resolve(fenceMysqld(createContext(server), { name: "fence" })).then((event) => ({
     killed: "killed" in event && event.killed,
     tookMs: performance.now() - startedAt,
   }));
@@ -140,7 +143,7 @@ async function fenceAfterQuiesce({
     runningPid: 7,
     quiesced: true,
     armedWith: 1,
-    limits: { readOnlyMs: 1_000 },
+    limits: { readOnlyTimeoutMs: 1_000 },
     options,
     session: (purpose: string) => ({
       open: () => Promise.resolve(void calls.push(`${purpose}: login`)),
@@ -155,7 +158,7 @@ async function fenceAfterQuiesce({
       Promise.resolve(states.map((state, id) => ({ id, user: "root", command: "Query", state }))),
     kill: () => Promise.resolve(void calls.push("killed")),
   };
-  await fenceMysqld(createContext(server), { verb: "fence" });
+  await fenceMysqld(createContext(server), { name: "fence" });
   return calls;
 }
 

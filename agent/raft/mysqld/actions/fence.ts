@@ -24,12 +24,12 @@ const CONFIRM_TIMEOUT_MS = FENCE_BUDGET_MS - 10;
 export const fenceMysqld: MysqldActionHandler<"fence"> = async (context) => {
   const { server, term } = context;
   if (server.runningPid === undefined) return { type: "fenced", term, killed: true };
-  const why = await tryFence(context).catch(getErrorMessage);
-  if (why !== undefined) {
-    server.options.log("killing mysqld because it could not be fenced", { term, why });
+  const killReason = await tryFence(context).catch(getErrorMessage);
+  if (killReason !== undefined) {
+    server.options.log("killing mysqld because it could not be fenced", { term, why: killReason });
     await server.kill();
   }
-  return { type: "fenced", term, killed: why !== undefined };
+  return { type: "fenced", term, killed: killReason !== undefined };
 };
 
 /**
@@ -37,8 +37,10 @@ export const fenceMysqld: MysqldActionHandler<"fence"> = async (context) => {
  * get an OK, and for a mysqld that this agent never armed, whose lease the supervisor's watchdog still
  * enforces. In those cases a busy machine should not cause an early kill.
  */
-function chooseFenceTimeout({ quiesced, armedWith, limits }: MysqldServer): number {
-  return quiesced || armedWith < 0 ? limits.readOnlyMs : (limits.fenceMs ?? CONFIRM_TIMEOUT_MS);
+function chooseFenceTimeout({ quiesced, requiredAcks, limits }: MysqldServer): number {
+  return quiesced || requiredAcks < 0
+    ? limits.readOnlyTimeoutMs
+    : (limits.fenceTimeoutMs ?? CONFIRM_TIMEOUT_MS);
 }
 
 /** Returns why mysqld must be killed, or undefined if it is fenced. It must also be killed if this throws. */
@@ -46,11 +48,11 @@ async function tryFence(context: MysqldActionContext): Promise<string | undefine
   const { server, monitor } = context;
   const limitMs = chooseFenceTimeout(server);
   const getRemainingMs = startTimeBudget(limitMs);
-  const timeoutError = (what: string) => () => new Error(`${what} within ${limitMs} ms`);
+  const timeoutError = (problem: string) => () => new Error(`${problem} within ${limitMs} ms`);
   monitor.stop();
   // Stop the agent's other actions, because one of them could reopen what is closed here.
   await withTimeout(
-    context.othersEnded(),
+    context.waitForCancelledActions(),
     getRemainingMs(),
     timeoutError("the agent's other actions did not stop"),
   );
@@ -77,10 +79,13 @@ async function tryFence(context: MysqldActionContext): Promise<string | undefine
  */
 async function makeReadOnly(server: MysqldServer): Promise<string | undefined> {
   const session = server.session("fence");
-  const { readOnlyMs } = server.limits;
-  await session.batch(["SET SESSION lock_wait_timeout=1", "SET GLOBAL super_read_only=ON"], readOnlyMs);
+  const { readOnlyTimeoutMs } = server.limits;
+  await session.batch(
+    ["SET SESSION lock_wait_timeout=1", "SET GLOBAL super_read_only=ON"],
+    readOnlyTimeoutMs,
+  );
   // No commit can wait here: super_read_only would have waited for it.
-  const waiting = countSessionsWaitingForAcks(await closeMysqldToClients(server, "fence", readOnlyMs));
+  const waiting = countSessionsWaitingForAcks(await closeMysqldToClients(server, "fence", readOnlyTimeoutMs));
   if (waiting > 0) return describeWaitingSessions(waiting);
   return undefined;
 }

@@ -43,7 +43,7 @@ import { closeMysqldToClients } from "../../../mysqld/clients/gate";
 import { removeRemoteChannelIfPresent, subtractRemoteClusterGtids } from "./remoteCluster";
 import { stopReplicationThreads } from "./stopReplica";
 
-type FollowAction = Extract<MysqldAction, { verb: "follow" }>;
+type FollowAction = Extract<MysqldAction, { name: "follow" }>;
 
 const POLL_MS = 5;
 /**
@@ -78,13 +78,14 @@ const STOP_AND_READ_STATE = [
 export const DISABLE_OFFLINE_MODE_SQL = "SET GLOBAL offline_mode=OFF";
 
 export const followPrimary: MysqldActionHandler<"follow"> = async (context, action) => {
-  await context.server.logins.rejectClients();
-  context.check();
+  await context.server.loginHold.rejectClients();
+  context.throwIfSuperseded();
   await rejectLateWriters(context);
   const stays = action.isConnected === true && (await canStayConnected(context, action));
   if (stays) return { type: "followed", term: context.term };
-  if (action.unhurried === true && context.server.armedWith > 0) await context.query(WAIT_FOR_REROUTING);
-  if (action.via !== undefined) await context.query(WAIT_FOR_NEW_LOG);
+  if (action.waitsForRerouting === true && context.server.requiredAcks > 0)
+    await context.query(WAIT_FOR_REROUTING);
+  if (action.repointTarget !== undefined) await context.query(WAIT_FOR_NEW_LOG);
   return restartReplication(context, action);
 };
 
@@ -103,19 +104,21 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   );
   if (errant !== "") {
     // I9: a diverged member serves no reads and applies no more errant transactions.
-    await closeMysqldToClients(server, "follow", server.limits.readOnlyMs);
-    context.check();
+    await closeMysqldToClients(server, "follow", server.limits.readOnlyTimeoutMs);
+    context.throwIfSuperseded();
     await stopReplicationThreads(session, server.session("stopper"));
-    context.check();
+    context.throwIfSuperseded();
     return { type: "diverged", term, errant };
   }
   if (Number(fence?.["ro"]) !== 1)
     throw new Error("cannot start replication: mysqld is still writable and must be fenced first");
   if (await shouldCloneInstead(server, action, received)) return { type: "receiverLost", term, purged: true };
-  context.check();
-  const channel = { status: findDefaultChannel(status), leftOver: hasUnappliedTransactions(sets) };
+  context.throwIfSuperseded();
+  const channel = { status: findDefaultChannel(status), hasBacklog: hasUnappliedTransactions(sets) };
   const ahead =
-    action.via === undefined ? undefined : await waitForTargetToCatchUp(context, action.via, received);
+    action.repointTarget === undefined
+      ? undefined
+      : await waitForTargetToCatchUp(context, action.repointTarget, received);
   if (!(await startReplication(context, action, channel)))
     return { type: "receiverLost", term, purged: true };
   // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
@@ -128,10 +131,10 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
 async function startReplication(
   context: MysqldActionContext,
   action: FollowAction,
-  channel: Channel,
+  channel: ReplicationChannel,
 ): Promise<boolean> {
   const { server, session } = context;
-  const source = action.via ?? action.leader;
+  const source = action.repointTarget ?? action.leader;
   const relaxed = server.options.durability === "process";
   if (relaxed) await recordRelaxedDurability(context);
   const start = createReceiverStarter(server, getReplicationAccount(await server.options.secrets()));
@@ -145,11 +148,11 @@ async function startReplication(
     START_APPLIER_SQL,
   ]);
   server.source = source;
-  server.foreignSince = undefined;
+  server.remoteCatchUpSince = undefined;
   const running = await waitForReceiver(context, start);
   if (running === undefined) return false;
   await setReplicationDelay(session, server.delayMs, running);
-  context.check();
+  context.throwIfSuperseded();
   return true;
 }
 
@@ -165,19 +168,19 @@ async function waitForTargetToCatchUp(
 ): Promise<GtidText> {
   const waiting = buildWaitForGtidsQuery(received, TARGET_CATCH_UP_TIMEOUT_S);
   const { executed } = await queryPeerGtids(context.server.options, target, waiting);
-  context.check();
+  context.throwIfSuperseded();
   if (!containsGtidText(executed, received))
     throw new Error("the switchover target has not yet applied all of this member's transactions");
   return executed;
 }
 
 async function canStayConnected(context: MysqldActionContext, action: FollowAction): Promise<boolean> {
-  const answers = await context.batch(GTID_SETS_QUERIES);
+  const results = await context.batch(GTID_SETS_QUERIES);
   const isRunning =
-    context.server.source === action.leader && isChannelRunning(findDefaultChannel(answers[0] ?? []));
+    context.server.source === action.leader && isChannelRunning(findDefaultChannel(results[0] ?? []));
   return (
     isRunning &&
-    findErrantGtids(computeReceivedGtids(parseReplicaGtidSets(answers)), {
+    findErrantGtids(computeReceivedGtids(parseReplicaGtidSets(results)), {
       ...action,
       term: context.term,
     }) === ""
@@ -190,10 +193,10 @@ async function acceptReaders(context: MysqldActionContext): Promise<void> {
 }
 
 /** A leader that published itself may have stepped down before it closed. An armed one has been fenced. */
-async function rejectLateWriters({ server, check }: MysqldActionContext): Promise<void> {
-  if (server.armedWith >= 0 || server.lateWriters.decide() !== "reject") return;
-  await closeMysqldToClients(server, "follow", server.limits.readOnlyMs);
-  check();
+async function rejectLateWriters({ server, throwIfSuperseded }: MysqldActionContext): Promise<void> {
+  if (server.requiredAcks >= 0 || server.lateWriters.decide() !== "reject") return;
+  await closeMysqldToClients(server, "follow", server.limits.readOnlyTimeoutMs);
+  throwIfSuperseded();
 }
 
 /**
@@ -206,13 +209,13 @@ async function rejectLateWriters({ server, check }: MysqldActionContext): Promis
  */
 async function shouldCloneInstead(
   { options, limits, delayMs }: MysqldServer,
-  { leader, replay, acknowledge }: FollowAction,
+  { leader, replaysAllHistory, acknowledge }: FollowAction,
   received: GtidText,
 ): Promise<boolean> {
-  if (received !== "" || replay === true || acknowledge || delayMs > 0) return false;
+  if (received !== "" || replaysAllHistory === true || acknowledge || delayMs > 0) return false;
   // If the primary is unreachable, the receiver will report it.
   const { executed } = await queryPeerGtids(options, leader).catch(() => ({ executed: "" }));
-  return countGtids(parseGtidSet(executed)) > limits.replayTransactions;
+  return countGtids(parseGtidSet(executed)) > limits.maxReplayTransactions;
 }
 
 /**
@@ -229,27 +232,33 @@ function createReceiverStarter(server: MysqldServer, account: MysqlCredentials):
   };
 }
 
-interface Channel {
+interface ReplicationChannel {
   readonly status: SqlRow | undefined;
   /** Some received transactions have not been applied yet. */
-  readonly leftOver: boolean;
+  readonly hasBacklog: boolean;
 }
 
 /** @throws Error if changing the source would discard received transactions */
 function buildRepointStatements(
   { options, delayMs }: MysqldServer,
   leader: string,
-  { status, leftOver }: Channel,
+  { status, hasBacklog }: ReplicationChannel,
 ): string[] {
   const autoPosition = Number(status?.["Auto_Position"] ?? 0) !== 1;
-  if (autoPosition && leftOver)
+  if (autoPosition && hasBacklog)
     throw new Error("cannot enable SOURCE_AUTO_POSITION while the relay log contains unapplied transactions");
   const bind = isIP(options.address) === 0 ? undefined : options.address;
   const tls = options.paths.agentTls;
   // A new channel starts with its delay. On a channel with unapplied transactions, the delay is set once the
   // receiver is running.
-  const source = { ...options.locate(leader), tls, bind, autoPosition, delayMs: autoPosition ? delayMs : 0 };
-  const applier = leftOver
+  const source = {
+    ...options.resolveAddress(leader),
+    tls,
+    bind,
+    autoPosition,
+    delayMs: autoPosition ? delayMs : 0,
+  };
+  const applier = hasBacklog
     ? [START_APPLIER_SQL]
     : autoPosition && status !== undefined
       ? [STOP_APPLIER_SQL]
@@ -261,10 +270,10 @@ function buildRepointStatements(
  * This must be on disk first, because from here on a power loss can lose executed or acknowledged
  * transactions.
  */
-async function recordRelaxedDurability({ server, check }: MysqldActionContext): Promise<void> {
-  const { host } = server.options;
-  if (!host.host.relaxed) await host.saveHost({ ...host.host, relaxed: true });
-  check();
+async function recordRelaxedDurability({ server, throwIfSuperseded }: MysqldActionContext): Promise<void> {
+  const { hostState } = server.options;
+  if (!hostState.bootRecord.relaxed) await hostState.saveHost({ ...hostState.bootRecord, relaxed: true });
+  throwIfSuperseded();
 }
 
 /**
@@ -276,11 +285,11 @@ async function waitForReceiver(
   context: MysqldActionContext,
   start: () => string,
 ): Promise<SqlRow | undefined> {
-  const until = performance.now() + context.server.limits.followMs;
+  const until = performance.now() + context.server.limits.receiverTimeoutMs;
   let retry = { count: 0, at: 0 };
   for (;;) {
     const status = await readReplicaStatus(context.session);
-    context.check();
+    context.throwIfSuperseded();
     const now = performance.now();
     if (isChannelRunning(status)) return status;
     if (hasSourcePurgedBinlogs(status)) return undefined;

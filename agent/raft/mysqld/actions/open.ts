@@ -23,26 +23,27 @@ const ASSERT_ACKNOWLEDGING = buildFailIfSql(
 
 export const openPrimaryToClients: MysqldActionHandler<"open"> = async (context) => {
   const { server, monitor, term } = context;
-  if (server.armedWith < 0)
+  if (server.requiredAcks < 0)
     throw new Error("cannot accept writes: this member has not been prepared as primary");
   await loadSiteDemotion(server);
   const { isReadOnly } = server;
   const rows = isSourceOrReplicaCluster(server) ? await readSiteWriterRows(context.session) : [];
-  context.check();
+  context.throwIfSuperseded();
   server.siteRows = rows;
   const readOnly = `SET GLOBAL read_only=${isReadOnly || isReadOnlyBySiteRole(server, rows) ? "ON" : "OFF"}`;
-  const assertions = server.armedWith > 0 ? [ASSERT_ACKNOWLEDGING] : []; // I5
-  await server.logins.admitClients((then) => {
-    context.check();
+  const assertions = server.requiredAcks > 0 ? [ASSERT_ACKNOWLEDGING] : []; // I5
+  await server.loginHold.admitClients((then) => {
+    context.throwIfSuperseded();
     const opening = [...monitor.buildInitialLimitSql(), readOnly, "SET GLOBAL offline_mode=OFF"];
     return context.batch([...assertions, ...opening, ...then]).catch(rethrowWithReason);
   });
   server.openedReadOnly = isReadOnly;
-  monitor.opened();
+  monitor.onOpened();
   // A primary always runs with full durability. Until this is saved, a power loss only makes it abstain
   // needlessly.
-  const { host } = server.options;
-  if (host.host.relaxed) void host.saveHost({ ...host.host, relaxed: false }).catch(() => undefined);
+  const { hostState } = server.options;
+  if (hostState.bootRecord.relaxed)
+    void hostState.saveHost({ ...hostState.bootRecord, relaxed: false }).catch(() => undefined);
   return { type: "opened", term };
 };
 

@@ -19,7 +19,7 @@ function context(
   const server = {
     openSessions: () => Promise.resolve(),
     quiesced: false,
-    limits: { readOnlyMs: 1_000 },
+    limits: { readOnlyTimeoutMs: 1_000 },
     options: { secrets: () => Promise.resolve(secrets), log: () => undefined },
     session: () => ({
       batch: ([first = ""]: readonly string[]) => {
@@ -36,14 +36,14 @@ function context(
       statements.map((sql) => (sql.startsWith("SELECT") ? [{ executed: "a:1-\n5" }] : [])),
     );
   };
-  const fixture = { server, term: 3, check: () => undefined, batch };
+  const fixture = { server, term: 3, throwIfSuperseded: () => undefined, batch };
   return { context: fixture as unknown as MysqldActionContext, server };
 }
 
 test("a quiesce waits for a nudge or probe that is committing", async () => {
   const fixture = context([refused(LOCK_WAIT_TIMEOUT), refused(LOCK_WAIT_TIMEOUT)]);
   const ended = { type: "quiesced", term: 3, executed: "a:1-5" };
-  expect(await quiescePrimary(fixture.context, { verb: "quiesce" })).toEqual(ended);
+  expect(await quiescePrimary(fixture.context, { name: "quiesce" })).toEqual(ended);
   expect(fixture.server.quiesced).toBe(true);
 });
 
@@ -52,11 +52,11 @@ test("a quiesce retries when reconnecting clients make mysqld time out", async (
     [refused(LOCK_WAIT_TIMEOUT)],
     [new QueryTimeoutError("SET GLOBAL offline_mode=ON", 1_000)],
   );
-  expect(await quiescePrimary(fixture.context, { verb: "quiesce" })).toMatchObject({ type: "quiesced" });
+  expect(await quiescePrimary(fixture.context, { name: "quiesce" })).toMatchObject({ type: "quiesced" });
 });
 
 test("a quiesce fails on an error other than a timeout", async () => {
   const fixture = context([refused(1193)]);
-  await expect(quiescePrimary(fixture.context, { verb: "quiesce" })).rejects.toThrow("error 1193");
+  await expect(quiescePrimary(fixture.context, { name: "quiesce" })).rejects.toThrow("error 1193");
   expect(fixture.server.quiesced).toBe(false);
 });

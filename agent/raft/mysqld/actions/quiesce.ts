@@ -58,29 +58,33 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
 /** Pauses the proxies, and closes connections while they are idle. @throws only the error of `check` */
 export async function drainPrimary({
   server,
-  check,
-}: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
+  throwIfSuperseded,
+}: Pick<MysqldActionContext, "server" | "throwIfSuperseded">): Promise<void> {
   const isPaused = (await server.options.holdClients?.()) === true;
-  const limits = { limitMs: DRAIN_TIMEOUT_MS, stallMs: isPaused ? DRAIN_TIMEOUT_MS : DRAIN_STALL_MS };
+  const limits = {
+    timeoutMs: DRAIN_TIMEOUT_MS,
+    stallTimeoutMs: isPaused ? DRAIN_TIMEOUT_MS : DRAIN_STALL_MS,
+  };
   const batch = async (statements: readonly string[]) => {
-    check();
-    return server.session("quiesce").batch(statements, server.limits.readOnlyMs);
+    throwIfSuperseded();
+    return server.session("quiesce").batch(statements, server.limits.readOnlyTimeoutMs);
   };
   try {
     const result = await closeSessionsWhenIdle({ batch, ownUsers: await readAgentUsernames(server) }, limits);
     server.options.log("drained the primary's client connections", result);
   } catch (error) {
-    check();
+    throwIfSuperseded();
     server.options.log("failed to drain client connections", { error: getErrorMessage(error) });
     // Without the Performance Schema, the proxies' last statements still get their time.
-    for (let ms = 0; isPaused && ms < DRAIN_TIMEOUT_MS; ms += POLL_MS) await sleep(POLL_MS).then(check);
+    for (let ms = 0; isPaused && ms < DRAIN_TIMEOUT_MS; ms += POLL_MS)
+      await sleep(POLL_MS).then(throwIfSuperseded);
   }
-  check();
+  throwIfSuperseded();
 }
 
 /** Whether only killed sessions remain, and no commit is waiting for an acknowledgement. */
 async function isRollingBack(server: MysqldServer): Promise<boolean> {
-  const list = await server.processlist("quiesce", server.limits.readOnlyMs).catch(() => []);
+  const list = await server.processlist("quiesce", server.limits.readOnlyTimeoutMs).catch(() => []);
   const left = await filterClientSessions(server, list);
   return left.length > 0 && !left.some(isSessionNotKilled) && countSessionsWaitingForAcks(list) === 0;
 }
@@ -97,19 +101,19 @@ const CLOSE = [
  * super_read_only waits for pending commits, so mysqld's response proves that they are done. It cannot
  * succeed if an acknowledgement was lost, because it also blocks the nudge.
  */
-const closeInOneBatch: Close = async ({ server, check, batch }) => {
+const closeInOneBatch: Close = async ({ server, throwIfSuperseded, batch }) => {
   const [, , , rows, list = []] = await batch(["SET GLOBAL offline_mode=ON", ...CLOSE, "SHOW PROCESSLIST"]);
   // Privileged clients, which offline_mode does not disconnect, could make mysqld writable again.
   if ((await filterClientSessions(server, list.map(parseProcesslistRow))).some(isSessionNotKilled)) {
-    await closeMysqldToClients(server, "quiesce", server.limits.readOnlyMs);
-    check();
+    await closeMysqldToClients(server, "quiesce", server.limits.readOnlyTimeoutMs);
+    throwIfSuperseded();
   }
   return stripGtidWhitespace(rows?.[0]?.["executed"]);
 };
 
-const closeStepwise: Close = async ({ server, check, batch }) => {
-  const rest = await closeMysqldToClients(server, "quiesce", server.limits.readOnlyMs);
-  check();
+const closeStepwise: Close = async ({ server, throwIfSuperseded, batch }) => {
+  const rest = await closeMysqldToClients(server, "quiesce", server.limits.readOnlyTimeoutMs);
+  throwIfSuperseded();
   if (countSessionsWaitingForAcks(rest) > 0) return undefined;
   const [, , rows] = await batch(CLOSE);
   return stripGtidWhitespace(rows?.[0]?.["executed"]);
@@ -126,7 +130,7 @@ async function closeUnlessBusy(context: MysqldActionContext, close: Close): Prom
   } catch (error) {
     if (!(error instanceof QueryTimeoutError) && getMysqlErrorNumber(error) !== ER_LOCK_WAIT_TIMEOUT)
       throw error;
-    context.check();
+    context.throwIfSuperseded();
     return undefined;
   }
 }

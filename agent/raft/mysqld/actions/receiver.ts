@@ -10,21 +10,28 @@ import type { MysqldActionHandler } from "./context";
 export const GTID_ARRIVAL_TIMEOUT_S = 0.1;
 
 /** The set is read after the receiver has stopped, so it includes everything acknowledged and cannot grow. */
-export const stopReplicationReceiver: MysqldActionHandler<"stopReceiver"> = async (context, { awaits }) => {
-  const before = awaits === undefined ? [] : [buildWaitForGtidsQuery(awaits, GTID_ARRIVAL_TIMEOUT_S)];
-  const answers = await context.batch([...before, "STOP REPLICA IO_THREAD", ...GTID_SETS_QUERIES]);
-  const read = answers.slice(-GTID_SETS_QUERIES.length);
+export const stopReplicationReceiver: MysqldActionHandler<"stopReceiver"> = async (
+  context,
+  { awaitedGtids },
+) => {
+  const before =
+    awaitedGtids === undefined ? [] : [buildWaitForGtidsQuery(awaitedGtids, GTID_ARRIVAL_TIMEOUT_S)];
+  const results = await context.batch([...before, "STOP REPLICA IO_THREAD", ...GTID_SETS_QUERIES]);
+  const read = results.slice(-GTID_SETS_QUERIES.length);
   const sets = parseReplicaGtidSets(read);
   const isCaughtUp =
-    awaits !== undefined && containsGtidText(sets.executed, awaits) && !hasUnappliedTransactions(sets);
-  if (awaits !== undefined) context.server.hasOpenTurn = false;
-  context.server.wholeIn = isCaughtUp && !findSiteChannelRow(read[0] ?? []) ? context.term : undefined;
+    awaitedGtids !== undefined &&
+    containsGtidText(sets.executed, awaitedGtids) &&
+    !hasUnappliedTransactions(sets);
+  if (awaitedGtids !== undefined) context.server.hasPendingRepoint = false;
+  context.server.fullyAppliedTerm =
+    isCaughtUp && !findSiteChannelRow(read[0] ?? []) ? context.term : undefined;
   const { executed } = sets;
   return { type: "receiverStopped", term: context.term, received: computeReceivedGtids(sets), executed };
 };
 
 export const readReceivedGtids: MysqldActionHandler<"readReceived"> = async (context) => {
   const sets = await context.server.readGtidSets(context.session);
-  context.check();
+  context.throwIfSuperseded();
   return { type: "receivedRead", term: context.term, received: computeReceivedGtids(sets) };
 };

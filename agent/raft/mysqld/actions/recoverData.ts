@@ -43,11 +43,11 @@ async function recover(context: MysqldActionContext, action: ElectedLeaderInfo):
   const { executed } = await server.readGtidSets(session);
   const verdict = await compareWithLeader(server, action.leader, executed);
   if (!verdict.isSound) return verdict.reason;
-  const { unrecorded } = verdict;
-  if (unrecorded !== "") await session.query(`SET GLOBAL gtid_purged='+${unrecorded}'`);
+  const { unrecordedGtids } = verdict;
+  if (unrecordedGtids !== "") await session.query(`SET GLOBAL gtid_purged='+${unrecordedGtids}'`);
   // This must be on disk before state.json says that the data is usable.
   await session.query("FLUSH LOCAL ENGINE LOGS");
-  server.options.log("recovered the data after a power loss", { executed, unrecorded });
+  server.options.log("recovered the data after a power loss", { executed, unrecorded: unrecordedGtids });
   return undefined;
 }
 

@@ -23,10 +23,10 @@ const STOP_TIMEOUT_MS = 1_000;
 /** Before a switchover, the executed set must stop growing. */
 export async function stopRemoteChannelForSwitchover({
   server,
-  check,
-}: Pick<MysqldActionContext, "server" | "check">): Promise<void> {
+  throwIfSuperseded,
+}: Pick<MysqldActionContext, "server" | "throwIfSuperseded">): Promise<void> {
   if (!isSourceOrReplicaCluster(server)) return;
-  server.handsOver = true;
+  server.isSwitchingOver = true;
   server.session(SITE_SESSION_NAME).abort(new Error("a switchover has started"));
   await server.waitForKilledStatements();
   const session = server.session("leaveSite");
@@ -37,7 +37,7 @@ export async function stopRemoteChannelForSwitchover({
   // A channel that hangs is killed with the other sessions, and what it applies also reaches the switchover
   // target.
   await leave().catch(() => undefined);
-  check();
+  throwIfSuperseded();
 }
 
 /**
@@ -64,13 +64,13 @@ export async function subtractRemoteClusterGtids(
 ): Promise<GtidText> {
   const { server } = context;
   if (errant === "") return errant;
-  const follows = server.followedSite !== undefined;
+  const follows = server.sourceCluster !== undefined;
   if (!follows && (await context.query(SITE_TABLE_EXISTS_SQL)).length === 0) return errant;
   const remaining = subtractGtidText(errant, await readPrimaryGtids(server, leader));
-  context.check();
+  context.throwIfSuperseded();
   if (remaining === "" || !follows) return remaining;
-  server.foreignSince ??= performance.now();
-  if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return remaining;
+  server.remoteCatchUpSince ??= performance.now();
+  if (performance.now() - server.remoteCatchUpSince > server.limits.remoteCatchUpMs) return remaining;
   throw new Error(
     "waiting for the primary to receive the source cluster's transactions that this member already has",
   );

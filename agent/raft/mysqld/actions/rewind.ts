@@ -32,12 +32,12 @@ export const rewindCrashedPrimary: MysqldActionHandler<"rewind"> = async (
   const keys = await server.keyring?.loadBinlogKeys();
   const tail = await findErrantTail(join(datadir, "binlog.index"), parseGtidSet(electedSet), keys);
   if (tail.kind === "impossible") {
-    server.options.log("the binary log cannot be rewound", { reason: tail.reason, errant: tail.errant });
-    return { type: "rewound", term, result: "impossible", errant: tail.errant };
+    server.options.log("the binary log cannot be rewound", { reason: tail.reason, errant: tail.errantGtids });
+    return { type: "rewound", term, result: "impossible", errant: tail.errantGtids };
   }
   const cut =
-    tail.kind === "cut"
-      ? { errant: tail.errant, kept: await truncateTail(tail, server, keys) }
+    tail.kind === "truncate"
+      ? { errant: tail.errantGtids, savedCopyMessage: await truncateTail(tail, server, keys) }
       : { errant: "" };
   await server.withoutExitReports(() => bootMysqld(server));
   const sets = await server.readGtidSets(server.session("rewind"));
@@ -58,19 +58,19 @@ export const rewindCrashedPrimary: MysqldActionHandler<"rewind"> = async (
 };
 
 async function truncateTail(
-  tail: Extract<BinlogTail, { kind: "cut" }>,
+  tail: Extract<BinlogTail, { kind: "truncate" }>,
   { options }: MysqldServer,
   keys: BinlogKeyLookup | undefined,
 ): Promise<string> {
-  const { datadir, discarded } = options.paths;
+  const { datadir, discardedDirectory } = options.paths;
   const destination = {
-    directory: discarded,
+    directory: discardedDirectory,
     serverUuid: await readSavedServerUuid(datadir),
-    at: new Date(),
+    discardedAt: new Date(),
     keys,
   };
   const kept = await truncateBinlogTail(tail, destination);
-  options.log("removed unacknowledged transactions from the binary log", { errant: tail.errant, kept });
+  options.log("removed unacknowledged transactions from the binary log", { errant: tail.errantGtids, kept });
   await resetServerUuid(datadir); // Otherwise it would give a discarded GTID to another transaction.
   return kept;
 }

@@ -48,28 +48,28 @@ export async function readGtidsFromLogFiles({ options, keyring }: MysqldServer):
  */
 export async function saveErrantTransactionsBeforeClone(
   context: MysqldActionContext,
-  { onlyIfKept = false, ...elected }: ElectedLeaderInfo & { readonly onlyIfKept?: boolean },
-  held: LocalMemberGtids,
+  { onlyIfSaved = false, ...elected }: ElectedLeaderInfo & { readonly onlyIfSaved?: boolean },
+  localGtids: LocalMemberGtids,
 ): Promise<string | undefined> {
   const { server, term, emit } = context;
-  const { datadir, discarded: directory } = server.options.paths;
-  const gtids = findErrantGtids(computeReceivedGtids(held), { ...elected, term });
+  const { datadir, discardedDirectory: directory } = server.options.paths;
+  const gtids = findErrantGtids(computeReceivedGtids(localGtids), { ...elected, term });
   const keys = await server.keyring?.loadBinlogKeys();
-  const discard = await findTransactionsToSave(datadir, gtids, { ...held, keys });
-  const at = new Date();
+  const discard = await findTransactionsToSave(datadir, gtids, { ...localGtids, keys });
+  const discardedAt = new Date();
   const outcome =
     gtids === ""
-      ? { gtids, kept: discard.lacks === undefined ? "" : `not kept: ${discard.lacks}` }
+      ? { gtids, kept: discard.incompleteReason === undefined ? "" : `not kept: ${discard.incompleteReason}` }
       : await saveDiscardedTransactions(discard, {
           directory,
           serverUuid: await readSavedServerUuid(datadir),
-          at,
+          discardedAt,
           keys,
         });
   const lacks = isDiscardFullySaved(outcome) ? undefined : outcome.kept;
-  const willDiscard = lacks === undefined || !onlyIfKept;
+  const willDiscard = lacks === undefined || !onlyIfSaved;
   if (outcome.kept !== "" && willDiscard)
-    emit({ type: "discarded", term, gtids: outcome.gtids, kept: outcome.kept });
+    emit({ type: "discarded", term, gtids: outcome.gtids, savedCopyMessage: outcome.kept });
   return lacks;
 }
 
@@ -83,9 +83,9 @@ async function findTransactionsToSave(
   const unapplied = subtractGtidSet(all, parseGtidSet(executed));
   const own = await locateTransactions(join(datadir, "binlog.index"), subtractGtidSet(all, unapplied), keys);
   const relayed = await locateTransactions(join(datadir, "relay.index"), unapplied, keys);
-  const pieces = [...own.pieces, ...relayed.pieces];
-  const missing = own.missing + relayed.missing;
-  if (missing === 0 && problem === undefined) return { gtids, pieces };
+  const ranges = [...own.ranges, ...relayed.ranges];
+  const missing = own.missingCount + relayed.missingCount;
+  if (missing === 0 && problem === undefined) return { gtids, ranges };
   const reason =
     problem ??
     [...own.problems, ...relayed.problems][0] ??
@@ -94,5 +94,5 @@ async function findTransactionsToSave(
     missing === 0
       ? ""
       : `${missing} of ${formatCount(countGtids(all), "transaction")} missing or incomplete: `;
-  return { gtids, pieces, lacks: `${count}${reason.replace(`${datadir}/`, "")}` };
+  return { gtids, ranges, incompleteReason: `${count}${reason.replace(`${datadir}/`, "")}` };
 }

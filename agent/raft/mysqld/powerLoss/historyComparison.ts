@@ -16,7 +16,7 @@ export interface LoggedTransaction {
 
 export type HistoryVerdict =
   /** `unrecorded` are the statements that have run although InnoDB does not have their GTIDs. */
-  | { readonly isSound: true; readonly unrecorded: GtidText }
+  | { readonly isSound: true; readonly unrecordedGtids: GtidText }
   | { readonly isSound: false; readonly reason: string };
 
 export class HistoryComparison {
@@ -49,6 +49,6 @@ export class HistoryComparison {
     if (this.problem !== undefined) return { isSound: false, reason: this.problem };
     return this.remaining > 0
       ? { isSound: false, reason: "it has transactions that are not in the primary's binary logs" }
-      : { isSound: true, unrecorded: formatGtidList(this.unrecorded) };
+      : { isSound: true, unrecordedGtids: formatGtidList(this.unrecorded) };
   }
 }

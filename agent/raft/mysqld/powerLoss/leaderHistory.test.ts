@@ -49,25 +49,31 @@ test.each([
   { name: "an XA transaction before a later commit", log: "a1X a2", has: "a1-2", adds: "" },
 ])("data is sound with $name", async ({ log, purged, has, adds }) => {
   const verdict = await compareWithLeaderHistory(createLeader(log, purged), parseGtidSet(gtids(has)));
-  expect(verdict).toEqual({ isSound: true, unrecorded: gtids(adds) });
+  expect(verdict).toEqual({ isSound: true, unrecordedGtids: gtids(adds) });
 });
 
 test.each([
-  { name: "missing rows", log: "a1 a2 | a3", has: "a1 a3", says: "lacks transaction" },
-  { name: "a missing XA COMMIT", log: "a1 a2X a3", has: "a1 a3", says: "lacks transaction" },
-  { name: "an XA phase at its end", log: "a1 a2X | a3", has: "a1-2", says: "XA" },
-  { name: "an errant transaction", log: "a1 a2S", has: "a1 b1", says: "not in the primary's" },
-  { name: "a gap in purged logs", log: "a4", purged: "a1-3", has: "a1 a3-4", says: "no longer has" },
+  { name: "missing rows", log: "a1 a2 | a3", has: "a1 a3", expectedMessage: "lacks transaction" },
+  { name: "a missing XA COMMIT", log: "a1 a2X a3", has: "a1 a3", expectedMessage: "lacks transaction" },
+  { name: "an XA phase at its end", log: "a1 a2X | a3", has: "a1-2", expectedMessage: "XA" },
+  { name: "an errant transaction", log: "a1 a2S", has: "a1 b1", expectedMessage: "not in the primary's" },
+  {
+    name: "a gap in purged logs",
+    log: "a4",
+    purged: "a1-3",
+    has: "a1 a3-4",
+    expectedMessage: "no longer has",
+  },
   {
     name: "a last transaction that is purged",
     log: "a4",
     purged: "a1-3",
     has: "a1-3",
-    says: "no longer has",
+    expectedMessage: "no longer has",
   },
-])("data needs a clone with $name", async ({ log, purged, has, says }) => {
+])("data needs a clone with $name", async ({ log, purged, has, expectedMessage }) => {
   const verdict = await compareWithLeaderHistory(createLeader(log, purged), parseGtidSet(gtids(has)));
-  expect(verdict).toEqual({ isSound: false, reason: expect.stringContaining(says) });
+  expect(verdict).toEqual({ isSound: false, reason: expect.stringContaining(expectedMessage) });
 });
 
 test("only the file in which the data ends is read", async () => {

@@ -30,7 +30,7 @@ export async function compareWithLeaderHistory(
   if (!containsGtidSet(recovered, purged) || containsGtidSet(purged, recovered))
     return { isSound: false, reason: "the primary no longer has the binary logs that it needs" };
   const start = await findFirstFileToRead(query, String(oldest?.["Log_name"]), { recovered, purged });
-  const comparison = new HistoryComparison(subtractGtidSet(recovered, start.before));
+  const comparison = new HistoryComparison(subtractGtidSet(recovered, start.previousGtids));
   let { file } = start;
   while (!comparison.isFinished && (await readPreviousGtids(query, file)) !== undefined) {
     for await (const transaction of groupIntoTransactions(query(`SHOW BINLOG EVENTS IN ${escape(file)}`))) {
@@ -50,8 +50,8 @@ async function findFirstFileToRead(
   query: StreamRows,
   oldest: string,
   { recovered, purged }: { readonly recovered: GtidSet; readonly purged: GtidSet },
-): Promise<{ readonly file: string; readonly before: GtidSet }> {
-  let found = { file: oldest, before: purged };
+): Promise<{ readonly file: string; readonly previousGtids: GtidSet }> {
+  let found = { file: oldest, previousGtids: purged };
   for (let step = 1; step >= 1;) {
     const file = getLaterFileName(found.file, step);
     const previous = await readPreviousGtids(query, file);
@@ -60,7 +60,7 @@ async function findFirstFileToRead(
       previous !== undefined &&
       containsGtidSet(recovered, previous) &&
       !containsGtidSet(unionGtidSets(purged, previous), recovered);
-    if (isEarlier) found = { file, before: unionGtidSets(purged, previous) };
+    if (isEarlier) found = { file, previousGtids: unionGtidSets(purged, previous) };
     step = isEarlier ? 2 * step : Math.floor(step / 2);
   }
   return found;

@@ -27,13 +27,13 @@ export interface FinalArchiveRecord {
 
 export interface FinalArchiveProgress {
   /** No member accepts writes, and the members that responded have every acknowledged commit. */
-  readonly isClosed: boolean;
+  readonly isClosedToWrites: boolean;
   /** A phrase that follows "waiting for". Absent if the archive has every transaction of the members. */
   readonly waitsFor?: string;
   /** The GTID set that the archive is known to lack. */
-  readonly missing?: string;
+  readonly missingGtids?: string;
   /** Only a user can end the wait. */
-  readonly isHopeless?: true;
+  readonly needsIntervention?: true;
 }
 
 export const formatFinalArchiveRecord = (stage: FinalArchiveStage, now: Date): string =>
@@ -74,14 +74,14 @@ export function decideFinalArchiveStep(
   const { name } = cluster.metadata;
   const { finalBackup } = cluster.spec.deletion;
   const record = readFinalArchiveRecord(cluster);
-  const stage = progress.isClosed ? "archiving" : (record?.stage ?? "closing");
+  const stage = progress.isClosedToWrites ? "archiving" : (record?.stage ?? "closing");
   // A clock that was set back must not prolong the wait.
   const waitedMs = record?.stage === stage ? Math.abs(now.getTime() - record.sinceMs) : 0;
-  if (progress.isClosed && progress.waitsFor === undefined && waitedMs >= GTID_REPORT_DELAY_MS) {
+  if (progress.isClosedToWrites && progress.waitsFor === undefined && waitedMs >= GTID_REPORT_DELAY_MS) {
     const message = `Closed ${name} to clients and archived its last commits. Deleting the cluster.`;
     return { do: "finish", event: { reason: "Succeeded", message } };
   }
-  const isOverdue = progress.isHopeless === true || waitedMs >= FINAL_ARCHIVE_STAGE_TIMEOUT_MS;
+  const isOverdue = progress.needsIntervention === true || waitedMs >= FINAL_ARCHIVE_STAGE_TIMEOUT_MS;
   if (isOverdue && !finalBackup)
     return { do: "finish", event: buildIncompleteArchiveEvent(cluster, progress) };
   const waitsFor = progress.waitsFor ?? "the members to report their last transactions";
@@ -94,12 +94,13 @@ export function decideFinalArchiveStep(
 
 export function buildIncompleteArchiveEvent(
   { metadata, spec, status }: DefaultedCluster,
-  { waitsFor, missing, isClosed }: FinalArchiveProgress,
+  { waitsFor, missingGtids, isClosedToWrites }: FinalArchiveProgress,
 ): ClusterEvent {
   const reached = status?.backup?.restorableTo;
   const unknown = `${reached === undefined ? "Recent commits" : `Commits after ${reached}`} may be missing from the archive.`;
-  const isExact = isClosed && missing !== undefined && missing.length <= MAX_GTID_TEXT_LENGTH;
-  const loss = isExact ? `The archive lacks the transactions ${missing}.` : unknown;
+  const isExact =
+    isClosedToWrites && missingGtids !== undefined && missingGtids.length <= MAX_GTID_TEXT_LENGTH;
+  const loss = isExact ? `The archive lacks the transactions ${missingGtids}.` : unknown;
   const isKept = spec.deletion.volumes === "retain" && !usesEphemeralStorage(spec);
   const kept = isKept ? " They remain on the retained volumes." : "";
   const cause = waitsFor === undefined ? "" : ` Gave up waiting for ${waitsFor}.`;

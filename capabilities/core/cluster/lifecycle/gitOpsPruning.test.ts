@@ -8,9 +8,9 @@ import { ClusterTestHarness } from "../../../../test/kit/controller/clusterHarne
 const OPTIONS = "argocd.argoproj.io/sync-options";
 const COMPARED = "argocd.argoproj.io/compare-options";
 
-let w: ClusterTestHarness;
+let harness: ClusterTestHarness;
 beforeEach(() => {
-  w = new ClusterTestHarness();
+  harness = new ClusterTestHarness();
 });
 
 /** With label tracking, Argo CD prunes objects that have its label and no owner. */
@@ -19,7 +19,7 @@ function prunable(): readonly string[] {
     (metadata.ownerReferences ?? []).length === 0 &&
     metadata.labels?.["app.kubernetes.io/instance"] !== undefined &&
     !(metadata.annotations?.[OPTIONS] ?? "").includes("Prune=false");
-  return [...w.kube.objects.values()]
+  return [...harness.kube.objects.values()]
     .filter((object) => object.kind !== "Pod" && isTaken(object))
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 }
@@ -27,26 +27,30 @@ function prunable(): readonly string[] {
 test.each(["retain", "delete"] as const)(
   "leaves nothing for Argo CD to prune with deletion.volumes: %s",
   async (volumes) => {
-    await w.createReadyCluster({ deletion: { volumes }, readReplicas: [{ name: "eu" }], networkPolicy: {} });
+    await harness.createReadyCluster({
+      deletion: { volumes },
+      readReplicas: [{ name: "eu" }],
+      networkPolicy: {},
+    });
     expect(prunable()).toEqual([]);
   },
 );
 
 test("annotates objects from an earlier release without restarting pods or overwriting existing values", async () => {
-  await w.createReadyCluster();
-  const kept = [...w.kube.all("Secret"), ...w.kube.all("PersistentVolumeClaim")];
+  await harness.createReadyCluster();
+  const kept = [...harness.kube.all("Secret"), ...harness.kube.all("PersistentVolumeClaim")];
   for (const object of kept) {
     const { [OPTIONS]: _, [COMPARED]: __, ...annotations } = object.metadata.annotations ?? {};
-    w.kube.put({ ...object, metadata: { ...object.metadata, annotations } });
+    harness.kube.put({ ...object, metadata: { ...object.metadata, annotations } });
   }
-  const own = w.kube.find("PersistentVolumeClaim retail/data-shop-1-0")!;
+  const own = harness.kube.find("PersistentVolumeClaim retail/data-shop-1-0")!;
   const annotations = { ...own.metadata.annotations, [OPTIONS]: "Prune=false" };
-  w.kube.put({ ...own, metadata: { ...own.metadata, annotations } });
+  harness.kube.put({ ...own, metadata: { ...own.metadata, annotations } });
   expect(prunable().length).toBe(5);
-  await w.run();
+  await harness.reconcile();
   expect(prunable()).toEqual([]);
-  expect(w.listDeleteCalls("Pod")).toEqual([]);
-  const after = w.kube.find("PersistentVolumeClaim retail/data-shop-1-0");
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
+  const after = harness.kube.find("PersistentVolumeClaim retail/data-shop-1-0");
   expect(after?.metadata.annotations).toMatchObject({
     [OPTIONS]: "Prune=false",
     [COMPARED]: "IgnoreExtraneous",

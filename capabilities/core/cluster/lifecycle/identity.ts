@@ -30,11 +30,11 @@ export interface ClusterIdentity {
 export interface ClusterIdentitySources {
   readonly systemSecret?: Secret;
   /** The instances that have a data volume. Not looked up if the MySQLCluster already has an ID. */
-  readonly volumes?: readonly string[];
+  readonly instancesWithVolumes?: readonly string[];
 }
 
 /** "known": recorded on the MySQLCluster. "kept": adopted from retained volumes. "new": not assigned yet. */
-export type ClusterIdentityOrigin = "known" | "kept" | "new";
+export type ClusterIdentityOrigin = "known" | "retained" | "new";
 
 /** False for a newly created object without the annotation, because the status in a manifest is ignored. */
 export function hasClusterId({ metadata, status }: MySQLCluster): boolean {
@@ -47,7 +47,7 @@ export function hasClusterId({ metadata, status }: MySQLCluster): boolean {
  */
 export function resolveClusterIdentity(
   cluster: MySQLCluster,
-  { systemSecret, volumes }: ClusterIdentitySources,
+  { systemSecret, instancesWithVolumes }: ClusterIdentitySources,
 ): Omit<ClusterIdentity, "clusterId"> & {
   readonly origin: ClusterIdentityOrigin;
   readonly clusterId?: string;
@@ -55,11 +55,11 @@ export function resolveClusterIdentity(
   const secretAnnotations = systemSecret?.metadata.annotations ?? {};
   if (hasClusterId(cluster)) return { origin: "known", ...readRecordedIdentity(cluster, secretAnnotations) };
   const clusterId = secretAnnotations[ANNOTATION.clusterId];
-  if (clusterId === undefined || (volumes ?? []).length === 0)
+  if (clusterId === undefined || (instancesWithVolumes ?? []).length === 0)
     return { origin: "new", initialised: false, formerClusterIds: [] };
   const formerClusterIds = parseClusterIds(secretAnnotations[ANNOTATION.formerClusterIds]);
   return {
-    origin: "kept",
+    origin: "retained",
     clusterId,
     formerClusterIds,
     initialised: secretAnnotations[ANNOTATION.initialised] !== "false",
@@ -136,21 +136,21 @@ export async function ensureClusterIdentity(
   ClusterIdentity & {
     readonly cluster: MySQLCluster;
     readonly origin: ClusterIdentityOrigin;
-    readonly found: ClusterIdentitySources;
+    readonly sources: ClusterIdentitySources;
     readonly backups: BackupFolderChoice;
   }
 > {
   const listed = secrets.get(resourceNames.systemSecret(cluster.metadata.name));
-  const found = hasClusterId(cluster)
+  const sources = hasClusterId(cluster)
     ? { systemSecret: listed }
     : await readIdentitySources(kube, cluster, listed);
-  const { origin, clusterId = randomUUID(), ...rest } = resolveClusterIdentity(cluster, found);
+  const { origin, clusterId = randomUUID(), ...rest } = resolveClusterIdentity(cluster, sources);
   const initialised = rest.initialised || (await hasPublishedPrimary(kube, cluster, clusterId));
   const identity = { clusterId, ...rest, initialised };
-  const backups = chooseBackupFolder(cluster, { ...identity, ...found, isNew: origin === "new" });
+  const backups = chooseBackupFolder(cluster, { ...identity, ...sources, isNew: origin === "new" });
   const patch = buildIdentityPatch(cluster, identity, backups.folder);
   const stored = patch ? await kube.patch<MySQLCluster>(toObjectRef(cluster), patch) : cluster;
-  return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, found, backups };
+  return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, sources, backups };
 }
 
 /** Searches by name, because a Secret or volume that was restored from a backup may have no labels. */
@@ -166,7 +166,7 @@ async function readIdentitySources(
     listed ?? kube.get<Secret>(ref),
     kube.list<KubeObject>(claims),
   ]);
-  return { systemSecret, volumes: listInstancesWithVolumes(name, found) };
+  return { systemSecret, instancesWithVolumes: listInstancesWithVolumes(name, found) };
 }
 
 /**

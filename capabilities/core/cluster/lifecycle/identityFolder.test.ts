@@ -53,9 +53,9 @@ function downgrade(): void {
 
 /** Reconciles twice, because the folder must not change once the first status has been written. */
 async function readFolder(): Promise<string | undefined> {
-  await harness.run();
+  await harness.reconcile();
   const first = harness.cluster().status?.backupFolder;
-  await harness.run();
+  await harness.reconcile();
   expect(harness.cluster().status?.backupFolder).toBe(first);
   return first;
 }
@@ -64,7 +64,7 @@ beforeEach(async () => {
   harness = new ClusterTestHarness();
   await harness.createReadyCluster(SPEC);
   setUid(SECRET, "original-secret");
-  await harness.run();
+  await harness.reconcile();
   id = harness.cluster().status?.clusterId ?? "";
   copyFolder = `${id}-copy-9c41d07e`;
 });
@@ -113,7 +113,7 @@ describe("a copy", () => {
   beforeEach(async () => {
     copySecret();
     copyCluster();
-    await harness.run();
+    await harness.reconcile();
   });
 
   test.each<[string, (() => void)[]]>([
@@ -151,9 +151,9 @@ describe("a copy", () => {
   });
 
   test("is followed in its own folder by a replica cluster that refers to it", () => {
-    const access = { "repl-username": "", "repl-password": "", "ca.crt": "" };
-    const site = { name: "retail/shop", clusterId: id, access, agents: [] };
-    const store = { place: { pvc: { claimName: "backups" } } };
+    const credentials = { "repl-username": "", "repl-password": "", "ca.crt": "" };
+    const site = { name: "retail/shop", clusterId: id, credentials, agentUsernames: [] };
+    const store = { location: { pvc: { claimName: "backups" } } };
     const build = (cluster?: MySQLCluster) =>
       buildReplicationLinkSource(buildSampleCluster(), { ...site, cluster }, store).config;
     expect(build(harness.cluster())).toMatchObject({ archive: { clusterId: copyFolder } });

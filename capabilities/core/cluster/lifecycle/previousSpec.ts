@@ -28,24 +28,24 @@ export async function readPreviousCluster(
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
   const volumes = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace };
-  const sets = await kube.list<StatefulSet>({ ...kind, labels });
-  if (sets.length === 0) return undefined;
+  const statefulSets = await kube.list<StatefulSet>({ ...kind, labels });
+  if (statefulSets.length === 0) return undefined;
   const claims = await kube.list<KubeObject>({ ...volumes, labels: { [LABEL.cluster]: name } });
-  return reconstructPreviousCluster(cluster, { sets, claims }, settings.images.engine);
+  return reconstructPreviousCluster(cluster, { statefulSets, claims }, settings.images.engine);
 }
 
 export interface ExistingClusterObjects {
-  readonly sets: readonly StatefulSet[];
+  readonly statefulSets: readonly StatefulSet[];
   readonly claims: readonly KubeObject[];
 }
 
 /** The MySQL version is inferred only from images in `repository`, whose tags are versions. */
 export function reconstructPreviousCluster(
   next: MySQLCluster,
-  { sets, claims }: ExistingClusterObjects,
+  { statefulSets, claims }: ExistingClusterObjects,
   repository: string,
 ): MySQLCluster | undefined {
-  const byName = [...sets].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const byName = [...statefulSets].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const overridden = new Set(
     (next.spec.overrides ?? []).flatMap(({ ordinals, storage }) =>
       storage === undefined
@@ -95,9 +95,9 @@ function inferStorage(
   const size = template?.resources?.requests?.["storage"];
   if (template === undefined || size === undefined) return {};
   const claim = claims.find((one) => one.metadata.name === resourceNames.dataVolume(metadata.name));
-  const noted = claim?.metadata.annotations?.[ANNOTATION.specSize];
+  const recordedSize = claim?.metadata.annotations?.[ANNOTATION.specSize];
   const isLarger = parseQuantity(size) > parseQuantity(wanted);
-  return { size: noted ?? (isLarger ? wanted : size), storageClass: template.storageClassName };
+  return { size: recordedSize ?? (isLarger ? wanted : size), storageClass: template.storageClassName };
 }
 
 function inferVersion({ spec }: StatefulSet, repository: string): string | undefined {

@@ -60,13 +60,13 @@ async function findMissedDeposition(
   let latest: ForcedDemotion | undefined;
   for (const listed of await listClusterMetadata(kube)) {
     const takeover = readForcedTakeover(listed);
-    if (!takeover || !listClusterIds(cluster).includes(takeover.former)) continue;
+    if (!takeover || !listClusterIds(cluster).includes(takeover.formerWriterId)) continue;
     if (takeover.epoch <= ((latest ?? readForcedDemotion(cluster))?.epoch ?? 0)) continue;
     const promoted = await kube.get<MySQLCluster>(toObjectRef({ ...listed, ...CLUSTERS }));
     const [writer] = listClusterIds(listed);
     // Any tenant can create an object with this annotation, so it counts only with this cluster's consent.
     if (promoted && writer !== undefined && !findAccessDenial(promoted, "replicate", cluster))
-      latest = { epoch: takeover.epoch, writer, by: formatQualifiedName(promoted) };
+      latest = { epoch: takeover.epoch, writer, writerName: formatQualifiedName(promoted) };
   }
   return latest;
 }

@@ -14,7 +14,7 @@ import { toPlanMember, selectInstancesByName } from "../members/planMembers";
 export type ClusterStopStep =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly waitsFor: string }
-  | { readonly do: "takeDown"; readonly instances: readonly string[]; readonly waitsFor: string };
+  | { readonly do: "shutDown"; readonly instances: readonly string[]; readonly waitsFor: string };
 
 /**
  * After this time the primary is stopped even if it is still open, as happens with an older agent or
@@ -63,7 +63,7 @@ export function decideNextStopStep(
     if (unaware) return wait(`${unaware.name} to receive the stop request`);
   }
   const names = next.map(({ name }) => name);
-  return { do: "takeDown", instances: names, waitsFor: `${names.join(", ")} to shut down` };
+  return { do: "shutDown", instances: names, waitsFor: `${names.join(", ")} to shut down` };
 }
 
 /**
@@ -71,7 +71,7 @@ export function decideNextStopStep(
  * volume can be deleted just afterwards.
  */
 export function findStopBlocker(instances: readonly ObservedInstance[]): string | undefined {
-  if (instances.some(({ dataInPod }) => dataInPod === true))
+  if (instances.some(({ usesEmptyDir }) => usesEmptyDir === true))
     return "manual intervention: stopping would lose the data, which is in emptyDir volumes. Set spec.stopped: false, or delete the cluster";
   const volumes = listVotersOnDeletedVolumes(instances).map(({ name }) => resourceNames.dataVolume(name));
   if (volumes.length === 0) return undefined;
@@ -85,8 +85,11 @@ function planStopWaves(
   instances: readonly ObservedInstance[],
   leader: string | undefined,
 ): readonly (readonly ObservedInstance[])[] {
-  const found = { members: instances.map(toPlanMember), stopped: false };
-  const step = findPlanStep(computeChangePlan({ found, wanted: { stopped: true }, primary: leader }), "stop");
+  const observed = { members: instances.map(toPlanMember), stopped: false };
+  const step = findPlanStep(
+    computeChangePlan({ observed, desired: { stopped: true }, primary: leader }),
+    "stop",
+  );
   return (step?.waves ?? []).map((wave) => selectInstancesByName(wave, instances));
 }
 

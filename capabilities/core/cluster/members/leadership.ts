@@ -13,12 +13,12 @@ export const isWritablePrimary = (member: MemberStatus | undefined): boolean =>
   reportsPrimaryRole(member) && member?.ready === true;
 
 /** The real primary, which has the highest term, comes first. */
-export const listWritablePrimaries = (answers: readonly MemberStatus[]): readonly MemberStatus[] =>
-  answers.filter(isWritablePrimary).sort((a, b) => b.term - a.term);
+export const listWritablePrimaries = (statuses: readonly MemberStatus[]): readonly MemberStatus[] =>
+  statuses.filter(isWritablePrimary).sort((a, b) => b.term - a.term);
 
 /** Returns 0 before the first election. */
-export const getHighestTerm = (answers: readonly MemberStatus[]): number =>
-  Math.max(0, ...answers.map(({ term }) => term));
+export const getHighestTerm = (statuses: readonly MemberStatus[]): number =>
+  Math.max(0, ...statuses.map(({ term }) => term));
 
 /** Returns a phrase such as "in term 3". */
 export const formatTermPhrase = ({ term }: MemberStatus): string => `in term ${term}`;
@@ -64,27 +64,27 @@ export const getCurrentTermElectionMs = ({ lastFailover, term }: MemberStatus): 
 
 /** Falls back to the first instance if none reports having been the primary. */
 export function findLastPrimary(instances: readonly ObservedInstance[]): ObservedInstance | undefined {
-  const ledTerm = ({ name, member }: ObservedInstance): number =>
+  const getLastLedTerm = ({ name, member }: ObservedInstance): number =>
     member?.lastFailover?.to === name ? member.lastFailover.term : 0;
-  return [...instances].sort((a, b) => ledTerm(b) - ledTerm(a))[0];
+  return [...instances].sort((a, b) => getLastLedTerm(b) - getLastLedTerm(a))[0];
 }
 
 /** Returns the previous primary's own report of when and why it stopped accepting writes. */
 export function findPreviousPrimaryClosing(
   { from, fromTerm, term }: FailoverRecord,
-  answers: readonly MemberStatus[],
+  statuses: readonly MemberStatus[],
 ): MemberStatus["lastWritable"] {
-  const closed = answers.find(({ name }) => name === from)?.lastWritable;
+  const closed = statuses.find(({ name }) => name === from)?.lastWritable;
   return closed && (closed.term === term - 1 || closed.term === fromTerm) ? closed : undefined;
 }
 
 /** An agent up to 0.4.0 measures only the last part of an outage that took several elections. */
 export function mayOmitEarlierElections(
   { from, fromTerm, term }: FailoverRecord,
-  answers: readonly MemberStatus[],
+  statuses: readonly MemberStatus[],
 ): boolean {
   if (fromTerm !== undefined) return false;
-  const previous = answers.find(({ name }) => name === from);
+  const previous = statuses.find(({ name }) => name === from);
   return previous?.lastWritable !== undefined && previous.lastWritable.term < term - 1;
 }
 

@@ -23,70 +23,70 @@ function buildInstance(
   kind: MemberKind = "voter",
 ): ObservedInstance {
   const pod = { uid: name, phase: "Running", terminating: false };
-  const own = { name, kind, group: "", wanted: true, pod };
+  const own = { name, kind, group: "", isInSpec: true, pod };
   return { ...own, ...(status && { member: buildSampleMemberStatus(name, status) }) };
 }
 
 interface State {
-  readonly is: string;
+  readonly name: string;
   readonly instances: readonly ObservedInstance[];
   readonly writers: readonly string[];
   /** The health problem of each unhealthy member. */
-  readonly unfit?: Readonly<Record<string, string>>;
+  readonly healthProblems?: Readonly<Record<string, string>>;
   /** The members that can be disrupted. */
-  readonly spare: readonly string[];
+  readonly disruptable: readonly string[];
   readonly missing?: readonly string[];
 }
 
 const states: readonly State[] = [
   {
-    is: "one primary and two replicas",
+    name: "one primary and two replicas",
     instances: [buildInstance("a", leads), buildInstance("b", follows), buildInstance("c", follows)],
     writers: ["a"],
-    spare: ["b", "c"],
+    disruptable: ["b", "c"],
   },
   {
-    is: "no primary, so that no member can be disrupted",
+    name: "no primary, so that no member can be disrupted",
     instances: [buildInstance("a", follows), buildInstance("b", follows), buildInstance("c")],
     writers: [],
-    unfit: { c: "agent is not responding" },
-    spare: [],
+    healthProblems: { c: "agent is not responding" },
+    disruptable: [],
     missing: ["c"],
   },
   {
-    is: "a primary that is not writable yet",
+    name: "a primary that is not writable yet",
     instances: [
       buildInstance("a", { ...leads, ready: false, phase: "opens" }),
       buildInstance("b", follows),
       buildInstance("c", follows),
     ],
     writers: [],
-    unfit: { a: "opens" },
-    spare: [],
+    healthProblems: { a: "opens" },
+    disruptable: [],
   },
   {
-    is: "a partitioned former primary that still reports its role",
+    name: "a partitioned former primary that still reports its role",
     instances: [
       buildInstance("a", { ...leads, term: 2 }),
       buildInstance("b", leads),
       buildInstance("c", follows),
     ],
     writers: ["b"],
-    unfit: { a: "in term 2, but the primary is in term 3" },
-    spare: ["a", "c"],
+    healthProblems: { a: "in term 2, but the primary is in term 3" },
+    disruptable: ["a", "c"],
   },
   {
-    is: "a replica cluster, in which no member accepts writes",
+    name: "a replica cluster, in which no member accepts writes",
     instances: [
       buildInstance("a", { ...follows, leader: "a.1" }),
       buildInstance("b", follows),
       buildInstance("c", follows),
     ],
     writers: [],
-    spare: [],
+    disruptable: [],
   },
   {
-    is: "an instance that is not a voter yet",
+    name: "an instance that is not a voter yet",
     instances: [
       buildInstance("a", {
         ...leads,
@@ -97,32 +97,32 @@ const states: readonly State[] = [
       buildInstance("c", { term: 3 }),
     ],
     writers: ["a"],
-    unfit: { c: "not a voter yet" },
-    spare: ["c"],
+    healthProblems: { c: "not a voter yet" },
+    disruptable: ["c"],
   },
   {
-    is: "a witness that counts as a voter",
+    name: "a witness that counts as a voter",
     instances: [
       buildInstance("a", { ...leads, configuration: buildConfiguration("a", "b", "witness") }),
       buildInstance("b", follows),
       buildInstance("witness", { ...follows, role: "witness" }, "witness"),
     ],
     writers: ["a"],
-    spare: ["b", "witness"],
+    disruptable: ["b", "witness"],
   },
   {
-    is: "a lagging replica",
+    name: "a lagging replica",
     instances: [
       buildInstance("a", leads),
       buildInstance("b", { ...follows, lagMs: 600_000, lagsFor: "applies a large transaction" }),
       buildInstance("c", follows),
     ],
     writers: ["a"],
-    unfit: { b: "lagging behind the primary (b applies a large transaction)" },
-    spare: ["b", "c"],
+    healthProblems: { b: "lagging behind the primary (b applies a large transaction)" },
+    disruptable: ["b", "c"],
   },
   {
-    is: "a lost voter, so that only it and a read replica can be disrupted",
+    name: "a lost voter, so that only it and a read replica can be disrupted",
     instances: [
       buildInstance("a", { ...leads, quorum: { ...quorum, alive: 2 } }),
       buildInstance("b", follows),
@@ -130,24 +130,24 @@ const states: readonly State[] = [
       buildInstance("reports", { ...follows, role: "learner" }, "learner"),
     ],
     writers: ["a"],
-    unfit: { c: "agent is not responding" },
-    spare: ["c", "reports"],
+    healthProblems: { c: "agent is not responding" },
+    disruptable: ["c", "reports"],
     missing: ["c"],
   },
 ];
 
 test.each(states)(
-  "classifies the members given $is",
-  ({ instances, writers, unfit = {}, spare, missing = [] }) => {
+  "classifies the members given $name",
+  ({ instances, writers, healthProblems = {}, disruptable, missing = [] }) => {
     const members = buildClusterMembers(buildSampleCluster(), instances);
     const lacking = members.all.flatMap((each) => {
-      const why = members.findHealthProblem(each);
-      return why === undefined ? [] : [[each.name, why] as const];
+      const reason = members.findHealthProblem(each);
+      return reason === undefined ? [] : [[each.name, reason] as const];
     });
     expect(members.writers.map(({ name }) => name)).toEqual(writers);
     expect(members.writer?.name).toBe(writers[0]);
-    expect(Object.fromEntries(lacking)).toEqual(unfit);
-    expect(members.all.filter(members.canTolerateLossOf).map(({ name }) => name)).toEqual(spare);
-    expect(members.missing).toEqual(missing);
+    expect(Object.fromEntries(lacking)).toEqual(healthProblems);
+    expect(members.all.filter(members.canTolerateLossOf).map(({ name }) => name)).toEqual(disruptable);
+    expect(members.missingVoters).toEqual(missing);
   },
 );

@@ -23,7 +23,7 @@ export interface ClusterMembers {
   /** The members in the spec that are ready. */
   readonly ready: readonly ObservedInstance[];
   /** The reports of all responding agents, including members that are being removed. */
-  readonly answers: readonly MemberStatus[];
+  readonly statuses: readonly MemberStatus[];
   /** The members that accept writes. Empty without a primary, and in a replica cluster. */
   readonly writers: readonly MemberStatus[];
   /**
@@ -38,11 +38,11 @@ export interface ClusterMembers {
   /** The leader's count is preferred, because it hears from the voters within milliseconds. */
   readonly quorum: QuorumCount;
   /** The voters that are unresponsive, or were replaced by a new member with an empty volume. */
-  readonly missing: readonly string[];
+  readonly missingVoters: readonly string[];
   /** The members that could be elected now or soon. */
   readonly electable: readonly ObservedInstance[];
   /** The membership change in progress. */
-  readonly change?: PendingMembershipChange;
+  readonly pendingChange?: PendingMembershipChange;
   /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;
   /** Checks whether the leader's configuration still has this member ID, whose volume may be gone. */
@@ -64,23 +64,23 @@ export function buildClusterMembers(
   cluster: Pick<DefaultedCluster, "spec" | "status">,
   instances: readonly ObservedInstance[],
 ): ClusterMembers {
-  const all = instances.filter(({ wanted }) => wanted);
-  const answers = instances.flatMap(({ member }) => member ?? []);
-  const writers = listWritablePrimaries(answers).slice(0, 1);
+  const all = instances.filter(({ isInSpec }) => isInSpec);
+  const statuses = instances.flatMap(({ member }) => member ?? []);
+  const writers = listWritablePrimaries(statuses).slice(0, 1);
   const [leader] = writers;
   const lastVoterCount = cluster.status?.term ? cluster.status.quorum?.voters : undefined;
-  const { quorum, missing } = countVoters(all, answers, lastVoterCount);
+  const { quorum, missingVoters } = countVoters(all, statuses, lastVoterCount);
   return {
     all,
     ready: all.filter(({ member }) => member?.ready === true),
-    answers,
+    statuses,
     writers,
     writer: leader,
     leader,
     quorum: leader?.quorum ?? quorum,
-    missing,
-    electable: listElectableInstances(instances, answers),
-    change: leader && getPendingMembershipChange(leader),
+    missingVoters,
+    electable: listElectableInstances(instances, statuses),
+    pendingChange: leader && getPendingMembershipChange(leader),
     hasVote: (name) => leader === undefined || isVoterInConfiguration(leader, name),
     hasVoterId: (memberId) => leader !== undefined && isVoterIdInConfiguration(leader, memberId),
     considersItselfVoter: ({ name, member }) =>

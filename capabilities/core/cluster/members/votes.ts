@@ -61,34 +61,36 @@ export const hasEmptyRaftState = ({ configuration, term }: MemberStatus): boolea
  */
 export function countVoters(
   wanted: readonly ObservedInstance[],
-  answers: readonly MemberStatus[],
+  statuses: readonly MemberStatus[],
   lastVoterCount?: number,
-): { readonly quorum: QuorumCount; readonly missing: readonly string[] } {
-  const newest = newestConfiguration(answers);
-  const present = new Set(answers.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
+): { readonly quorum: QuorumCount; readonly missingVoters: readonly string[] } {
+  const newest = newestConfiguration(statuses);
+  const present = new Set(statuses.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
   const voting = wanted
     .filter(({ kind }) => kind !== "learner")
-    .slice(0, answers.length === 0 ? lastVoterCount : undefined);
+    .slice(0, statuses.length === 0 ? lastVoterCount : undefined);
   const silent = voting.filter(({ member }) => member === undefined || member.fenced).map(({ name }) => name);
   const voters = newest?.voters.length ?? voting.length;
-  const missing = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
+  const missingVoters = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
   return {
-    quorum: { voters, needed: computeElectionQuorum(voters), alive: voters - missing.length },
-    missing,
+    quorum: { voters, needed: computeElectionQuorum(voters), alive: voters - missingVoters.length },
+    missingVoters,
   };
 }
 
 /** Returns the voters that hold data, and the instances that are about to become voters. */
 export function listElectableInstances(
   instances: readonly ObservedInstance[],
-  answers: readonly MemberStatus[],
+  statuses: readonly MemberStatus[],
 ): readonly ObservedInstance[] {
-  const newest = newestConfiguration(answers);
+  const newest = newestConfiguration(statuses);
   const names = newest?.voters.filter((id) => !newest.witnesses.includes(id)).map(getInstanceName) ?? [];
-  return instances.filter(({ name, kind, wanted }) => names.includes(name) || (wanted && kind === "voter"));
+  return instances.filter(
+    ({ name, kind, isInSpec }) => names.includes(name) || (isInSpec && kind === "voter"),
+  );
 }
 
-const newestConfiguration = (answers: readonly MemberStatus[]): Configuration | undefined =>
-  answers
+const newestConfiguration = (statuses: readonly MemberStatus[]): Configuration | undefined =>
+  statuses
     .flatMap(({ configuration }) => configuration ?? [])
     .sort((a, b) => b.term - a.term || b.version - a.version)[0];

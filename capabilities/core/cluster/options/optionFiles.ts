@@ -26,11 +26,11 @@ type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
 type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
 
 /** Both properties are absent if the spec names no file. */
-export type LoadedFileOptions = { readonly options?: OptionValues; readonly told?: OptionFileReport };
+export type LoadedFileOptions = { readonly options?: OptionValues; readonly report?: OptionFileReport };
 
 export interface OptionFileDependencies {
   readonly kube: Pick<KubeClient, "get" | "list">;
-  readonly rules: (cluster: MySQLCluster) => readonly ValidationProblem[];
+  readonly validate: (cluster: MySQLCluster) => readonly ValidationProblem[];
 }
 
 interface OptionFileText {
@@ -41,35 +41,41 @@ interface OptionFileText {
 
 export const withFileOptions = (
   cluster: DefaultedCluster,
-  { options, told }: LoadedFileOptions,
+  { options, report }: LoadedFileOptions,
 ): DefaultedCluster =>
   options === undefined
     ? cluster
-    : { ...cluster, spec: { ...cluster.spec, fileOptions: options }, ...(told && { files: told }) };
+    : {
+        ...cluster,
+        spec: { ...cluster.spec, fileOptions: options },
+        ...(report && { optionFileReport: report }),
+      };
 
 /**
  * If a file is missing, an existing cluster keeps the options that were last read. A new cluster waits,
  * because some options cannot be changed once the data directory is initialised.
  */
 export async function readOptionFiles(
-  ports: OptionFileDependencies,
+  dependencies: OptionFileDependencies,
   cluster: DefaultedCluster,
 ): Promise<LoadedFileOptions | { readonly error: string }> {
   const { configFrom = [] } = cluster.spec;
   if (configFrom.length === 0) return {};
-  const found = await Promise.all(configFrom.map((source) => readSourceFiles(ports.kube, cluster, source)));
+  const found = await Promise.all(
+    configFrom.map((source) => readSourceFiles(dependencies.kube, cluster, source)),
+  );
   const missing = found.flatMap((one) => ("missing" in one ? [one.missing] : []));
   const { name, namespace } = cluster.metadata;
-  const before = await readStartupOptions(ports.kube, cluster);
+  const startupOptions = await readStartupOptions(dependencies.kube, cluster);
   if (missing.length > 0) {
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
-    const own = await ports.kube.get<ConfigMap>(ref);
+    const own = await dependencies.kube.get<ConfigMap>(ref);
     if (!own)
       return {
         error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
       };
     // An immutable option may just have moved from `spec.config` to the missing file.
-    const immutable = Object.entries(before ?? {}).filter(
+    const immutable = Object.entries(startupOptions ?? {}).filter(
       ([key]) => toBareOptionName(key) in INIT_ONLY_OPTIONS,
     );
     const options = {
@@ -78,11 +84,11 @@ export async function readOptionFiles(
     };
     const remedy =
       "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
-    return { options, told: { left: [`${missing.join("; ")}: ${remedy}`], others: [] } };
+    return { options, report: { ignoredLines: [`${missing.join("; ")}: ${remedy}`], notices: [] } };
   }
-  return validateOptionFiles(ports.rules, {
+  return validateOptionFiles(dependencies.validate, {
     cluster,
-    before,
+    startupOptions,
     texts: found.flatMap((one) => ("texts" in one ? one.texts : [])),
   });
 }
@@ -127,7 +133,7 @@ async function readStartupOptions(
 
 interface OptionFileInput {
   readonly cluster: DefaultedCluster;
-  readonly before: OptionValues | undefined;
+  readonly startupOptions: OptionValues | undefined;
   readonly texts: readonly OptionFileText[];
 }
 
@@ -137,8 +143,8 @@ interface LocatedOption extends OptionFileEntry {
 
 /** Returns the valid options, and a report on the ignored lines. */
 export function validateOptionFiles(
-  rules: OptionFileDependencies["rules"],
-  { cluster, before, texts }: OptionFileInput,
+  rules: OptionFileDependencies["validate"],
+  { cluster, startupOptions, texts }: OptionFileInput,
 ): Required<LoadedFileOptions> {
   const read = texts.map(({ title, text }) => ({
     title,
@@ -153,25 +159,25 @@ export function validateOptionFiles(
   );
   for (const name of own) optionsByName.delete(name);
   const refused = new Map([
-    ...findUnsuitablePaths(cluster, before, [...optionsByName.values()]),
+    ...findUnsuitablePaths(cluster, startupOptions, [...optionsByName.values()]),
     ...findMismatchedCharset(cluster, optionsByName),
     ...findRejectedOptions(rules, cluster, optionsByName),
   ]);
   const redundant = [...refused.keys()].filter(({ name, value }) => isRedundantOption(name, value));
-  const kept = before
-    ? findChangedImmutableOptions(before, optionsByName, own)
+  const kept = startupOptions
+    ? findChangedImmutableOptions(startupOptions, optionsByName, own)
     : new Map<string, MysqlOptionValue | undefined>();
   const lines = [
-    ...read.flatMap(({ title, left }) =>
-      left.map(({ line, name, why }) => ({ title, line, why: `${name} ${why}.` })),
+    ...read.flatMap(({ title, ignoredLines }) =>
+      ignoredLines.map(({ line, name, reason }) => ({ title, line, reason: `${name} ${reason}.` })),
     ),
     ...[...refused]
       .filter(([one]) => !redundant.includes(one))
-      .map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
+      .map(([{ title, line, name }, reason]) => ({ title, line, reason: `${name} ${reason}` })),
     ...[...kept.keys()].flatMap((name) => {
       const one = optionsByName.get(name);
       return one
-        ? [{ ...one, why: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
+        ? [{ ...one, reason: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
         : [];
     }),
   ];
@@ -181,9 +187,9 @@ export function validateOptionFiles(
   const stay = [...kept].flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
   return {
     options: Object.fromEntries([...taken.map(({ name, value }) => [name, value] as const), ...stay]),
-    told: {
-      left: formatIgnoredLines(lines),
-      others: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
+    report: {
+      ignoredLines: formatIgnoredLines(lines),
+      notices: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
     },
   };
 }
@@ -221,7 +227,7 @@ const describeRedundantOptions = (options: readonly LocatedOption[]): string[] =
 const MAX_VALIDATION_ROUNDS = 3;
 
 function findRejectedOptions(
-  rules: OptionFileDependencies["rules"],
+  rules: OptionFileDependencies["validate"],
   cluster: DefaultedCluster,
   optionsByName: ReadonlyMap<string, LocatedOption>,
 ): ReadonlyMap<LocatedOption, string> {
@@ -259,24 +265,24 @@ function findChangedImmutableOptions(
 
 /** Returns one message per file, with its lines in order. */
 function formatIgnoredLines(
-  lines: readonly { readonly title: string; readonly line: number; readonly why: string }[],
+  lines: readonly { readonly title: string; readonly line: number; readonly reason: string }[],
 ): string[] {
   const titles = [...new Set(lines.map(({ title }) => title))];
   return titles.map((title) => {
     const own = lines.filter((one) => one.title === title).sort((a, b) => a.line - b.line);
-    return `Ignored in ${title}: ${own.map(({ line, why }) => `line ${line}: ${why}`).join(" ")}`;
+    return `Ignored in ${title}: ${own.map(({ line, reason }) => `line ${line}: ${reason}`).join(" ")}`;
   });
 }
 
 function describeIgnoredGroups({
   title,
-  others,
+  otherGroups,
 }: {
   readonly title: string;
-  readonly others: readonly string[];
+  readonly otherGroups: readonly string[];
 }): string[] {
-  if (others.length === 0) return [];
+  if (otherGroups.length === 0) return [];
   return [
-    `${title}: ignored ${others.map((group) => `[${group}]`).join(", ")}, which this mysqld does not read.`,
+    `${title}: ignored ${otherGroups.map((group) => `[${group}]`).join(", ")}, which this mysqld does not read.`,
   ];
 }

@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
 import { containsDesiredFields } from "../../../../lib/kube/apply";
 import { SAMPLE_CONTROLLER_SETTINGS } from "../../../../test/kit/controller/fakes";
-import { buildPodTemplate, type UserPodOptions, type PodDefinition } from "./pod";
+import { buildPodTemplate, type UserPodOptions, type PodTemplateDefinition } from "./pod";
 import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
 
-const build = (options: UserPodOptions, more: Partial<PodDefinition> = {}) =>
+const build = (options: UserPodOptions, overrides: Partial<PodTemplateDefinition> = {}) =>
   buildPodTemplate({
     settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: {},
-    recipe: {
+    definition: {
       graceSeconds: 10,
       options,
       container: {
         name: "mysql",
-        runsOn: "engine",
-        program: { bundle: "supervisor.js" },
+        imageComponent: "engine",
+        invocation: { bundle: "supervisor.js" },
         env: [{ name: "OURS", value: "1" }],
         resources: {},
         volumes: [],
       },
-      ...more,
+      ...overrides,
     },
   }).spec!;
 const restricted = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };

@@ -37,9 +37,9 @@ export interface UserPodAdditions {
 
 export function applyUserPodAdditions(pod: V1PodSpec, added: UserPodAdditions): V1PodSpec {
   const { runtimeClassName, dnsConfig, securityContext } = added;
-  const [main, ...beside] = pod.containers;
+  const [main, ...sidecars] = pod.containers;
   const volumes = omitUnstoredFields<V1Volume[]>(added.volumes ?? []);
-  const { before, next } = buildUserContainers(pod, added);
+  const { userInitContainers, userSidecars } = buildUserContainers(pod, added);
   return {
     ...pod,
     ...(runtimeClassName !== undefined && { runtimeClassName }),
@@ -50,8 +50,10 @@ export function applyUserPodAdditions(pod: V1PodSpec, added: UserPodAdditions): 
         ...omitUnstoredFields<V1PodSecurityContext>(securityContext),
       },
     }),
-    ...(before.length > 0 && { initContainers: [...(pod.initContainers ?? []), ...before] }),
-    containers: [...(main ? [applyContainerAdditions(main, added)] : []), ...beside, ...next],
+    ...(userInitContainers.length > 0 && {
+      initContainers: [...(pod.initContainers ?? []), ...userInitContainers],
+    }),
+    containers: [...(main ? [applyContainerAdditions(main, added)] : []), ...sidecars, ...userSidecars],
     ...(volumes.length > 0 && { volumes: [...(pod.volumes ?? []), ...volumes] }),
   };
 }
@@ -93,13 +95,13 @@ const CLEARED_NODE_VARIABLES = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", 
 function buildUserContainers(
   { restartPolicy }: V1PodSpec,
   { initContainers = [], sidecars = [] }: UserPodAdditions,
-): { readonly before: V1Container[]; readonly next: V1Container[] } {
+): { readonly userInitContainers: V1Container[]; readonly userSidecars: V1Container[] } {
   const [own, next] = [initContainers, sidecars].map((list) =>
     omitUnstoredFields<V1Container[]>(list).map(applyRestrictedDefaults),
   );
-  if (restartPolicy !== "Never") return { before: own ?? [], next: next ?? [] };
+  if (restartPolicy !== "Never") return { userInitContainers: own ?? [], userSidecars: next ?? [] };
   const attached = (next ?? []).map((one) => ({ ...one, restartPolicy: "Always" }));
-  return { before: [...(own ?? []), ...attached], next: [] };
+  return { userInitContainers: [...(own ?? []), ...attached], userSidecars: [] };
 }
 
 /** The "restricted" Pod Security level rejects a pod unless every container has these settings. */

@@ -22,16 +22,16 @@ export interface BundleInvocation {
   /** The file to run, such as `supervisor.js`. `words` are its arguments. */
   readonly bundle: string;
   readonly nodeOptions?: readonly string[];
-  readonly words?: readonly string[];
+  readonly args?: readonly string[];
   /** The files to copy. Defaults to all of them. */
   readonly files?: readonly string[];
   /** The directory must be writable, for updates in place (PUT /v1/agent). */
-  readonly isRenewed?: true;
+  readonly isUpdatedInPlace?: true;
 }
 
 /** The container that runs the bundle. */
 interface BundleHost extends Pick<ControllerSettings, "images" | "packages"> {
-  readonly runsOn: ImageComponent;
+  readonly imageComponent: ImageComponent;
   readonly resources: V1ResourceRequirements;
   readonly imagePullPolicy: string;
 }
@@ -41,34 +41,40 @@ interface BundleDelivery {
   readonly image?: string;
   readonly command: string[];
   /** The init containers. */
-  readonly installers: V1Container[];
+  readonly initContainers: V1Container[];
   /** The volumes that hold the bundle. */
-  readonly folders: readonly PodVolumes[];
+  readonly bundleVolumes: readonly PodVolumes[];
 }
 
 export function planBundleDelivery(program: BundleInvocation, host: BundleHost): BundleDelivery {
-  const { bundle, nodeOptions = [], words = [], isRenewed } = program;
-  const { packages, runsOn, images } = host;
-  const usesPorpoiseImage = runsOn === "porpoise";
+  const { bundle, nodeOptions = [], args = [], isUpdatedInPlace } = program;
+  const { packages, imageComponent, images } = host;
+  const usesPorpoiseImage = imageComponent === "porpoise";
   // The stock Node.js image needs no copy of Node.js.
   const usesNodeImage = usesPorpoiseImage && packages !== undefined;
   const [directory, node] = usesNodeImage
     ? [UNPACKED_BUNDLES_FOLDER, "node"]
     : [POD_PATHS.bin, `${POD_PATHS.bin}/node`];
-  const command = [node, ...nodeOptions, `${directory}/${bundle}`, ...words];
-  if (usesPorpoiseImage && !packages) return { command, installers: [], folders: [] };
+  const command = [node, ...nodeOptions, `${directory}/${bundle}`, ...args];
+  if (usesPorpoiseImage && !packages) return { command, initContainers: [], bundleVolumes: [] };
   const folder: PodVolumes = {
     volumes: [{ name: "bin", emptyDir: {} }],
-    mounts: [{ name: "bin", mountPath: directory, ...(!isRenewed && { readOnly: true }) }],
+    mounts: [{ name: "bin", mountPath: directory, ...(!isUpdatedInPlace && { readOnly: true }) }],
   };
-  if (!packages) return { command, installers: [buildImageInstaller(program, host)], folders: [folder] };
+  if (!packages)
+    return { command, initContainers: [buildImageInstaller(program, host)], bundleVolumes: [folder] };
   const own = packages.filter(({ name }) => name === PACKAGE_BY_BUNDLE[bundle]);
   const packed = mountReadOnly(buildBundleVolume(own), BUNDLE_CHUNKS_FOLDER);
   const unpack = buildUnpackCommand(UNPACKED_BUNDLES_FOLDER, own, { withNode: !usesPorpoiseImage });
   const unpacker = buildInitContainer(host, { image: images.node, command: unpack, mounts: packed.mounts });
   // The main container needs only the unpacked files.
-  const folders = [folder, { volumes: packed.volumes, mounts: [] }];
-  return { ...(usesPorpoiseImage && { image: images.node }), command, installers: [unpacker], folders };
+  const bundleVolumes = [folder, { volumes: packed.volumes, mounts: [] }];
+  return {
+    ...(usesPorpoiseImage && { image: images.node }),
+    command,
+    initContainers: [unpacker],
+    bundleVolumes,
+  };
 }
 
 const PACKAGE_BY_BUNDLE: Readonly<Record<string, ProgramBundle["name"]>> = {

@@ -1,45 +1,45 @@
 import { describe, expect, test } from "vitest";
 import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../../test/kit/controller/fakes";
-import { buildPodTemplate, type BundleContainerDefinition, type PodDefinition } from "./pod";
+import { buildPodTemplate, type BundleContainerDefinition, type PodTemplateDefinition } from "./pod";
 import { CONTAINER_SECURITY_CONTEXT, POD_SECURITY_CONTEXT } from "./security";
 import { mountReadOnly } from "./volumes";
 
 const container: BundleContainerDefinition = {
   name: "main",
-  runsOn: "porpoise",
-  program: { bundle: "own.js", words: ["go"], files: ["node", "own.js"] },
+  imageComponent: "porpoise",
+  invocation: { bundle: "own.js", args: ["go"], files: ["node", "own.js"] },
   env: [],
   resources: { requests: { cpu: "1" } },
   volumes: [mountReadOnly({ name: "own", emptyDir: {} }, "/own")],
 };
-const beside: BundleContainerDefinition = { ...container, runsOn: "engine" };
+const beside: BundleContainerDefinition = { ...container, imageComponent: "engine" };
 const cluster = buildSampleCluster({ imagePullPolicy: "Always", imagePullSecrets: [{ name: "registry" }] });
 const own = { name: "own", mountPath: "/own", readOnly: true };
 const bin = { name: "bin", mountPath: "/porpoise" };
 
 interface Case {
-  readonly what: string;
-  readonly recipe: Omit<PodDefinition, "graceSeconds">;
+  readonly name: string;
+  readonly definition: Omit<PodTemplateDefinition, "graceSeconds">;
   /** The expected fields of the pod spec and of its only container. */
   readonly pod?: object;
-  readonly main?: object;
-  readonly absent?: readonly string[];
+  readonly mainContainer?: object;
+  readonly absentFields?: readonly string[];
 }
 
 test.each<Case>([
   {
-    what: "runs a bundle directly from the Porpoise image",
-    recipe: { container },
+    name: "runs a bundle directly from the Porpoise image",
+    definition: { container },
     pod: { volumes: [{ name: "own", emptyDir: {} }] },
-    main: {
+    mainContainer: {
       image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise,
       command: ["/porpoise/node", "/porpoise/own.js", "go"],
     },
-    absent: ["initContainers", "imagePullSecrets", "affinity", "restartPolicy", "serviceAccountName"],
+    absentFields: ["initContainers", "imagePullSecrets", "affinity", "restartPolicy", "serviceAccountName"],
   },
   {
-    what: "copies a bundle into another image with an init container that has limits",
-    recipe: { cluster, container: beside },
+    name: "copies a bundle into another image with an init container that has limits",
+    definition: { cluster, container: beside },
     pod: {
       initContainers: [
         expect.objectContaining({
@@ -56,38 +56,41 @@ test.each<Case>([
       ],
       imagePullSecrets: [{ name: "registry" }],
     },
-    main: {
+    mainContainer: {
       image: "localhost/porpoise/mysql:9.7",
       imagePullPolicy: "Always",
       volumeMounts: [{ ...bin, readOnly: true }, own],
     },
   },
   {
-    what: "mounts a bundle that is updated in place as writable",
-    recipe: { cluster, container: { ...beside, program: { bundle: "own.js", isRenewed: true } } },
-    main: { volumeMounts: [bin, own] },
+    name: "mounts a bundle that is updated in place as writable",
+    definition: {
+      cluster,
+      container: { ...beside, invocation: { bundle: "own.js", isUpdatedInPlace: true } },
+    },
+    mainContainer: { volumeMounts: [bin, own] },
   },
   {
-    what: "uses spec.image only for MySQL containers",
-    recipe: { cluster: buildSampleCluster({ image: "corp/mysql:9" }), container },
-    main: { image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise },
+    name: "uses spec.image only for MySQL containers",
+    definition: { cluster: buildSampleCluster({ image: "corp/mysql:9" }), container },
+    mainContainer: { image: SAMPLE_CONTROLLER_SETTINGS.images.porpoise },
   },
   {
-    what: "omits settings that the user did not specify",
-    recipe: { options: { priorityClassName: "high", nodeSelector: undefined }, container },
+    name: "omits settings that the user did not specify",
+    definition: { options: { priorityClassName: "high", nodeSelector: undefined }, container },
     pod: { priorityClassName: "high", nodeSelector: { "kubernetes.io/os": "linux" } },
-    absent: ["tolerations"],
+    absentFields: ["tolerations"],
   },
   {
-    what: "never restarts a pod that runs to completion",
-    recipe: { runsOnce: true, account: { serviceAccountName: "teller" }, container },
+    name: "never restarts a pod that runs to completion",
+    definition: { runsOnce: true, serviceAccount: { serviceAccountName: "teller" }, container },
     pod: { restartPolicy: "Never", serviceAccountName: "teller" },
   },
-])("$what", ({ recipe, pod = {}, main = {}, absent = [] }) => {
+])("$name", ({ definition, pod = {}, mainContainer = {}, absentFields = [] }) => {
   const { spec } = buildPodTemplate({
     settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: {},
-    recipe: { graceSeconds: 10, ...recipe },
+    definition: { graceSeconds: 10, ...definition },
   });
   const always = {
     securityContext: POD_SECURITY_CONTEXT,
@@ -96,22 +99,23 @@ test.each<Case>([
   };
   expect(spec).toMatchObject({ ...always, ...pod });
   expect(spec?.containers).toMatchObject([
-    { name: "main", securityContext: CONTAINER_SECURITY_CONTEXT, ...main },
+    { name: "main", securityContext: CONTAINER_SECURITY_CONTEXT, ...mainContainer },
   ]);
-  expect(Object.keys(spec ?? {}).filter((field) => absent.includes(field))).toEqual([]);
+  expect(Object.keys(spec ?? {}).filter((field) => absentFields.includes(field))).toEqual([]);
 });
 
 describe("without a Porpoise image", () => {
   const digest = "ab".repeat(32);
   const packages = (["agent", "backup"] as const).map((name) => ({ name, digest, pieces: 1 }));
   const imageless = { ...SAMPLE_CONTROLLER_SETTINGS, packages };
-  const specOf = (recipe: Omit<PodDefinition, "graceSeconds">) =>
-    buildPodTemplate({ settings: imageless, metadata: {}, recipe: { graceSeconds: 10, ...recipe } }).spec;
+  const specOf = (definition: Omit<PodTemplateDefinition, "graceSeconds">) =>
+    buildPodTemplate({ settings: imageless, metadata: {}, definition: { graceSeconds: 10, ...definition } })
+      .spec;
   const sources = (name: string) => [{ configMap: { name: `porpoise-${name}-abababababababab` } }];
-  const program = { bundle: "backup.js", words: ["list"] };
+  const invocation = { bundle: "backup.js", args: ["list"] };
 
   test("gives a MySQL pod Node.js and its bundles, from ConfigMaps identified by digest", () => {
-    const spec = specOf({ cluster, container: { ...beside, program: { bundle: "supervisor.js" } } });
+    const spec = specOf({ cluster, container: { ...beside, invocation: { bundle: "supervisor.js" } } });
     expect(spec?.containers[0]).toMatchObject({
       image: "localhost/porpoise/mysql:9.7",
       command: ["/porpoise/node", "/porpoise/supervisor.js"],
@@ -124,7 +128,7 @@ describe("without a Porpoise image", () => {
   });
 
   test("uses the Node.js image for a container that needs nothing else", () => {
-    const spec = specOf({ cluster, container: { ...container, program } });
+    const spec = specOf({ cluster, container: { ...container, invocation } });
     expect(spec?.containers[0]).toMatchObject({
       image: "docker.io/library/node:24-slim",
       command: ["node", "/porpoise-bin/backup.js", "list"],
@@ -138,13 +142,13 @@ test("does not let a user override Porpoise's labels", () => {
   const { metadata } = buildPodTemplate({
     settings: SAMPLE_CONTROLLER_SETTINGS,
     metadata: { labels: { part: "ours" }, annotations: { note: "ours" } },
-    recipe: { graceSeconds: 10, options: { labels: { part: "theirs", team: "retail" } }, container },
+    definition: { graceSeconds: 10, options: { labels: { part: "theirs", team: "retail" } }, container },
   });
   expect(metadata).toEqual({ labels: { part: "ours", team: "retail" }, annotations: { note: "ours" } });
 });
 
 describe("a third-party container", () => {
-  const recipe = {
+  const definition = {
     name: "proxy",
     image: "haproxy:3.2",
     args: ["-f", "/own/haproxy.cfg"],
@@ -153,11 +157,11 @@ describe("a third-party container", () => {
     volumes: container.volumes,
     ports: [{ containerPort: 3306 }],
   };
-  const specOf = (more: Partial<PodDefinition>) =>
+  const specOf = (overrides: Partial<PodTemplateDefinition>) =>
     buildPodTemplate({
       settings: SAMPLE_CONTROLLER_SETTINGS,
       metadata: {},
-      recipe: { graceSeconds: 10, cluster, container: recipe, ...more },
+      definition: { graceSeconds: 10, cluster, container: definition, ...overrides },
     }).spec;
 
   test("uses its image's entrypoint, with the restricted security context and no bundle", () => {
@@ -185,8 +189,8 @@ describe("a third-party container", () => {
   });
 
   test("can run alongside a Porpoise container", () => {
-    const exporter = { ...recipe, name: "exporter", volumes: [], command: ["/bin/exporter"] };
-    const spec = specOf({ container: beside, beside: [exporter] });
+    const exporter = { ...definition, name: "exporter", volumes: [], command: ["/bin/exporter"] };
+    const spec = specOf({ container: beside, sidecars: [exporter] });
     expect(spec?.containers.map(({ name, command }) => [name, command?.[0]])).toEqual([
       ["main", "/porpoise/node"],
       ["exporter", "/bin/exporter"],

@@ -40,8 +40,8 @@ export type UserPodOptions = Partial<
 function inheritMemberPodOptions({ spec }: DefaultedCluster, overrides: UserPodOptions = {}): UserPodOptions {
   const { nodeSelector, tolerations, priorityClassName, schedulerName } = spec.pod;
   const { runtimeClassName, dnsConfig, securityContext } = spec.pod;
-  const where = { nodeSelector, tolerations, priorityClassName, schedulerName };
-  return { ...where, runtimeClassName, dnsConfig, securityContext, ...overrides };
+  const placement = { nodeSelector, tolerations, priorityClassName, schedulerName };
+  return { ...placement, runtimeClassName, dnsConfig, securityContext, ...overrides };
 }
 
 /** Limits how long a pod stays on an unreachable node before it is evicted. */
@@ -63,14 +63,14 @@ interface BaseContainerDefinition {
   readonly ports?: NonNullable<V1Container["ports"]>;
   readonly probes?: Pick<V1Container, "startupProbe" | "livenessProbe" | "readinessProbe">;
   /** The lifecycle hooks and the termination message policy. */
-  readonly ending?: Pick<V1Container, "lifecycle" | "terminationMessagePolicy">;
+  readonly termination?: Pick<V1Container, "lifecycle" | "terminationMessagePolicy">;
 }
 
 /** A container that runs one of Porpoise's bundles. */
 export interface BundleContainerDefinition extends BaseContainerDefinition {
   /** Selects the container's image. */
-  readonly runsOn: ImageComponent;
-  readonly program: BundleInvocation;
+  readonly imageComponent: ImageComponent;
+  readonly invocation: BundleInvocation;
 }
 
 /** A container that runs its image's own software, such as a proxy or an exporter. */
@@ -82,13 +82,13 @@ export interface ThirdPartyContainerDefinition extends BaseContainerDefinition {
 }
 
 /** The parts that differ between pods. `buildPodSpec` adds the common ones. */
-export interface PodDefinition {
+export interface PodTemplateDefinition {
   /** The pod runs to completion and is never restarted. */
   readonly runsOnce?: true;
   /** Kubernetes injects the addresses of all Services as environment variables. */
   readonly hasServiceLinks?: true;
   readonly graceSeconds: number;
-  readonly account?: Pick<V1PodSpec, "serviceAccountName" | "automountServiceAccountToken">;
+  readonly serviceAccount?: Pick<V1PodSpec, "serviceAccountName" | "automountServiceAccountToken">;
   /** The cluster whose images, pull secrets, placement and security settings apply, if there is one. */
   readonly cluster?: DefaultedCluster | undefined;
   readonly affinity?: V1Affinity;
@@ -96,7 +96,7 @@ export interface PodDefinition {
   readonly options?: UserPodOptions;
   readonly container: BundleContainerDefinition | ThirdPartyContainerDefinition;
   /** Additional containers. */
-  readonly beside?: readonly (BundleContainerDefinition | ThirdPartyContainerDefinition)[];
+  readonly sidecars?: readonly (BundleContainerDefinition | ThirdPartyContainerDefinition)[];
 }
 
 export interface PodTemplateInput {
@@ -105,12 +105,12 @@ export interface PodTemplateInput {
   readonly namespace?: string;
   /** Porpoise's labels and annotations, which override the user's. */
   readonly metadata: Pick<KubeObject["metadata"], "labels" | "annotations">;
-  readonly recipe: PodDefinition;
+  readonly definition: PodTemplateDefinition;
 }
 
 export function buildPodTemplate(input: PodTemplateInput): V1PodTemplateSpec {
-  const { settings, metadata, recipe } = input;
-  const { cluster, options: own = {} } = recipe;
+  const { settings, metadata, definition } = input;
+  const { cluster, options: own = {} } = definition;
   const { labels, annotations, ...options } = cluster ? inheritMemberPodOptions(cluster, own) : own;
   const seLinuxOptions = selectSelinuxOptions(input);
   const securityContext = {
@@ -122,7 +122,7 @@ export function buildPodTemplate(input: PodTemplateInput): V1PodTemplateSpec {
       labels: { ...labels, ...metadata.labels },
       annotations: { ...annotations, ...metadata.annotations },
     },
-    spec: applyUserPodAdditions(buildPodSpec({ ...recipe, cluster, options }, settings), {
+    spec: applyUserPodAdditions(buildPodSpec({ ...definition, cluster, options }, settings), {
       ...options,
       securityContext,
     }),
@@ -135,7 +135,7 @@ export function buildPodTemplate(input: PodTemplateInput): V1PodTemplateSpec {
  */
 function selectSelinuxOptions({
   settings,
-  recipe: { cluster },
+  definition: { cluster },
   namespace = cluster?.metadata.namespace,
 }: PodTemplateInput): unknown {
   const { containerSecurityContext, securityContext } = cluster?.spec.pod ?? {};
@@ -148,12 +148,12 @@ function selectSelinuxOptions({
  * The fields follow the order of the definition's properties, so that the output can be compared as text with
  * that of earlier releases (golden files).
  */
-function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["settings"]): V1PodSpec {
-  const { account, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = recipe;
+function buildPodSpec(definition: PodTemplateDefinition, settings: PodTemplateInput["settings"]): V1PodSpec {
+  const { serviceAccount, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = definition;
   const { tolerations, priorityClassName, schedulerName, topologySpreadConstraints } = options;
   const nodeSelector = { ...LINUX_NODE_SELECTOR, ...options.nodeSelector };
   const pullSecrets = options.imagePullSecrets ?? cluster?.spec.imagePullSecrets;
-  const fields: Readonly<Record<keyof PodDefinition, object | undefined>> = {
+  const fields: Readonly<Record<keyof PodTemplateDefinition, object | undefined>> = {
     runsOnce: { restartPolicy: "Never" },
     hasServiceLinks: undefined,
     graceSeconds: {
@@ -161,14 +161,14 @@ function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["setting
       securityContext: POD_SECURITY_CONTEXT,
       terminationGracePeriodSeconds: graceSeconds,
     },
-    account,
+    serviceAccount,
     cluster: { imagePullSecrets: pullSecrets?.map(({ name }) => ({ name })) },
     affinity: { affinity },
     options: { nodeSelector, tolerations, priorityClassName, schedulerName, topologySpreadConstraints },
-    container: buildContainersAndVolumes(recipe, settings),
-    beside: undefined,
+    container: buildContainersAndVolumes(definition, settings),
+    sidecars: undefined,
   };
-  const named = Object.keys(recipe) as (keyof PodDefinition)[];
+  const named = Object.keys(definition) as (keyof PodTemplateDefinition)[];
   const all = named.flatMap((part) => Object.entries(fields[part] ?? {}));
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as unknown as V1PodSpec;
 }
@@ -176,17 +176,19 @@ function buildPodSpec(recipe: PodDefinition, settings: PodTemplateInput["setting
 type PodContents = Pick<V1PodSpec, "initContainers" | "containers" | "volumes">;
 
 function buildContainersAndVolumes(
-  recipe: PodDefinition,
+  definition: PodTemplateDefinition,
   settings: PodTemplateInput["settings"],
 ): PodContents {
-  const all = [recipe.container, ...(recipe.beside ?? [])].map((one) => ({
+  const all = [definition.container, ...(definition.sidecars ?? [])].map((one) => ({
     recipe: one,
     running:
-      "image" in one ? resolveThirdPartyRuntime(one) : resolveBundleRuntime(one, recipe.cluster, settings),
+      "image" in one
+        ? resolveThirdPartyRuntime(one)
+        : resolveBundleRuntime(one, definition.cluster, settings),
   }));
-  const installers = all.flatMap(({ running }) => running.installers);
+  const installers = all.flatMap(({ running }) => running.initContainers);
   const volumes = [
-    ...all.flatMap(({ running }) => running.folders),
+    ...all.flatMap(({ running }) => running.bundleVolumes),
     ...all.flatMap((one) => one.recipe.volumes),
   ];
   return {
@@ -198,43 +200,45 @@ function buildContainersAndVolumes(
 
 /** A container's image, command and code volumes. */
 interface ContainerRuntime extends Required<Pick<V1Container, "image" | "imagePullPolicy">> {
-  readonly started: Pick<V1Container, "command" | "args">;
-  readonly folders: readonly PodVolumes[];
+  readonly entrypoint: Pick<V1Container, "command" | "args">;
+  readonly bundleVolumes: readonly PodVolumes[];
 }
 
 const buildContainer = (
-  { name, env, ports, resources, probes, ending, volumes }: BaseContainerDefinition,
-  { image, imagePullPolicy, started, folders }: ContainerRuntime,
+  { name, env, ports, resources, probes, termination, volumes }: BaseContainerDefinition,
+  { image, imagePullPolicy, entrypoint, bundleVolumes }: ContainerRuntime,
 ): V1Container => ({
   name,
   image,
   imagePullPolicy,
-  ...started,
+  ...entrypoint,
   env,
   ...(ports && { ports }),
   resources,
   securityContext: CONTAINER_SECURITY_CONTEXT,
   ...probes,
-  ...ending,
-  volumeMounts: [...folders, ...volumes].flatMap(({ mounts }) => mounts),
+  ...termination,
+  volumeMounts: [...bundleVolumes, ...volumes].flatMap(({ mounts }) => mounts),
 });
 
 function resolveBundleRuntime(
-  { program, runsOn, resources }: BundleContainerDefinition,
+  { invocation, imageComponent, resources }: BundleContainerDefinition,
   cluster: DefaultedCluster | undefined,
   settings: PodTemplateInput["settings"],
-): ContainerRuntime & { readonly installers: V1Container[] } {
+): ContainerRuntime & { readonly initContainers: V1Container[] } {
   const { imagePullPolicy = "IfNotPresent" } = cluster?.spec ?? {};
   const { images } = settings;
-  const host = { ...settings, runsOn, resources, imagePullPolicy };
-  const { image, command, installers, folders } = planBundleDelivery(program, host);
+  const host = { ...settings, imageComponent, resources, imagePullPolicy };
+  const { image, command, initContainers, bundleVolumes } = planBundleDelivery(invocation, host);
   return {
-    image: image ?? (cluster ? resolveComponentImage(runsOn, cluster.spec, images) : images[runsOn]),
+    image:
+      image ??
+      (cluster ? resolveComponentImage(imageComponent, cluster.spec, images) : images[imageComponent]),
     // `spec.imagePullPolicy` does not apply to containers that run the Porpoise image.
-    imagePullPolicy: runsOn === "porpoise" ? "IfNotPresent" : imagePullPolicy,
-    started: { command },
-    installers,
-    folders,
+    imagePullPolicy: imageComponent === "porpoise" ? "IfNotPresent" : imagePullPolicy,
+    entrypoint: { command },
+    initContainers,
+    bundleVolumes,
   };
 }
 
@@ -242,12 +246,12 @@ const resolveThirdPartyRuntime = ({
   image,
   command,
   args,
-}: ThirdPartyContainerDefinition): ContainerRuntime & { readonly installers: V1Container[] } => ({
+}: ThirdPartyContainerDefinition): ContainerRuntime & { readonly initContainers: V1Container[] } => ({
   image,
   imagePullPolicy: "IfNotPresent",
-  installers: [],
-  folders: [],
-  started: { ...(command && { command: [...command] }), ...(args && { args: [...args] }) },
+  initContainers: [],
+  bundleVolumes: [],
+  entrypoint: { ...(command && { command: [...command] }), ...(args && { args: [...args] }) },
 });
 
 /** Exposes a pod field, such as `status.podIP`, as an environment variable. */

@@ -7,7 +7,7 @@ import type { Pod, StatefulSet } from "../../../../lib/kube/objects";
 import { evaluatePodResize } from "./podResize";
 
 const original = { requests: { cpu: "1", memory: "1Gi" } };
-const wanted = { requests: { ...original.requests, "ephemeral-storage": "1Gi" } };
+const desiredResources = { requests: { ...original.requests, "ephemeral-storage": "1Gi" } };
 const containers = [{ name: "mysql", resources: original }];
 const pod = {
   metadata: { uid: "1", annotations: { [ANNOTATION.revision]: "old" } },
@@ -17,12 +17,18 @@ const pod = {
 
 test.each([
   ["outdates the pod when it is first seen", original, {}, "old"],
-  ["still outdates the pod later", wanted, { [ANNOTATION.ephemeralStorageChanged]: "true" }, "old"],
-  ["restarts nothing if an earlier release left it unapplied", wanted, {}, "new"],
+  ["still outdates the pod later", desiredResources, { [ANNOTATION.ephemeralStorageChanged]: "true" }, "old"],
+  ["restarts nothing if an earlier release left it unapplied", desiredResources, {}, "new"],
 ])("a change of ephemeral storage %s", (_, resources, annotations, expected) => {
   const template = { spec: { containers: [{ name: "mysql", resources }] } };
-  const existing = { metadata: { annotations }, spec: { template } } as unknown as StatefulSet;
-  const state = evaluatePodResize({ pod, existing, wanted, revision: "new", revisionWith: () => "old" });
+  const statefulSet = { metadata: { annotations }, spec: { template } } as unknown as StatefulSet;
+  const state = evaluatePodResize({
+    pod,
+    statefulSet,
+    desiredResources,
+    revision: "new",
+    revisionWith: () => "old",
+  });
   expect(state.revision ?? "old").toBe(expected);
 });
 
@@ -47,16 +53,16 @@ test.each<[string, ContainerResources["limits"], ContainerResources]>([
     [ANNOTATION.revision]: revisionWith(specify("1")),
     [ANNOTATION.ephemeralStorageChanged]: "true",
   };
-  const { sizing } = evaluatePodResize({
+  const { pendingResize } = evaluatePodResize({
     pod: {
       metadata: { uid: "1", annotations },
       spec: { containers: mutated },
       status: { containerStatuses: mutated },
     } as unknown as Pod,
-    existing: undefined,
-    wanted: specify("2") as V1ResourceRequirements,
+    statefulSet: undefined,
+    desiredResources: specify("2") as V1ResourceRequirements,
     revision: revisionWith(specify("2")),
     revisionWith,
   });
-  expect(sizing?.to).toEqual(mutate("2"));
+  expect(pendingResize?.desired).toEqual(mutate("2"));
 });

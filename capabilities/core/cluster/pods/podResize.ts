@@ -34,30 +34,30 @@ export interface PodResizeRecord {
 
 /** A resize from `has` to `to` that is due or in progress. */
 export interface PendingPodResize {
-  readonly has: ContainerResources;
-  readonly to: V1ResourceRequirements;
+  readonly actual: ContainerResources;
+  readonly desired: V1ResourceRequirements;
   /** The pod's spec already requests the new size. */
-  readonly isAsked: boolean;
+  readonly isRequested: boolean;
   /** The pod's resize condition. */
-  readonly said: { readonly reason: string; readonly message: string } | undefined;
-  readonly note: PodResizeRecord | undefined;
-  readonly made: ContainerResources;
+  readonly condition: { readonly reason: string; readonly message: string } | undefined;
+  readonly record: PodResizeRecord | undefined;
+  readonly original: ContainerResources;
 }
 
 export interface PodResizeState {
   /** Overrides the pod's revision annotation. */
   readonly revision?: string;
-  readonly sizing?: PendingPodResize;
+  readonly pendingResize?: PendingPodResize;
   /** Why the pod must be restarted instead. */
-  readonly resizeFailed?: string;
+  readonly resizeFailure?: string;
 }
 
 interface ResizeInput {
   readonly pod: Pod | undefined;
-  readonly existing: StatefulSet | undefined;
+  readonly statefulSet: StatefulSet | undefined;
   /** The desired revision. */
   readonly revision: string;
-  readonly wanted: V1ResourceRequirements;
+  readonly desiredResources: V1ResourceRequirements;
   /** Computes the revision that the spec would have with these resources. */
   revisionWith(resources: ContainerResources): string;
 }
@@ -78,51 +78,61 @@ function readPodResizeRecord(
   uid: string | undefined,
 ): PodResizeRecord | undefined {
   try {
-    const note = JSON.parse(holder?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as PodResizeRecord;
-    return uid !== undefined && note.pod === uid ? note : undefined;
+    const record = JSON.parse(holder?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as PodResizeRecord;
+    return uid !== undefined && record.pod === uid ? record : undefined;
   } catch {
     return undefined;
   }
 }
 
 export function evaluatePodResize(input: ResizeInput): PodResizeState {
-  const { pod, existing, revision } = input;
-  const own = pod && getPodRevision(pod);
-  if (!pod || own === undefined) return {};
+  const { pod, statefulSet, revision } = input;
+  const originalRevision = pod && getPodRevision(pod);
+  if (!pod || originalRevision === undefined) return {};
   // The pod has a copy if its StatefulSet was recreated (storage/template.ts).
-  const note = readPodResizeRecord(existing, pod.metadata.uid) ?? readPodResizeRecord(pod, pod.metadata.uid);
-  return own === revision && !note ? {} : evaluateChangedPod(input, { pod, own, note });
+  const record =
+    readPodResizeRecord(statefulSet, pod.metadata.uid) ?? readPodResizeRecord(pod, pod.metadata.uid);
+  return originalRevision === revision && !record
+    ? {}
+    : evaluateChangedPod(input, { pod, originalRevision, resizeRecord: record });
 }
 
 interface ObservedPod {
   readonly pod: Pod;
   /** The revision that the pod was created with. */
-  readonly own: string;
-  readonly note: PodResizeRecord | undefined;
+  readonly originalRevision: string;
+  readonly resizeRecord: PodResizeRecord | undefined;
 }
 
-function evaluateChangedPod(input: ResizeInput, { pod, own, note }: ObservedPod): PodResizeState {
+function evaluateChangedPod(
+  input: ResizeInput,
+  { pod, originalRevision, resizeRecord: record }: ObservedPod,
+): PodResizeState {
   const { revision } = input;
-  const asked = getRequestedPodResources(pod);
-  const made = note?.made ?? asked;
+  const requested = getRequestedPodResources(pod);
+  const original = record?.made ?? requested;
   // No candidate matches if anything other than the resources has changed.
-  const specified = made && listCandidateSpecs(made).find((one) => input.revisionWith(one) === own);
-  if (!asked || !specified || needsRestartForDisk(input, pod, specified)) return {};
-  const to = computeDesiredResources(input.wanted, made, specified);
-  if (note?.done === true && note.revision === revision) return { revision };
-  const has = withEphemeralStorage(getActualPodResources(pod), asked);
+  const specified =
+    original && listCandidateSpecs(original).find((one) => input.revisionWith(one) === originalRevision);
+  if (!requested || !specified || needsRestartForDisk(input, pod, specified)) return {};
+  const desired = computeDesiredResources(input.desiredResources, original, specified);
+  if (record?.done === true && record.revision === revision) return { revision };
+  const actual = withEphemeralStorage(getActualPodResources(pod), requested);
   // A resized pod must not be restarted just because its kubelet briefly reports no resources.
-  if (!has) return note ? { revision } : {};
-  const sizing = {
-    has,
-    to,
-    made,
-    isAsked: hasSameCpuAndMemory(asked, to),
-    said: findResizeCondition(pod),
-    note,
+  if (!actual) return record ? { revision } : {};
+  const pendingResize = {
+    actual,
+    desired,
+    original,
+    isRequested: hasSameCpuAndMemory(requested, desired),
+    condition: findResizeCondition(pod),
+    record,
   };
-  if (isPodResizeComplete(sizing)) return { revision, ...(note && { sizing }) };
-  return { revision: markOutdated(own, revision), ...chooseResizeMethod(sizing, revision) };
+  if (isPodResizeComplete(pendingResize)) return { revision, ...(record && { pendingResize }) };
+  return {
+    revision: markOutdated(originalRevision, revision),
+    ...chooseResizeMethod(pendingResize, revision),
+  };
 }
 
 const EPHEMERAL_STORAGE = "ephemeral-storage";
@@ -158,13 +168,13 @@ export const hasIgnoredDiskChange = (set: StatefulSet, pod: Pod): boolean =>
  * StatefulSet was recreated (storage/template.ts).
  */
 const needsRestartForDisk = (
-  { existing, wanted }: ResizeInput,
+  { statefulSet, desiredResources }: ResizeInput,
   pod: Pod,
   specified: ContainerResources,
 ): boolean =>
-  describeDisk(specified) !== describeDisk(wanted) &&
-  describeDisk(getRequestedPodResources(pod)) !== describeDisk(wanted) &&
-  (hasSeenDiskChange(existing, wanted) ||
+  describeDisk(specified) !== describeDisk(desiredResources) &&
+  describeDisk(getRequestedPodResources(pod)) !== describeDisk(desiredResources) &&
+  (hasSeenDiskChange(statefulSet, desiredResources) ||
     pod.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined);
 
 /** Ephemeral storage cannot be resized and may be missing from the status, so it is taken from the spec. */
@@ -179,19 +189,19 @@ function withEphemeralStorage(
   };
 }
 
-export const isPodResizeComplete = ({ has, to, isAsked }: PendingPodResize): boolean =>
-  isAsked && hasSameCpuAndMemory(has, to);
+export const isPodResizeComplete = ({ actual, desired, isRequested }: PendingPodResize): boolean =>
+  isRequested && hasSameCpuAndMemory(actual, desired);
 
 const getPodRevision = ({ metadata }: Pod): string | undefined => metadata.annotations?.[ANNOTATION.revision];
 
 /** Resizes in place, unless Kubernetes does not support the change or an attempt has failed. */
 function chooseResizeMethod(
-  sizing: PendingPodResize,
+  pendingResize: PendingPodResize,
   revision: string,
-): Pick<PodResizeState, "sizing" | "resizeFailed"> {
-  const { has, to, note } = sizing;
-  if (note?.revision === revision && note.failed !== undefined) return { resizeFailed: note.failed };
-  return canResizeInPlace(has, to) ? { sizing } : {};
+): Pick<PodResizeState, "pendingResize" | "resizeFailure"> {
+  const { actual, desired, record } = pendingResize;
+  if (record?.revision === revision && record.failed !== undefined) return { resizeFailure: record.failed };
+  return canResizeInPlace(actual, desired) ? { pendingResize } : {};
 }
 
 /**
@@ -223,11 +233,11 @@ function listCandidateSpecs({ requests, limits }: ContainerResources): readonly 
 /** Returns the desired resources together with the values that were added to the pod, which a resize must keep. */
 function computeDesiredResources(
   wanted: V1ResourceRequirements,
-  made: ContainerResources,
+  original: ContainerResources,
   specified: ContainerResources,
 ): V1ResourceRequirements {
   const getAdded = (part: keyof ContainerResources) =>
-    omitAmounts(made[part], Object.keys(specified[part] ?? {}));
+    omitAmounts(original[part], Object.keys(specified[part] ?? {}));
   const limits = { ...getAdded("limits"), ...wanted.limits };
   const disk = wanted.limits?.[EPHEMERAL_STORAGE];
   const requests = {
@@ -241,7 +251,7 @@ function computeDesiredResources(
 /** Since Kubernetes 1.33, these pod conditions indicate an incomplete resize. */
 const RESIZE_CONDITIONS = ["PodResizePending", "PodResizeInProgress"];
 
-function findResizeCondition({ status }: Pod): PendingPodResize["said"] {
+function findResizeCondition({ status }: Pod): PendingPodResize["condition"] {
   const found = status?.conditions?.find(
     (condition) => RESIZE_CONDITIONS.includes(condition.type) && condition.status === "True",
   );
@@ -250,6 +260,6 @@ function findResizeCondition({ status }: Pod): PendingPodResize["said"] {
 
 /** Returns the memory that mysqld can rely on. For a container that is shrinking, this is the future size. */
 export function getUsableMemoryBytes(sizing: PendingPodResize | undefined, presentBytes: number): number {
-  const then = sizing && getContainerMemoryBytes(sizing.to);
-  return then === undefined ? presentBytes : Math.min(then, presentBytes);
+  const futureBytes = sizing && getContainerMemoryBytes(sizing.desired);
+  return futureBytes === undefined ? presentBytes : Math.min(futureBytes, presentBytes);
 }

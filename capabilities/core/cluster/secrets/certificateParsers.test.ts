@@ -23,7 +23,7 @@ test("both parsers agree on the certificates that Porpoise issues", async () => 
   const authority = await createAuthority();
   for (const { certificate } of [authority, await issueCertificate(authority, REQUEST)]) {
     const expected = await parseAnyCertificate(certificate, authority.certificate);
-    expect(expected?.trusted).toBe(true);
+    expect(expected?.isTrusted).toBe(true);
     expect(parsePlainCertificate(certificate, authority.certificate)).toEqual(expected);
   }
 });
@@ -36,12 +36,12 @@ test.each<[string, Partial<LeafCertificateRequest>]>([
   const authority = await createAuthority();
   const { certificate } = await issueCertificate(authority, { ...REQUEST, ...change });
   expect(parsePlainCertificate(certificate, authority.certificate)).toBeUndefined();
-  expect(await inspectCertificate(certificate, authority.certificate)).toMatchObject({ trusted: true });
+  expect(await inspectCertificate(certificate, authority.certificate)).toMatchObject({ isTrusted: true });
 });
 
 test("does not trust a certificate from another CA with the same name", async () => {
   const { certificate } = await issueCertificate(await createAuthority(), REQUEST);
   expect(await inspectCertificate(certificate, (await createAuthority()).certificate)).toMatchObject({
-    trusted: false,
+    isTrusted: false,
   });
 });

@@ -32,14 +32,14 @@ export const MISSING_KEY_IDENTIFIERS = "without key identifiers";
 
 /** Returns undefined if the certificate does not need to be renewed. */
 export function findCertificateRenewalReason(
-  facts: CertificateInfo | undefined,
+  info: CertificateInfo | undefined,
   requiredNames: readonly string[],
   { now, renewBeforeMs }: { readonly now: Date; readonly renewBeforeMs: number },
 ): "missing" | "untrusted" | "expiring" | "names" | typeof MISSING_KEY_IDENTIFIERS | undefined {
-  if (!facts) return "missing";
-  if (!facts.trusted) return "untrusted";
-  if (facts.notAfter.getTime() - now.getTime() < renewBeforeMs) return "expiring";
-  const known = new Set(facts.names);
+  if (!info) return "missing";
+  if (!info.isTrusted) return "untrusted";
+  if (info.notAfter.getTime() - now.getTime() < renewBeforeMs) return "expiring";
+  const known = new Set(info.subjectAltNames);
   if (!requiredNames.every((name) => known.has(name))) return "names";
-  return facts.identified ? undefined : MISSING_KEY_IDENTIFIERS;
+  return info.hasKeyIdentifiers ? undefined : MISSING_KEY_IDENTIFIERS;
 }

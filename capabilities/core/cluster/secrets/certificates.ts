@@ -173,11 +173,11 @@ export interface CertificateInfo {
   readonly notBefore: Date;
   readonly notAfter: Date;
   /** The DNS names and IP addresses that the certificate is valid for. */
-  readonly names: readonly string[];
+  readonly subjectAltNames: readonly string[];
   /** The certificate is signed by the CA that it was checked against. */
-  readonly trusted: boolean;
+  readonly isTrusted: boolean;
   /** The certificate has subject and authority key identifiers, which strict clients require. */
-  readonly identified: boolean;
+  readonly hasKeyIdentifiers: boolean;
 }
 
 /**
@@ -193,17 +193,17 @@ export async function inspectCertificate(
   authorityPem: string,
 ): Promise<CertificateInfo | undefined> {
   const key = createHash("sha256").update(`${pem}\0${authorityPem}`).digest("hex");
-  const facts =
+  const info =
     certificateCache.get(key) ??
     parsePlainCertificate(pem, authorityPem) ??
     (await parseAnyCertificate(pem, authorityPem));
-  if (facts === undefined) return undefined;
+  if (info === undefined) return undefined;
   certificateCache.delete(key);
-  certificateCache.set(key, facts);
+  certificateCache.set(key, info);
   const [oldest] = certificateCache.keys();
   if (certificateCache.size > MAX_CACHED_CERTIFICATES && oldest !== undefined)
     certificateCache.delete(oldest);
-  return facts;
+  return info;
 }
 
 /** A name that consists of a common name without characters that need escaping. */
@@ -222,10 +222,10 @@ export function parsePlainCertificate(pem: string, authorityPem: string): Certif
     const authority = pem === authorityPem ? leaf : new NativeCertificate(authorityPem);
     const { subject, issuer, raw, validFrom, validTo } = leaf;
     const entries = leaf.subjectAltName?.split(", ") ?? [];
-    const names = entries.flatMap((entry) => PLAIN_ALTERNATIVE_NAME.exec(entry)?.[1] ?? []);
+    const subjectAltNames = entries.flatMap((entry) => PLAIN_ALTERNATIVE_NAME.exec(entry)?.[1] ?? []);
     const isPlain =
       [subject, issuer].every((name) => PLAIN_NAME.test(name)) &&
-      names.length === entries.length &&
+      subjectAltNames.length === entries.length &&
       KEY_IDENTIFIER_HEADERS.every((header) => raw.includes(header, 0, "hex"));
     if (!isPlain || !leaf.verify(authority.publicKey)) return undefined;
     return {
@@ -233,9 +233,9 @@ export function parsePlainCertificate(pem: string, authorityPem: string): Certif
       issuer,
       notBefore: new Date(validFrom),
       notAfter: new Date(validTo),
-      names,
-      trusted: true,
-      identified: true,
+      subjectAltNames,
+      isTrusted: true,
+      hasKeyIdentifiers: true,
     };
   } catch {
     return undefined;
@@ -249,7 +249,7 @@ export async function parseAnyCertificate(
   try {
     const leaf = new X509Certificate(pem);
     const names = leaf.getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];
-    const trusted = await leaf.verify({
+    const isTrusted = await leaf.verify({
       publicKey: new X509Certificate(authorityPem).publicKey,
       signatureOnly: true,
     });
@@ -258,9 +258,9 @@ export async function parseAnyCertificate(
       issuer: leaf.issuer,
       notBefore: leaf.notBefore,
       notAfter: leaf.notAfter,
-      names: names.filter(({ type }) => type === "dns" || type === "ip").map(({ value }) => value),
-      trusted,
-      identified: hasBothKeyIdentifiers(leaf),
+      subjectAltNames: names.filter(({ type }) => type === "dns" || type === "ip").map(({ value }) => value),
+      isTrusted,
+      hasKeyIdentifiers: hasBothKeyIdentifiers(leaf),
     };
   } catch {
     return undefined;

@@ -22,14 +22,14 @@ const SECOND = { uid: "uid-2", creationTimestamp: "2026-11-22T00:00:00Z" };
 
 let kube: FakeKube;
 let agents: FakeAgents;
-let ports: ReconcileDependencies;
+let dependencies: ReconcileDependencies;
 let nowMs: number;
 
 beforeEach(() => {
   kube = new FakeKube();
   agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
-  ports = createFakeControllerDependencies(kube, agents, () => nowMs);
+  dependencies = createFakeControllerDependencies(kube, agents, () => nowMs);
 });
 
 const cluster = () => kube.find<MySQLCluster>(CLUSTER);
@@ -50,15 +50,15 @@ const message = (type: string) => cluster()?.status?.conditions?.find((one) => o
 function startPods(primary?: string): void {
   const labels = (name: string) => ({ "porpoise.dev/cluster": "shop", "porpoise.dev/instance": name });
   for (const { metadata } of kube.all("StatefulSet")) {
-    const place = { namespace: "retail", labels: { ...labels(metadata.name), ...metadata.labels } };
+    const location = { namespace: "retail", labels: { ...labels(metadata.name), ...metadata.labels } };
     const status = { phase: "Running", podIP: "10.0.0.1" };
     const pod = {
-      ...place,
+      ...location,
       name: `${metadata.name}-0`,
       uid: `pod-${metadata.name}-${cluster()?.metadata.uid}`,
     };
     kube.put({ apiVersion: "v1", kind: "Pod", metadata: pod, status } as never);
-    const claim = { ...place, name: `data-${metadata.name}-0` };
+    const claim = { ...location, name: `data-${metadata.name}-0` };
     kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim });
     const role = metadata.name === primary ? "primary" : "replica";
     agents.members.set(
@@ -70,18 +70,18 @@ function startPods(primary?: string): void {
 
 async function createCluster(spec: MySQLCluster["spec"] = {}): Promise<void> {
   kube.put(buildSampleCluster(spec));
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   startPods("shop-0");
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
 }
 
 /** Simulates `kubectl delete`, including garbage collection. */
 async function deleteCluster(): Promise<void> {
   const { metadata } = cluster()!;
   kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()).toBeUndefined();
   for (const [key, object] of kube.objects)
     if (object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid)) kube.objects.delete(key);
@@ -101,13 +101,13 @@ describe("a cluster recreated over retained volumes", () => {
     expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
 
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(lastEvent()).toContain(
       `Reusing cluster ID ${id} and the retained volumes of shop-0, shop-1, shop-2.`,
     );
     expect(cluster()?.status?.phase).toBe("Creating");
     startPods();
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(cluster()?.status?.phase).toBe("Creating");
     expect(getClusterId()).toBe(id);
     expect(passwords()).toEqual(before);
@@ -122,7 +122,7 @@ describe("a cluster recreated over retained volumes", () => {
     const former = decodeSecretValue(secret("shop-ca"), "ca.crt");
     await deleteCluster();
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     const authority = decodeSecretValue(secret("shop-ca"), "ca.crt");
     expect(authority).not.toBe(former);
     expect(decodeSecretValue(secret("shop-app"), "ca.crt")).toBe(authority);
@@ -134,7 +134,7 @@ describe("a cluster recreated over retained volumes", () => {
     await deleteCluster();
     removeVolume("shop-1");
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(getClusterId()).toBe(id);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
     expect(lastEvent()).toContain(
@@ -148,7 +148,7 @@ describe("a cluster recreated over retained volumes", () => {
     await deleteCluster();
     ["shop-0", "shop-1", "shop-2"].forEach(removeVolume);
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(getClusterId()).not.toBe(id);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined();
     expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: getClusterId() });
@@ -157,7 +157,7 @@ describe("a cluster recreated over retained volumes", () => {
       `No volumes of the previous cluster ${id} remain, so only its passwords are reused.`,
     );
     startPods();
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(intents().map(({ initialised }) => initialised)).toEqual([false, false, false]);
   });
 
@@ -168,29 +168,29 @@ describe("a cluster recreated over retained volumes", () => {
     for (const claim of kube.all("PersistentVolumeClaim"))
       kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(getClusterId()).not.toBe(id);
   });
 
   test("can still be bootstrapped if it never had a primary", async () => {
     kube.put(buildSampleCluster());
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     startPods();
     const id = getClusterId();
     await deleteCluster();
     expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: id, [INITIALISED]: "false" });
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect([getClusterId(), cluster()?.metadata.annotations?.[INITIALISED]]).toEqual([id, undefined]);
   });
 
   test("is assumed to hold data if the previous finalizer was removed by force", async () => {
     kube.put(buildSampleCluster());
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     startPods("shop-0");
     kube.objects.delete(CLUSTER);
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
   });
 
@@ -201,7 +201,7 @@ describe("a cluster recreated over retained volumes", () => {
     const kept = secret("shop-system")!;
     kube.put({ ...kept, metadata: { ...kept.metadata, labels: undefined } });
     kube.put(buildSampleCluster({}, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(getClusterId()).toBe(id);
   });
 });
@@ -219,10 +219,10 @@ describe("Secret ownership under the deletion policy", () => {
     expect(owners()).toEqual([[], [], []]);
     const { uid = "" } = cluster()!.metadata;
     edit("delete");
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(owners()).toEqual([[uid], [uid], [uid]]);
     edit("retain");
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(owners()).toEqual([[], [], []]);
   });
 
@@ -232,9 +232,9 @@ describe("Secret ownership under the deletion policy", () => {
     const root = secret("shop-root")!;
     kube.put({ ...root, metadata: { ...root.metadata, ownerReferences: [other] } });
     edit("delete");
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     edit("retain");
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     expect(secret("shop-root")?.metadata.ownerReferences).toEqual([other]);
   });
 
@@ -248,7 +248,7 @@ describe("Secret ownership under the deletion policy", () => {
     edit("retain");
     const { metadata } = cluster()!;
     kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
-    expect(await reconcileCluster(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
+    expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(kube.find("StatefulSet retail/shop-0")).toMatchObject({
       spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
     });
@@ -262,7 +262,7 @@ describe("Secret ownership under the deletion policy", () => {
     await createCluster();
     await deleteCluster();
     kube.put(buildSampleCluster({ deletion: { volumes: "delete" } }, SECOND));
-    await reconcileCluster(ports, KEY);
+    await reconcileCluster(dependencies, KEY);
     await deleteCluster();
     expect([...kube.objects.keys()].filter((key) => !key.startsWith("Event "))).toEqual([]);
   });
@@ -270,10 +270,10 @@ describe("Secret ownership under the deletion policy", () => {
 
 test("reports volumes of another cluster with a remedy, and ignores their members' state", async () => {
   kube.put(buildSampleCluster());
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   startPods("shop-0");
   for (const [name, known] of agents.members) agents.members.set(name, { ...known, clusterId: "old-id" });
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   const ready = cluster()?.status?.conditions?.find(({ type }) => type === "Ready");
   expect(ready).toMatchObject({ status: "False", reason: "ForeignVolumes" });
   expect(message("Stalled")).toBe(
@@ -283,18 +283,18 @@ test("reports volumes of another cluster with a remedy, and ignores their member
       "Otherwise, delete the volumes and their pods.",
   );
   expect(cluster()?.status?.phase).toBe("Failed");
-  await reconcileCluster(ports, KEY);
+  await reconcileCluster(dependencies, KEY);
   expect(cluster()?.status?.phase).toBe("Failed");
   expect(cluster()?.status?.term).toBeUndefined();
   expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined(); // New volumes can be bootstrapped.
 });
 
 test.each([
-  { what: "the intent of an earlier object", held: { epoch: 1, generation: 9 }, behind: true },
-  { what: "an older generation", held: { epoch: 2, generation: 2 }, behind: true },
-  { what: "no intent", held: { generation: 0 }, behind: true },
-  { what: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
-  { what: "the current intent without an epoch", held: { generation: 3 }, behind: false },
+  { description: "the intent of an earlier object", held: { epoch: 1, generation: 9 }, behind: true },
+  { description: "an older generation", held: { epoch: 2, generation: 2 }, behind: true },
+  { description: "no intent", held: { generation: 0 }, behind: true },
+  { description: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
+  { description: "the current intent without an epoch", held: { generation: 3 }, behind: false },
 ])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
   expect(hasOutdatedIntent(held, { epoch: 2, generation: 3 })).toBe(behind);
 });

@@ -26,7 +26,8 @@ export const SECRET_PERMISSION: RbacPermission = {
   apiVersion: "v1",
   kinds: ["Secret"],
   verbs: MANAGED_RESOURCE_VERBS,
-  why: "stores each cluster's passwords and certificates, and deletes them with its data. If this is too broad, [restrict the ServiceAccount](security.md#restricting-the-controllers-serviceaccount)",
+  reason:
+    "stores each cluster's passwords and certificates, and deletes them with its data. If this is too broad, [restrict the ServiceAccount](security.md#restricting-the-controllers-serviceaccount)",
 };
 
 /**
@@ -42,7 +43,7 @@ export async function readClusterSecrets(
 ): Promise<ReadonlyMap<string, Secret>> {
   const kind = { apiVersion: "v1", kind: "Secret", namespace };
   const labels = { [LABEL.cluster]: name };
-  const labelled = await kube.list<Secret>({ ...kind, labels, most: MAX_LISTED_SECRETS });
+  const labelled = await kube.list<Secret>({ ...kind, labels, maxItems: MAX_LISTED_SECRETS });
   const own = listClusterSecretNames(name);
   const listed = labelled.filter(({ metadata }) => own.includes(metadata.name));
   const left = own.filter((one) => !listed.some(({ metadata }) => metadata.name === one));
@@ -110,8 +111,8 @@ export async function ensureSecret(
   // it first avoids a failed create on every reconcile.
   const known = initialised ? await read() : undefined;
   if (known) return known;
-  const made = buildSecret(context, name, await values(), annotations);
-  if (await kube.create(made)) return made;
+  const newSecret = buildSecret(context, name, await values(), annotations);
+  if (await kube.create(newSecret)) return newSecret;
   const stored = await read();
   if (!stored) throw new Error(`Secret ${namespace}/${name} was deleted before it could be read; retrying`);
   return stored;

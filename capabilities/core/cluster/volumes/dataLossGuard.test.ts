@@ -12,7 +12,7 @@ const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance =>
   name,
   kind: "voter",
   group: "",
-  wanted: true,
+  isInSpec: true,
   pod,
   volumeDeleted: true,
   member: name === "shop-0" ? buildSampleMemberStatus(name, leads) : buildSampleMemberStatus(name),
@@ -38,16 +38,16 @@ test.each<
   [
     "keeps the pod that holds the pre-restore data",
     "shop-1",
-    [led, { name: "back", keptOn: "shop-1" }],
+    [led, { name: "back", preRestoreDataOn: "shop-1" }],
     "MySQLRestore back to be concluded",
   ],
   [
     "allows deleting the pod if another instance holds the pre-restore data",
     "shop-1",
-    [led, { name: "back", keptOn: "shop-2" }],
+    [led, { name: "back", preRestoreDataOn: "shop-2" }],
   ],
-])("%s", (_, name, others, why) => {
+])("%s", (_, name, others, reason) => {
   const found = findPodDeletionBlocker(named(name), ...others);
-  if (why === undefined) expect(found).toBeUndefined();
-  else expect(found).toMatch(new RegExp(`^${why}`));
+  if (reason === undefined) expect(found).toBeUndefined();
+  else expect(found).toMatch(new RegExp(`^${reason}`));
 });

@@ -9,23 +9,25 @@ import type { ClusterMembers } from "../members/members";
 
 /** Returns a `waitsFor` phrase, or undefined if the pod can be deleted. */
 export function findPodDeletionBlocker(
-  instance: Pick<ObservedInstance, "name" | "kind" | "member" | "volumeDeleted" | "dataInPod">,
+  instance: Pick<ObservedInstance, "name" | "kind" | "member" | "volumeDeleted" | "usesEmptyDir">,
   members: ClusterMembers,
   /** A restore that has not been concluded, and the instance that holds the pre-restore data. */
-  exchange?: { readonly name: string; readonly keptOn?: string },
+  exchange?: { readonly name: string; readonly preRestoreDataOn?: string },
 ): string | undefined {
-  const { name, volumeDeleted, dataInPod } = instance;
-  if (volumeDeleted !== true && dataInPod !== true) return undefined;
-  if (exchange?.keptOn === name)
+  const { name, volumeDeleted, usesEmptyDir } = instance;
+  if (volumeDeleted !== true && usesEmptyDir !== true) return undefined;
+  if (exchange?.preRestoreDataOn === name)
     return `MySQLRestore ${exchange.name} to be concluded, because the pre-restore data is on the volume of ${name}, which is marked for deletion`;
-  if (dataInPod && !isReplaceable(instance, members))
+  if (usesEmptyDir && !isReplaceable(instance, members))
     return `manual intervention: ${name} stores its data in an emptyDir volume, and no other instance could restore it. Set spec.instances: 3 until the change is complete`;
-  const why = dataInPod ? "whose data is in an emptyDir volume" : "whose volume will be deleted with its pod";
-  if (members.leader === undefined) return `a primary to be elected before restarting ${name}, ${why}`;
-  if (members.leader.name === name) return `a switchover away from ${name}, ${why}`;
+  const reason = usesEmptyDir
+    ? "whose data is in an emptyDir volume"
+    : "whose volume will be deleted with its pod";
+  if (members.leader === undefined) return `a primary to be elected before restarting ${name}, ${reason}`;
+  if (members.leader.name === name) return `a switchover away from ${name}, ${reason}`;
   return members.canTolerateLossOf(instance)
     ? undefined
-    : `enough healthy voters to keep quorum without ${name}, ${why}`;
+    : `enough healthy voters to keep quorum without ${name}, ${reason}`;
 }
 
 /** Counts the voters in the spec, because the live count drops briefly while one is unavailable. */

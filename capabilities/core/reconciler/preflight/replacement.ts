@@ -13,7 +13,7 @@ export interface Replacement {
 }
 
 /** Why a replacement pod would not run. */
-export interface Obstacle {
+export interface PreflightBlocker {
   /** The path below `spec`, or below the pool, witness or override that sets it. */
   readonly field: string;
   readonly cause: string;

@@ -10,16 +10,16 @@ import {
   getAllocatedSpec,
   sumResource,
   toNanos,
-  type Obstacle,
+  type PreflightBlocker,
   type PodWithSpec,
   type Replacement,
 } from "../../reconciler/preflight/replacement";
 import { matchesRequirement } from "./selectors";
 
-interface Admission {
+interface PodDryRunResult {
   /** The pod with its defaults and mutations, if the dry run succeeded. */
-  readonly admitted?: PodWithSpec;
-  readonly obstacle?: Obstacle;
+  readonly admittedPod?: PodWithSpec;
+  readonly blocker?: PreflightBlocker;
   /** Only a quota objected, which is the last admission step. It counted both the old pod and the new one. */
   readonly exceedsQuota?: true;
 }
@@ -35,9 +35,9 @@ const FIELD_BY_SUBJECT: Partial<Record<PodRejection["subject"], string>> = {
 export async function dryRunPod(
   { kube, log }: Pick<ReconcileContext, "kube" | "log">,
   pod: PodWithSpec,
-): Promise<Admission> {
+): Promise<PodDryRunResult> {
   try {
-    return { admitted: await kube.dryRunCreate(pod) };
+    return { admittedPod: await kube.dryRunCreate(pod) };
   } catch (error) {
     const rejection = classifyPodRejection(error);
     if (!rejection) throw error;
@@ -49,7 +49,7 @@ export async function dryRunPod(
     }
     const field = FIELD_BY_SUBJECT[subject] ?? "pod";
     return {
-      obstacle: { field, cause: `the API server rejects the pod: ${message}`, remedy: "Fix the cause" },
+      blocker: { field, cause: `the API server rejects the pod: ${message}`, remedy: "Fix the cause" },
     };
   }
 }
@@ -79,7 +79,7 @@ export async function dryRunWorkload<T extends KubeObject>(
 export function findExceededQuota(
   quotas: readonly ResourceQuota[],
   { current, next }: Replacement,
-): Obstacle | undefined {
+): PreflightBlocker | undefined {
   // A quota charges for a pending resize, unless the node has declared it infeasible.
   const charged =
     findPendingResize(current)?.reason === "Infeasible" ? getAllocatedSpec(current) : current.spec;

@@ -11,7 +11,7 @@ import { dryRunPod, findExceededQuota } from "./admission";
 import type { Mismatch } from "./nodeFit";
 import { findMissingReference } from "./references";
 import type {
-  Obstacle,
+  PreflightBlocker,
   PodWithSpec,
   PreflightHold,
   Replacement,
@@ -42,7 +42,7 @@ export async function checkReplacement(
   const { kube, namespace, cluster } = context;
   const { name } = instance;
   if (cluster.spec.update.preflight === "none" || !isRunningMysql(instance)) return undefined;
-  if (instance.target?.pendingSet) return getTemplateHold(context, instance);
+  if (instance.target?.pendingUpdate) return getTemplateHold(context, instance);
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
   const replacedClaims = replacesVolume ? [resourceNames.dataVolume(name)] : [];
   return checkStatefulSet(context, instance, { set, replacedClaims });
@@ -119,7 +119,7 @@ function findOptionChange(
   { cluster }: ReconcileContext,
   { kind, pod, target }: ObservedInstance,
 ): OptionChange | undefined {
-  const [current, next] = [pod?.startedWith, target?.options];
+  const [current, next] = [pod?.startupOptions, target?.options];
   if (cluster.spec.instances > 1 || kind !== "voter" || !current || !next) return undefined;
   return listOptionsNeedingRestart(current, next).length > 0 ? { current, next } : undefined;
 }
@@ -150,14 +150,14 @@ function withClaims(pod: PodWithSpec, set: StatefulSet): PodWithSpec {
   return { ...pod, spec: { ...pod.spec, volumes: [...claimed, ...(pod.spec.volumes ?? [])] } };
 }
 
-type CheckResult = Obstacle | "running" | undefined;
+type CheckResult = PreflightBlocker | "running" | undefined;
 
 async function runChecks(context: ReconcileContext, request: CheckRequest): Promise<CheckResult> {
   const { kube, namespace, cluster } = context;
-  const { admitted = request.next, obstacle, exceedsQuota } = await dryRunPod(context, request.next);
-  if (obstacle) return obstacle;
-  const replacement = { current: request.current, next: admitted };
-  const claims = (admitted.spec.volumes ?? [])
+  const { admittedPod = request.next, blocker, exceedsQuota } = await dryRunPod(context, request.next);
+  if (blocker) return blocker;
+  const replacement = { current: request.current, next: admittedPod };
+  const claims = (admittedPod.spec.volumes ?? [])
     .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
     .filter((claim) => !request.replacedClaims?.includes(claim));
   const scheduling =
@@ -192,7 +192,7 @@ async function checkStartup(
   return typeof result === "object" || result === "running" ? result : undefined;
 }
 
-const withSchedulingRemedy = (mismatch: Mismatch): Obstacle => ({
+const withSchedulingRemedy = (mismatch: Mismatch): PreflightBlocker => ({
   ...mismatch,
   remedy: "Provide such a node, set spec.update.preflight to autoscaler if one is created on demand",
 });

@@ -10,15 +10,15 @@ import {
   listContainers,
   sumResource,
   toNanos,
-  type Obstacle,
+  type PreflightBlocker,
   type PodWithSpec,
 } from "../../reconciler/preflight/replacement";
 import { isTolerated, matchesLabels, matchesNode } from "./selectors";
 
 export type KubeNode = TypedKubeObject<V1Node>;
-export type Mismatch = Omit<Obstacle, "remedy">;
+export type Mismatch = Omit<PreflightBlocker, "remedy">;
 
-export interface Placement {
+export interface PodPlacementInput {
   readonly pod: PodWithSpec;
   readonly nodes: readonly KubeNode[];
   /** The other active pods in the namespace. */
@@ -27,7 +27,7 @@ export interface Placement {
   readonly volumes: readonly { readonly claim: string; readonly affinity?: V1NodeSelector }[];
 }
 
-interface Filter {
+interface NodeFilter {
   readonly field: string;
   /** Completes "no node …". */
   readonly requirement: string;
@@ -44,7 +44,7 @@ export const isNodeReady = (node: KubeNode): boolean =>
   (findReadyCondition(node)?.status ?? "True") === "True";
 
 /** Returns the suitable nodes regardless of their load, or the requirement that excludes the last of them. */
-export function filterNodes(placement: Placement): KubeNode[] | Mismatch {
+export function filterNodes(placement: PodPlacementInput): KubeNode[] | Mismatch {
   let remaining = [...placement.nodes];
   const restrictions: string[] = [];
   for (const { field, requirement, accepts } of listFilters(placement)) {
@@ -59,11 +59,11 @@ export function filterNodes(placement: Placement): KubeNode[] | Mismatch {
   return remaining;
 }
 
-function listFilters(placement: Placement): Filter[] {
+function listFilters(placement: PodPlacementInput): NodeFilter[] {
   const { pod, volumes } = placement;
   const { nodeSelector, affinity, tolerations, topologySpreadConstraints = [] } = pod.spec;
   return [
-    ...volumes.map((volume): Filter => ({
+    ...volumes.map((volume): NodeFilter => ({
       field: "storage",
       requirement: `can attach volume ${volume.claim}`,
       accepts: (node) => matchesNode(volume.affinity, node),
@@ -90,13 +90,13 @@ function listFilters(placement: Placement): Filter[] {
     },
     // A pod that tolerates every taint could be scheduled onto a lost node, but would not start there.
     { field: "pod.tolerations", requirement: "is ready", accepts: isNodeReady },
-    ...topologySpreadConstraints.map(({ topologyKey, whenUnsatisfiable }): Filter => ({
+    ...topologySpreadConstraints.map(({ topologyKey, whenUnsatisfiable }): NodeFilter => ({
       field: "pod.topologySpreadConstraints",
       requirement: `has the label ${topologyKey}`,
       accepts: (node) => whenUnsatisfiable !== "DoNotSchedule" || getLabel(node, topologyKey) !== undefined,
     })),
     ...listPodAffinityFilters(placement),
-    ...listRequests(pod).map(({ resource, nanos }): Filter => ({
+    ...listRequests(pod).map(({ resource, nanos }): NodeFilter => ({
       field: `resources.requests.${resource}`,
       requirement: `has ${formatNanos(nanos)} of allocatable ${resource}`,
       accepts: ({ status }) => nanos <= toNanos(status?.allocatable?.[resource]),
@@ -110,7 +110,7 @@ const getLabel = (node: KubeNode | undefined, key: string) => node?.metadata.lab
 const isEvaluable = (term: V1PodAffinityTerm): boolean =>
   (term.namespaces ?? term.namespaceSelector ?? term.matchLabelKeys ?? term.mismatchLabelKeys) === undefined;
 
-function listPodAffinityFilters({ pod, nodes, neighbours }: Placement): Filter[] {
+function listPodAffinityFilters({ pod, nodes, neighbours }: PodPlacementInput): NodeFilter[] {
   const nodesByName = new Map(nodes.map((node) => [node.metadata.name, node]));
   const findDomains = ({ labelSelector, topologyKey }: V1PodAffinityTerm): Set<string | undefined> =>
     new Set(
@@ -119,7 +119,7 @@ function listPodAffinityFilters({ pod, nodes, neighbours }: Placement): Filter[]
         .flatMap(({ spec }) => getLabel(nodesByName.get(spec.nodeName ?? ""), topologyKey) ?? []),
     );
   const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
-  const attracting = (podAffinity?.[REQUIRED] ?? []).filter(isEvaluable).map((term): Filter => {
+  const attracting = (podAffinity?.[REQUIRED] ?? []).filter(isEvaluable).map((term): NodeFilter => {
     const domains = findDomains(term);
     // The first pod of a group that selects itself may go anywhere.
     const isFirst = domains.size === 0 && matchesLabels(term.labelSelector, pod);
@@ -129,7 +129,7 @@ function listPodAffinityFilters({ pod, nodes, neighbours }: Placement): Filter[]
       accepts: (node) => isFirst || domains.has(getLabel(node, term.topologyKey)),
     };
   });
-  const repelling = (podAntiAffinity?.[REQUIRED] ?? []).filter(isEvaluable).map((term): Filter => {
+  const repelling = (podAntiAffinity?.[REQUIRED] ?? []).filter(isEvaluable).map((term): NodeFilter => {
     const domains = findDomains(term);
     return {
       field: "pod.antiAffinity or pod.affinity.podAntiAffinity",

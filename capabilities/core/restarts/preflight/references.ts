@@ -2,23 +2,23 @@
 import type { V1Container, V1PodSpec, V1Volume } from "@kubernetes/client-node";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import type { ReconcileContext } from "../../reconciler/context";
-import { listContainers, type Obstacle } from "../../reconciler/preflight/replacement";
+import { listContainers, type PreflightBlocker } from "../../reconciler/preflight/replacement";
 
-interface Source {
+interface ObjectSelector {
   readonly name?: string;
   readonly optional?: boolean;
   readonly key?: string;
   readonly items?: readonly { readonly key: string }[];
 }
 
-interface Reference {
+interface PodObjectReference {
   readonly field: string;
   readonly kind: "Secret" | "ConfigMap" | "PersistentVolumeClaim";
   readonly name: string;
   readonly keys: readonly string[];
 }
 
-type Referenced = KubeObject & { readonly data?: object; readonly binaryData?: object };
+type ReferencedObject = KubeObject & { readonly data?: object; readonly binaryData?: object };
 
 /** This driver creates the Secrets for a pod's environment only when that pod mounts its volume. */
 const SECRETS_STORE_DRIVER = "secrets-store.csi.k8s.io";
@@ -26,7 +26,7 @@ const SECRETS_STORE_DRIVER = "secrets-store.csi.k8s.io";
 export async function findMissingReference(
   { kube, namespace }: Pick<ReconcileContext, "kube" | "namespace">,
   spec: V1PodSpec,
-): Promise<Obstacle | undefined> {
+): Promise<PreflightBlocker | undefined> {
   const createsSecrets = (spec.volumes ?? []).some(({ csi }) => csi?.driver === SECRETS_STORE_DRIVER);
   const references = [
     ...listContainers(spec)
@@ -36,7 +36,7 @@ export async function findMissingReference(
     ...(spec.volumes ?? []).filter(({ name }) => name !== "packages").flatMap(listVolumeReferences),
   ];
   for (const { field, kind, name, keys } of references) {
-    const object = await kube.get<Referenced>({ apiVersion: "v1", kind, namespace, name });
+    const object = await kube.get<ReferencedObject>({ apiVersion: "v1", kind, namespace, name });
     if (!object) return { field, cause: `${kind} ${name} does not exist`, remedy: "Create it" };
     const missing = keys.find((key) => !Object.hasOwn({ ...object.data, ...object.binaryData }, key));
     if (missing !== undefined)
@@ -45,13 +45,17 @@ export async function findMissingReference(
   return undefined;
 }
 
-function toReferences(field: string, kind: Reference["kind"], source: Source = {}): Reference[] {
+function toReferences(
+  field: string,
+  kind: PodObjectReference["kind"],
+  source: ObjectSelector = {},
+): PodObjectReference[] {
   const { name, optional, key, items = [] } = source;
   if (name === undefined || optional === true) return [];
   return [{ field, kind, name, keys: key === undefined ? items.map((item) => item.key) : [key] }];
 }
 
-function listEnvReferences(container: V1Container, { containers }: V1PodSpec): Reference[] {
+function listEnvReferences(container: V1Container, { containers }: V1PodSpec): PodObjectReference[] {
   const list = containers.includes(container) ? "sidecars" : "initContainers";
   const path = container === containers[0] ? "pod" : `pod.${list}[${container.name}]`;
   return [
@@ -66,7 +70,7 @@ function listEnvReferences(container: V1Container, { containers }: V1PodSpec): R
   ];
 }
 
-function listVolumeReferences(volume: V1Volume): Reference[] {
+function listVolumeReferences(volume: V1Volume): PodObjectReference[] {
   const field = `pod.volumes[${volume.name}]`;
   return [
     ...toReferences(field, "Secret", { ...volume.secret, name: volume.secret?.secretName }),

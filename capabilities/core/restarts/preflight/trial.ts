@@ -68,7 +68,7 @@ export async function ensureTrial(
   next: PodWithSpec,
 ): Promise<Pod | "running" | "skipped"> {
   const { name, labels } = wanted.metadata;
-  const stored = (await listTrials(context, labels?.[LABEL.component])).find(
+  const stored = (await listTrialPods(context, labels?.[LABEL.component])).find(
     ({ metadata }) => metadata.name === name,
   );
   if (!stored) return createTrial(context, wanted, next);
@@ -113,21 +113,21 @@ function withoutUserAnnotations(pod: PodWithSpec): PodWithSpec {
 }
 
 /** Deletes the trials of pods that no longer need replacing, for example after a revert. */
-export async function deleteTrials(
+export async function deleteTrialPods(
   context: ReconcileContext,
   podNames: readonly string[],
   component = TRIAL_COMPONENT,
 ): Promise<void> {
   if (!mayOwnAny(context, { apiVersion: "v1", kind: "Pod", labels: { [LABEL.component]: component } }))
     return;
-  for (const trial of await listTrials(context, component)) {
+  for (const trial of await listTrialPods(context, component)) {
     const { ownerReferences = [], deletionTimestamp, uid } = trial.metadata;
     if (deletionTimestamp === undefined && ownerReferences.some(({ name }) => podNames.includes(name)))
       await context.kube.delete(toObjectRef(trial), uid);
   }
 }
 
-export function listTrials(
+export function listTrialPods(
   { kube, name, namespace }: ReconcileContext,
   component = TRIAL_COMPONENT,
 ): Promise<Pod[]> {

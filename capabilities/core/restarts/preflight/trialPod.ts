@@ -13,7 +13,7 @@ import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/pods/podProb
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
 import {
   listContainers,
-  type Obstacle,
+  type PreflightBlocker,
   type PodWithSpec,
   type Replacement,
 } from "../../reconciler/preflight/replacement";
@@ -159,15 +159,15 @@ export function renderTrialOptions(options: MyCnfOptions): string {
   );
 }
 
-export type TrialResult = Obstacle | "running" | "passed" | "unschedulable";
+export type TrialResult = PreflightBlocker | "running" | "passed" | "unschedulable";
 
 /** `wanted` is the trial as it was built, without containers that a webhook may have injected. */
 export function evaluateTrial(stored: Pod, wanted: PodWithSpec, now: Date): TrialResult {
   const { phase, containerStatuses = [] } = stored.status ?? {};
   const { containers } = wanted.spec;
   const statuses = containerStatuses.filter((status) => containers.some(({ name }) => name === status.name));
-  const obstacle = statuses.map(findStartFailure).find(Boolean) ?? findRejectedOption(statuses);
-  if (obstacle) return obstacle;
+  const blocker = statuses.map(findStartFailure).find(Boolean) ?? findRejectedOption(statuses);
+  if (blocker) return blocker;
   if (statuses.filter(getExit).length === containers.length) return "passed";
   // A pod fails without running if its node rejects or evicts it.
   if (phase === "Failed" || findPodProblem(stored)?.reason === "Unschedulable") return "unschedulable";
@@ -181,7 +181,7 @@ function getExit({ state }: V1ContainerStatus): { exitCode: number; message?: st
   return cannotStart ? { exitCode: EXIT_NOT_STARTED, message } : state?.terminated;
 }
 
-function findTimeout({ metadata, spec }: Pod, now: Date): Obstacle | undefined {
+function findTimeout({ metadata, spec }: Pod, now: Date): PreflightBlocker | undefined {
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
   const remedy = `See kubectl describe pod ${metadata.name}`;
   if (spec?.nodeName === undefined && ageMs > SCHEDULER_TIMEOUT_MS)
@@ -200,7 +200,7 @@ function getImageField(container: string): string {
   return /^image-[1-9]/.test(container) ? "pod.sidecars or pod.initContainers" : "image or version";
 }
 
-function findStartFailure(status: V1ContainerStatus): Obstacle | undefined {
+function findStartFailure(status: V1ContainerStatus): PreflightBlocker | undefined {
   const { name, image } = status;
   const field = getImageField(name);
   const problem = findPodProblem({ status: { containerStatuses: [status] } });
@@ -222,7 +222,7 @@ function findStartFailure(status: V1ContainerStatus): Obstacle | undefined {
   };
 }
 
-function findRejectedOption(statuses: readonly V1ContainerStatus[]): Obstacle | undefined {
+function findRejectedOption(statuses: readonly V1ContainerStatus[]): PreflightBlocker | undefined {
   const [next, current] = [NEW_OPTIONS, CURRENT_OPTIONS].map(
     (container) => statuses.find(({ name }) => name === container)?.state?.terminated,
   );

@@ -34,11 +34,14 @@ export interface HaproxyEnvironment {
   /** The address of the ports that only MySQL Router uses. Defaults to 127.0.0.1. */
   readonly loopback?: string;
   /** The directory for Unix sockets. */
-  readonly run: string;
+  readonly runDirectory: string;
 }
 
 /** Listens on the pod IP, and on the loopback address for `kubectl port-forward`. */
-const POD_ENVIRONMENT: HaproxyEnvironment = { listen: ['"${POD_IP}"', "127.0.0.1"], run: PROXY_PATHS.run };
+const POD_ENVIRONMENT: HaproxyEnvironment = {
+  listen: ['"${POD_IP}"', "127.0.0.1"],
+  runDirectory: PROXY_PATHS.run,
+};
 const DUAL_STACK_ADDRESSES = ["[::]"];
 
 const buildBindLines = (listen: readonly string[], port: number, options = ""): string[] =>
@@ -146,11 +149,13 @@ export function buildHaproxyConfig(
   const { config = "" } = proxy;
   const listen = isDualStackProxy(proxy) ? DUAL_STACK_ADDRESSES : environment.listen;
   const lines = [
-    ...buildPreamble(proxy, environment.run),
+    ...buildPreamble(proxy, environment.runDirectory),
     ...splitUserConfig(config),
     ...buildFrontends(proxy, listen, environment.loopback),
   ];
-  return [...lines, ...buildBackends(environment.run), ...buildMetricsFrontend(listen), ""].join("\n");
+  return [...lines, ...buildBackends(environment.runDirectory), ...buildMetricsFrontend(listen), ""].join(
+    "\n",
+  );
 }
 
 const splitUserConfig = (config: string): string[] =>

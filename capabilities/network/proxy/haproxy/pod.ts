@@ -49,7 +49,7 @@ export function buildHaproxyContainer(
     ],
     // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { httpGet: { path: "/healthz", port: metrics }, periodSeconds: 2 } },
-    ending: {
+    termination: {
       // The sidecar responds once all client connections have drained.
       lifecycle: { preStop: { httpGet: { path: "/ended", port: sidecarPort } } },
       terminationMessagePolicy: "FallbackToLogsOnError",

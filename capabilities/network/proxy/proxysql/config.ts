@@ -20,9 +20,9 @@ const INTERFACES_FILE = "interfaces.cnf";
 
 export interface ProxysqlEnvironment {
   /** The directory for Unix sockets. */
-  readonly run: string;
+  readonly runDirectory: string;
   /** ProxySQL's data directory. */
-  readonly data: string;
+  readonly dataDirectory: string;
   /** The MySQL version reported to clients. */
   readonly version: string;
 }
@@ -35,7 +35,7 @@ export const PROXYSQL_PATHS = {
 } as const;
 
 export function buildProxysqlPodEnvironment(version = ""): ProxysqlEnvironment {
-  return { version, run: PROXY_PATHS.run, data: PROXYSQL_PATHS.data };
+  return { version, runDirectory: PROXY_PATHS.run, dataDirectory: PROXYSQL_PATHS.data };
 }
 
 /** Returns the defaults that `proxy.config` does not replace. ProxySQL rejects a repeated variable. */
@@ -62,27 +62,27 @@ function buildDefaultVariables(proxy: ProxySpec, version: string): string[] {
 /** Returns the lines that precede `proxy.config`. */
 function buildPreamble(proxy: ProxySpec, environment: ProxysqlEnvironment): string[] {
   return [
-    `datadir="${environment.data}"`,
+    `datadir="${environment.dataDirectory}"`,
     "",
     "admin_variables =",
     "{",
-    `@include "${environment.run}/${CREDENTIALS_FILE}"`,
-    `    mysql_ifaces="${environment.run}/${PROXY_ADMIN_SOCKET}"`,
+    `@include "${environment.runDirectory}/${CREDENTIALS_FILE}"`,
+    `    mysql_ifaces="${environment.runDirectory}/${PROXY_ADMIN_SOCKET}"`,
     // ProxySQL 3 also speaks the PostgreSQL protocol, by default on ports 6132 (admin) and 6133 of all addresses.
-    `    pgsql_ifaces="${environment.run}/pgsql-admin.sock"`,
+    `    pgsql_ifaces="${environment.runDirectory}/pgsql-admin.sock"`,
     "    restapi_enabled=true",
     `    restapi_port=${PROXY_PORTS.metrics}`,
     "}",
     "",
     "pgsql_variables =",
     "{",
-    `    interfaces="${environment.run}/pgsql.sock"`,
+    `    interfaces="${environment.runDirectory}/pgsql.sock"`,
     "    threads=1",
     "}",
     "",
     "mysql_variables =",
     "{",
-    `@include "${environment.run}/${INTERFACES_FILE}"`,
+    `@include "${environment.runDirectory}/${INTERFACES_FILE}"`,
     `    max_connections=${proxy.maxConnections ?? DEFAULT_MAX_PROXY_CONNECTIONS}`,
     ...buildDefaultVariables(proxy, environment.version),
     "    have_ssl=true",

@@ -50,7 +50,7 @@ export const proxysqlKind: ProxyKind = {
     requiresTls: getClusterTlsRules(cluster.spec).required,
   }),
   buildContainers: (input, images) => [buildProxysqlContainer(input, images)],
-  forGuide: (["accounts", "tls"] as const).map((name) => ({
+  sidecarMounts: (["accounts", "tls"] as const).map((name) => ({
     name,
     mountPath: PROXYSQL_PATHS[name],
     readOnly: true,
@@ -93,7 +93,7 @@ function buildProxysqlContainer(
     ],
     // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { tcpSocket: { port: write }, periodSeconds: 2 } },
-    ending: {
+    termination: {
       lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },

@@ -13,14 +13,17 @@ import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 export interface RouterEnvironment {
   /** The directory for files that Router writes. */
-  readonly run: string;
+  readonly runDirectory: string;
   /** The directory with tls.crt, tls.key and ca.crt. */
-  readonly tls: string;
+  readonly tlsDirectory: string;
   readonly certificate: ProxyCertificateInfo;
   readonly tlsRules: TlsRules;
 }
 
-export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpoise/tls" } as const;
+export const ROUTER_PATHS = {
+  runDirectory: `${PROXY_PATHS.run}/router`,
+  tlsDirectory: "/etc/porpoise/tls",
+} as const;
 
 /** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
 export const ROUTER_SIDECAR_CONFIG: RouterMetadataConfig = {
@@ -34,16 +37,16 @@ function buildPreamble(
   { maxConnections = DEFAULT_MAX_PROXY_CONNECTIONS, resources = {}, config = "" }: ProxySpec,
   environment: RouterEnvironment,
 ): string[] {
-  const { run, tls, certificate } = environment;
+  const { runDirectory, tlsDirectory, certificate } = environment;
   return [
     "[DEFAULT]",
     "unknown_config_option=error",
     "logging_folder=",
-    `runtime_folder=${run}`,
-    `data_folder=${run}`,
-    `dynamic_state=${run}/${STATE_FILE}`,
-    `keyring_path=${run}/${KEYRING_FILE}`,
-    `master_key_path=${run}/${KEYRING_FILE}.key`,
+    `runtime_folder=${runDirectory}`,
+    `data_folder=${runDirectory}`,
+    `dynamic_state=${runDirectory}/${STATE_FILE}`,
+    `keyring_path=${runDirectory}/${KEYRING_FILE}`,
+    `master_key_path=${runDirectory}/${KEYRING_FILE}.key`,
     `max_total_connections=${maxConnections}`,
     "",
     "[logger]",
@@ -76,11 +79,13 @@ function buildPreamble(
     "max_connect_errors=4294967295",
     ...buildClientTlsOptions(config, environment),
     `# ${certificate.digest}`,
-    `client_ssl_cert=${tls}/tls.crt`,
-    `client_ssl_key=${tls}/tls.key`,
+    `client_ssl_cert=${tlsDirectory}/tls.crt`,
+    `client_ssl_key=${tlsDirectory}/tls.key`,
     "server_ssl_mode=PREFERRED",
     // The CA of an external certificate may be known only to clients, so it cannot be verified here.
-    ...(certificate.isOthers ? [] : ["server_ssl_verify=VERIFY_CA", `server_ssl_ca=${tls}/ca.crt`]),
+    ...(certificate.isExternal
+      ? []
+      : ["server_ssl_verify=VERIFY_CA", `server_ssl_ca=${tlsDirectory}/ca.crt`]),
     "# spec.proxy.config",
   ];
 }
@@ -107,31 +112,40 @@ const METADATA_USER = "nobody";
 export const buildRouterConfig = (proxy: ProxySpec, environment: RouterEnvironment): string =>
   [...buildPreamble(proxy, environment), (proxy.config ?? "").replace(/\n$/, ""), ""].join("\n");
 
-export interface RouterStartOptions extends Pick<RouterEnvironment, "run" | "tlsRules"> {
-  readonly file: string;
+export interface RouterStartOptions extends Pick<RouterEnvironment, "runDirectory" | "tlsRules"> {
+  readonly configFile: string;
   /** The listen address, as a shell expression. */
   readonly listen: string;
   /** The address of the metadata server. */
-  readonly asked: string;
+  readonly metadataAddress: string;
 }
 
 /**
  * Creates the three files that Router requires: a keyring with an empty password, its key, and a state file
  * that names the initial metadata server.
  */
-export function buildRouterStartScript({ file, run, listen, asked, tlsRules }: RouterStartOptions): string {
-  const servers = { "group-replication-id": "porpoise", "cluster-metadata-servers": [`mysql://${asked}`] };
+export function buildRouterStartScript({
+  configFile,
+  runDirectory,
+  listen,
+  metadataAddress,
+  tlsRules,
+}: RouterStartOptions): string {
+  const servers = {
+    "group-replication-id": "porpoise",
+    "cluster-metadata-servers": [`mysql://${metadataAddress}`],
+  };
   const state = { "metadata-cache": servers, version: "1.0.0" };
-  const keyring = `--master-key-file=${run}/${KEYRING_FILE}.key ${run}/${KEYRING_FILE}`;
+  const keyring = `--master-key-file=${runDirectory}/${KEYRING_FILE}.key ${runDirectory}/${KEYRING_FILE}`;
   return [
-    `rm -rf ${run}`,
-    `mkdir -m 700 ${run}`,
+    `rm -rf ${runDirectory}`,
+    `mkdir -m 700 ${runDirectory}`,
     `mysqlrouter_keyring init ${keyring}`,
     `mysqlrouter_keyring set ${keyring} ${METADATA_USER} password ''`,
-    `echo '${JSON.stringify(state)}' > ${run}/${STATE_FILE}`,
+    `echo '${JSON.stringify(state)}' > ${runDirectory}/${STATE_FILE}`,
     // Router's own minimum is TLS 1.2.
-    ...(tlsRules.minVersion === "1.3" ? restrictTlsVersions(run, "1.3") : []),
-    `exec mysqlrouter -c ${file} --routing:split.bind_address=${listen}`,
+    ...(tlsRules.minVersion === "1.3" ? restrictTlsVersions(runDirectory, "1.3") : []),
+    `exec mysqlrouter -c ${configFile} --routing:split.bind_address=${listen}`,
   ].join(" && ");
 }
 

@@ -56,13 +56,13 @@ function buildRouterContainer(
   images: InstallationImages,
 ): ThirdPartyContainerDefinition {
   const { split, guide } = PROXY_PORTS;
-  const { run } = ROUTER_PATHS;
+  const { runDirectory } = ROUTER_PATHS;
   const listen = isDualStackProxy(proxy) ? "::" : '"$POD_IP"';
   const startOptions = {
-    file: `${CONFIG_DIRECTORY}/${CONFIG_FILE}`,
-    run,
+    configFile: `${CONFIG_DIRECTORY}/${CONFIG_FILE}`,
+    runDirectory,
     listen,
-    asked: ROUTER_SIDECAR_CONFIG.asked,
+    metadataAddress: ROUTER_SIDECAR_CONFIG.asked,
     tlsRules: getClusterTlsRules(cluster.spec),
   };
   const items = [buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.router)];
@@ -78,7 +78,7 @@ function buildRouterContainer(
     ...buildProxyContainerOptions(proxy),
     ports: [buildTcpContainerPort("split", split)],
     probes: { readinessProbe: { tcpSocket: { port: split }, periodSeconds: 2 } },
-    ending: {
+    termination: {
       lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },
@@ -87,7 +87,7 @@ function buildRouterContainer(
         volumes: [{ name: ROUTER_NAME, downwardAPI: { items } }, tls],
         mounts: [
           { name: ROUTER_NAME, mountPath: CONFIG_DIRECTORY, readOnly: true },
-          { name: "tls", mountPath: ROUTER_PATHS.tls, readOnly: true },
+          { name: "tls", mountPath: ROUTER_PATHS.tlsDirectory, readOnly: true },
           { name: "run", mountPath: PROXY_PATHS.run },
         ],
       },

@@ -23,14 +23,14 @@ const NAMESPACE = "retail";
 const SHOP: ClusterRef = { namespace: NAMESPACE, name: "shop" };
 const CLUSTER = "mysqlcluster/shop";
 
-interface Page {
-  readonly page: string;
+interface ManualPage {
+  readonly file: string;
   /** The resource that partial manifests apply to, unless they set a field that only a cluster has. */
-  readonly about?: string;
+  readonly patchTarget?: string;
   /** Matches blocks to skip because they need an external client, a cloud service or an old backup. */
-  readonly elsewhere?: RegExp;
+  readonly skipPattern?: RegExp;
   /** Setup commands, such as a local replacement for a cloud service. */
-  readonly first?: readonly string[];
+  readonly setupCommands?: readonly string[];
 }
 
 /** Configures a volume store in place of the page's bucket, and applies the example backup. */
@@ -44,21 +44,25 @@ END`,
   "kubectl apply -f examples/backup/backup.yaml",
 ];
 
-const PAGES: readonly Page[] = [
-  { page: "connect.md", elsewhere: /^mysql -h|LoadBalancer|porpoise port-forward/ },
-  { page: "accounts.md", about: "mysqluser/orders-api", elsewhere: /^mysql -h/ },
-  { page: "configure.md", first: ["printf '[mysqld]\\nwait_timeout=600\\n' > my.cnf"] },
-  { page: "changes.md" },
-  { page: "members.md" },
-  { page: "operations.md" },
-  { page: "backup.md", first: STORE, elsewhere: /s3:|"s3"|platform|2026|rebuild|delete mysqlcluster/ },
-  { page: "archive.md" },
-  { page: "dumps.md", elsewhere: /jq|zstd|sqlFrom|image=|import\.sed|--host|kubectl porpoise/ },
+const PAGES: readonly ManualPage[] = [
+  { file: "connect.md", skipPattern: /^mysql -h|LoadBalancer|porpoise port-forward/ },
+  { file: "accounts.md", patchTarget: "mysqluser/orders-api", skipPattern: /^mysql -h/ },
+  { file: "configure.md", setupCommands: ["printf '[mysqld]\\nwait_timeout=600\\n' > my.cnf"] },
+  { file: "changes.md" },
+  { file: "members.md" },
+  { file: "operations.md" },
   {
-    page: "deletion.md",
+    file: "backup.md",
+    setupCommands: STORE,
+    skipPattern: /s3:|"s3"|platform|2026|rebuild|delete mysqlcluster/,
+  },
+  { file: "archive.md" },
+  { file: "dumps.md", skipPattern: /jq|zstd|sqlFrom|image=|import\.sed|--host|kubectl porpoise/ },
+  {
+    file: "deletion.md",
     // The manifest must keep the ordinal that members.md has skipped.
-    first: ["cp examples/cluster.yaml shop.yaml", "echo 'spec: { skipOrdinals: [1] }' >> shop.yaml"],
-    elsewhere: /delete pvc|<id/,
+    setupCommands: ["cp examples/cluster.yaml shop.yaml", "echo 'spec: { skipOrdinals: [1] }' >> shop.yaml"],
+    skipPattern: /delete pvc|<id/,
   },
 ];
 
@@ -103,16 +107,21 @@ function buildCommands(block: DocCodeBlock, about: string): string | undefined {
 }
 
 /** Returns one error per failed block instead of throwing, so that later blocks are still checked. */
-async function runPage({ page, about = CLUSTER, elsewhere, first = [] }: Page): Promise<string[]> {
+async function runPage({
+  file,
+  patchTarget = CLUSTER,
+  skipPattern,
+  setupCommands = [],
+}: ManualPage): Promise<string[]> {
   const errors: string[] = [];
-  await runInUserShell(first, terminal());
-  for (const block of readDocCodeBlocks(page)) {
-    const lines = elsewhere?.test(block.text) ? undefined : buildCommands(block, about);
+  await runInUserShell(setupCommands, terminal());
+  for (const block of readDocCodeBlocks(file)) {
+    const lines = skipPattern?.test(block.text) ? undefined : buildCommands(block, patchTarget);
     if (lines === undefined || lines === "") continue;
     const printed = await runInUserShell(["exec 2>&1", fillPlaceholders(lines)], terminal()).catch(
       (cause: unknown) => `error: ${String(cause)}`,
     );
-    if (/\berror\b/i.test(printed)) errors.push(`${page}:\n${lines}\n${printed}`);
+    if (/\berror\b/i.test(printed)) errors.push(`${file}:\n${lines}\n${printed}`);
   }
   return errors;
 }
@@ -137,10 +146,10 @@ async function expectApplicationAccess(hasOrders: boolean): Promise<void> {
 }
 
 describe("the commands in the manual", () => {
-  const accountsIndex = PAGES.findIndex(({ page }) => page === "accounts.md");
+  const accountsIndex = PAGES.findIndex(({ file }) => file === "accounts.md");
   for (const [index, page] of PAGES.entries())
     clusterTest(
-      `those of ${page.page} succeed and leave the cluster healthy`,
+      `those of ${page.file} succeed and leave the cluster healthy`,
       async () => {
         const errors = await runPage(page);
         expect.soft(errors.join("\n\n")).toBe("");

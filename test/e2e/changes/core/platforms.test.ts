@@ -58,13 +58,13 @@ describe("platforms", () => {
   scenario("a cluster is created and fails over under OpenShift's EndpointSlice restriction", async () => {
     await applyManifests(POLICY);
     await applyExampleCluster(SHOP.namespace);
-    const settled = () => waitForHealthyCluster(SHOP, { deadlineMs: HEALTHY_TIMEOUT_MS });
-    const primary = findWritablePrimary(await settled())?.name ?? "";
-    await runWithWriters({ ref: SHOP, copies: 3, settled }, async () => {
+    const waitUntilSettled = () => waitForHealthyCluster(SHOP, { deadlineMs: HEALTHY_TIMEOUT_MS });
+    const primary = findWritablePrimary(await waitUntilSettled())?.name ?? "";
+    await runWithWriters({ ref: SHOP, instanceCount: 3, waitUntilSettled }, async () => {
       await killPodProcess(getNamespacedPodName(primary, SHOP), "mysqld");
-      await settled();
+      await waitUntilSettled();
     });
-    expect(findWritablePrimary(await settled())?.name).not.toBe(primary);
+    expect(findWritablePrimary(await waitUntilSettled())?.name).not.toBe(primary);
   });
 
   scenario("installation reports a blocked webhook port and succeeds with another port", async () => {
@@ -82,7 +82,7 @@ describe("platforms", () => {
     const proxy = await startPathPrefixProxy();
     try {
       expect(await deploy({ KUBECONFIG: proxy.kubeconfig })).toContain("Porpoise is installed");
-      expect(proxy.astray).toEqual([]);
+      expect(proxy.misdirectedRequests).toEqual([]);
     } finally {
       proxy.close();
     }

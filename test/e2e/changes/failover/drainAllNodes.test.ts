@@ -36,10 +36,14 @@ async function tryEviction(instance: string): Promise<string | undefined> {
 }
 
 const waitUntilEvictable = (instance: string): Promise<undefined> =>
-  waitFor(`${instance} to become evictable`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
-    const why = await tryEviction(instance);
-    return why === undefined ? { value: undefined } : why;
-  });
+  waitFor(
+    `${instance} to become evictable`,
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
+    async () => {
+      const reason = await tryEviction(instance);
+      return reason === undefined ? { value: undefined } : reason;
+    },
+  );
 
 /** Drains the node and then uncordons it. */
 async function drain(node: string, writers: WriteLoadGenerator): Promise<void> {
@@ -97,14 +101,14 @@ describe("kubectl drain under load", () => {
     try {
       // Remove the pod so that nothing recreates it, as with an exhausted quota.
       await kubectl(["-n", E2E_NAMESPACE, "scale", "statefulset", gone, "--replicas=0"]);
-      await waitFor(`the pod of ${gone} to be deleted`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
+      await waitFor(`the pod of ${gone} to be deleted`, { deadlineMs: 60_000, intervalMs: 500 }, async () => {
         const found = (await readInstancePods(SHOP_CLUSTER)).some(({ instance }) => instance === gone);
         return found ? "the pod still exists" : { value: undefined };
       });
       for (const instance of [left, primary])
-        await waitFor(`${instance} not to be evicted`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
-          const why = await tryEviction(instance);
-          return why?.includes("disruption budget") ? { value: undefined } : `response: ${why}`;
+        await waitFor(`${instance} not to be evicted`, { deadlineMs: 60_000, intervalMs: 500 }, async () => {
+          const reason = await tryEviction(instance);
+          return reason?.includes("disruption budget") ? { value: undefined } : `response: ${reason}`;
         });
     } finally {
       await kubectl(["-n", E2E_NAMESPACE, "scale", "statefulset", gone, "--replicas=1"]);

@@ -68,7 +68,7 @@ describe("permanent quorum loss", () => {
       }
       await waitFor(
         "the status to report NoQuorum",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const conditions = (await readCluster(LOST))?.status?.conditions ?? [];
           const available = conditions.find(({ type }) => type === "Available");
@@ -81,7 +81,7 @@ describe("permanent quorum loss", () => {
       const clusterId = before.cluster?.status?.clusterId;
       const printed = await waitFor(
         "the recovery",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 2_000 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 2_000 },
         async () => {
           const answers = await recover(survivor, directory);
           return /"clusterId"[^{]*$/.test(answers) ? { value: answers } : answers;
@@ -91,8 +91,8 @@ describe("permanent quorum loss", () => {
       const { cluster } = await waitForHealthyCluster(LOST, { deadlineMs: HEALTHY_TIMEOUT_MS });
       expect(cluster?.status?.formerClusterIds).toEqual([clusterId]);
       expect((await readClusterEvents(LOST, 0)).map(({ reason }) => reason)).toContain("Recovered");
-      const judged = await checkDataConsistency(LOST, written, { instances: 3 });
-      expect(isDataConsistent(judged), formatConsistencyReport(judged)).toBe(true);
+      const consistency = await checkDataConsistency(LOST, written, { instances: 3 });
+      expect(isDataConsistent(consistency), formatConsistencyReport(consistency)).toBe(true);
       writers.deleteLog();
     },
     LOST,

@@ -32,7 +32,7 @@ clusterTest("a diverged replica reports its errant transactions and is rebuilt o
     await writeErrantTransaction(E2E_NAMESPACE, replica);
     const message = await waitFor(
       "the condition",
-      { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+      { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
       async () => {
         const conditions = (await readCluster(SHOP_CLUSTER))?.status?.conditions ?? [];
         const found = conditions.find(({ type }) => type === "Replicating");
@@ -89,15 +89,19 @@ clusterTest("replaces all volumes without data loss when their claims are delete
     const former = await listLiveClaimUids();
     expect(former).toHaveLength(3);
     await kubectl(["-n", E2E_NAMESPACE, "delete", "pvc", ...CLAIMS, "--wait=false"]);
-    await waitFor("StorageHealthy to report the deletion", { deadlineMs: 30_000, everyMs: 300 }, async () => {
-      const found = await readStorageCondition();
-      return found?.reason === "Deleted" ? { value: found } : (found?.message ?? "no condition");
-    });
+    await waitFor(
+      "StorageHealthy to report the deletion",
+      { deadlineMs: 30_000, intervalMs: 300 },
+      async () => {
+        const found = await readStorageCondition();
+        return found?.reason === "Deleted" ? { value: found } : (found?.message ?? "no condition");
+      },
+    );
     const stop = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", '{"spec":{"stopped":true}}'];
     await expect(kubectl(["-n", E2E_NAMESPACE, ...stop])).rejects.toThrow(
       "deleted while in use would be lost with their pods",
     );
-    await waitFor("three new volumes", { deadlineMs: REPLACED_MS, everyMs: 2_000 }, async () => {
+    await waitFor("three new volumes", { deadlineMs: REPLACED_MS, intervalMs: 2_000 }, async () => {
       const [found, now] = [await readStorageCondition(), await listLiveClaimUids().catch(() => [])];
       const isDone =
         now.length === 3 && now.every((uid) => !former.includes(uid)) && found?.status === "True";

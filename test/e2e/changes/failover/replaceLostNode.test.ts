@@ -18,7 +18,7 @@ import { waitForOperationSuccess, buildOperationManifest, readOperation } from "
 
 /** The API server may still call the admission pod on the lost node (docs/security.md). */
 const applyWithRetry = (manifest: string): Promise<string> =>
-  waitFor("the surviving admission pod to respond", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, () =>
+  waitFor("the surviving admission pod to respond", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, () =>
     applyManifests(manifest).then(
       (value) => ({ value }),
       (error: unknown) => {
@@ -59,7 +59,7 @@ describe("permanent loss of a replica's node", () => {
         // Kubernetes takes 40 s to mark a node as lost, and 10 s more to move the controller.
         await waitFor(
           `the status to report ${instance} as unresponsive`,
-          { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+          { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
           async () => {
             const members = (await readCluster(SHOP_CLUSTER))?.status?.members ?? [];
             const { silentSince } = members.find(({ name }) => name === instance) ?? {};
@@ -74,7 +74,7 @@ describe("permanent loss of a replica's node", () => {
         const remedy = `kubectl delete pod ${resourceNames.pod(instance)} --force`;
         await waitFor(
           "the operation to report the remedy",
-          { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+          { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
           async () => {
             const message = (await readOperation("replace")).status?.conditions?.[0]?.message ?? "";
             return message.includes(remedy) ? { value: message } : message;

@@ -53,7 +53,7 @@ describe("MySQLOperations under load", () => {
       // Admission uses the cluster status, which lags behind the agents by a poll or two.
       await waitFor(
         "the error to list the healthy voters",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const text = await captureRejection(unknownTarget);
           return named.test(text) ? { value: text } : text;
@@ -72,13 +72,13 @@ describe("MySQLOperations under load", () => {
       await applyManifests(buildOperationManifest("second", { type: "switchover" }));
       await waitFor(
         "the second operation to be queued",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 300 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 300 },
         async () => {
           const { phase, conditions } = (await readOperation("second")).status ?? {};
-          const why = conditions?.[0]?.message ?? "";
-          return phase === "Queued" && why.includes("shop-restart to finish")
-            ? { value: why }
-            : `${phase ?? ""}: ${why}`;
+          const conditionMessage = conditions?.[0]?.message ?? "";
+          return phase === "Queued" && conditionMessage.includes("shop-restart to finish")
+            ? { value: conditionMessage }
+            : `${phase ?? ""}: ${conditionMessage}`;
         },
       );
       const restarted = await waitForOperationSuccess("shop-restart");

@@ -73,30 +73,30 @@ async function runDocumentedBlock(mark: string): Promise<string> {
 }
 
 /** Sends admission requests until stopped, then returns their number and the errors. */
-function startAdmissionRequests(): { stop: () => Promise<{ asked: number; refused: string[] }> } {
+function startAdmissionRequests(): { stop: () => Promise<{ requestCount: number; rejections: string[] }> } {
   let isRunning = true;
-  let asked = 0;
-  const refused: string[] = [];
+  let requestCount = 0;
+  const rejections: string[] = [];
   const loop = (async () => {
     while (isRunning) {
-      asked += 1;
+      requestCount += 1;
       const args = [
         "-n",
         SHOP.namespace,
         "annotate",
         "mysqlcluster",
         "shop",
-        `asked=${asked}`,
+        `asked=${requestCount}`,
         "--overwrite",
       ];
-      await kubectl([...args, "--dry-run=server"]).catch((error: unknown) => refused.push(String(error)));
+      await kubectl([...args, "--dry-run=server"]).catch((error: unknown) => rejections.push(String(error)));
     }
   })();
   return {
     stop: async () => {
       isRunning = false;
       await loop;
-      return { asked, refused };
+      return { requestCount, rejections };
     },
   };
 }
@@ -112,10 +112,10 @@ async function upgrade(mark: string): Promise<void> {
   } finally {
     await admission.stop();
   }
-  const { asked, refused } = await admission.stop();
-  expect(refused).toEqual([]);
+  const { requestCount, rejections } = await admission.stop();
+  expect(rejections).toEqual([]);
   // A busy machine sends about one request per second, and the upgrade takes about ten seconds.
-  expect(asked).toBeGreaterThan(3);
+  expect(requestCount).toBeGreaterThan(3);
 }
 
 const listInstalledObjects = async (): Promise<string> =>
@@ -167,7 +167,7 @@ describe("docs/install.md", () => {
     expect(printed).toContain(`To keep: MySQLCluster ${SHOP.namespace}/shop`);
     await waitFor(
       "the operator's objects to be deleted",
-      { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+      { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
       async () => {
         const left = await listInstalledObjects();
         return left === "" ? { value: left } : left;
@@ -232,6 +232,6 @@ describe("docs/install.md", () => {
     const gaps = commits.slice(1).map((at, index) => at - (commits[index] ?? at));
     expect(commits.length).toBeGreaterThan(1_000);
     // There are too many gaps to spread into Math.max.
-    expect(gaps.reduce((most, gap) => Math.max(most, gap), 0)).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+    expect(gaps.reduce((longest, gap) => Math.max(longest, gap), 0)).toBeLessThan(MAX_WRITE_OUTAGE_MS);
   });
 });

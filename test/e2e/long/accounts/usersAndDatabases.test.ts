@@ -34,7 +34,7 @@ const database = (name: string, spec: object = {}): object => buildResource("MyS
 
 /** Waits for the Ready condition, and throws with its message on timeout. */
 async function awaitReady(kind: string, name: string, namespace = E2E_NAMESPACE): Promise<AccountResource> {
-  return waitFor(`${kind} ${name}`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+  return waitFor(`${kind} ${name}`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
     const object = await kubectlJson<AccountResource>(["-n", namespace, "get", kind, name]);
     const ready = object.status?.conditions?.find(({ type }) => type === "Ready");
     const isCurrent = ready?.observedGeneration === object.metadata.generation;
@@ -116,15 +116,19 @@ clusterTest("a manual GRANT is reverted, even after a failover", async () => {
     "--grace-period=0",
     "--force",
   ]);
-  await waitForClusterRecovery(view, { sameTerm: false });
+  await waitForClusterRecovery(view, { allowSameTerm: false });
   await awaitReady("mysqluser", "orders-api");
   await queryAs("dba", "GRANT DROP ON orders.* TO `orders-api`@`%`");
-  await waitFor("the grant to be revoked", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
-    const grants = await queryAs("orders-api", "SHOW GRANTS");
-    const text = JSON.stringify(grants);
-    return text.includes("DROP") ? text : { value: undefined };
-  });
-  await waitFor("the event", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  await waitFor(
+    "the grant to be revoked",
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
+    async () => {
+      const grants = await queryAs("orders-api", "SHOW GRANTS");
+      const text = JSON.stringify(grants);
+      return text.includes("DROP") ? text : { value: undefined };
+    },
+  );
+  await waitFor("the event", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const events = await kubectl([
       "-n",
       E2E_NAMESPACE,
@@ -144,7 +148,7 @@ clusterTest("an edited password works within seconds while the previous password
   const patch = JSON.stringify({ stringData: { password } });
   await kubectl(["-n", E2E_NAMESPACE, "patch", "secret", "orders-api-mysql", "--type=merge", "-p", patch]);
   const refused: string[] = [];
-  await waitFor("the new password", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 }, async () => {
+  await waitFor("the new password", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 }, async () => {
     if (!(await canLogIn("orders-api", { password: former }))) refused.push(new Date().toISOString());
     return (await canLogIn("orders-api", { password })) ? { value: undefined } : "refused";
   });
@@ -153,7 +157,7 @@ clusterTest("an edited password works within seconds while the previous password
   // MySQL is updated before the Secret's other keys.
   await waitFor(
     "the URI to contain the new password",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const { uri = "", ...secret } = await readSecret(E2E_NAMESPACE, "orders-api-mysql");
       const isThere = uri.includes(`orders-api:${password}@`) && secret["password"] === password;
@@ -186,7 +190,7 @@ clusterTest("with passwords.rotate, the application's previous password stays va
   await change("mysqlcluster", SHOP_CLUSTER.name, { spec: { passwords: { rotate: "90d" } } });
   await waitFor(
     "the password hashes in the Secret",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
     async () =>
       "password-hashes" in (await readSecret(E2E_NAMESPACE, secret)) ? { value: undefined } : "none yet",
   );
@@ -194,7 +198,7 @@ clusterTest("with passwords.rotate, the application's previous password stays va
   const password = "the-application-s-next";
   await change("secret", secret, { stringData: { password } });
   const from = Date.now();
-  await waitFor("the new password to work", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 }, async () => {
+  await waitFor("the new password to work", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 }, async () => {
     const end = await tryLogin(password);
     return end === "in" ? { value: undefined } : end;
   });

@@ -59,12 +59,16 @@ type BackupStatus = NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>;
 /** Waits until what was committed by now can be restored. */
 async function waitUntilRestorable(deadlineMs = STATUS_TIMEOUT_MS): Promise<BackupStatus> {
   const now = Date.now();
-  return waitFor(`a restore to ${new Date(now).toISOString()}`, { deadlineMs, everyMs: 1_000 }, async () => {
-    const { backup = {}, conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
-    const reached = Date.parse(backup.restorableTo ?? "");
-    const message = conditions.find(({ type }) => type === "Recoverable")?.message ?? "";
-    return reached >= now - 1_000 ? { value: backup } : `${JSON.stringify(backup)} ${message}`;
-  });
+  return waitFor(
+    `a restore to ${new Date(now).toISOString()}`,
+    { deadlineMs, intervalMs: 1_000 },
+    async () => {
+      const { backup = {}, conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
+      const reached = Date.parse(backup.restorableTo ?? "");
+      const message = conditions.find(({ type }) => type === "Recoverable")?.message ?? "";
+      return reached >= now - 1_000 ? { value: backup } : `${JSON.stringify(backup)} ${message}`;
+    },
+  );
 }
 
 /** Returns the host directory that backs the store's volume. */
@@ -130,7 +134,7 @@ clusterTest(
     try {
       const { message } = await waitFor(
         "ArchiveBehind",
-        { deadlineMs: ARCHIVE_BEHIND_MS + 2 * STATUS_TIMEOUT_MS, everyMs: 2_000 },
+        { deadlineMs: ARCHIVE_BEHIND_MS + 2 * STATUS_TIMEOUT_MS, intervalMs: 2_000 },
         async () => {
           const { conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
           const found = conditions.find(({ reason }) => reason === "ArchiveBehind");
@@ -160,7 +164,7 @@ clusterTest(
     expect(hasFirstSegment()).toBe(true);
     // The change replaces the archiver, which checks the store when it starts.
     await patchClusterSpec(JOURNAL, { backup: { archive: { keep: "1h" } } });
-    await waitFor("pruning", { deadlineMs: 3 * STATUS_TIMEOUT_MS, everyMs: 1_000 }, async () =>
+    await waitFor("pruning", { deadlineMs: 3 * STATUS_TIMEOUT_MS, intervalMs: 1_000 }, async () =>
       hasFirstSegment() ? "segment 1 is still stored" : { value: undefined },
     );
     expect((await waitUntilRestorable()).restorableFrom).toBeDefined();
@@ -181,8 +185,10 @@ clusterTest(
       namespace: E2E_NAMESPACE,
       name: "journal-archive",
     };
-    await waitFor("the Deployment to be deleted", { deadlineMs: STATUS_TIMEOUT_MS, everyMs: 500 }, async () =>
-      (await getSandboxKubeClient().get(ref)) ? "it still exists" : { value: undefined },
+    await waitFor(
+      "the Deployment to be deleted",
+      { deadlineMs: STATUS_TIMEOUT_MS, intervalMs: 500 },
+      async () => ((await getSandboxKubeClient().get(ref)) ? "it still exists" : { value: undefined }),
     );
     expect(await uids()).toEqual(before);
   },

@@ -23,8 +23,20 @@ const backup = { stores: [{ name: "disk", pvc: { claimName: CLAIM } }], archive:
 const INSERT_INTERVAL_MS = 100;
 
 const CASES = [
-  { name: "with-final", what: "with a final backup", instances: 3, finalBackup: true, cascade: "background" },
-  { name: "foreground", what: "in the foreground", instances: 1, finalBackup: false, cascade: "foreground" },
+  {
+    name: "with-final",
+    description: "with a final backup",
+    instances: 3,
+    finalBackup: true,
+    cascade: "background",
+  },
+  {
+    name: "foreground",
+    description: "in the foreground",
+    instances: 1,
+    finalBackup: false,
+    cascade: "foreground",
+  },
 ];
 
 const run = (...args: string[]) => kubectl(["-n", E2E_NAMESPACE, ...args]);
@@ -61,10 +73,10 @@ async function insertUntilClosed(ref: ClusterRef, acknowledged: number[]): Promi
   }
 }
 
-for (const { name, what, instances, finalBackup, cascade } of CASES) {
+for (const { name, description, instances, finalBackup, cascade } of CASES) {
   const ref = { namespace: E2E_NAMESPACE, name };
   clusterTest(
-    `a cluster that is deleted ${what} under load is restored with every acknowledged row`,
+    `a cluster that is deleted ${description} under load is restored with every acknowledged row`,
     async () => {
       await applyCluster(ref, { instances, backup, deletion: { volumes: "delete", finalBackup } });
       await waitForHealthyCluster(ref, { deadlineMs: HEALTHY_TIMEOUT_MS, instances });
@@ -80,7 +92,7 @@ for (const { name, what, instances, finalBackup, cascade } of CASES) {
       await run("delete", "mysqlcluster", name, `--cascade=${cascade}`, "--wait=false");
       await waitFor(
         `the deletion of ${name}`,
-        { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 },
+        { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
           const left = await run(
             "get",

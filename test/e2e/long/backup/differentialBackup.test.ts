@@ -28,7 +28,7 @@ const readRows = (ref: ClusterRef) =>
   queryPrimary(ref, "SELECT id, CRC32(receipt) digest FROM sales ORDER BY id");
 
 const waitUntilInUse = (name: string): Promise<string> =>
-  waitFor(`${name} to be in use`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
+  waitFor(`${name} to be in use`, { deadlineMs: 60_000, intervalMs: 500 }, async () => {
     const failed = (await readBackup(name)).status?.conditions?.find(({ type }) => type === "Failed");
     return failed?.reason === "InUse" ? { value: failed.message } : JSON.stringify(failed);
   });
@@ -84,7 +84,7 @@ clusterTest(
     // Both backups are deleted while the restore reads them.
     const restoreCommands = readDocCommands("in place", PAGE);
     await run(...restoreCommands.slice(0, -1));
-    await waitFor("the restore's pod", { deadlineMs: 60_000, everyMs: 500 }, async () => {
+    await waitFor("the restore's pod", { deadlineMs: 60_000, intervalMs: 500 }, async () => {
       const pods = await run("kubectl get pods -o name");
       return pods.includes("pod/undo-") ? { value: undefined } : pods;
     });

@@ -22,8 +22,8 @@ async function createLedger(): Promise<void> {
   await waitForHealthyCluster(LEDGER, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
 }
 
-const waitForBackups = (what: string, isDone: (backups: readonly MySQLBackup[]) => boolean) =>
-  waitFor(what, { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 2_000 }, async () => {
+const waitForBackups = (description: string, isDone: (backups: readonly MySQLBackup[]) => boolean) =>
+  waitFor(description, { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 2_000 }, async () => {
     const { items } = await kubectlJson<{ items: MySQLBackup[] }>(["get", "mysqlbackups", ...SELECTION]);
     return isDone(items) ? { value: items } : items.map(({ metadata }) => metadata.name).join(", ");
   });

@@ -48,7 +48,7 @@ async function countRowsPerMember(): Promise<number[]> {
 
 /** Waits until the replicas have caught up and every member has this many rows. */
 const waitForRowCount = (rows: number): Promise<unknown> =>
-  waitFor(`${rows} rows on every member`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  waitFor(`${rows} rows on every member`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const counts = await countRowsPerMember();
     return counts.length === 3 && counts.every((count) => count === rows)
       ? { value: counts }
@@ -57,7 +57,7 @@ const waitForRowCount = (rows: number): Promise<unknown> =>
 
 /** Waits for the restore to reach a phase. Throws if it fails. */
 const waitForRestorePhase = (name: string, expected: string): Promise<MySQLRestore> =>
-  waitFor(`${name} to be ${expected}`, { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  waitFor(`${name} to be ${expected}`, { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const restore = await getSandboxKubeClient().get<MySQLRestore & KubeObject>(buildRestoreRef(name));
     const { phase = "", conditions = [] } = restore?.status ?? {};
     const messages = conditions.map(({ message }) => message).join(" ");
@@ -87,7 +87,7 @@ beforeAll(async () => {
   await applyCluster(TILL, { backup: { stores: [{ name: "disk", pvc: { claimName: "till-backups" } }] } });
   await waitForHealthyCluster(TILL, { deadlineMs: HEALTHY_TIMEOUT_MS });
   // The primary creates the application account only after it becomes writable.
-  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, () =>
+  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, () =>
     queryPrimary(TILL, "CREATE TABLE IF NOT EXISTS sales (id INT PRIMARY KEY)").then(
       () => ({ value: true }),
       formatThrownValue,

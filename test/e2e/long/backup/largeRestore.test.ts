@@ -40,7 +40,7 @@ async function backUp(): Promise<void> {
   await applyManifests([
     { apiVersion: API_VERSION, kind: "MySQLBackup", metadata, spec: { cluster: OLD.name } },
   ]);
-  await waitFor("the backup", { deadlineMs: HOUR_MS, everyMs: 2_000 }, async () => {
+  await waitFor("the backup", { deadlineMs: HOUR_MS, intervalMs: 2_000 }, async () => {
     const ref = { apiVersion: API_VERSION, kind: "MySQLBackup", ...metadata };
     const { status } = (await getSandboxKubeClient().get<MySQLBackup & KubeObject>(ref)) ?? {};
     if (status?.phase === "Failed") throw new WaitAbandonedError(JSON.stringify(status.conditions));

@@ -54,7 +54,7 @@ clusterTest(
     await applyCluster(ORDERS, { ...own, backup: { stores }, bootstrap: { init } });
     const stalledMessage = await waitFor(
       "MySQL's error in the Stalled condition",
-      { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 },
+      { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 },
       async () => {
         const message = await readStalledMessage();
         return message.includes("ERROR") ? { value: message } : message;

@@ -114,7 +114,7 @@ clusterTest(
         await followSection(COMMANDS.slice(second));
       });
     };
-    await runWithWriters({ ref: KIOSK, copies: 3 }, recover, { writers: 2, pauseMs: 100 });
+    await runWithWriters({ ref: KIOSK, instanceCount: 3 }, recover, { writers: 2, pauseMs: 100 });
 
     expect(added).toBeGreaterThan(1);
     const [orders] = await queryPrimary(KIOSK, "SELECT COUNT(*) found, MAX(id) newest FROM orders");

@@ -21,7 +21,7 @@ const directory = mkdtempSync(join(tmpdir(), "porpoise-manual-"));
 const run = (commands: string) => runInUserShell([commands], { namespace, directory });
 
 const waitForResult = (reason: string) =>
-  waitFor(`a restore test with result ${reason}`, { deadlineMs: 240_000, everyMs: 2_000 }, async () => {
+  waitFor(`a restore test with result ${reason}`, { deadlineMs: 240_000, intervalMs: 2_000 }, async () => {
     const { status } = await kubectlJson<MySQLBackupSchedule>(["-n", namespace, "get", "mysched", "nightly"]);
     const { phase, lastResult } = status?.restoreTest ?? {};
     return phase === "Scheduled" && lastResult?.reason === reason
@@ -30,7 +30,7 @@ const waitForResult = (reason: string) =>
   });
 
 const waitForCleanup = () =>
-  waitFor("the test's objects to be deleted", { deadlineMs: 90_000, everyMs: 2_000 }, async () => {
+  waitFor("the test's objects to be deleted", { deadlineMs: 90_000, intervalMs: 2_000 }, async () => {
     const names = await kubectl(["-n", namespace, "get", "job,pod,pvc,sa,role,rolebinding", "-o", "name"]);
     return names.includes("/test-nightly-") ? names : { value: undefined };
   });

@@ -33,18 +33,18 @@ const COMMANDS = PAGE.match(/(?<=^ *)(velero|kubectl) .*/gm) ?? [];
 
 /** Runs the page's first command that contains `words`, with the changes that the reader would make. */
 function runFromPage(
-  words: string,
+  subcommand: string,
   namespace: string,
   adapt = (command: string) => command,
 ): Promise<string> {
-  const command = COMMANDS.find((one) => one.includes(words));
-  if (command === undefined) throw new Error(`docs/velero.md has no command with "${words}"`);
+  const command = COMMANDS.find((one) => one.includes(subcommand));
+  if (command === undefined) throw new Error(`docs/velero.md has no command with "${subcommand}"`);
   return runInUserShell([adapt(command)], { namespace, directory: DIRECTORY });
 }
 
 /** Velero exits with 0 even if a backup or restore fails. */
-async function runVelero(words: string, adapt?: (command: string) => string): Promise<void> {
-  expect(await runFromPage(words, "default", adapt)).toContain("completed with status: Completed");
+async function runVelero(subcommand: string, adapt?: (command: string) => string): Promise<void> {
+  expect(await runFromPage(subcommand, "default", adapt)).toContain("completed with status: Completed");
 }
 
 async function takeBackup(namespace: string, name: string): Promise<string> {

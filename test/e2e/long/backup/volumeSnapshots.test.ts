@@ -54,7 +54,7 @@ beforeAll(async () => {
   await createBackupClaim("depot-backups");
   await applyCluster(DEPOT, { storage, backup });
   await waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS });
-  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, () =>
+  await waitFor("the application's table", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, () =>
     queryPrimary(DEPOT, "CREATE TABLE IF NOT EXISTS stock (id INT PRIMARY KEY)").then(
       () => ({ value: true }),
       formatThrownValue,
@@ -73,8 +73,8 @@ clusterTest(
     runWithWriters(
       {
         ref: DEPOT,
-        copies: 3,
-        settled: () => waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS }),
+        instanceCount: 3,
+        waitUntilSettled: () => waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS }),
       },
       async (writers) => {
         await queryPrimary(DEPOT, "INSERT INTO stock VALUES (1), (2)");

@@ -123,9 +123,9 @@ async function loadImageWithoutClonePlugin(): Promise<void> {
   mkdirSync(plugins, { recursive: true, mode: 0o755 });
   writeFileSync(join(plugins, ".wh.mysql_clone.so"), "");
   const base = await packImageLayer("", join(getImageCacheDir("official"), "layer.tar"));
-  const ship = [base, await packImageLayer(root, join(directory, "layer.tar"))];
+  const layers = [base, await packImageLayer(root, join(directory, "layer.tar"))];
   const config = { name: IMAGE_WITHOUT_CLONE, env: ["PATH=/usr/sbin:/usr/bin"] };
-  const layout = await writeOciLayout(join(directory, "oci"), config, { ship });
+  const layout = await writeOciLayout(join(directory, "oci"), config, { layers });
   await loadImageArchive(await writeOciArchive(layout, join(directory, "image.tar")));
 }
 

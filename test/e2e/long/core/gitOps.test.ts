@@ -18,7 +18,7 @@ import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, readDocCommands } from "../../../samples/docCommands";
 import { clusterTest } from "../../support/sharedCluster";
 
-const DEADLINE = { deadlineMs: 400_000, everyMs: 1_000 };
+const DEADLINE = { deadlineMs: 400_000, intervalMs: 1_000 };
 /** The wait of a release that is expected never to become healthy. */
 const BRIEFLY = { waitSeconds: 15 };
 const NOT_HEALTHY = /timeout waiting|stalled resources|not ready|deadline exceeded/;
@@ -42,12 +42,12 @@ class Stack {
     this.ref = { namespace, name: "shop" };
   }
 
-  build(kind: string, name: string, spec: object): Manifest {
+  buildManifest(kind: string, name: string, spec: object): Manifest {
     return { apiVersion: API_VERSION, kind, metadata: { name, namespace: this.namespace }, spec };
   }
 
-  cluster(spec: object = {}): Manifest {
-    return this.build("MySQLCluster", "shop", {
+  buildCluster(spec: object = {}): Manifest {
+    return this.buildManifest("MySQLCluster", "shop", {
       instances: 1,
       storage: this.storage,
       deletion: { protect: true },
@@ -56,19 +56,26 @@ class Stack {
     });
   }
 
-  schedule(spec: object = {}): Manifest {
+  buildSchedule(spec: object = {}): Manifest {
     // The date is 29 February, so that no scheduled backup competes with the tests.
-    return this.build("MySQLBackupSchedule", "rarely", { cluster: "shop", schedule: "0 0 29 2 *", ...spec });
+    return this.buildManifest("MySQLBackupSchedule", "rarely", {
+      cluster: "shop",
+      schedule: "0 0 29 2 *",
+      ...spec,
+    });
   }
 
   /** Returns the usual objects. Each of `changes` is added, or replaces the object of the same kind and name. */
-  list(...changes: readonly Manifest[]): Manifest[] {
+  listManifests(...changes: readonly Manifest[]): Manifest[] {
     const all = [
-      this.build("MySQLUser", "api", { cluster: "shop", grants: [{ scope: "orders.*", preset: "owner" }] }),
-      this.build("MySQLDatabase", "orders", { cluster: "shop" }),
-      this.build("MySQLBackupStore", "backups", { pvc: { claimName: "backups" } }),
-      this.schedule(),
-      this.cluster(),
+      this.buildManifest("MySQLUser", "api", {
+        cluster: "shop",
+        grants: [{ scope: "orders.*", preset: "owner" }],
+      }),
+      this.buildManifest("MySQLDatabase", "orders", { cluster: "shop" }),
+      this.buildManifest("MySQLBackupStore", "backups", { pvc: { claimName: "backups" } }),
+      this.buildSchedule(),
+      this.buildCluster(),
       ...changes,
     ];
     return [...new Map(all.map((one) => [`${one.kind}/${one.metadata.name}`, one])).values()];
@@ -118,8 +125,8 @@ const readObject = <T extends KubeObject>(object: KubeObject): Promise<T | undef
 const readArgoHealth = async (...objects: readonly KubeObject[]): Promise<string[]> =>
   evaluateArgoHealth(await Promise.all(objects.map(async (one) => (await readObject(one)) ?? {})));
 
-const waitForValue = (what: string, read: () => Promise<unknown>, expected: unknown): Promise<void> =>
-  waitFor(`${what} to be ${String(expected)}`, DEADLINE, async () => {
+const waitForValue = (description: string, read: () => Promise<unknown>, expected: unknown): Promise<void> =>
+  waitFor(`${description} to be ${String(expected)}`, DEADLINE, async () => {
     const found = await read();
     return found === expected ? { value: undefined } : String(found);
   });
@@ -131,8 +138,8 @@ async function traceArgoHealth(cluster: KubeObject, change: () => Promise<unknow
   const stop = new AbortController();
   const watching = getSandboxKubeClient()
     .watch({ apiVersion: API_VERSION, kind: cluster.kind, namespace }, resourceVersion, {
-      open: () => undefined,
-      event: ({ object }) => versions.push(object),
+      onOpen: () => undefined,
+      onEvent: ({ object }) => versions.push(object),
       signal: stop.signal,
     })
     .catch(() => undefined);
@@ -170,55 +177,58 @@ function defineCommonTests(
   scenario(
     "a cluster that cannot start is not healthy, and the corrected release is usable at once",
     async () => {
-      const unschedulable = stack.cluster({ pod: { nodeSelector: { pool: "none" } } });
+      const unschedulable = stack.buildCluster({ pod: { nodeSelector: { pool: "none" } } });
       await expect(release.deploy([unschedulable], BRIEFLY)).rejects.toThrow(NOT_HEALTHY);
       expect(await readArgoHealth(unschedulable)).not.toEqual(["Healthy"]);
-      await release.deploy(stack.list());
+      await release.deploy(stack.listManifests());
       await stack.query("CREATE TABLE items (id INT PRIMARY KEY) SELECT 7 AS id");
-      expect(new Set(await readArgoHealth(...stack.list()))).toEqual(new Set(["Healthy"]));
+      expect(new Set(await readArgoHealth(...stack.listManifests()))).toEqual(new Set(["Healthy"]));
     },
   );
 
   scenario("deploying the same revision again changes nothing", async () => {
     const readGenerations = () =>
-      Promise.all(stack.list().map(async (one) => (await readObject(one))?.metadata.generation));
+      Promise.all(stack.listManifests().map(async (one) => (await readObject(one))?.metadata.generation));
     const before = await readGenerations();
-    expect(await release.deploy(stack.list())).not.toContain(" configured");
+    expect(await release.deploy(stack.listManifests())).not.toContain(" configured");
     expect(await readGenerations()).toEqual(before);
   });
 
   scenario("a release is in progress until MySQL has restarted with its options", async () => {
-    const cluster = stack.cluster({ config: { innodb_read_io_threads: 3 } });
+    const cluster = stack.buildCluster({ config: { innodb_read_io_threads: 3 } });
     const health = await traceArgoHealth(cluster, async () => {
-      await release.deploy(stack.list(cluster));
+      await release.deploy(stack.listManifests(cluster));
       expect(await stack.query("SELECT @@innodb_read_io_threads")).toBe(3);
     });
     expect(health).toEqual(["Progressing", "Healthy"]);
-    await release.deploy(stack.list());
+    await release.deploy(stack.listManifests());
   });
 
   scenario("a schedule is not healthy while its cluster or store is missing", async () => {
-    for (const spec of [{ cluster: "shpo" }, { template: { store: "mian" } }]) {
+    for (const spec of [{ cluster: "shpo" }, { usesCachedData: { store: "mian" } }]) {
       const name = Object.keys(spec).join();
-      const schedule = stack.build("MySQLBackupSchedule", name, { ...stack.schedule().spec, ...spec });
-      await expect(release.deploy(stack.list(schedule), BRIEFLY)).rejects.toThrow(NOT_HEALTHY);
+      const schedule = stack.buildManifest("MySQLBackupSchedule", name, {
+        ...stack.buildSchedule().spec,
+        ...spec,
+      });
+      await expect(release.deploy(stack.listManifests(schedule), BRIEFLY)).rejects.toThrow(NOT_HEALTHY);
       expect(await readArgoHealth(schedule)).toEqual(["Progressing"]);
     }
-    await release.deploy(stack.list());
+    await release.deploy(stack.listManifests());
   });
 
   scenario("an invalid label is rejected before it reaches the cluster", async () => {
     const inheritedMetadata = { labels: { "helm.sh/chart": "shop-1.0.0+abc" } };
-    await expect(release.deploy(stack.list(stack.cluster({ inheritedMetadata })))).rejects.toThrow(
-      "spec.inheritedMetadata.labels",
-    );
-    await release.deploy(stack.list());
+    await expect(
+      release.deploy(stack.listManifests(stack.buildCluster({ inheritedMetadata }))),
+    ).rejects.toThrow("spec.inheritedMetadata.labels");
+    await release.deploy(stack.listManifests());
   });
 
   scenario("a pool that was scaled outside Git keeps its size, and can be edited and removed", async () => {
-    const scaleTarget = stack.build("MySQLReadPool", "reports", { cluster: "shop", pool: "reports" });
+    const scaleTarget = stack.buildManifest("MySQLReadPool", "reports", { cluster: "shop", pool: "reports" });
     const listWithPool = (pool: object) =>
-      stack.list(stack.cluster({ readReplicas: [{ name: "reports", ...pool }] }), scaleTarget);
+      stack.listManifests(stack.buildCluster({ readReplicas: [{ name: "reports", ...pool }] }), scaleTarget);
     const readPools = async () => (await readCluster(stack.ref))?.spec.readReplicas;
     await release.deploy(listWithPool({}), { waitSeconds: 0 });
     await stack.kubectl("scale", "mypool", "reports", "--replicas=2");
@@ -232,7 +242,7 @@ function defineCommonTests(
     ).toContain(await getPodNodeName(`${stack.namespace}/${resourceNames.pod("shop-reports-0")}`));
     await release.deploy(listWithPool({ delay: "1h" }));
     expect(await readPools()).toMatchObject([{ instances: 2, delay: "1h" }]);
-    await release.deploy(stack.list());
+    await release.deploy(stack.listManifests());
     await waitForValue("the number of pods", async () => (await readInstancePods(stack.ref)).length, 1);
   });
 
@@ -240,9 +250,15 @@ function defineCommonTests(
     const password = { secretName: "login" };
     const grants = [{ scope: "sales.*", preset: "owner" }];
     const listNamed = (name: string, extra: object = {}, userExtra: object = {}) =>
-      stack.list(
-        stack.build("MySQLDatabase", name, { cluster: "shop", name: "sales", ...extra }),
-        stack.build("MySQLUser", name, { cluster: "shop", name: "clerk", grants, ...extra, ...userExtra }),
+      stack.listManifests(
+        stack.buildManifest("MySQLDatabase", name, { cluster: "shop", name: "sales", ...extra }),
+        stack.buildManifest("MySQLUser", name, {
+          cluster: "shop",
+          name: "clerk",
+          grants,
+          ...extra,
+          ...userExtra,
+        }),
       );
     await release.deploy(listNamed("old"));
     const login = await stack.readLogin("old");
@@ -250,7 +266,7 @@ function defineCommonTests(
     await expect(release.deploy(listNamed("new"))).rejects.toThrow("is already managed by");
 
     await release.deploy(listNamed("old", { deletionPolicy: "retain" }));
-    await release.deploy(stack.list());
+    await release.deploy(stack.listManifests());
     expect(await stack.query("SELECT id FROM items", login)).toBe(8);
     const metadata = { name: "login", namespace: stack.namespace, labels: { "porpoise.dev/user": "new" } };
     await applyManifests([
@@ -261,7 +277,7 @@ function defineCommonTests(
     expect(await stack.query("SELECT id FROM items", login)).toBe(8);
 
     // Without annotations or a deletion policy, pruning drops the account.
-    await release.deploy(stack.list());
+    await release.deploy(stack.listManifests());
     const tryLogin = () => stack.query("SELECT 1", login).catch((error: { errno?: number }) => error.errno);
     await waitForValue("the login's error", tryLogin, 1045);
   });
@@ -269,7 +285,9 @@ function defineCommonTests(
   scenario(
     "with the documented annotations, an application survives the removal of its release",
     async () => {
-      const kept = stack.list().map((one) => ({ ...one, metadata: { ...one.metadata, ...KEEP.metadata } }));
+      const kept = stack
+        .listManifests()
+        .map((one) => ({ ...one, metadata: { ...one.metadata, ...KEEP.metadata } }));
       const readIdentities = () =>
         Promise.all(
           kept.map(async (one) => {
@@ -282,7 +300,7 @@ function defineCommonTests(
       await release.uninstall();
       expect(await readIdentities()).toEqual(identities);
       expect(await stack.query("SELECT id FROM items", login)).toBe(7);
-      await release.deploy(stack.list());
+      await release.deploy(stack.listManifests());
       expect(await readIdentities()).toEqual(identities);
       expect(await stack.readLogin()).toEqual(login);
       expect(await stack.query("SELECT id FROM items", login)).toBe(7);
@@ -292,7 +310,7 @@ function defineCommonTests(
 
 async function reconfigure(stack: Stack, config: object): Promise<void> {
   const spec = { cluster: "shop", type: "reconfigure", reconfigure: { config } };
-  await applyManifests([stack.build("MySQLOperation", "manual", spec)]);
+  await applyManifests([stack.buildManifest("MySQLOperation", "manual", spec)]);
   await stack.kubectl("wait", "mysqloperation/manual", "--for=condition=Complete", "--timeout=5m");
 }
 
@@ -301,22 +319,22 @@ describe("Helm", () => {
   const stack = new Stack("porpoise-e2e-helm", storage);
   const helm = new HelmRelease(stack.namespace);
   const listWithTimeout = (seconds: number) =>
-    stack.list(stack.cluster({ config: { wait_timeout: seconds } }));
+    stack.listManifests(stack.buildCluster({ config: { wait_timeout: seconds } }));
   beforeAll(startCsiDriver, 3_600_000);
   afterAll(() => helm.deleteChart());
   const scenario = setUpNamespace(stack);
   defineCommonTests(stack, helm, scenario);
 
   scenario("--wait times out for a suspended schedule, which can be deployed without it", async () => {
-    const schedule = stack.schedule({ suspend: true });
-    await helm.deploy(stack.list(schedule), { waitSeconds: 0 });
-    await expect(helm.deploy(stack.list(schedule), BRIEFLY)).rejects.toThrow(NOT_HEALTHY);
-    await helm.deploy(stack.list());
+    const schedule = stack.buildSchedule({ suspend: true });
+    await helm.deploy(stack.listManifests(schedule), { waitSeconds: 0 });
+    await expect(helm.deploy(stack.listManifests(schedule), BRIEFLY)).rejects.toThrow(NOT_HEALTHY);
+    await helm.deploy(stack.listManifests());
   });
 
   scenario("the documented commands wait for a backup", async () => {
-    const backup = stack.build("MySQLBackup", "before", { cluster: "shop" });
-    await helm.deploy(stack.list(backup));
+    const backup = stack.buildManifest("MySQLBackup", "before", { cluster: "shop" });
+    await helm.deploy(stack.listManifests(backup));
     await helm.run(`${readDocCommands("helm", "gitops.md")[1]} --namespace ${stack.namespace}`);
     expect(await readObject(backup)).toMatchObject({ status: { phase: "Succeeded" } });
   });
@@ -331,14 +349,14 @@ describe("Helm", () => {
     expect(await stack.readWaitTimeout()).toBe(200);
     await helm.run(`${readDocCommands("helm", "gitops.md")[0]} --force-conflicts`);
     expect(await stack.readWaitTimeout()).toBe(250);
-    await helm.deploy(stack.list());
+    await helm.deploy(stack.listManifests());
   });
 
   scenario("uninstalling a protected cluster without the annotation fails until a rollback", async () => {
     await expect(helm.uninstall()).rejects.toThrow("failed to delete release");
     const status = await helm.run("helm status shop");
     expect(status).toContain("STATUS: uninstalling");
-    await expect(helm.deploy(stack.list())).rejects.toThrow("UPGRADE FAILED");
+    await expect(helm.deploy(stack.listManifests())).rejects.toThrow("UPGRADE FAILED");
     await stack.kubectl("wait", "mysqluser/api", "mysqldatabase/orders", "--for=delete", "--timeout=5m");
     await helm.run(`helm rollback shop ${/REVISION: (\d+)/.exec(status)?.[1]} --wait --timeout 10m`);
     expect(await stack.query("SELECT id FROM items")).toBe(7);
@@ -349,9 +367,13 @@ describe("Helm", () => {
     async () => {
       const larger = { storage: { ...storage, size: "2Gi" } };
       await helm.deploy(listWithTimeout(200));
-      await helm.deploy(stack.list(stack.cluster({ ...larger, config: { wait_timeout: 300 } })));
+      await helm.deploy(
+        stack.listManifests(stack.buildCluster({ ...larger, config: { wait_timeout: 300 } })),
+      );
       await expect(helm.run("helm rollback shop")).rejects.toThrow("spec.storage.size");
-      await helm.deploy(stack.list(stack.cluster({ ...larger, config: { wait_timeout: 200 } })));
+      await helm.deploy(
+        stack.listManifests(stack.buildCluster({ ...larger, config: { wait_timeout: 200 } })),
+      );
       expect(await stack.readWaitTimeout()).toBe(200);
     },
   );
@@ -365,14 +387,14 @@ describe("Flux", () => {
   defineCommonTests(stack, flux, scenario);
 
   scenario("the health rules accept a stopped cluster and a suspended schedule, unlike kstatus", async () => {
-    const idle = [stack.cluster({ stopped: true }), stack.schedule({ suspend: true })];
-    await flux.deploy(stack.list(...idle));
+    const idle = [stack.buildCluster({ stopped: true }), stack.buildSchedule({ suspend: true })];
+    await flux.deploy(stack.listManifests(...idle));
     expect(await readInstancePods(stack.ref)).toEqual([]);
-    expect(new Set(await readArgoHealth(...stack.list()))).toEqual(new Set(["Healthy"]));
-    await expect(flux.deploy(stack.list(...idle), { ...BRIEFLY, hasRules: false })).rejects.toThrow(
-      NOT_HEALTHY,
-    );
-    expect(await traceArgoHealth(stack.cluster(), () => flux.deploy(stack.list()))).toEqual([
+    expect(new Set(await readArgoHealth(...stack.listManifests()))).toEqual(new Set(["Healthy"]));
+    await expect(
+      flux.deploy(stack.listManifests(...idle), { ...BRIEFLY, usesHealthRules: false }),
+    ).rejects.toThrow(NOT_HEALTHY);
+    expect(await traceArgoHealth(stack.buildCluster(), () => flux.deploy(stack.listManifests()))).toEqual([
       "Progressing",
       "Healthy",
     ]);
@@ -380,23 +402,23 @@ describe("Flux", () => {
   });
 
   scenario("the health rules wait for a backup, which is not repeated when it returns to Git", async () => {
-    const backup = stack.build("MySQLBackup", "before", { cluster: "shop" });
+    const backup = stack.buildManifest("MySQLBackup", "before", { cluster: "shop" });
     const readStatus = async () =>
       (await readObject<KubeObject & { status: { phase: string; endTime: string } }>(backup))?.status;
-    await flux.deploy(stack.list(backup));
+    await flux.deploy(stack.listManifests(backup));
     const { phase, endTime } = (await readStatus()) ?? {};
     expect(phase).toBe("Succeeded");
     expect(await readArgoHealth(backup)).toEqual(["Healthy"]);
-    await flux.deploy(stack.list());
+    await flux.deploy(stack.listManifests());
     await waitForValue("the pruned backup", readStatus, undefined);
-    await flux.deploy(stack.list(backup));
+    await flux.deploy(stack.listManifests(backup));
     // A re-created backup has no end time of its own, and its conditions name the original one.
     expect(await readStatus()).not.toHaveProperty("endTime");
     expect(JSON.stringify(await readStatus())).toContain(` at ${endTime}`);
   });
 
   scenario("the next sync reverts a reconfigure operation", async () => {
-    const objects = stack.list(stack.cluster({ config: { wait_timeout: 150 } }));
+    const objects = stack.listManifests(stack.buildCluster({ config: { wait_timeout: 150 } }));
     await flux.deploy(objects);
     await reconfigure(stack, { wait_timeout: 200 });
     expect(await stack.readWaitTimeout()).toBe(200);
@@ -407,7 +429,7 @@ describe("Flux", () => {
   scenario("pruning a namespace deletes its protected cluster", async () => {
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: stack.namespace, labels } };
-    await flux.deploy([namespace, ...stack.list()]);
+    await flux.deploy([namespace, ...stack.listManifests()]);
     await expect(flux.uninstall()).rejects.toThrow("deletion protection");
     await waitForValue("the namespace", () => readObject(namespace), undefined);
   });

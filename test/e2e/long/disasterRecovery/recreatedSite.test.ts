@@ -45,16 +45,20 @@ clusterTest(
     await queryPrimary(WEST_CLUSTER, "INSERT INTO notes VALUES (2)");
     await applyReplica(EAST_CLUSTER, WEST_CLUSTER);
     let accepted = 0;
-    await waitFor("east to follow west", { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 250 }, async () => {
-      accepted += await queryPrimary(EAST_CLUSTER, "REPLACE INTO notes VALUES (99)").then(
-        () => 1,
-        () => 0,
-      );
-      const status = await readReplicaClusterStatus(EAST_CLUSTER);
-      return accepted > 0 || status?.state === "Following"
-        ? { value: undefined }
-        : JSON.stringify(status ?? {});
-    });
+    await waitFor(
+      "east to follow west",
+      { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 250 },
+      async () => {
+        accepted += await queryPrimary(EAST_CLUSTER, "REPLACE INTO notes VALUES (99)").then(
+          () => 1,
+          () => 0,
+        );
+        const status = await readReplicaClusterStatus(EAST_CLUSTER);
+        return accepted > 0 || status?.state === "Following"
+          ? { value: undefined }
+          : JSON.stringify(status ?? {});
+      },
+    );
     expect(accepted).toBe(0);
     await expect(queryPrimary(EAST_CLUSTER, "INSERT INTO notes VALUES (99)")).rejects.toThrow(/read-only/);
     await awaitNotes(EAST_CLUSTER, 2);
@@ -67,10 +71,14 @@ clusterTest(
   async () => {
     await deleteCluster(WEST_CLUSTER);
     await applyReplica(WEST_CLUSTER, EAST_CLUSTER);
-    await waitFor("west to be the writer", { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
-      const status = await readReplicaClusterStatus(WEST_CLUSTER);
-      return status?.state === "Writing" ? { value: undefined } : JSON.stringify(status ?? {});
-    });
+    await waitFor(
+      "west to be the writer",
+      { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 500 },
+      async () => {
+        const status = await readReplicaClusterStatus(WEST_CLUSTER);
+        return status?.state === "Writing" ? { value: undefined } : JSON.stringify(status ?? {});
+      },
+    );
     await queryPrimary(WEST_CLUSTER, "INSERT INTO notes VALUES (3)");
     await awaitNotes(EAST_CLUSTER, 3);
   },

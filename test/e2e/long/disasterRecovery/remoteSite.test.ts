@@ -64,7 +64,7 @@ afterAll(async () => {
 clusterTest(
   "promote on one side alone switches to a remote site, and back again",
   async () => {
-    expect((await tryPluginCommand(THERE, "promote", "--forced")).said).toContain(
+    expect((await tryPluginCommand(THERE, "promote", "--forced")).output).toContain(
       "Use a planned promotion, which loses no data",
     );
     await runWithWritersOnBothSites(

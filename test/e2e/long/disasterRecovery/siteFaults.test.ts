@@ -86,7 +86,7 @@ async function connectAt(site: ClusterRef, instance: string) {
 function waitForStableSites(writers: WriteLoadGenerator): Promise<ClusterRef> {
   return waitFor(
     "one writable site and one replicating site",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
     async () => {
       const [east, west] = await Promise.all([readCluster(EAST_CLUSTER), readCluster(WEST_CLUSTER)]);
       const writer = east?.spec.replicaOf === undefined ? EAST_CLUSTER : WEST_CLUSTER;
@@ -137,13 +137,13 @@ async function switchSitesWithFault(incident: Incident, from: ClusterRef): Promi
     incident.by === "promote" ? tryPluginCommand(to, "promote") : switchSitesByManifest(to, from);
   await waitFor(
     "both specs to request the switchover",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 50 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 50 },
     async () =>
       (await readCluster(from))?.spec.replicaOf
         ? { value: undefined }
         : "the writable cluster has no spec.replicaOf",
   );
-  await waitFor(incident.step, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 15 }, async () => {
+  await waitFor(incident.step, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 15 }, async () => {
     const now = findWritablePrimary({ members: await readMemberStatuses(pods) })?.site;
     return now && STEPS[incident.step](now, before) ? { value: undefined } : JSON.stringify(now);
   });
@@ -172,10 +172,10 @@ async function runIncidents(writers: WriteLoadGenerator, counter: CounterWorkloa
     console.log(`seed ${SEED}, ${from.name} writes: ${JSON.stringify(incident)}`);
     await switchSitesWithFault(incident, from);
     writer = await waitForStableSites(writers);
-    expect(counter.givenTwice, "duplicate counter values").toBe(0);
-    for (const site of [EAST_CLUSTER, WEST_CLUSTER]) await waitForCounter(site, counter.highest);
+    expect(counter.duplicateCount, "duplicate counter values").toBe(0);
+    for (const site of [EAST_CLUSTER, WEST_CLUSTER]) await waitForCounter(site, counter.highestValue);
     console.log(
-      `${writer === from ? "the same" : "the other"} site is writable; the counter is at ${counter.highest}`,
+      `${writer === from ? "the same" : "the other"} site is writable; the counter is at ${counter.highestValue}`,
     );
   }
 }
@@ -187,11 +187,11 @@ test(
   `at most one site is writable and both keep every acknowledged row (faults: ${INCIDENTS.length}, seed: ${SEED})`,
   async () => {
     for (const statement of CREATE_COUNTER_STATEMENTS) await queryPrimary(EAST_CLUSTER, statement);
-    const places = SITE_INSTANCE_COUNTS.flatMap(([site, instances]) =>
-      Array.from({ length: instances }, (_, ordinal) => ({ site, place: `${site.name}-${ordinal}` })),
+    const locations = SITE_INSTANCE_COUNTS.flatMap(([site, instances]) =>
+      Array.from({ length: instances }, (_, ordinal) => ({ site, location: `${site.name}-${ordinal}` })),
     );
     const counter = new CounterWorkload(
-      places.map(({ site, place }) => ({ place, connect: () => connectAt(site, place) })),
+      locations.map(({ site, location }) => ({ location, connect: () => connectAt(site, location) })),
     );
     const run = (writers: WriteLoadGenerator) => runIncidents(writers, counter).finally(() => counter.stop());
     await runWithWritersOnBothSites(SITE_INSTANCE_COUNTS, run, { maxMs: TEST_TIMEOUT_MS }).catch(

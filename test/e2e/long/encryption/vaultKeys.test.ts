@@ -26,7 +26,7 @@ import { clusterTest } from "../../support/sharedCluster";
 const namespace = "vault-keys";
 const SHOP: ClusterRef = { namespace, name: "shop" };
 const RESTORED: ClusterRef = { namespace, name: "shop-restored" };
-const WAIT = { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 2_000 };
+const WAIT = { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 2_000 };
 const directory = mkdtempSync(join(tmpdir(), "porpoise-manual-"));
 const usedKeys: string[] = [];
 let vault: SandboxVault;

@@ -30,7 +30,7 @@ const changeTopology = async (topology: "raft" | "async"): Promise<void> => {
   const wanted = topology === "async" ? "LossyAsync" : "AsExpected";
   await waitFor(
     `topology ${topology} to take effect`,
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const { status, metadata } = (await readCluster(SHOP_CLUSTER)) ?? {};
       const found = status?.conditions?.find(({ type }) => type === "FaultTolerant")?.reason;
@@ -84,11 +84,11 @@ describe("asynchronous replication", () => {
       await sleep(200);
       const { at } = await killPodProcess(getNamespacedPodName(primary), "mysqld");
       // Keep the partition until the failover, or buffered packets would still arrive.
-      await waitFor("another primary", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 }, async () => {
+      await waitFor("another primary", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 }, async () => {
         const { name } = await readPrimaryStatus(SHOP_CLUSTER);
         return name === primary ? "the primary has not changed" : { value: undefined };
       }).finally(() => healPodPartitions(getNamespacedPodName(primary)));
-      await waitForClusterRecovery(before, { sameTerm: false });
+      await waitForClusterRecovery(before, { allowSameTerm: false });
       checkWriteGap("mysqld killed with async", writers, at);
     } finally {
       await writers.stop();

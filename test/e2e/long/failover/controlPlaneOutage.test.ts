@@ -37,7 +37,7 @@ async function scaleController(replicas: number): Promise<void> {
   await kubectl(["-n", "pepr-system", "scale", "deployment", controllerName, `--replicas=${replicas}`]);
   await waitFor(
     `the controller to scale to ${replicas}`,
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const path = "{.status.replicas}/{.status.availableReplicas}";
       const state = await kubectl([
@@ -59,7 +59,7 @@ async function scaleController(replicas: number): Promise<void> {
   if (replicas === 0)
     await waitFor(
       "the controller's pods to terminate",
-      { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 250 },
+      { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
       async () => {
         const label = `app=${controllerName}`;
         const left = await kubectl(["-n", "pepr-system", "get", "pods", "-l", label, "-o", "name"]);

@@ -41,12 +41,12 @@ describe("agent crash", () => {
       const pid = await mysqldPid(follower);
       const { at } = await killPodProcess(getNamespacedPodName(follower), "agent");
       await sleep(WATCH_MS);
-      await waitForClusterRecovery(before, { sameTerm: true });
+      await waitForClusterRecovery(before, { allowSameTerm: true });
       expect(getPrimaryAndTerm(await readClusterSnapshot(SHOP_CLUSTER))).toEqual({ primary, term });
       expect(await mysqldPid(follower)).toBe(pid);
       const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-      recordWriteGap("agent killed, follower", silence?.ms ?? NaN);
-      expect(silence?.ms).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+      recordWriteGap("agent killed, follower", silence?.durationMs ?? NaN);
+      expect(silence?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
     }),
   );
 
@@ -57,10 +57,10 @@ describe("agent crash", () => {
       const { at } = await killPodProcess(getNamespacedPodName(primary), "agent");
       await sleep(WATCH_MS);
       await writers.waitForCommit(Date.now(), 30_000);
-      await waitForClusterRecovery(before, { sameTerm: true });
+      await waitForClusterRecovery(before, { allowSameTerm: true });
       const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-      recordWriteGap("agent killed, leader", silence?.ms ?? NaN);
-      expect(silence?.ms).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+      recordWriteGap("agent killed, leader", silence?.durationMs ?? NaN);
+      expect(silence?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
     }),
   );
 });
@@ -78,7 +78,7 @@ describe("a cluster restarts with every acknowledged row after", () => {
         "--wait=false",
         ...before.pods.map(({ name }) => name),
       ]);
-      await waitForClusterRecovery(before, { sameTerm: false });
+      await waitForClusterRecovery(before, { allowSameTerm: false });
       const now = (await readInstancePods(SHOP_CLUSTER)).map(({ uid }) => uid);
       expect(now.filter((uid) => uids.includes(uid))).toEqual([]);
       await writers.waitForCommit(Date.now(), HEALTHY_TIMEOUT_MS);
@@ -97,7 +97,7 @@ describe("a cluster restarts with every acknowledged row after", () => {
       expect(victims.length).toBe(6);
       // Find all processes before killing any, because a supervisor stops mysqld when its agent dies.
       for (const { pid } of victims) process.kill(pid, "SIGKILL");
-      await waitForClusterRecovery(before, { sameTerm: false });
+      await waitForClusterRecovery(before, { allowSameTerm: false });
       await writers.waitForCommit(Date.now(), HEALTHY_TIMEOUT_MS);
     }),
   );
@@ -126,12 +126,12 @@ clusterTest("reads and writes stay linearizable while primaries are killed and p
       }
     } finally {
       const history = await recorders.stop();
-      const judged = await checkLinearizability(checker, history);
+      const verdict = await checkLinearizability(checker, history);
       console.log(
-        `${judged.operations} operations, ${judged.unknown} with unknown outcome: ${judged.result}`,
+        `${verdict.operations} operations, ${verdict.unknown} with unknown outcome: ${verdict.result}`,
       );
-      expect(judged).toMatchObject({ result: "ok", illegal: null });
-      expect(judged.operations).toBeGreaterThan(500);
+      expect(verdict).toMatchObject({ result: "ok", illegal: null });
+      expect(verdict.operations).toBeGreaterThan(500);
     }
   }),
 );

@@ -75,7 +75,7 @@ afterAll(async () => {
 clusterTest(
   "a slow disk on the primary loses no row, with or without a failover",
   () =>
-    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
+    runWithWriters({ ref: SHAKY, instanceCount: 3 }, async (writers) => {
       const shim = getShim(getPrimaryAndTerm(await waitUntilUp()).primary);
       const at = Date.now();
       shim.slowFsync(300);
@@ -91,7 +91,7 @@ clusterTest(
 clusterTest(
   "a hung disk on the primary causes a failover",
   () =>
-    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
+    runWithWriters({ ref: SHAKY, instanceCount: 3 }, async (writers) => {
       const at = Date.now();
       const { before, after } = await measureFaultImpact(SHAKY, writers, ({ instance }) => {
         getShim(instance).slowFsync(20_000);
@@ -106,13 +106,13 @@ clusterTest(
 clusterTest(
   "moving the primary's clock an hour forward and a day back causes no failover",
   () =>
-    runWithWriters({ ref: SHAKY, copies: 3 }, async (writers) => {
+    runWithWriters({ ref: SHAKY, instanceCount: 3 }, async (writers) => {
       const start = await waitUntilUp();
       const { primary, term } = getPrimaryAndTerm(start);
       const shim = getShim(primary);
       const ip = start.pods.find(({ instance }) => instance === primary)?.ip ?? "";
       for (const hours of [1, -23, 0]) {
-        shim.moveClock(hours * 3_600_000);
+        shim.setClockOffset(hours * 3_600_000);
         const session = await connectWithCredentials(await readApplicationCredentials(SHAKY), ip, 5_000);
         const [[row]] = await session.query<RowDataPacket[]>("SELECT UNIX_TIMESTAMP() seconds");
         session.destroy();

@@ -31,11 +31,11 @@ const POLL_TIMEOUT_MS = 200;
 interface DoubleFault {
   readonly name: string;
   /** Injects the first fault and returns its time (epoch ms). */
-  readonly first: (start: ClusterStateSnapshot) => Promise<number>;
+  readonly injectFirst: (start: ClusterStateSnapshot) => Promise<number>;
   /** Matches the member state that triggers the second fault. */
-  readonly moment: (status: MemberStatus) => boolean;
+  readonly isTriggerState: (status: MemberStatus) => boolean;
   /** Whose mysqld the second fault kills: the matching member's or the primary's. */
-  readonly then: "itself" | "the primary";
+  readonly secondVictim: "itself" | "the primary";
 }
 
 const killPrimary = async (start: ClusterStateSnapshot): Promise<number> =>
@@ -67,21 +67,21 @@ async function emptyReplica(start: ClusterStateSnapshot): Promise<number> {
 const DOUBLE_FAULTS: readonly DoubleFault[] = [
   {
     name: "the candidate's mysqld dies during its election or promotion",
-    first: killPrimary,
-    moment: ({ phase }) => /requesting votes to become primary|^elected in term/.test(phase),
-    then: "itself",
+    injectFirst: killPrimary,
+    isTriggerState: ({ phase }) => /requesting votes to become primary|^elected in term/.test(phase),
+    secondVictim: "itself",
   },
   {
     name: "the new primary's mysqld dies while the old primary is rewound",
-    first: killPrimary,
-    moment: ({ mysqld }) => mysqld === "rewinding",
-    then: "the primary",
+    injectFirst: killPrimary,
+    isTriggerState: ({ mysqld }) => mysqld === "rewinding",
+    secondVictim: "the primary",
   },
   {
     name: "the primary's mysqld dies during a clone",
-    first: emptyReplica,
-    moment: ({ mysqld }) => mysqld === "cloning",
-    then: "the primary",
+    injectFirst: emptyReplica,
+    isTriggerState: ({ mysqld }) => mysqld === "cloning",
+    secondVictim: "the primary",
   },
 ];
 
@@ -91,38 +91,40 @@ const DOUBLE_FAULTS: readonly DoubleFault[] = [
  */
 function waitForTriggerState(
   start: ClusterStateSnapshot,
-  { name, moment }: DoubleFault,
+  { name, isTriggerState }: DoubleFault,
   pollTimeoutMs: number,
 ): Promise<MemberStatus | undefined> {
   const { term } = getPrimaryAndTerm(start);
-  return waitFor(name, { deadlineMs: 60_000, everyMs: 5 }, async () => {
+  return waitFor(name, { deadlineMs: 60_000, intervalMs: 5 }, async () => {
     const members = [...(await readMemberStatuses(start.pods, pollTimeoutMs)).values()];
-    const found = members.find(moment);
+    const found = members.find(isTriggerState);
     // Every recovery ends in a later term or with cloned data.
-    const isNew = ({ name: of, ...one }: MemberStatus): boolean =>
-      one.term > term || one.serverUuid !== start.members.get(of)?.serverUuid;
+    const isNew = ({ name: memberName, ...one }: MemberStatus): boolean =>
+      one.term > term || one.serverUuid !== start.members.get(memberName)?.serverUuid;
     const isOver = members.length === 3 && members.every(({ ready }) => ready) && members.some(isNew);
     if (found || isOver) return { value: found };
-    return members.map(({ name: of, phase }) => `${of} ${phase}`).join("; ");
+    return members.map(({ name: memberName, phase }) => `${memberName} ${phase}`).join("; ");
   });
 }
 
 /** Injects the first fault, and repeats it if the trigger state was missed. */
-async function injectFirstFault(
-  double: DoubleFault,
-): Promise<{ readonly start: ClusterStateSnapshot; readonly at: number; readonly there: MemberStatus }> {
+async function injectFirstFault(double: DoubleFault): Promise<{
+  readonly initialState: ClusterStateSnapshot;
+  readonly injectedAtMs: number;
+  readonly triggerStatus: MemberStatus;
+}> {
   for (let tries = 0; tries < 5; tries += 1) {
-    const start = await ensureHealthyCluster();
-    const at = await double.first(start);
-    const there = await waitForTriggerState(start, double, POLL_TIMEOUT_MS * 2 ** tries);
-    if (there) return { start, at, there };
+    const initialState = await ensureHealthyCluster();
+    const injectedAtMs = await double.injectFirst(initialState);
+    const triggerStatus = await waitForTriggerState(initialState, double, POLL_TIMEOUT_MS * 2 ** tries);
+    if (triggerStatus) return { initialState, injectedAtMs, triggerStatus };
   }
   throw new Error(`${double.name}: the trigger state was not observed in 5 attempts`);
 }
 
 /** Returns the member with the primary role, even if its promotion is not complete. */
 const waitForElectedPrimary = (pods: readonly InstancePodSnapshot[]): Promise<string> =>
-  waitFor("a leader", { deadlineMs: 30_000, everyMs: 5 }, async () => {
+  waitFor("a leader", { deadlineMs: 30_000, intervalMs: 5 }, async () => {
     const members = [...(await readMemberStatuses(pods)).values()];
     const leader = members.find(({ role }) => role === "primary");
     return leader ? { value: leader.name } : "there is no primary";
@@ -132,12 +134,15 @@ describe("all members recover without losing an acknowledged row when", () => {
   for (const double of DOUBLE_FAULTS)
     clusterTest(double.name, () =>
       runUnderWriteLoad({}, async (writers) => {
-        const { start, at, there } = await injectFirstFault(double);
-        const victim = double.then === "itself" ? there.name : await waitForElectedPrimary(start.pods);
+        const { initialState, injectedAtMs, triggerStatus } = await injectFirstFault(double);
+        const victim =
+          double.secondVictim === "itself"
+            ? triggerStatus.name
+            : await waitForElectedPrimary(initialState.pods);
         await killPodProcess(getNamespacedPodName(victim), "mysqld");
         await writers.waitForCommit(Date.now(), 60_000);
-        await waitForClusterRecovery(start, { sameTerm: false });
-        checkWriteGap(double.name, writers, at, MAX_DOUBLE_OUTAGE_MS);
+        await waitForClusterRecovery(initialState, { allowSameTerm: false });
+        checkWriteGap(double.name, writers, injectedAtMs, MAX_DOUBLE_OUTAGE_MS);
       }),
     );
 });

@@ -53,7 +53,7 @@ const readVoterIds = async (): Promise<readonly string[]> =>
 async function waitForRebuild(before: readonly string[], instances: readonly string[]): Promise<void> {
   await waitFor(
     `the rebuild of ${instances.join(", ")}`,
-    { deadlineMs: ROLLING_MS, everyMs: 1_000 },
+    { deadlineMs: ROLLING_MS, intervalMs: 1_000 },
     async () => {
       const now = await readVoterIds().catch(() => []);
       const fresh = now.filter((id) => !before.includes(id)).map((id) => id.replace(/\..*$/, ""));
@@ -68,7 +68,7 @@ clusterTest(
   "emptyDir instances are rebuilt without data loss after pod deletion, rolling restart and node loss",
   () =>
     runWithWriters(
-      { ref: BRIEF, copies: 3, settled: waitUntilUp },
+      { ref: BRIEF, instanceCount: 3, waitUntilSettled: waitUntilUp },
       async (writers) => {
         const claims = ["-n", E2E_NAMESPACE, "get", "pvc", "-l", "porpoise.dev/cluster=brief", "-o", "name"];
         expect(await kubectl(claims)).toBe("");
@@ -122,7 +122,7 @@ clusterTest(
     await waitUntilUp();
     const pods = ALL.map((name) => resourceNames.pod(name));
     await kubectl(["-n", E2E_NAMESPACE, "delete", "pod", ...pods, "--force", "--grace-period=0"]);
-    await waitFor("DataLost", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    await waitFor("DataLost", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
       const { conditions = [], phase } = (await readCluster(BRIEF))?.status ?? {};
       const stalled = conditions.find(({ type }) => type === "Stalled");
       const isReported =

@@ -78,13 +78,17 @@ async function setMaxConnections(connections: number | null): Promise<void> {
   await patchClusterSpec(SHOP_CLUSTER, { config: { max_connections: connections } });
   if (connections === null) return;
   const limit = Number(computeConnectionLimits({ max_connections: String(connections) })["max_connections"]);
-  await waitFor(`${connections} connections`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
-    const queries = (await listServersPrimaryFirst()).map((server) =>
-      server.sql("SELECT @@max_connections n"),
-    );
-    const found = (await Promise.all(queries)).map(([row]) => Number(row?.["n"]));
-    return found.every((n) => n === limit) ? { value: undefined } : `there are ${found.join(", ")}`;
-  });
+  await waitFor(
+    `${connections} connections`,
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
+    async () => {
+      const queries = (await listServersPrimaryFirst()).map((server) =>
+        server.sql("SELECT @@max_connections n"),
+      );
+      const found = (await Promise.all(queries)).map(([row]) => Number(row?.["n"]));
+      return found.every((n) => n === limit) ? { value: undefined } : `there are ${found.join(", ")}`;
+    },
+  );
 }
 
 describe("killing the primary's mysqld leaves no partial transaction with", () => {
@@ -109,19 +113,19 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
             replicas,
             table: `${database}.${WRITE_LOAD_TABLE}`,
             incident: number,
-            largeMegabytes: LARGE_MEGABYTES,
+            largeTransactionMb: LARGE_MEGABYTES,
             idleConnections: IDLE_CONNECTIONS,
           });
           load = begun;
           await sleep(200);
           return {
             ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)),
-            undo: () => begun.release(),
+            undo: () => begun.stop(),
           };
         });
         expect(after.term).toBeGreaterThan(before.term);
         const [primary] = await listServersPrimaryFirst();
-        expect(await load?.inspect(primary)).toEqual([]);
+        expect(await load?.verify(primary)).toEqual([]);
         checkWriteGap(`failover with ${what}`, writers, at);
       }),
     );

@@ -37,7 +37,7 @@ const waitUntilUp = () => waitForHealthyCluster(TRIO, { deadlineMs: HEALTHY_TIME
 
 /** Uses a light load, because on two cores a rejoining member barely catches up with eight busy clients. */
 const runUnderLightLoad = (run: (writers: WriteLoadGenerator) => Promise<void>): Promise<void> =>
-  runWithWriters({ ref: TRIO, copies: 3, settled: waitUntilUp }, run, LIGHT_WRITE_LOAD);
+  runWithWriters({ ref: TRIO, instanceCount: 3, waitUntilSettled: waitUntilUp }, run, LIGHT_WRITE_LOAD);
 
 afterAll(() => deleteCluster(TRIO));
 
@@ -49,7 +49,7 @@ clusterTest(
     await runUnderLightLoad(async (writers) => {
       const killed = await measureFaultImpact(TRIO, writers, PRIMARY_FAULT_INJECTORS["mysqld-sigkill"]);
       expect(killed.after.term).toBeGreaterThan(first.term);
-      expect(killed.outage.ms).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+      expect(killed.outage.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
 
       const planned = Date.now();
       const next = listInstanceNames(TRIO, 3).find((name) => name !== killed.after.primary) ?? "";
@@ -70,7 +70,7 @@ clusterTest(
 );
 
 const waitForCommitMode = (expected: string): Promise<unknown> =>
-  waitFor(`commits ${expected}`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+  waitFor(`commits ${expected}`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
     const { commits = "" } = (await readCluster(TRIO))?.status ?? {};
     return commits === expected ? { value: commits } : commits;
   });
@@ -125,7 +125,7 @@ clusterTest(
     const changes = async (writers: WriteLoadGenerator): Promise<void> => {
       const changedAt = Date.now();
       await patchClusterSpec(TRIO, { config: { innodb_read_io_threads: 2 } });
-      await waitFor("new pods", { deadlineMs: 3 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+      await waitFor("new pods", { deadlineMs: 3 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
         const old = (await readInstancePods(TRIO)).filter(({ uid }) => before.includes(uid));
         return old.length === 0 ? { value: undefined } : `old pods remaining: ${old.length}`;
       });

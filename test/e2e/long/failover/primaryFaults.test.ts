@@ -65,7 +65,7 @@ describe("the primary is replaced and rejoins automatically, without data loss, 
       await expectFailover("pod-deleted", result);
       expect(result.after.primary).not.toBe(result.before.primary);
       // Writes were blocked first, so there were no unacknowledged transactions to discard.
-      expect(result.comeback.how).toBe("kept");
+      expect(result.rejoin.method).toBe("kept");
     }),
   );
 
@@ -86,7 +86,7 @@ describe("the primary is replaced and rejoins automatically, without data loss, 
       const next = await waitForPrimaryInNewTerm(start);
       await killPodProcess(getNamespacedPodName(next.primary), "mysqld");
       await writers.waitForCommit(Date.now(), 60_000);
-      await waitForClusterRecovery(start, { sameTerm: false });
+      await waitForClusterRecovery(start, { allowSameTerm: false });
       checkWriteGap("two primaries in a row", writers, at);
     }),
   );
@@ -99,7 +99,7 @@ clusterTest("freezing the primary's supervisor loses no row, with or without a f
     if (!pod) throw new Error("the primary has no pod");
     const { at, undo } = await createFreezeFault("supervisor")(pod, SHOP_CLUSTER);
     await undo?.();
-    await waitForClusterRecovery(start, { sameTerm: true });
+    await waitForClusterRecovery(start, { allowSameTerm: true });
     await writers.waitForCommit(Date.now(), 30_000);
     checkWriteGap("supervisor frozen", writers, at);
   }),
@@ -122,7 +122,7 @@ describe("the primary's disk is full", () => {
   clusterTest(
     "the cluster fails over and reports the full volume, and the member rejoins once space is freed",
     () =>
-      runWithWriters({ ref: TIGHT, copies: 3 }, async (writers) => {
+      runWithWriters({ ref: TIGHT, instanceCount: 3 }, async (writers) => {
         const start = await waitForHealthyCluster(TIGHT, { deadlineMs: HEALTHY_TIMEOUT_MS });
         const full = await readPrimaryPodKey(TIGHT);
         const at = Date.now();
@@ -132,7 +132,7 @@ describe("the primary's disk is full", () => {
           await writers.waitForCommit(Date.now(), 30_000);
           await waitFor(
             "the condition StorageHealthy",
-            { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+            { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
             async () => {
               const reason = await readStorageReason();
               return reason === "Full" ? { value: undefined } : `its reason is ${reason}`;

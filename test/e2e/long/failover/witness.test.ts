@@ -59,7 +59,7 @@ describe("two instances, a witness and a read replica", () => {
       const { configuration } = await readPrimaryStatus(DUO);
       expect(configuration).toMatchObject({ k: 1 });
       const reports = (await readInstancePods(DUO)).find(({ instance }) => instance === "duo-reports-0");
-      await waitFor("the pool's Service", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+      await waitFor("the pool's Service", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
         const found = await poolAddresses();
         return found.join() === reports?.ip
           ? { value: undefined }
@@ -72,7 +72,7 @@ describe("two instances, a witness and a read replica", () => {
   clusterTest(
     "fail over with the witness's vote when the primary's node is lost, and readmit the old primary",
     () =>
-      runWithWriters({ ref: DUO, copies: 3 }, async (writers) => {
+      runWithWriters({ ref: DUO, instanceCount: 3 }, async (writers) => {
         await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
         const before = await readPrimaryStatus(DUO);
         const pods = await readInstancePods(DUO);
@@ -83,7 +83,7 @@ describe("two instances, a witness and a read replica", () => {
         try {
           await waitFor(
             "another primary with the witness",
-            { deadlineMs: 60_000, everyMs: 200 },
+            { deadlineMs: 60_000, intervalMs: 200 },
             async () => {
               const leader = findWritablePrimary({ members: await readMemberStatuses(others) });
               if (!leader || leader.term <= before.term) return "there is no new primary";
@@ -97,9 +97,9 @@ describe("two instances, a witness and a read replica", () => {
           await reconnectNode(node);
         }
         const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-        console.log(`two and a witness, node lost: write gap ${silence?.ms ?? "?"} ms`);
-        recordWriteGap("two and a witness, node lost", silence?.ms ?? NaN);
-        expect(silence?.ms).toBeLessThan(2 * MAX_WRITE_OUTAGE_MS);
+        console.log(`two and a witness, node lost: write gap ${silence?.durationMs ?? "?"} ms`);
+        recordWriteGap("two and a witness, node lost", silence?.durationMs ?? NaN);
+        expect(silence?.durationMs).toBeLessThan(2 * MAX_WRITE_OUTAGE_MS);
         await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
       }),
     DUO,

@@ -38,7 +38,7 @@ async function labelPodZones(zones: Readonly<Record<string, string>>): Promise<v
 const waitForSecondZoneState = (state: string): Promise<void> =>
   waitFor(
     `the primary to report secondZone as ${state}`,
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
     async () => {
       const { secondZone } = await readPrimaryStatus(SHOP_CLUSTER);
       return secondZone?.is === state ? { value: undefined } : `secondZone is ${JSON.stringify(secondZone)}`;
@@ -64,21 +64,21 @@ describe("zones and pools under load", () => {
     () =>
       runUnderWriteLoad({ writers: 8 }, async (writers) => {
         const { primary = "" } = getPrimaryAndTerm(await ensureHealthyCluster());
-        const [near = "", far = ""] = VOTERS.filter((name) => name !== primary);
+        const [near = "", remote = ""] = VOTERS.filter((name) => name !== primary);
         const planned = Date.now();
         await switchPrimaryTo(SHOP_CLUSTER, near);
         await ensureHealthyCluster();
         checkWriteGap("baseline switchover for zones", writers, planned);
 
         const enabledAt = Date.now();
-        await labelPodZones({ [primary]: "a", [near]: "a", [far]: "b" });
+        await labelPodZones({ [primary]: "a", [near]: "a", [remote]: "b" });
         await patchClusterSpec(SHOP_CLUSTER, { failover: { zones: "preferred" } });
         await waitForSecondZoneState("kept");
         checkWriteGap("two-zone commits enabled", writers, enabledAt);
 
         const lost = Date.now();
         const node =
-          (await readInstancePods(SHOP_CLUSTER)).find(({ instance }) => instance === far)?.node ?? "";
+          (await readInstancePods(SHOP_CLUSTER)).find(({ instance }) => instance === remote)?.node ?? "";
         await disconnectNode(node);
         try {
           await waitForSecondZoneState("suspended");
@@ -88,7 +88,7 @@ describe("zones and pools under load", () => {
           await reconnectNode(node);
         }
         await readSharedClusterView();
-        await labelPodZones({ [far]: "b" }).catch(() => undefined);
+        await labelPodZones({ [remote]: "b" }).catch(() => undefined);
         await waitForSecondZoneState("kept");
         checkWriteGap("second zone down (preferred)", writers, lost);
       }),

@@ -49,7 +49,7 @@ beforeAll(async () => {
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
   const options = {
     port: 29_191,
-    scrapes: await loadSandboxScrapeConfigs(),
+    scrapeConfigs: await loadSandboxScrapeConfigs(),
     intervalSeconds: SCRAPE_INTERVAL_SECONDS,
   };
   prometheus = await startPrometheus(started, options);
@@ -65,19 +65,20 @@ const count = async (query: string): Promise<number> => (await prometheus.queryI
 
 /** Waits for the condition, then records and returns the milliseconds elapsed since `sinceMs`. */
 async function measureTimeUntil(
-  what: string,
+  description: string,
   sinceMs: number,
   holds: () => Promise<boolean>,
 ): Promise<number> {
-  await waitFor(what, { deadlineMs: 600_000, everyMs: 1_000 }, async () =>
+  await waitFor(description, { deadlineMs: 600_000, intervalMs: 1_000 }, async () =>
     (await holds()) ? { value: undefined } : "not yet",
   );
   const ms = Date.now() - sinceMs;
-  recordWriteGap(what, ms);
+  recordWriteGap(description, ms);
   return ms;
 }
 
-const isFiring = async (name: string): Promise<boolean> => (await prometheus.firing()).includes(name);
+const isFiring = async (name: string): Promise<boolean> =>
+  (await prometheus.listFiringAlerts()).includes(name);
 
 clusterTest("enabling monitoring under load restarts no MySQL pod, and every member is scraped", () =>
   runUnderWriteLoad({}, async () => {
@@ -103,29 +104,29 @@ clusterTest("after a switchover and a failover, no dashboard panel is empty and 
     await writers.waitForCommit(Date.now(), 30_000);
     recordWriteGap(
       "planned switchover, monitored",
-      findLongestWriteGap(writers.entries(), { from: plannedMs, to: Date.now() })?.ms ?? 0,
+      findLongestWriteGap(writers.entries(), { from: plannedMs, to: Date.now() })?.durationMs ?? 0,
     );
     await ensureHealthyCluster();
     const { at } = await killPodProcess(getNamespacedPodName(to), "mysqld");
     await writers.waitForCommit(Date.now(), 60_000);
     recordWriteGap(
       "failover, monitored",
-      findLongestWriteGap(writers.entries(), { from: at, to: Date.now() })?.ms ?? 0,
+      findLongestWriteGap(writers.entries(), { from: at, to: Date.now() })?.durationMs ?? 0,
     );
     await ensureHealthyCluster();
-    const chosen = { namespace: E2E_NAMESPACE, cluster: SHOP_CLUSTER.name, instance: ".*" };
+    const variableValues = { namespace: E2E_NAMESPACE, cluster: SHOP_CLUSTER.name, instance: ".*" };
     const empty = async (): Promise<readonly string[]> => {
       const dashboards = [FLEET_DASHBOARD, CLUSTER_DASHBOARD, MYSQL_DASHBOARD, CONTROLLER_DASHBOARD];
       const all = await Promise.all(
-        dashboards.map((one) => findEmptyDashboardPanels(prometheus, one, chosen)),
+        dashboards.map((one) => findEmptyDashboardPanels(prometheus, one, variableValues)),
       );
       return all.flat().filter((panel) => !EXPECTED_EMPTY_PANELS.test(panel));
     };
-    await waitFor("every panel", { deadlineMs: 180_000, everyMs: 5_000 }, async () => {
+    await waitFor("every panel", { deadlineMs: 180_000, intervalMs: 5_000 }, async () => {
       const left = await empty();
       return left.length === 0 ? { value: undefined } : left.join("\n");
     });
-    expect(await prometheus.firing()).toEqual([]);
+    expect(await prometheus.listFiringAlerts()).toEqual([]);
     // PICTURES=<folder> collects two more minutes of data and renders the manual's dashboard images.
     const { PICTURES: folder } = process.env;
     if (folder === undefined || folder === "") return;
@@ -139,7 +140,7 @@ clusterTest("after a switchover and a failover, no dashboard panel is empty and 
     for (const [name, one] of Object.entries(all))
       writeFileSync(
         join(folder, `dashboard-${name}.svg`),
-        await captureDashboardSvg(prometheus, one, { fromMs: plannedMs - 30_000, chosen }),
+        await captureDashboardSvg(prometheus, one, { fromMs: plannedMs - 30_000, variableValues }),
       );
   }),
 );

@@ -21,7 +21,7 @@ import {
   ensureHealthyCluster,
 } from "../../support/sharedCluster";
 
-const LIMIT = { deadlineMs: 60_000, everyMs: 1_000 };
+const LIMIT = { deadlineMs: 60_000, intervalMs: 1_000 };
 const primary = async (): Promise<string> => (await readCluster(SHOP_CLUSTER))?.status?.primary ?? "";
 let consoleProcess: ChildProcess | undefined;
 afterAll(() => void consoleProcess?.kill());
@@ -52,7 +52,7 @@ clusterTest(
     await runUnderWriteLoad(LIGHT_WRITE_LOAD, async () => {
       await patchClusterSpec(SHOP_CLUSTER, { logs: { slow: { over: "200ms" }, audit: true } });
       const sql = "SELECT SLEEP(0.5), 'geheim'; CREATE TABLE IF NOT EXISTS audited (id INT PRIMARY KEY)";
-      await waitFor("both logs", { ...LIMIT, everyMs: 3_000 }, async () => {
+      await waitFor("both logs", { ...LIMIT, intervalMs: 3_000 }, async () => {
         await invokePlugin("sql", "shop", "-n", E2E_NAMESPACE, "--", "-e", sql);
         const all = await readMysqlLogs();
         const slow = all.find(({ log, statement = "" }) => log === "slow" && statement.includes("SLEEP"));

@@ -37,7 +37,7 @@ import {
 } from "../../support/sharedCluster";
 
 const FAILOVERS = 20;
-const POLLING = { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 300 };
+const POLLING = { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 300 };
 const host = new ConsumerHost(join(CHECKOUT_ROOT, "out/cdc"));
 
 beforeAll(async () => {
@@ -87,7 +87,7 @@ test("enabling the Service restarts no mysqld, and its port enforces the TLS rul
     primary: { ip: await readServiceIp(E2E_NAMESPACE, "shop-primary"), port: 3306 },
     password,
     ca: readFileSync(join(directory, "ca.crt"), "utf8"),
-    enterNetwork: buildNetnsCommand(SANDBOX_CONTROL_PLANE.netns, []),
+    netnsCommand: buildNetnsCommand(SANDBOX_CONTROL_PLANE.netns, []),
   });
   const pods = ["-n", E2E_NAMESPACE, "get", "pods", "-l", "app.kubernetes.io/component=binlog"];
   const ip = await kubectl([...pods, "-o", "jsonpath={.items[0].status.podIP}"]);
@@ -115,11 +115,11 @@ const waitForNewTerm = (term: number, readyMembers: number): Promise<void> =>
 
 const defineFailover = (
   name: string,
-  discards: boolean,
+  discardsTransactions: boolean,
   inject: (primary: string, term: number) => Promise<unknown>,
 ): CdcFailover => ({
   name,
-  discards,
+  discardsTransactions,
   async run() {
     const primary = await waitFor("a primary", POLLING, async () => ({
       value: await readPrimaryStatus(SHOP_CLUSTER),

@@ -33,7 +33,7 @@ beforeAll(loadHaproxyImage, 600_000);
 afterAll(() => patchClusterSpec(SHOP_CLUSTER, { proxy: null }).catch(() => undefined), 120_000);
 
 function recordLongestGap(row: string, writers: WriteLoadGenerator, from: number): void {
-  const ms = findLongestWriteGap(writers.entries(), { from, to: Date.now() })?.ms ?? NaN;
+  const ms = findLongestWriteGap(writers.entries(), { from, to: Date.now() })?.durationMs ?? NaN;
   recordWriteGap(row, ms);
   console.log(`${row}: ${ms} ms`);
 }
@@ -92,7 +92,7 @@ clusterTest(
   async () => {
     await runUnderWriteLoad(await buildProxyWriterOptions(), async () => {
       await patchClusterSpec(SHOP_CLUSTER, { proxy: { config: "timeout client 1h\ntimeout cliend 1h\n" } });
-      await waitFor("the configuration error", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
+      await waitFor("the configuration error", { deadlineMs: 180_000, intervalMs: 1_000 }, async () => {
         const found = await readCondition("ConfigApplied");
         return found?.message?.includes("line 2 of spec.proxy.config") === true
           ? { value: undefined }
@@ -102,7 +102,7 @@ clusterTest(
       await patchClusterSpec(SHOP_CLUSTER, { proxy: { config: "timeout client 1h\n" } });
       await waitFor(
         "the corrected configuration to be applied",
-        { deadlineMs: 240_000, everyMs: 1_000 },
+        { deadlineMs: 240_000, intervalMs: 1_000 },
         async () => {
           const found = await readCondition("ConfigApplied");
           return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
@@ -120,7 +120,7 @@ clusterTest(
       await patchClusterSpec(SHOP_CLUSTER, { proxy: { type: "none" } });
       await waitForServiceTarget(resourceNames.primaryService(SHOP_CLUSTER.name));
       expect((await readCluster(SHOP_CLUSTER))?.status?.phase).toBe("Ready");
-      await waitFor("the proxies to be deleted", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
+      await waitFor("the proxies to be deleted", { deadlineMs: 300_000, intervalMs: 2_000 }, async () => {
         const { items } = await kubectlJson<{ items: { metadata: { name: string } }[] }>([
           ...["-n", E2E_NAMESPACE, "get", "deployments,services,poddisruptionbudgets"],
         ]);

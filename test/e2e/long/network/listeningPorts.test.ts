@@ -89,7 +89,7 @@ async function listPods(): Promise<Pod[]> {
 const listPodSockets = ({ metadata }: Pod) => listListeningSockets(`${metadata.namespace}/${metadata.name}`);
 
 const awaitPods = (kind: string): Promise<Pod[]> =>
-  waitFor(`a ${kind} pod`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  waitFor(`a ${kind} pod`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const pods = (await listPods()).filter((pod) => classifyPod(pod) === kind);
     const areReady = pods.every(({ status }) => status.containerStatuses.every(({ ready }) => ready));
     return pods.length > 0 && areReady ? { value: pods } : `${pods.length} running, not all of them ready`;

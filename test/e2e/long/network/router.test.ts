@@ -105,7 +105,7 @@ clusterTest("Router follows the primary through a switchover and a failover", as
 
 clusterTest("invalid Router configuration is reported, and the proxies keep serving", async () => {
   await patchClusterSpec(SHOP_CLUSTER, { proxy: { config: "client_connect_timeot=5" } });
-  await waitFor("the configuration error", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
+  await waitFor("the configuration error", { deadlineMs: 180_000, intervalMs: 1_000 }, async () => {
     const { conditions = [], proxy } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
     const found = conditions.find(({ type }) => type === "ConfigApplied");
     expect(proxy).toEqual({ instances: 2, ready: 2 });
@@ -118,11 +118,15 @@ clusterTest("invalid Router configuration is reported, and the proxies keep serv
 clusterTest("clients reconnect and keep writing when Router is replaced with HAProxy", async () => {
   await runUnderWriteLoad(await buildProxyWriterOptions(), async (writers) => {
     await patchClusterSpec(SHOP_CLUSTER, { proxy: { type: "haproxy", config: null } });
-    await waitFor("the last Router pod to be deleted", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
-      const { items } = await readProxies();
-      const left = items.filter(({ spec }) => spec.containers.some(({ name }) => name === "router"));
-      return left.length === 0 ? { value: undefined } : `Router pods remaining: ${left.length}`;
-    });
+    await waitFor(
+      "the last Router pod to be deleted",
+      { deadlineMs: 300_000, intervalMs: 2_000 },
+      async () => {
+        const { items } = await readProxies();
+        const left = items.filter(({ spec }) => spec.containers.some(({ name }) => name === "router"));
+        return left.length === 0 ? { value: undefined } : `Router pods remaining: ${left.length}`;
+      },
+    );
     await waitForReadyProxies(2);
     await waitForServiceTarget(SHOP_PROXY_NAME);
     await writers.waitForCommit(Date.now(), 30_000);

@@ -64,12 +64,12 @@ const read = (name: string) => kubectlJson<Service>(["-n", E2E_NAMESPACE, "get",
 async function simulateLoadBalancer(service: string): Promise<void> {
   const ingress = [{ ip: BALANCER.ip }, { ip: BALANCER.ipv6 }];
   const patch = JSON.stringify({ status: { loadBalancer: { ingress } } });
-  const how = ["--subresource=status", "--type=merge", "-p", patch];
-  await kubectl(["-n", E2E_NAMESPACE, "patch", "service", service, ...how]);
+  const patchArgs = ["--subresource=status", "--type=merge", "-p", patch];
+  await kubectl(["-n", E2E_NAMESPACE, "patch", "service", service, ...patchArgs]);
 }
 
 async function awaitService(name: string, holds: (service: Service) => boolean): Promise<Service> {
-  return waitFor(`Service ${name}`, { deadlineMs: 60_000, everyMs: 250 }, async () => {
+  return waitFor(`Service ${name}`, { deadlineMs: 60_000, intervalMs: 250 }, async () => {
     const service = await read(name);
     return holds(service) ? { value: service } : JSON.stringify(service.spec);
   });
@@ -115,20 +115,20 @@ async function listClientEndpoints(): Promise<ClientEndpoint[]> {
   const { spec } = await read(PRIMARY);
   const [{ port, nodePort = 0 }] = spec.ports;
   const replicas = await read(resourceNames.replicasService(SHOP_CLUSTER.name));
-  const reads = { port, writes: false };
+  const reads = { port, isWritable: false };
   const named = [resourceNames.poolService(SHOP_CLUSTER.name, POOL), ...MEMBERS].map(async (name) => {
     const { clusterIPs } = (await read(name)).spec;
     return { name, host: clusterIPs[0] ?? "", ...reads };
   });
   return [
-    ...spec.clusterIPs.map((host) => ({ name: `cluster ${host}`, host, port, writes: true })),
+    ...spec.clusterIPs.map((host) => ({ name: `cluster ${host}`, host, port, isWritable: true })),
     ...SANDBOX_NODES.flatMap(({ ip, ipv6 }) => [ip, ipv6]).map((host) => ({
       name: `node port ${host}`,
       host,
       port: nodePort,
-      writes: true,
+      isWritable: true,
     })),
-    ...Object.values(BALANCER).map((host) => ({ name: `balancer ${host}`, host, port, writes: true })),
+    ...Object.values(BALANCER).map((host) => ({ name: `balancer ${host}`, host, port, isWritable: true })),
     { name: "replicas", host: replicas.spec.clusterIPs[0] ?? "", ...reads },
     {
       name: "replicas' node port",
@@ -148,7 +148,7 @@ async function runWithReconnectingClients(
 ): Promise<ReadonlyMap<string, EndpointStatistics>> {
   const settings: ReconnectingClientSettings = {
     ...(await readApplicationCredentials(SHOP_CLUSTER)),
-    doors: endpoints,
+    endpoints,
   };
   const program = [process.execPath, "--import", "tsx", "test/e2e/support/reconnectingClients.ts"];
   const client = spawnInNetns(netns, program, { cwd: CHECKOUT_ROOT });
@@ -170,7 +170,7 @@ async function runWithReconnectingClients(
 clusterTest(
   "every write endpoint routes only to the current primary during failover and switchover",
   async () => {
-    const { host = "" } = (await listClientEndpoints()).find(({ writes }) => writes) ?? {};
+    const { host = "" } = (await listClientEndpoints()).find(({ isWritable }) => isWritable) ?? {};
     const table = await connectWithCredentials(
       await readApplicationCredentials(SHOP_CLUSTER),
       (await readServiceEndpoints(SHOP_CLUSTER, "primary")).addresses[0] ?? host,
@@ -182,7 +182,7 @@ clusterTest(
     table.destroy();
     const endpoints = await listClientEndpoints();
     const leaders = new Set<string>();
-    const seen = await runWithReconnectingClients(endpoints, async () => {
+    const statistics = await runWithReconnectingClients(endpoints, async () => {
       await sleep(5_000);
       const before = await readSharedClusterView();
       const { primary } = getPrimaryAndTerm(before);
@@ -196,25 +196,25 @@ clusterTest(
       await sleep(5_000);
     });
     const writers = endpoints
-      .filter(({ writes }) => writes)
-      .map(({ name }) => ({ name, ...seen.get(name) }) as EndpointStatistics & { name: string });
+      .filter(({ isWritable }) => isWritable)
+      .map(({ name }) => ({ name, ...statistics.get(name) }) as EndpointStatistics & { name: string });
     const sum = (count: (one: EndpointStatistics) => number): number =>
       writers.reduce((all, one) => all + count(one), 0);
-    const wrong = sum((one) => one.wrong.length);
+    const wrong = sum((one) => one.misroutedWrites.length);
     console.log(
-      `${sum((one) => one.connections)} connections through ${writers.length} write endpoints, ${sum((one) => one.written)} rows, ${wrong} on a member that is not the primary`,
+      `${sum((one) => one.connections)} connections through ${writers.length} write endpoints, ${sum((one) => one.rowsWritten)} rows, ${wrong} on a member that is not the primary`,
     );
     expect(wrong, JSON.stringify(writers)).toBe(0);
     const pods = [...leaders].map(resourceNames.pod).sort();
     for (const one of writers) {
-      expect(one.written, JSON.stringify(one)).toBeGreaterThan(MIN_CONNECTIONS);
-      expect(pods, one.name).toEqual(expect.arrayContaining(Object.keys(one.pods)));
+      expect(one.rowsWritten, JSON.stringify(one)).toBeGreaterThan(MIN_CONNECTIONS);
+      expect(pods, one.name).toEqual(expect.arrayContaining(Object.keys(one.connectionsByPod)));
     }
     for (const member of [...MEMBERS, resourceNames.poolService(SHOP_CLUSTER.name, POOL)]) {
       const pod = member.endsWith(POOL) ? `${member}-0-0` : resourceNames.pod(member);
-      expect(Object.keys(seen.get(member)?.pods ?? {}), member).toEqual([pod]);
+      expect(Object.keys(statistics.get(member)?.connectionsByPod ?? {}), member).toEqual([pod]);
     }
-    expect(seen.get("replicas' node port")?.connections).toBeGreaterThan(MIN_CONNECTIONS);
+    expect(statistics.get("replicas' node port")?.connections).toBeGreaterThan(MIN_CONNECTIONS);
   },
 );
 
@@ -240,7 +240,12 @@ clusterTest(
           name,
           (service) => service.spec.internalTrafficPolicy === "Local",
         );
-        const endpoint = { name, host: spec.clusterIPs[0] ?? "", port: spec.ports[0].port, writes: false };
+        const endpoint = {
+          name,
+          host: spec.clusterIPs[0] ?? "",
+          port: spec.ports[0].port,
+          isWritable: false,
+        };
         const nodes = await Promise.all(
           pods.map((pod) =>
             kubectl(["-n", E2E_NAMESPACE, "get", "pod", pod, "-o", "jsonpath={.spec.nodeName}"]),
@@ -252,9 +257,9 @@ clusterTest(
             `${name} to route from ${node.name} to [${local.join()}]`,
             { deadlineMs: 60_000 },
             async () => {
-              const seen = await runWithReconnectingClients([endpoint], () => sleep(5_000), node.netns);
-              const reached = Object.keys(seen.get(name)?.pods ?? {}).sort();
-              return reached.join() === local.join() ? { value: true } : JSON.stringify(seen.get(name));
+              const statistics = await runWithReconnectingClients([endpoint], () => sleep(5_000), node.netns);
+              const reached = Object.keys(statistics.get(name)?.connectionsByPod ?? {}).sort();
+              return reached.join() === local.join() ? { value: true } : JSON.stringify(statistics.get(name));
             },
           );
         }
@@ -314,7 +319,7 @@ clusterTest(
     });
     await waitFor(
       "the EndpointSlices of the second IP family to be deleted",
-      { deadlineMs: 60_000, everyMs: 500 },
+      { deadlineMs: 60_000, intervalMs: 500 },
       async () => {
         const slices = await kubectl(["-n", E2E_NAMESPACE, "get", "endpointslices", "-o", "name"]);
         return slices.includes(".second") ? slices : { value: undefined };

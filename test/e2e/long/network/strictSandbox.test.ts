@@ -45,7 +45,7 @@ const MIN_VOLUME_SIZE = "4Gi";
 const CLIENT_LABELS = { "mysql-client": "true" };
 /** The store listens on both ports, but the shipped policies allow only the first. */
 const STORE = { host: SANDBOX_NETWORK.host, port: 443, forbiddenPort: 29_443 };
-const WAIT = { deadlineMs: RESTORE_TIMEOUT_MS, everyMs: 1_000 };
+const WAIT = { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 };
 
 const directory = mkdtempSync(join(tmpdir(), "porpoise-strict-"));
 const servers: BackgroundProcess[] = [];
@@ -260,10 +260,12 @@ step("forbidden connections fail, and succeed only while the enforcer is stopped
 step("a failover behind the proxy loses no acknowledged write", async () => {
   const hosts = [await readServiceIp(namespace, "shop-proxy")];
   await runWithWriters(
-    { ref: SHOP, copies: 3 },
+    { ref: SHOP, instanceCount: 3 },
     async (writers) => {
       const fault = PRIMARY_FAULT_INJECTORS["mysqld-sigkill"];
-      const { before, after } = await measureFaultImpact(SHOP, writers, fault, { wholeMs: WAIT.deadlineMs });
+      const { before, after } = await measureFaultImpact(SHOP, writers, fault, {
+        recoveryTimeoutMs: WAIT.deadlineMs,
+      });
       expect(after.term).toBeGreaterThan(before.term);
     },
     { hosts, writers: 1, pauseMs: 100 },

@@ -42,7 +42,7 @@ describe("MySQLOperations under load", () => {
       await submitOperation("tune", buildReconfigureSpec({ innodb_ft_server_stopword_table: "app/none" }));
       const refused = await waitFor(
         "the operation to fail",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const { phase = "", result = "" } = (await readOperation("tune")).status ?? {};
           return phase === "Failed" ? { value: result } : phase;

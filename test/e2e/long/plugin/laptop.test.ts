@@ -139,7 +139,7 @@ clusterTest(
 
     const stock = await DumpSourceServer.start(buildMysqlServerCommands("/usr/sbin/mysqld"));
     try {
-      writeFileSync(stock.output, gunzipSync(readFileSync(inFolder("new.sql.gz"))));
+      writeFileSync(stock.outputPath, gunzipSync(readFileSync(inFolder("new.sql.gz"))));
       await stock.runClient(["sh", "-c", "mysql -S SOCKET -e 'CREATE DATABASE app'"]);
       await stock.runClient(["sh", "-c", "mysql -S SOCKET app < OUTPUT"]);
       const connection = await stock.connect("app");

@@ -114,7 +114,7 @@ clusterTest(
       code: 1,
       rules: expect.arrayContaining(["recent-backup", "restore-test"]),
     });
-    await waitFor("the audit to pass", { deadlineMs: AUDIT_TIMEOUT_MS, everyMs: 15_000 }, async () => {
+    await waitFor("the audit to pass", { deadlineMs: AUDIT_TIMEOUT_MS, intervalMs: 15_000 }, async () => {
       const { code, rules } = await audit();
       return code === 0 ? { value: undefined } : `violations: ${rules.join(", ")}`;
     });

@@ -33,8 +33,11 @@ beforeAll(async () => {
 afterAll(() => deleteCluster(LEAN), 150_000);
 
 /** Waits until every volume satisfies `isDone` and no change is pending. */
-async function awaitVolumes(what: string, isDone: (name: string, has: string) => boolean): Promise<void> {
-  await waitFor(what, { deadlineMs: ROLLING_MS, everyMs: 1_000 }, async () => {
+async function awaitVolumes(
+  description: string,
+  isDone: (name: string, has: string) => boolean,
+): Promise<void> {
+  await waitFor(description, { deadlineMs: ROLLING_MS, intervalMs: 1_000 }, async () => {
     const { status, metadata } = (await readCluster(LEAN)) ?? {};
     const { volumes = [], pending = [], phase } = status ?? {};
     const isSeen = status?.observedGeneration === metadata?.generation;
@@ -47,7 +50,7 @@ async function awaitVolumes(what: string, isDone: (name: string, has: string) =>
 clusterTest(
   "an extra volume is rolled out to every pod and holds the slow query log",
   () =>
-    runWithWriters({ ref: LEAN, copies: 3, settled: waitUntilUp }, async (writers) => {
+    runWithWriters({ ref: LEAN, instanceCount: 3, waitUntilSettled: waitUntilUp }, async (writers) => {
       const { primary } = getPrimaryAndTerm(await waitUntilUp());
       const switched = Date.now();
       await switchPrimaryTo(LEAN, primary === "lean-0" ? "lean-1" : "lean-0");
@@ -59,7 +62,7 @@ clusterTest(
       ];
       const config = { slow_query_log: true, slow_query_log_file: "/logs/slow.log" };
       await patchClusterSpec(LEAN, { storage: { extra }, config });
-      await waitFor("six volumes", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+      await waitFor("six volumes", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
         const { volumes = [] } = (await readCluster(LEAN))?.status ?? {};
         return volumes.length === 6 ? { value: undefined } : `${volumes.length} volumes`;
       });
@@ -80,7 +83,7 @@ clusterTest(
 clusterTest(
   "shrinking volumes requires the allow annotation and then rebuilds each instance",
   () =>
-    runWithWriters({ ref: LEAN, copies: 3, settled: waitUntilUp }, async (writers) => {
+    runWithWriters({ ref: LEAN, instanceCount: 3, waitUntilSettled: waitUntilUp }, async (writers) => {
       await expect(patchClusterSpec(LEAN, { storage: { size: "2Gi" } })).rejects.toThrow(
         /volumes cannot shrink/,
       );

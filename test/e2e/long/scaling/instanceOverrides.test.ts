@@ -113,7 +113,7 @@ describe("an autoscaled pool", () => {
       // An autoscaler scales up to minReplicas without needing metrics.
       const pods = await waitFor(
         "two instances in the pool",
-        { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+        { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
           const { spec, status } = (await readCluster(NEWS)) ?? {};
           const found = (await readInstancePods(NEWS)).filter(({ instance }) => instance.includes("reports"));

@@ -80,12 +80,12 @@ describe("reverting a scale-in while its pod and volume are being deleted", () =
     async () => {
       await applyCluster(PAIR, { instances: 2, storage: { scaleIn: "delete" } });
       await waitForClusterMembers(PAIR, two);
-      await runWithWriters({ ref: PAIR, copies: 2 }, async (writers) => {
+      await runWithWriters({ ref: PAIR, instanceCount: 2 }, async (writers) => {
         const at = Date.now();
         await scaleCluster(PAIR, 1);
         await waitFor(
           "the volume to be deleted",
-          { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 50 },
+          { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 50 },
           async () => {
             const claim = await getSandboxKubeClient().get<KubeObject>({
               apiVersion: "v1",

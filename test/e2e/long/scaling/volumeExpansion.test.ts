@@ -43,7 +43,7 @@ afterAll(() => deleteCluster(GROWS), 150_000);
 
 /** Waits until every volume has the minimum size and no expansion is pending. */
 async function awaitVolumes(minMib: number, deadlineMs: number): Promise<void> {
-  await waitFor(`volumes of ${minMib} MiB`, { deadlineMs, everyMs: 500 }, async () => {
+  await waitFor(`volumes of ${minMib} MiB`, { deadlineMs, intervalMs: 500 }, async () => {
     const { volumes = [] } = (await readCluster(GROWS))?.status ?? {};
     const text = JSON.stringify(volumes);
     const isDone = volumes.every(({ has, waitsFor }) => waitsFor === undefined && mebibytes(has) >= minMib);
@@ -56,7 +56,7 @@ const mebibytes = (size: string): number => Number.parseFloat(size) * (size.ends
 clusterTest(
   "increasing storage.size expands all volumes without a restart or failover",
   () =>
-    runWithWriters({ ref: GROWS, copies: 3, settled: waitUntilUp }, async (writers) => {
+    runWithWriters({ ref: GROWS, instanceCount: 3, waitUntilSettled: waitUntilUp }, async (writers) => {
       const before = await snapshotClusterPods(GROWS);
       const at = Date.now();
       await patchClusterSpec(GROWS, { storage: { size: "2Gi" } });
@@ -71,7 +71,7 @@ clusterTest(
 clusterTest(
   "full volumes expand automatically and writes resume, even while the cluster is paused",
   () =>
-    runWithWriters({ ref: GROWS, copies: 3, settled: waitUntilUp }, async (writers) => {
+    runWithWriters({ ref: GROWS, instanceCount: 3, waitUntilSettled: waitUntilUp }, async (writers) => {
       const { primary } = getPrimaryAndTerm(await waitUntilUp());
       const switched = Date.now();
       await switchPrimaryTo(GROWS, primary === "grows-0" ? "grows-1" : "grows-0");
@@ -96,13 +96,13 @@ clusterTest(
 clusterTest(
   "changing the StorageClass replaces every instance's volume",
   () =>
-    runWithWriters({ ref: GROWS, copies: 3, settled: waitUntilUp }, async (writers) => {
+    runWithWriters({ ref: GROWS, instanceCount: 3, waitUntilSettled: waitUntilUp }, async (writers) => {
       await waitUntilUp();
       const at = Date.now();
       await patchClusterSpec(GROWS, { storage: { storageClass: CSI_STORAGE_CLASSES.fixed } });
       await waitFor(
         "volumes of the other class",
-        { deadlineMs: REPLACEMENT_TIMEOUT_MS, everyMs: 1_000 },
+        { deadlineMs: REPLACEMENT_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
           const { volumes = [], pending } = (await readCluster(GROWS))?.status ?? {};
           const isDone =

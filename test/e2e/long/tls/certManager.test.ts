@@ -59,7 +59,7 @@ async function createCompanyIssuer(): Promise<void> {
 }
 
 async function waitForTlsMessage(text: string): Promise<void> {
-  await waitFor(`"${text}" in TLSValid`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  await waitFor(`"${text}" in TLSValid`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const { conditions = [] } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
     const { message = "nothing" } = conditions.find(({ type }) => type === "TLSValid") ?? {};
     return message.includes(text) ? { value: undefined } : message;
@@ -70,7 +70,7 @@ async function waitForTlsMessage(text: string): Promise<void> {
 function waitForServedCertificate(): Promise<X509Certificate> {
   return waitFor(
     "the issued certificate",
-    { deadlineMs: CA_ROTATION_TIMEOUT_MS, everyMs: 2_000 },
+    { deadlineMs: CA_ROTATION_TIMEOUT_MS, intervalMs: 2_000 },
     async () => {
       const issued = new X509Certificate((await readSecret(E2E_NAMESPACE, ISSUED))["tls.crt"] ?? "");
       const access = await readApplicationCredentials(SHOP_CLUSTER);
@@ -97,7 +97,7 @@ async function logInByName(): Promise<void> {
   const account = 'cd /etc/porpoise/secrets/app && export MYSQL_PWD="$(cat password)"';
   const checked = "--ssl-mode=VERIFY_IDENTITY --ssl-ca=/dev/stdin";
   const client = `mysql -h ${host} -u "$(cat username)" ${checked} -Ne "SELECT 'let in'"`;
-  await waitFor("a login by name", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+  await waitFor("a login by name", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const { name } = await readPrimaryStatus(SHOP_CLUSTER);
     const where = ["-n", E2E_NAMESPACE, "exec", "-i", resourceNames.pod(name), "-c", "mysql", "--"];
     const answer = await kubectl([...where, "sh", "-c", `${account} && ${client}`], { input });
@@ -166,7 +166,7 @@ clusterTest("a missing issuer is reported, and clients receive its CA once it ex
     await createCompanyIssuer();
     await waitFor(
       "the company's CA for clients",
-      { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+      { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
       async () => {
         const authority =
           (await readSecret(CLUSTER_ISSUER_NAMESPACE, "company-ca"))["tls.crt"]?.trim() ?? "none";
@@ -192,7 +192,7 @@ clusterTest("MySQL serves a renewed certificate without restarting", async () =>
     await renew();
     await waitFor(
       "the renewed certificate",
-      { deadlineMs: CA_ROTATION_TIMEOUT_MS, everyMs: 2_000 },
+      { deadlineMs: CA_ROTATION_TIMEOUT_MS, intervalMs: 2_000 },
       async () => {
         const shown = await waitForServedCertificate();
         return shown.serialNumber === former.serialNumber
@@ -235,7 +235,7 @@ clusterTest("an account that requires X509 accepts a client certificate from the
   };
   await waitFor(
     "a login with the certificate",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
     async () => {
       const { "tls.crt": cert = "", "tls.key": key = "" } = await readSecret(E2E_NAMESPACE, "auditor");
       return { value: await logIn({ cert, key }) };
@@ -267,7 +267,7 @@ clusterTest(
     await applyManifests([secret(good.key)]);
     // This is the remedy that the condition recommends.
     await kubectl(["delete", "certificate", ISSUED, "-n", E2E_NAMESPACE]);
-    await waitFor("a certificate", { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
+    await waitFor("a certificate", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
       const issued = new X509Certificate((await readSecret(E2E_NAMESPACE, ISSUED))["tls.crt"] ?? "");
       return issued.issuer === "CN=Broken Corp" ? { value: issued } : issued.issuer;
     });
@@ -279,7 +279,7 @@ clusterTest("clients can verify a certificate from a self-signed Issuer", async 
   await patchClusterSpec(SHOP_CLUSTER, { tls: { issuer: { name: "self", kind: "Issuer" } } });
   await waitFor(
     "a self-signed certificate",
-    { deadlineMs: CA_ROTATION_TIMEOUT_MS, everyMs: 2_000 },
+    { deadlineMs: CA_ROTATION_TIMEOUT_MS, intervalMs: 2_000 },
     async () => {
       const { issuer: by, subject } = await waitForServedCertificate();
       return by === subject ? { value: by } : by;
@@ -293,7 +293,7 @@ clusterTest("MySQL returns to the operator-managed certificate when the issuer i
   await kubectl(["-n", E2E_NAMESPACE, "wait", "--for=delete", `certificate/${ISSUED}`, "--timeout=60s"]);
   await waitFor(
     "the operator-managed certificate",
-    { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+    { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
     async () => {
       const { tls } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
       return tls?.issuer?.startsWith("CN=porpoise") === true ? { value: tls } : `issuer ${tls?.issuer}`;

@@ -29,14 +29,14 @@ const LIGHT_LOAD = { pauseMs: 50, writers: 4 };
 async function failOver(): Promise<void> {
   const before = await readSharedClusterView();
   await killPodProcess(getNamespacedPodName((await readPrimaryStatus(SHOP_CLUSTER)).name), "mysqld");
-  await waitForClusterRecovery(before, { sameTerm: false });
+  await waitForClusterRecovery(before, { allowSameTerm: false });
 }
 
 /** Identifies the certificate by expiry: the test's expires tomorrow, the operator's much later. */
 async function waitForServedCertificate(whose: "company" | "cluster"): Promise<void> {
   await waitFor(
     `the ${whose}'s certificate`,
-    { deadlineMs: CA_ROTATION_TIMEOUT_MS, everyMs: 2_000 },
+    { deadlineMs: CA_ROTATION_TIMEOUT_MS, intervalMs: 2_000 },
     async () => {
       const [row] = await queryPrimary(SHOP_CLUSTER, "SHOW SESSION STATUS LIKE 'Ssl_server_not_after'");
       const end = String(row?.["Value"]);
@@ -64,7 +64,7 @@ clusterTest("MySQL serves a user-provided certificate and fails over without dat
     await patchClusterSpec(SHOP_CLUSTER, { tls: { secretName: SECRET } });
     await waitFor(
       "the company's CA for clients",
-      { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+      { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
       async () => {
         const { ca } = await readApplicationCredentials(SHOP_CLUSTER);
         return ca.includes(company.certificate.trim()) ? { value: ca } : "not in shop-app";

@@ -45,7 +45,7 @@ const waitUntilReady = (ref: ClusterRef): Promise<void> =>
 async function waitForImage(ref: ClusterRef, image: string): Promise<void> {
   await waitFor(
     `${ref.name} to run ${image}`,
-    { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+    { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
     async () => {
       const [engine] = await readPodImages(ref).catch(() => ["no pod"] as const);
       return engine === image ? { value: undefined } : engine;
@@ -62,7 +62,7 @@ async function readImageAdoptionTime(ref: ClusterRef): Promise<number> {
 
 /** Waits for a matching message in the ConfigApplied condition. */
 async function waitForConfigMessage(ref: ClusterRef, pattern: RegExp): Promise<string> {
-  return waitFor(`${ref.name}: ${pattern}`, { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 }, async () => {
+  return waitFor(`${ref.name}: ${pattern}`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
     const { status } = (await readCluster(ref)) ?? {};
     const message = status?.conditions?.find(({ type }) => type === "ConfigApplied")?.message ?? "";
     return pattern.test(message) ? { value: message } : message;
@@ -110,7 +110,7 @@ describe("automatic maintenance", () => {
       await waitForConfigMessage(CLUB, /is waiting for cluster \S+\/bank to be updated first/);
       await waitFor(
         "the broken image to fail the preflight check of bank",
-        { deadlineMs: HEALTHY_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const conditions = (await readCluster(BANK))?.status?.conditions ?? [];
           const { reason, message = "no status" } = conditions.find(({ type }) => type === "Stalled") ?? {};
@@ -148,11 +148,15 @@ describe("automatic maintenance", () => {
     async () => {
       await patchClusterSpec(CLUB, { maintenance: { hours: [{ schedule: cron(60_000), duration: "2m" }] } });
       const waitForStopped = (expected: boolean) =>
-        waitFor(`stopped: ${expected}`, { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 }, async () => {
-          const { spec, status } = (await readCluster(CLUB)) ?? {};
-          const isSo = (spec?.stopped ?? false) === expected;
-          return isSo ? { value: undefined } : (status?.pending?.join("; ") ?? "no status");
-        });
+        waitFor(
+          `stopped: ${expected}`,
+          { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
+          async () => {
+            const { spec, status } = (await readCluster(CLUB)) ?? {};
+            const isSo = (spec?.stopped ?? false) === expected;
+            return isSo ? { value: undefined } : (status?.pending?.join("; ") ?? "no status");
+          },
+        );
       await waitForStopped(true);
       await patchClusterSpec(CLUB, { maintenance: { hours: [{ schedule: cron(60_000), duration: "10m" }] } });
       await waitForStopped(false);

@@ -126,7 +126,7 @@ describe("ten changes in one apply", () => {
       let before = "";
       await waitFor(
         "the cluster to match its spec",
-        { deadlineMs: CONVERGE_TIMEOUT_MS, everyMs: 500 },
+        { deadlineMs: CONVERGE_TIMEOUT_MS, intervalMs: 500 },
         async () => {
           const step = await readRolloutMarker();
           if (step !== before && victims.length < 9) {
@@ -136,8 +136,8 @@ describe("ten changes in one apply", () => {
               await strike(await readInstancePods(SHOP_CLUSTER)).catch((error: unknown) => String(error)),
             );
           }
-          const why = await findMismatch().catch((error: unknown) => String(error));
-          return why === undefined ? { value: undefined } : why;
+          const mismatch = await findMismatch().catch((error: unknown) => String(error));
+          return mismatch === undefined ? { value: undefined } : mismatch;
         },
       );
       console.log(`killed during the rollout: ${victims.join(", ")}`);

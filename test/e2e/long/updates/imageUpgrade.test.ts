@@ -66,7 +66,7 @@ describe("a MySQL image upgrade under load", () => {
       await upgrade("upgrade-broken", imageWithoutMysqld);
       const ended = await waitFor(
         "the upgrade to finish",
-        { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 },
+        { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
           const { status } = await readOperation("upgrade-broken");
           const isOver = status?.phase === "Failed" || status?.phase === "Succeeded";

@@ -33,7 +33,7 @@ test(
       resources: { requests: { cpu: "50m", memory: "512Mi" } },
       readReplicas: [{ name: "bi", instances: 3, maxUnavailable: 2 }],
     });
-    await waitFor("the cluster to become Ready", { deadlineMs: DEADLINE_MS, everyMs: 2_000 }, async () =>
+    await waitFor("the cluster to become Ready", { deadlineMs: DEADLINE_MS, intervalMs: 2_000 }, async () =>
       (await isSettled()) ? { value: undefined } : "it is not Ready",
     );
     const readMinAvailable = (name: string) =>
@@ -44,7 +44,7 @@ test(
     await patchClusterSpec(CLUSTER, { pod: { labels: { restarted: "yes" } } });
     const hasReturned = new Set<string>();
     const samples: string[][] = [];
-    await waitFor("every pod to be replaced", { deadlineMs: DEADLINE_MS, everyMs: 500 }, async () => {
+    await waitFor("every pod to be replaced", { deadlineMs: DEADLINE_MS, intervalMs: 500 }, async () => {
       const pods = await readInstancePods(CLUSTER);
       // The agents are asked last, so a member that let the next restart begin is already seen as ready.
       const members = await readMemberStatuses(

@@ -12,7 +12,7 @@ import { buildOperationManifest, readOperation } from "../../support/operations"
 import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const CHECKED: ClusterRef = { namespace: E2E_NAMESPACE, name: "checked" };
-const WAIT = { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, everyMs: 1_000 };
+const WAIT = { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 };
 
 clusterTest(
   "MySQL 9.7 rejects a routine of an 8.4 cluster in a Job, whose account is then removed",

@@ -39,7 +39,7 @@ describe.runIf(process.env["MYSQL"] === "8.0")("MySQL 8.0", () => {
       await applyCluster(OLD, { version: "8.0" });
       await waitUntilUp();
       expect(await readVersion()).toMatch(/^8\.0\./);
-      const target = { ref: OLD, copies: 3, settled: () => waitUntilUp(UPGRADE_MS) };
+      const target = { ref: OLD, instanceCount: 3, waitUntilSettled: () => waitUntilUp(UPGRADE_MS) };
       const failOverAndUpgrade = async (writers: WriteLoadGenerator): Promise<void> => {
         const killed = Date.now();
         await measureFaultImpact(OLD, writers, PRIMARY_FAULT_INJECTORS["mysqld-sigkill"]);
@@ -52,7 +52,7 @@ describe.runIf(process.env["MYSQL"] === "8.0")("MySQL 8.0", () => {
 
         const began = Date.now();
         await patchClusterSpec(OLD, { version: "8.4" });
-        await waitFor("8.4", { deadlineMs: UPGRADE_MS, everyMs: 1_000 }, async () => {
+        await waitFor("8.4", { deadlineMs: UPGRADE_MS, intervalMs: 1_000 }, async () => {
           const version = await readVersion();
           return version.startsWith("8.4.") ? { value: version } : version;
         });

@@ -14,46 +14,52 @@ const POINTS = 120;
 interface CaptureOptions {
   readonly fromMs: number;
   /** The value of each dashboard variable, as a regular expression. */
-  readonly chosen: Readonly<Record<string, string>>;
+  readonly variableValues: Readonly<Record<string, string>>;
 }
 
 export async function captureDashboardSvg(
   prometheus: TestPrometheus,
   dashboard: DashboardDefinition,
-  { fromMs, chosen }: CaptureOptions,
+  { fromMs, variableValues }: CaptureOptions,
 ): Promise<string> {
   const file = buildGrafanaDashboard(dashboard) as GrafanaDashboardLayout;
   const toMs = Date.now();
   const [from, to] = [fromMs / 1_000, toMs / 1_000];
-  const span = { from, to, step: Math.max(1, (to - from) / POINTS) };
+  const timeRange = { from, to, step: Math.max(1, (to - from) / POINTS) };
   const series = new Map<number, readonly ChartSeries[]>();
   for (const [at, panel] of file.panels.entries())
-    series.set(at, await queryPanelSeries(prometheus, panel, { span, chosen }));
+    series.set(at, await queryPanelSeries(prometheus, panel, { timeRange, variableValues }));
   const variableLabels = dashboard.variables.map(
-    ({ name, isMany }) => `${name}: ${isMany ? "All" : chosen[name]}`,
+    ({ name, isMultiValue }) => `${name}: ${isMultiValue ? "All" : variableValues[name]}`,
   );
-  return renderDashboardSvg({ dashboard: file, chosen: variableLabels.join(", "), series, fromMs, toMs });
+  return renderDashboardSvg({
+    dashboard: file,
+    variablesLabel: variableLabels.join(", "),
+    series,
+    fromMs,
+    toMs,
+  });
 }
 
-interface PanelQueryOptions extends Pick<CaptureOptions, "chosen"> {
-  readonly span: Parameters<TestPrometheus["queryRange"]>[1];
+interface PanelQueryOptions extends Pick<CaptureOptions, "variableValues"> {
+  readonly timeRange: Parameters<TestPrometheus["queryRange"]>[1];
 }
 
 async function queryPanelSeries(
-  { queryInstant: ask, queryRange: range }: TestPrometheus,
+  { queryInstant, queryRange: range }: TestPrometheus,
   { type, targets = [] }: GrafanaPanelLayout,
-  { span, chosen }: PanelQueryOptions,
+  { timeRange, variableValues }: PanelQueryOptions,
 ): Promise<readonly ChartSeries[]> {
   const all = await Promise.all(
     targets.map(async ({ expr, legendFormat }) => {
-      const query = Object.entries(chosen).reduce(
+      const query = Object.entries(variableValues).reduce(
         (text, [name, is]) => text.replaceAll(`$${name}`, is),
         expr,
       );
       const answer =
         type === "timeseries"
-          ? await range(query, span)
-          : (await ask(query)).map(({ metric, value }) => ({ metric, values: [value] }));
+          ? await range(query, timeRange)
+          : (await queryInstant(query)).map(({ metric, value }) => ({ metric, values: [value] }));
       return answer.map(({ metric, values }) => ({
         name: legendFormat.replace(/\{\{(\w+)\}\}/g, (_, label: string) => metric[label] ?? ""),
         points: values

@@ -29,7 +29,7 @@ export interface ChartSeries {
 export interface DashboardRenderInput {
   readonly dashboard: GrafanaDashboardLayout;
   /** The selected variable values, as shown in the header. */
-  readonly chosen: string;
+  readonly variablesLabel: string;
   /** The series of each panel, by its index in the file. */
   readonly series: ReadonlyMap<number, readonly ChartSeries[]>;
   readonly fromMs: number;
@@ -60,18 +60,24 @@ interface Box {
   readonly height: number;
 }
 
-export function renderDashboardSvg(sheet: DashboardRenderInput): string {
-  const { dashboard, chosen } = sheet;
+export function renderDashboardSvg(renderInput: DashboardRenderInput): string {
+  const { dashboard, variablesLabel } = renderInput;
   const bottom = Math.max(...dashboard.panels.map(({ gridPos: { y, h } }) => y + h));
-  const content = dashboard.panels.flatMap((panel, at) => renderPanel(panel, at, sheet));
+  const content = dashboard.panels.flatMap((panel, at) => renderPanel(panel, at, renderInput));
   const head = [
     renderSvgText(dashboard.title, { x: GAP, y: 26, fill: INK, "font-size": 17, "font-weight": 600 }),
-    renderSvgText(chosen, { x: WIDTH - GAP, y: 26, fill: PALE, "font-size": 12, "text-anchor": "end" }),
+    renderSvgText(variablesLabel, {
+      x: WIDTH - GAP,
+      y: 26,
+      fill: PALE,
+      "font-size": 12,
+      "text-anchor": "end",
+    }),
   ];
   return renderSvgDocument(WIDTH, HEADER_HEIGHT + bottom * ROW_HEIGHT + GAP, [...head, ...content]);
 }
 
-function renderPanel(panel: GrafanaPanelLayout, at: number, sheet: DashboardRenderInput): string[] {
+function renderPanel(panel: GrafanaPanelLayout, at: number, renderInput: DashboardRenderInput): string[] {
   const { x, y, w, h } = panel.gridPos;
   const box = {
     x: x * COLUMN_WIDTH + GAP / 2,
@@ -97,17 +103,19 @@ function renderPanel(panel: GrafanaPanelLayout, at: number, sheet: DashboardRend
     "font-size": 12,
     "font-weight": 600,
   });
-  const series = sheet.series.get(at) ?? [];
-  const inner = { x: box.x + 8, y: box.y + 26, width: box.width - 16, height: box.height - 32 };
-  if (series.length === 0) return [frame, title, noData(inner)];
+  const series = renderInput.series.get(at) ?? [];
+  const contentBox = { x: box.x + 8, y: box.y + 26, width: box.width - 16, height: box.height - 32 };
+  if (series.length === 0) return [frame, title, noData(contentBox)];
   const unit = panel.fieldConfig?.defaults.unit ?? "short";
   const content =
-    panel.type === "stat" ? renderStatPanel(panel, series, { inner, unit, nowMs: sheet.toMs }) : [];
+    panel.type === "stat"
+      ? renderStatPanel(panel, series, { contentBox, unit, nowMs: renderInput.toMs })
+      : [];
   return [
     frame,
     title,
     ...content,
-    ...(panel.type === "timeseries" ? renderTimeSeriesPanel(series, { inner, unit, sheet }) : []),
+    ...(panel.type === "timeseries" ? renderTimeSeriesPanel(series, { contentBox, unit, renderInput }) : []),
   ];
 }
 
@@ -120,7 +128,7 @@ function truncateToWidth(label: string, width: number, scale = 1): string {
 }
 
 interface StatPanelOptions {
-  readonly inner: Box;
+  readonly contentBox: Box;
   readonly unit: GrafanaUnit;
   readonly nowMs: number;
 }
@@ -132,36 +140,36 @@ interface StatPanelOptions {
 function renderStatPanel(
   { options }: GrafanaPanelLayout,
   series: readonly ChartSeries[],
-  { inner, unit, nowMs }: StatPanelOptions,
+  { contentBox, unit, nowMs }: StatPanelOptions,
 ): string[] {
-  const height = inner.height / series.length;
+  const height = contentBox.height / series.length;
   const size = Math.min(series.length === 1 ? 24 : 17, height * 0.6);
   return series.flatMap(({ name, points }, at) => {
     const value = formatGrafanaValue(points.at(-1)?.[1] ?? NaN, unit, nowMs);
-    const middle = inner.y + height * (at + 0.5) + size / 3;
+    const middle = contentBox.y + height * (at + 0.5) + size / 3;
     const big = { fill: "#37872d", "font-size": size, "font-weight": 600 };
     if (options?.textMode === "name" || series.length === 1)
       return [
         renderSvgText(options?.textMode === "name" ? name : value, {
-          x: inner.x + inner.width / 2,
+          x: contentBox.x + contentBox.width / 2,
           y: middle,
           "text-anchor": "middle",
 
           ...big,
-          "font-size": Math.min(size, (inner.width / Math.max(name.length, value.length)) * 1.7),
+          "font-size": Math.min(size, (contentBox.width / Math.max(name.length, value.length)) * 1.7),
         }),
       ];
     return [
-      renderSvgText(name, { x: inner.x, y: middle, fill: PALE, "font-size": FONT_SIZE }),
-      renderSvgText(value, { x: inner.x + inner.width, y: middle, "text-anchor": "end", ...big }),
+      renderSvgText(name, { x: contentBox.x, y: middle, fill: PALE, "font-size": FONT_SIZE }),
+      renderSvgText(value, { x: contentBox.x + contentBox.width, y: middle, "text-anchor": "end", ...big }),
     ];
   });
 }
 
 interface TimeSeriesPanelOptions {
-  readonly inner: Box;
+  readonly contentBox: Box;
   readonly unit: GrafanaUnit;
-  readonly sheet: DashboardRenderInput;
+  readonly renderInput: DashboardRenderInput;
 }
 
 const MAX_LEGEND_LINES = 3;
@@ -170,20 +178,20 @@ const AXIS_WIDTH = 58;
 
 function renderTimeSeriesPanel(
   series: readonly ChartSeries[],
-  { inner, unit, sheet }: TimeSeriesPanelOptions,
+  { contentBox, unit, renderInput }: TimeSeriesPanelOptions,
 ): string[] {
-  const legend = layOutLegend(series, inner.width);
+  const legend = layOutLegend(series, contentBox.width);
   const plot = {
-    x: inner.x + AXIS_WIDTH,
-    y: inner.y + 6,
-    width: inner.width - AXIS_WIDTH - 4,
-    height: inner.height - 26 - legend.length * LEGEND_LINE_HEIGHT,
+    x: contentBox.x + AXIS_WIDTH,
+    y: contentBox.y + 6,
+    width: contentBox.width - AXIS_WIDTH - 4,
+    height: contentBox.height - 26 - legend.length * LEGEND_LINE_HEIGHT,
   };
   const [max, step] = chooseAxisScale(
     Math.max(0, ...series.flatMap(({ points }) => points.map(([, value]) => value))),
     unit,
   );
-  const { fromMs, toMs } = sheet;
+  const { fromMs, toMs } = renderInput;
   const yOf = (value: number): number => plot.y + plot.height * (1 - value / max);
   const xOf = (ms: number): number => plot.x + (plot.width * (ms - fromMs)) / (toMs - fromMs);
   const marks = Array.from({ length: Math.round(max / step) + 1 }, (_, at) => at * step);
@@ -225,16 +233,16 @@ function renderTimeSeriesPanel(
   );
   const under = plot.y + plot.height + 28;
   const names = legend.flatMap((line, row) =>
-    line.flatMap(({ name, at, x }) => [
+    line.flatMap(({ name, seriesIndex, x }) => [
       renderSvgShape("rect", {
-        x: inner.x + x,
+        x: contentBox.x + x,
         y: under + row * LEGEND_LINE_HEIGHT - 4,
         width: 10,
         height: 3,
-        fill: colour(at),
+        fill: colour(seriesIndex),
       }),
       renderSvgText(name, {
-        x: inner.x + x + 14,
+        x: contentBox.x + x + 14,
         y: under + row * LEGEND_LINE_HEIGHT,
         fill: INK,
         "font-size": FONT_SIZE,
@@ -246,7 +254,7 @@ function renderTimeSeriesPanel(
 
 interface LegendEntry {
   readonly name: string;
-  readonly at: number;
+  readonly seriesIndex: number;
   readonly x: number;
 }
 
@@ -254,7 +262,7 @@ interface LegendEntry {
 function layOutLegend(series: readonly ChartSeries[], width: number): readonly (readonly LegendEntry[])[] {
   const all: LegendEntry[][] = [[]];
   let x = 0;
-  for (const [at, { name }] of series.entries()) {
+  for (const [seriesIndex, { name }] of series.entries()) {
     const shown = truncateToWidth(name, width - 20);
     const own = 26 + shown.length * CHARACTER_WIDTH;
     if (x > 0 && x + own > width) {
@@ -262,7 +270,7 @@ function layOutLegend(series: readonly ChartSeries[], width: number): readonly (
       all.push([]);
       x = 0;
     }
-    all.at(-1)?.push({ name: shown, at, x });
+    all.at(-1)?.push({ name: shown, seriesIndex, x });
     x += own;
   }
   return all;

@@ -8,15 +8,15 @@ const LOAD_CYCLE_MS = 120_000;
 const PRODUCT_COUNT = 500;
 
 export class ShopWorkload {
-  private isOver = false;
-  private readonly work: Promise<unknown>;
+  private isStopped = false;
+  private readonly completion: Promise<unknown>;
 
   private constructor(private readonly cluster: LoopbackCluster) {
-    this.work = Promise.all([
+    this.completion = Promise.all([
       ...Array.from({ length: CUSTOMER_COUNT }, (_, at) =>
-        this.repeatUntilStopped((client) => this.buy(client, at)),
+        this.repeatUntilStopped((client) => this.placeOrder(client, at)),
       ),
-      this.repeatUntilStopped((client) => this.report(client)),
+      this.repeatUntilStopped((client) => this.runReportQuery(client)),
     ]);
   }
 
@@ -41,14 +41,14 @@ export class ShopWorkload {
   }
 
   async stop(): Promise<void> {
-    this.isOver = true;
-    await this.work;
+    this.isStopped = true;
+    await this.completion;
   }
 
   /** Reconnects to the current primary after an error, like a client of the Service. */
   private async repeatUntilStopped(act: (client: Connection) => Promise<void>): Promise<void> {
     let client: Connection | undefined;
-    while (!this.isOver)
+    while (!this.isStopped)
       try {
         client ??= await connectToPrimary(this.cluster);
         await act(client);
@@ -60,7 +60,7 @@ export class ShopWorkload {
     client?.destroy();
   }
 
-  private async buy(client: Connection, at: number): Promise<void> {
+  private async placeOrder(client: Connection, at: number): Promise<void> {
     const good = 1 + Math.floor(Math.random() * PRODUCT_COUNT);
     await client.query(
       `SELECT * FROM goods WHERE price BETWEEN ${good % 90} AND ${(good % 90) + 3} ORDER BY name`,
@@ -73,7 +73,7 @@ export class ShopWorkload {
     await sleep(20 + 200 * tide);
   }
 
-  private async report(client: Connection): Promise<void> {
+  private async runReportQuery(client: Connection): Promise<void> {
     await client.query(
       `SELECT g.name, COUNT(*) AS sold FROM sales o JOIN goods g ON g.id = o.good
         GROUP BY g.name ORDER BY sold DESC LIMIT 10`,

@@ -42,7 +42,7 @@ const observeNamespace = (namespace: string) =>
   readObservation(getSandboxKubeClient(), namespace, Date.now(), readPodMember);
 
 export class SandboxEnvironment implements Environment {
-  private readonly send = createApiRequestSender(getKubectlTarget().kubeconfig);
+  private readonly sendRequest = createApiRequestSender(getKubectlTarget().kubeconfig);
   private lastState = "";
   private lastChangeMs = 0;
 
@@ -61,7 +61,7 @@ export class SandboxEnvironment implements Environment {
     await ensureNamespace(namespace);
     await applyManifests(buildProvidedObjects(namespace));
     await applyCluster(ref, spec);
-    await waitFor("the new cluster", { deadlineMs: 300_000, everyMs: 1_000 }, async () => {
+    await waitFor("the new cluster", { deadlineMs: 300_000, intervalMs: 1_000 }, async () => {
       const observation = await observeNamespace(namespace);
       return isConverged(observation) ? { value: undefined } : describeStatus(observation);
     });
@@ -75,13 +75,13 @@ export class SandboxEnvironment implements Environment {
   async submit(request: Request): Promise<Response> {
     const { verb, kind, name } = request;
     const collection = `/apis/porpoise.dev/v1/namespaces/${this.ref.namespace}/${kind.toLowerCase()}s`;
-    const { code, denied, warnings } = await this.send({
+    const { code, denialReasons, warnings } = await this.sendRequest({
       method: METHODS[verb],
       path: verb === "create" ? collection : `${collection}/${name}`,
       body: verb === "delete" ? undefined : buildManifest(request),
     });
-    if (code >= 500) throw new Error(denied.join("\n"));
-    const response = { denial: code < 400 ? undefined : denied.join("\n"), warnings };
+    if (code >= 500) throw new Error(denialReasons.join("\n"));
+    const response = { denial: code < 400 ? undefined : denialReasons.join("\n"), warnings };
     this.lastState = "";
     this.onRequest(request, response);
     return response;
@@ -98,7 +98,12 @@ export class SandboxEnvironment implements Environment {
   isSettled(observation: Observation): boolean {
     const { instances, primary, operations, cluster, nowMs } = observation;
     const state = JSON.stringify([
-      instances.map(({ podUid, claimUid, isHealthy, obstacle }) => [podUid, claimUid, isHealthy, obstacle]),
+      instances.map(({ podUid, claimUid, isHealthy, podBlocker }) => [
+        podUid,
+        claimUid,
+        isHealthy,
+        podBlocker,
+      ]),
       operations.map(({ status }) => status?.phase),
       [primary, cluster.status?.observedGeneration, isConverged(observation)],
     ]);
@@ -143,7 +148,7 @@ export class SandboxEnvironment implements Environment {
           instance,
           ip,
           runs: [run],
-          checksums: false,
+          computeChecksums: false,
         });
         const missing = expected.filter(({ writer, seq }) => !rows.has(formatWriterRowKey(run, writer, seq)));
         return missing.length === 0
@@ -156,7 +161,7 @@ export class SandboxEnvironment implements Environment {
       if (isPrimary && typeof problem === "string") return problem;
       const catchUp = waitFor(
         `every row to be readable on ${instance}`,
-        { deadlineMs: 90_000, everyMs: 500 },
+        { deadlineMs: 90_000, intervalMs: 500 },
         async () => (await findMissing().catch(String)) ?? { value: undefined },
       );
       const remaining = await catchUp.catch(String);

@@ -8,16 +8,16 @@ import { loadMysqldExporterImage } from "../../../kit/monitoring/image";
 import { loadHaproxyImage } from "../../../kit/proxy/image";
 import { arbitraryCommand, FIELDS, revertAll } from "../commands";
 import { formatKubectl } from "../environment";
-import { runSeed, type Form } from "../sequences";
+import { runSeed, type SequenceProfile } from "../sequences";
 import { SandboxEnvironment } from "./environment";
 
 /** Matches "path=value". The sandbox has no image registry, and its volumes are files on this machine. */
 const UNSUITABLE =
   /\.size=\d+000Mi$|\.version=(?!9\.7$)|imagePullPolicy=Always|proxy\.type=(router|proxysql)/;
 
-const SANDBOX_FIELDS = FIELDS.map(({ path, valid, mistakes }) => {
+const SANDBOX_FIELDS = FIELDS.map(({ path, valid, invalid }) => {
   const isSuitable = (value: unknown) => !UNSUITABLE.test(`${path}=${String(value)}`);
-  return { path, valid: valid.filter(isSuitable), mistakes: mistakes.filter(isSuitable) };
+  return { path, valid: valid.filter(isSuitable), invalid: invalid.filter(isSuitable) };
 });
 
 /** Creating a cluster is slow, so sequences are long and return to their first manifest from time to time. */
@@ -37,7 +37,7 @@ async function main(): Promise<void> {
   const startMs = Date.now();
   const print = (text: string) => console.log(`[${Math.round((Date.now() - startMs) / 1_000)} s] ${text}`);
 
-  const buildForm = (seed: number): Form => ({
+  const buildForm = (seed: number): SequenceProfile => ({
     command: COMMAND,
     minCommands: 16,
     maxCommands: 24,
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
         seed,
         process.env["SHRINK"] === "1",
       );
-      totals.disruptions += administrator.checker.disruptions;
+      totals.disruptions += administrator.checker.disruptionCount;
       for (const crash of administrator.checker.crashes) print(`seed ${seed}: ${crash}`);
       totals[violation ? "failed" : "passed"]++;
       print(`seed ${seed} ${violation ? `FAILED: ${administrator.describe(violation)}` : "passed"}`);

@@ -18,20 +18,20 @@ const WITNESS = "shop-witness";
 interface Disk {
   readonly memberId: string;
   intent?: ClusterIntent;
-  lastEnd?: MemberStatus["lastEnd"];
+  lastExit?: MemberStatus["lastEnd"];
   /** Overrides the agent's status, for faults that are not simulated. */
-  report?: Partial<MemberStatus>;
+  statusOverride?: Partial<MemberStatus>;
 }
 
 interface GroupState {
   readonly disksByClaimUid: Record<string, Disk>;
   /** Member IDs. A member with a new volume has a new ID. */
   voters: string[];
-  version: number;
+  membershipVersion: number;
   leader?: string;
   election?: FailoverRecord;
   /** A leader keeps the `readOnly` setting that it was elected with. */
-  refusesWrites?: boolean;
+  rejectsWrites?: boolean;
 }
 
 interface RunningAgent {
@@ -48,11 +48,11 @@ const listWantedVoters = (intent: ClusterIntent | undefined): string[] =>
   (intent?.members ?? []).filter(({ role }) => role !== "learner").map(({ name }) => name);
 
 export class SimulatedAgents extends FakeAgents {
-  running: readonly RunningAgent[] = [];
+  runningAgents: readonly RunningAgent[] = [];
 
   constructor(
     private readonly server: SimulatedApiServer,
-    readonly state: GroupState = { disksByClaimUid: {}, voters: [], version: 1 },
+    readonly state: GroupState = { disksByClaimUid: {}, voters: [], membershipVersion: 1 },
   ) {
     super();
   }
@@ -78,12 +78,12 @@ export class SimulatedAgents extends FakeAgents {
   }
 
   override async verify() {
-    const instances = this.running.map(({ name }) => name);
+    const instances = this.runningAgents.map(({ name }) => name);
     return { instances, tables: 1, tablesDone: 1, rows: 1, different: [], skipped: [], done: true };
   }
 
   killMysqld(instance: string): void {
-    this.findAgent(instance)!.disk.lastEnd = {
+    this.findAgent(instance)!.disk.lastExit = {
       at: this.server.timestamp,
       how: "was killed by SIGKILL",
       errors: [],
@@ -92,24 +92,24 @@ export class SimulatedAgents extends FakeAgents {
   }
 
   overrideStatus(instance: string, report: Partial<MemberStatus>): void {
-    this.findAgent(instance)!.disk.report = report;
+    this.findAgent(instance)!.disk.statusOverride = report;
     this.advance();
   }
 
   advance(): void {
     const { state, server } = this;
-    this.running = server
+    this.runningAgents = server
       .all<Pod>("Pod")
       .flatMap((pod) => (server.isOnLostNode(pod) ? [] : this.readAgent(pod)));
-    if (state.voters.length === 0 && this.running.every(({ disk }) => disk.intent))
-      state.voters = this.running.map(({ disk }) => disk.memberId);
+    if (state.voters.length === 0 && this.runningAgents.every(({ disk }) => disk.intent))
+      state.voters = this.runningAgents.map(({ disk }) => disk.memberId);
     const candidates = this.listCandidates();
     if (!candidates.includes(state.leader ?? "")) {
       state.leader = undefined;
       if (candidates[0] !== undefined) this.elect(candidates[0], state.election ? "restart" : "bootstrap");
     } else this.changeMembership();
     this.members.clear();
-    for (const agent of this.running) this.members.set(agent.name, this.buildStatus(agent));
+    for (const agent of this.runningAgents) this.members.set(agent.name, this.buildStatus(agent));
     const slice = buildSamplePrimarySlice(undefined, `${state.leader}-0`);
     server.update(server.find(slice.kind, slice.metadata.name) ?? slice, {
       endpoints: state.leader === undefined ? [] : slice.endpoints,
@@ -127,11 +127,11 @@ export class SimulatedAgents extends FakeAgents {
   }
 
   private findAgent(name: string | undefined): RunningAgent | undefined {
-    return this.running.find((agent) => agent.name === name);
+    return this.runningAgents.find((agent) => agent.name === name);
   }
 
   private listLiveVoters(): RunningAgent[] {
-    return this.running.filter(({ disk }) => this.state.voters.includes(disk.memberId));
+    return this.runningAgents.filter(({ disk }) => this.state.voters.includes(disk.memberId));
   }
 
   private listCandidates(): string[] {
@@ -147,7 +147,7 @@ export class SimulatedAgents extends FakeAgents {
     const term = (state.election?.term ?? 0) + 1;
     state.election = { at: this.server.timestamp, term, from: state.leader, to, reason, phasesMs: {} };
     state.leader = to;
-    state.refusesWrites = this.findAgent(to)?.disk.intent?.readOnly === true;
+    state.rejectsWrites = this.findAgent(to)?.disk.intent?.readOnly === true;
     return term;
   }
 
@@ -155,7 +155,7 @@ export class SimulatedAgents extends FakeAgents {
   private changeMembership(): void {
     const { state } = this;
     const wanted = listWantedVoters(this.findAgent(state.leader)?.disk.intent);
-    const joining = this.running.find(
+    const joining = this.runningAgents.find(
       (agent) =>
         wanted.includes(agent.name) && runsMysqld(agent) && !state.voters.includes(agent.disk.memberId),
     );
@@ -172,12 +172,12 @@ export class SimulatedAgents extends FakeAgents {
       ...state.voters.filter((id) => parseMemberName(id) !== leaving),
       ...(joining ? [joining.disk.memberId] : []),
     ];
-    state.version++;
+    state.membershipVersion++;
   }
 
   private buildStatus(agent: RunningAgent): MemberStatus {
     const { name, disk } = agent;
-    const { voters, version, leader, election } = this.state;
+    const { voters, membershipVersion, leader, election } = this.state;
     const term = election?.term ?? 0;
     const { generation, epoch, clusterId }: Partial<ClusterIntent> = disk.intent ?? { generation: 0 };
     const followerRole =
@@ -195,23 +195,29 @@ export class SimulatedAgents extends FakeAgents {
       mysqlVersion: "9.7.4",
       mysqldBytes: runsMysqld(agent) ? IDLE_MEBIBYTES * 2 ** 20 : undefined,
       lagMs: 0,
-      lastEnd: disk.lastEnd,
+      lastEnd: disk.lastExit,
       fences: true,
       fenced: findFence(agent),
       ...(agent.isOutOfMemory && { cause: "mysqld was killed by SIGKILL", causeReason: "OutOfMemory" }),
       ...(voters.length > 0 && {
-        configuration: { term, version, voters, witnesses: [], k: Math.floor(voters.length / 2) },
+        configuration: {
+          term,
+          version: membershipVersion,
+          voters,
+          witnesses: [],
+          k: Math.floor(voters.length / 2),
+        },
       }),
       ...(name === leader && {
         lastFailover: election,
-        refusesWrites: this.state.refusesWrites,
+        refusesWrites: this.state.rejectsWrites,
         quorum: {
           voters: voters.length,
           needed: computeElectionQuorum(voters.length),
           alive: this.listLiveVoters().length,
         },
       }),
-      ...disk.report,
+      ...disk.statusOverride,
     });
   }
 }

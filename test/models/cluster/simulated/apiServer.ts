@@ -24,14 +24,14 @@ type Stored = KubeObject & { readonly spec?: unknown };
 export class SimulatedApiServer implements KubeClient {
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   onChange: (object: KubeObject, previous: KubeObject | undefined) => void = () => undefined;
-  private version = 0;
+  private lastResourceVersion = 0;
   private readonly objectsByKind = new Map<string, Map<string, Stored>>();
   private lastAppliedByUid = new Map<string | undefined, KubeObject>();
 
   copy(): SimulatedApiServer {
     const copy = new SimulatedApiServer();
     copy.nowMs = this.nowMs;
-    copy.version = this.version;
+    copy.lastResourceVersion = this.lastResourceVersion;
     copy.lastAppliedByUid = new Map(this.lastAppliedByUid);
     for (const [kind, objects] of this.objectsByKind) copy.objectsByKind.set(kind, new Map(objects));
     return copy;
@@ -55,7 +55,7 @@ export class SimulatedApiServer implements KubeClient {
     const previous = this.find<T>(kind, metadata.name);
     if (previous && isDeepStrictEqual(previous, object)) return previous;
     const isSameSpec = previous && isDeepStrictEqual(previous.spec, object.spec);
-    const resourceVersion = String(++this.version);
+    const resourceVersion = String(++this.lastResourceVersion);
     const {
       uid,
       creationTimestamp,
@@ -107,13 +107,13 @@ export class SimulatedApiServer implements KubeClient {
   }
 
   async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
-    const { kind, namespace = NAMESPACE, labels = {}, labelled = [], fields = {} } = query;
+    const { kind, namespace = NAMESPACE, labels = {}, requiredLabels = [], fields = {} } = query;
     const read = (object: unknown, path: string) =>
       path.split(".").reduce((parent, key) => (parent as Fields | undefined)?.[key], object);
     return this.all<T>(kind).filter(
       (object) =>
         namespace === NAMESPACE &&
-        labelled.every((key) => object.metadata.labels?.[key] !== undefined) &&
+        requiredLabels.every((key) => object.metadata.labels?.[key] !== undefined) &&
         Object.entries(labels).every(([key, value]) => object.metadata.labels?.[key] === value) &&
         Object.entries(fields).every(([path, value]) => read(object, path) === value),
     );
@@ -173,7 +173,7 @@ export class SimulatedApiServer implements KubeClient {
     return spec?.nodeName !== undefined && !(node && isNodeReady(node));
   }
 
-  async release(ref: KubeObjectRef, uid?: string): Promise<void> {
+  async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
     const owner = this.find(ref.kind, ref.name);
     if (!owner || (uid !== undefined && uid !== owner.metadata.uid)) return;
     for (const dependent of this.listDependents(owner))

@@ -23,7 +23,7 @@ import {
 } from "../environment";
 import { describeStatus, isConverged, readObservation, type Observation } from "../observation";
 import { applySchemaDefaults, merge, SPEC_SCHEMAS, validateSchema, type Fields } from "../schema";
-import type { Form } from "../sequences";
+import type { SequenceProfile } from "../sequences";
 import { SimulatedAgents } from "./agents";
 import { NAMESPACE, SimulatedApiServer } from "./apiServer";
 import { listContainerStatuses } from "./kubelet";
@@ -36,7 +36,7 @@ const CLOCK_STEPS_MS = [2_000, 20_000, 180_000, 1_000_000];
 /** The other kinds have work queues with real timers, so here they only pass through admission. */
 const RECONCILED_RECORDS = ["MySQLOperation", "MySQLReadPool", "MySQLRestore"];
 
-export const QUICK_FORM: Form = {
+export const QUICK_FORM: SequenceProfile = {
   command: arbitraryCommand(["settle", "settle", "settle", 0, 1, 2, 4]),
   minCommands: 2,
   maxCommands: 6,
@@ -46,8 +46,8 @@ export const QUICK_FORM: Form = {
 const convergedBySpec = new Map<Fields, SimulatedEnvironment>();
 
 export class SimulatedEnvironment implements Environment {
-  private readonly ports: ReconcileDependencies;
-  private idleMoments = 0;
+  private readonly dependencies: ReconcileDependencies;
+  private idleTicks = 0;
   reconcileErrors: string[] = [];
 
   private constructor(
@@ -59,7 +59,7 @@ export class SimulatedEnvironment implements Environment {
     const clusters = new ClusterLookup(server, {
       get: ({ kind, name }) => server.find(kind, name) ?? null,
       list: ({ kind }) => server.all(kind),
-      syncedIn: () => true,
+      isNamespaceSynced: () => true,
     });
     const dependencies: Partial<CapabilityDependencies> = {
       kube: server,
@@ -77,13 +77,13 @@ export class SimulatedEnvironment implements Environment {
       .flatMap((runtime) => runtime.watches)
       .filter(({ query }) => RECONCILED_RECORDS.includes(query.kind));
     server.onChange = (object, previous) => {
-      if (isProgress(object, previous)) this.idleMoments = 0;
+      if (isProgress(object, previous)) this.idleTicks = 0;
       for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
         watch.onChanged(object, () => undefined);
         if (!server.find(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
       }
     };
-    this.ports = {
+    this.dependencies = {
       kube: server,
       agents,
       applier: new KubeObjectApplier(
@@ -92,7 +92,7 @@ export class SimulatedEnvironment implements Environment {
         ({ kind, name }) => server.find(kind, name),
       ),
       settings,
-      rules: (cluster, previous) => validateCluster(cluster, previous),
+      validate: (cluster, previous) => validateCluster(cluster, previous),
       reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
       lastIntentByPod: new Map(),
       bundleSentAtByPod: new Map(),
@@ -119,7 +119,7 @@ export class SimulatedEnvironment implements Environment {
     const environment = new SimulatedEnvironment(server);
     const { denial } = await environment.submit({ verb: "create", kind: "MySQLCluster", name: "shop", spec });
     if (denial !== undefined) throw new Error(denial);
-    for (let moment = 0; moment < 10; moment++) await environment.advance();
+    for (let tick = 0; tick < 10; tick++) await environment.advance();
     const observation = await environment.observe();
     if (!isConverged(observation))
       throw new Error(`the cluster did not start: ${describeStatus(observation)}`);
@@ -148,7 +148,10 @@ export class SimulatedEnvironment implements Environment {
     const spec = applySchemaDefaults(SPEC_SCHEMAS[kind]!, written.spec);
     const [denial] = validateSchema(SPEC_SCHEMAS[kind]!, spec, previous?.spec);
     if (denial !== undefined) return { denial, warnings: [] };
-    const next = merge(written, { spec, metadata: admission.defaults(written, { user: "admin", previous }) });
+    const next = merge(written, {
+      spec,
+      metadata: admission.buildDefaults(written, { user: "admin", previous }),
+    });
     const decision = decideAdmission(
       await (verb === "delete"
         ? admission.reviewDeletion(next, reader)
@@ -157,21 +160,21 @@ export class SimulatedEnvironment implements Environment {
     if (!decision.allowed) return { denial: decision.message, warnings: [] };
     if (verb === "delete") server.remove(next);
     else server.store(next);
-    this.idleMoments = 0;
+    this.idleTicks = 0;
     return { warnings: decision.warnings };
   }
 
-  async advance(stepMs = CLOCK_STEPS_MS[this.idleMoments++] ?? 2_000): Promise<void> {
+  async advance(stepMs = CLOCK_STEPS_MS[this.idleTicks++] ?? 2_000): Promise<void> {
     const { server, agents } = this;
     const agentState = JSON.stringify(agents.state);
     server.nowMs += stepMs;
-    this.reconcileErrors = await reconcileCluster(this.ports, `${NAMESPACE}/shop`).then(
+    this.reconcileErrors = await reconcileCluster(this.dependencies, `${NAMESPACE}/shop`).then(
       () => [],
       listRootCauses,
     );
     advanceKubernetes(server);
     agents.advance();
-    if (JSON.stringify(agents.state) !== agentState) this.idleMoments = 0;
+    if (JSON.stringify(agents.state) !== agentState) this.idleTicks = 0;
   }
 
   async observe(): Promise<Observation> {
@@ -181,13 +184,13 @@ export class SimulatedEnvironment implements Environment {
     return {
       ...observation,
       reconcileErrors,
-      isOutOfMemory: agents.running.some((agent) => agent.isOutOfMemory),
+      isOutOfMemory: agents.runningAgents.some((agent) => agent.isOutOfMemory),
     };
   }
 
   isSettled(observation: Observation): boolean {
     return (
-      this.idleMoments >=
+      this.idleTicks >=
       (isConverged(observation) && this.reconcileErrors.length === 0 ? 1 : CLOCK_STEPS_MS.length)
     );
   }
@@ -195,7 +198,7 @@ export class SimulatedEnvironment implements Environment {
   async killMysqld(instance: string): Promise<void> {
     this.agents.killMysqld(instance);
     this.agents.advance();
-    this.idleMoments = 0;
+    this.idleTicks = 0;
   }
 }
 

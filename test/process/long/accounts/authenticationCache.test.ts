@@ -28,7 +28,7 @@ const LIMIT_MS = 120_000;
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 181, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 181, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary({ limitMs: 300_000 });
 }, 400_000);
 afterAll(() => cluster?.close());
@@ -64,9 +64,9 @@ async function admin({ directory }: LoopbackInstance, statement: string): Promis
   await connection.query(statement).finally(() => connection.destroy());
 }
 
-const waitForLoginOnAll = (what: string, user: string, password: string): Promise<void> =>
+const waitForLoginOnAll = (description: string, user: string, password: string): Promise<void> =>
   waitUntil(
-    what,
+    description,
     async () => {
       const all = await Promise.all(cluster.instances.map((one) => logInWithoutTls(one, user, password)));
       return all.every((each) => each === "in");

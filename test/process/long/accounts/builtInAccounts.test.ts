@@ -24,8 +24,10 @@ let leader: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (await lab.member(1, { limits: { filesMs: 200, mountsMs: 20_000 } })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  leader = await (
+    await lab.member(1, { limits: { secretPollMs: 200, secretPropagationMs: 20_000 } })
+  ).fromTemplate();
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -43,11 +45,11 @@ async function canLogIn(
  * its system tables.
  */
 async function promote(term: number): Promise<void> {
-  await leader.run(0, { verb: "startMysqld" }, 4 * MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(term, { verb: "drain" });
-  await leader.run(term, { verb: "arm", k: 0 });
-  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(term, { verb: "open" });
+  await leader.run(0, { name: "startMysqld" }, 4 * MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(term, { name: "drain" });
+  await leader.run(term, { name: "arm", requiredAcks: 0 });
+  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(term, { name: "open" });
 }
 
 test("retries accounts that cannot be created during promotion", async () => {
@@ -55,10 +57,10 @@ test("retries accounts that cannot be created during promotion", async () => {
   await mkdir(conflictingDirectory);
   await promote(1);
   await waitUntil("the failure to be logged", () =>
-    leader.logged.some((line) => line.startsWith("failed to provision accounts")),
+    leader.logLines.some((line) => line.startsWith("failed to provision accounts")),
   );
   // The accounts after the failed one are still created.
-  expect(leader.logged.some((line) => /^provisioned the account .*system:/.test(line))).toBe(true);
+  expect(leader.logLines.some((line) => /^provisioned the account .*system:/.test(line))).toBe(true);
   await rmdir(conflictingDirectory);
   await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
 });
@@ -66,16 +68,16 @@ test("retries accounts that cannot be created during promotion", async () => {
 test("a new primary with a stale Secret does not restore the previous password immediately", async () => {
   const newer = { ...LAB_SECRETS.app, password: "newer" };
   const countPasswordChanges = (): number =>
-    leader.logged.filter((line) => /^provisioned the account .*app:app/.test(line)).length;
+    leader.logLines.filter((line) => /^provisioned the account .*app:app/.test(line)).length;
   await waitUntil("the first password", () => countPasswordChanges() === 1);
   leader.setSecrets({ ...LAB_SECRETS, app: newer });
   await waitUntil("the newer password", () => countPasswordChanges() === 2);
-  await leader.run(2, { verb: "fence" });
+  await leader.run(2, { name: "fence" });
   leader.setSecrets(LAB_SECRETS);
-  const from = leader.logged.length;
+  const from = leader.logLines.length;
   await promote(2);
   const isLogged = (): boolean =>
-    leader.logged.slice(from).some((line) => /older version of the Secret/.test(line));
+    leader.logLines.slice(from).some((line) => /older version of the Secret/.test(line));
   await waitUntil("the stale Secret to be logged", isLogged);
   expect([await canLogIn(leader, newer), await canLogIn(leader, LAB_SECRETS.app)]).toEqual([true, false]);
   // No kubelet takes this long to refresh a Secret, so the user must have reverted the password.
@@ -88,25 +90,25 @@ test("the next primary recreates a deleted account whose privileges remain", asy
   await leader.sql("FLUSH PRIVILEGES");
   const countPrivileges = `SELECT COUNT(*) stayed FROM mysql.db WHERE user = '${username}'`;
   expect(await leader.sql(countPrivileges)).toEqual([{ stayed: 1 }]);
-  await leader.run(3, { verb: "fence" });
+  await leader.run(3, { name: "fence" });
   await promote(3);
   await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
 });
 
 test("a member without grant tables fails one promotion and recreates them before the next", async () => {
   await leader.sql("DROP TABLE mysql.user");
-  await leader.run(4, { verb: "drain" });
+  await leader.run(4, { name: "drain" });
   const reason = expect.stringMatching(/grant tables .* mysqld was killed/) as string;
-  expect(await leader.tryRun(4, { verb: "arm", k: 0 })).toMatchObject({ type: "failed", reason });
+  expect(await leader.tryRun(4, { name: "arm", requiredAcks: 0 })).toMatchObject({ type: "failed", reason });
   await promote(5);
   await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
 });
 
 test("a changed application password works within 15 s, without a failover", async () => {
   const cluster = await LoopbackCluster.start({
-    net: 29,
+    subnet: 29,
     members: 1,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
   });
   try {

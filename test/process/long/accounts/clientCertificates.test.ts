@@ -20,7 +20,12 @@ let cluster: LoopbackCluster;
 let controller: LoopbackAccountsController;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 145, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 145,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   controller = new LoopbackAccountsController(cluster, { tls: { duration: "90d", renewBefore: "30d" } });
   for (const name of ["api", "web"]) controller.applyUser(name, WITH_CERTIFICATE);

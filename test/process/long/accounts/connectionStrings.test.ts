@@ -70,13 +70,13 @@ const fetchReport = async (primary: LoopbackInstance): Promise<AccountsReport> =
 
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "porpoise-login-"));
-  cluster = await LoopbackCluster.start({ net: 143, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 143, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await sendAccounts(await cluster.waitForPrimary({ limitMs: 300_000 }));
   const connection = { username: USER.name, password: PASSWORD, database: "app", cluster: CLUSTER_ADDRESS };
   values = buildConnectionSecretValues({
     ...connection,
     host: HOST,
-    authority: "",
+    caBundle: "",
     port: LOOPBACK_PORTS.mysql,
   });
 }, 600_000);

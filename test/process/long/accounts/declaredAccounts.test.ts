@@ -27,20 +27,20 @@ let revision = 0;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   leader = await (
-    await lab.member(1, { limits: { declaredMs: DRIFT_CHECK_INTERVAL_MS, ...LONG_FENCE_TIMEOUTS } })
+    await lab.member(1, { limits: { driftCheckMs: DRIFT_CHECK_INTERVAL_MS, ...LONG_FENCE_TIMEOUTS } })
   ).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await promote(1);
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
-beforeEach(() => leader.logged.splice(0));
+beforeEach(() => leader.logLines.splice(0));
 
 async function promote(term: number): Promise<void> {
-  await leader.run(term, { verb: "drain" });
-  await leader.run(term, { verb: "arm", k: 0 });
-  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(term, { verb: "open" });
+  await leader.run(term, { name: "drain" });
+  await leader.run(term, { name: "arm", requiredAcks: 0 });
+  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(term, { name: "open" });
 }
 
 const hashes = new Map<string, string>();
@@ -84,9 +84,9 @@ type Objects = Partial<Pick<DesiredAccounts, "users" | "databases" | "handover">
 /** Declares the objects and returns the report once all of them have been reconciled. */
 async function declare({ users = [], databases = [], handover }: Objects): Promise<AccountsReport> {
   const wanted = { clusterId: LAB_CLUSTER_ID, revision: String((revision += 1)), users, databases, handover };
-  expect(leader.mysql.declare(wanted)).toBeUndefined();
-  await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
-  return leader.mysql.declared();
+  expect(leader.mysql.setDesiredAccounts(wanted)).toBeUndefined();
+  await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 400_000);
+  return leader.mysql.getAccountsReport();
 }
 
 /** Returns the state, followed by the reason if there is one. */
@@ -280,7 +280,7 @@ test("corrects and reports manual changes to a declared user", async () => {
     ["DROP USER watched", "'watched'@'%' created"],
     ["ALTER USER watched IDENTIFIED BY 'another'", "password of 'watched'@'%' set"],
   ];
-  const readCorrection = (): string => leader.mysql.declared().users[0]?.corrected?.what ?? "";
+  const readCorrection = (): string => leader.mysql.getAccountsReport().users[0]?.corrected?.what ?? "";
   for (const [statement, expected] of manualChanges) {
     await leader.sql(statement);
     await waitUntil(`after ${statement}`, () => readCorrection().includes(expected));
@@ -289,7 +289,7 @@ test("corrects and reports manual changes to a declared user", async () => {
       return JSON.stringify(found) === JSON.stringify(before) && (await canLogIn("watched", "pw"));
     });
   }
-  expect(leader.logged.join("\n")).not.toMatch(/\$A\$005/);
+  expect(leader.logLines.join("\n")).not.toMatch(/\$A\$005/);
 });
 
 test("accepts both the old and the new password at each rotation step", async () => {
@@ -443,10 +443,12 @@ test("creates 500 users in at most 1,500 statements", async () => {
 
 test("a former primary discards the declared accounts document", async () => {
   await declare({ users: [user("api")] });
-  await leader.run(2, { verb: "fence" });
-  expect(leader.mysql.declared()).toEqual({ isComplete: false, users: [], databases: [] });
+  await leader.run(2, { name: "fence" });
+  expect(leader.mysql.getAccountsReport()).toEqual({ isComplete: false, users: [], databases: [] });
   const wanted = { clusterId: LAB_CLUSTER_ID, revision: "x", users: [], databases: [] };
-  expect(leader.mysql.declare(wanted)).toBe("this member is not the primary, or is not writable yet");
+  expect(leader.mysql.setDesiredAccounts(wanted)).toBe(
+    "this member is not the primary, or is not writable yet",
+  );
   await promote(2);
-  expect(leader.mysql.declared().revision).toBeUndefined();
+  expect(leader.mysql.getAccountsReport().revision).toBeUndefined();
 });

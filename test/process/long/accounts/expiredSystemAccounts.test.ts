@@ -27,23 +27,23 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   const userConfig = "default_password_lifetime=1\n";
   member = await (
-    await lab.member(1, { userConfig, limits: { filesMs: 200, mountsMs: 200 } })
+    await lab.member(1, { userConfig, limits: { secretPollMs: 200, secretPropagationMs: 200 } })
   ).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 
 async function promote(term: number): Promise<void> {
-  await member.run(term, { verb: "drain" });
-  await member.run(term, { verb: "arm", k: 0 });
-  await member.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await member.run(term, { verb: "open" });
+  await member.run(term, { name: "drain" });
+  await member.run(term, { name: "arm", requiredAcks: 0 });
+  await member.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await member.run(term, { name: "open" });
 }
 
 /** Expires the system accounts once the new primary has finished updating them. */
 async function expire(): Promise<void> {
   await waitUntil("its accounts", () =>
-    member.logged.some((line) => /^provisioned the account .*porpoise"}/.test(line)),
+    member.logLines.some((line) => /^provisioned the account .*porpoise"}/.test(line)),
   );
   await waitUntil("the passwords to expire", async () => {
     const connection = await member.connect(LAB_SECRETS.system, true);
@@ -79,8 +79,8 @@ test("expired system accounts are repaired when mysqld next starts", async () =>
   await expire();
   const from = member.events.length;
   process.kill(Number(member.mysql.snapshot().pid), "SIGKILL");
-  await member.exited(from);
-  await member.run(2, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.waitForExit(from);
+  await member.run(2, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(await member.sql(selectPasswordOptions)).toEqual(EXEMPT);
   const closed = "SELECT @@super_read_only ro, @@offline_mode offline";
   expect(await member.sql(closed)).toEqual([{ ro: 1, offline: 1 }]);
@@ -90,8 +90,8 @@ test("expired system accounts are repaired when mysqld next starts", async () =>
 test("a new agent restarts a running mysqld that rejects its expired password", async () => {
   await expire();
   await member.attach();
-  expect(await member.run(3, { verb: "fence" })).toMatchObject({ killed: true });
-  await member.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect(await member.run(3, { name: "fence" })).toMatchObject({ killed: true });
+  await member.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(await member.sql(selectPasswordOptions)).toEqual(EXEMPT);
 });
 

@@ -20,11 +20,11 @@ let leader: LabMember;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   leader = await (await lab.member(1, { limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { verb: "drain" });
-  await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { verb: "open" });
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(1, { name: "drain" });
+  await leader.run(1, { name: "arm", requiredAcks: 0 });
+  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { name: "open" });
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
@@ -93,10 +93,10 @@ test("overlapping grants add up, whichever one MySQL picks for a database", asyn
   const all = fc.sample(fc.array(GRANT, { minLength: 2, maxLength: 5 }), { seed: SEED, numRuns: 150 });
   const users = all.map(buildUser);
   expect(
-    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "1", users, databases: [] }),
+    leader.mysql.setDesiredAccounts({ clusterId: LAB_CLUSTER_ID, revision: "1", users, databases: [] }),
   ).toBeUndefined();
-  await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
-  const states = leader.mysql.declared().users.map(({ state, why }) => why ?? state);
+  await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 300_000);
+  const states = leader.mysql.getAccountsReport().users.map(({ state, why }) => why ?? state);
   // MySQL rejects a grant on a table that does not exist.
   expect(states.filter((one) => one !== "applied" && !/doesn't exist/.test(one))).toEqual([]);
   for (const [at, grants] of all.entries()) {
@@ -127,10 +127,10 @@ test("the monitor preset combines with write grants, including patterns that mat
   ];
   const users = all.map((grants, at) => ({ ...buildUser([], at), grants }));
   expect(
-    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "3", users, databases: [] }),
+    leader.mysql.setDesiredAccounts({ clusterId: LAB_CLUSTER_ID, revision: "3", users, databases: [] }),
   ).toBeUndefined();
-  await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
-  expect(leader.mysql.declared().users.map(({ state, why }) => why ?? state)).toEqual(
+  await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 300_000);
+  expect(leader.mysql.getAccountsReport().users.map(({ state, why }) => why ?? state)).toEqual(
     all.map(() => "applied"),
   );
 });
@@ -166,10 +166,10 @@ test("an account with the owner preset on *.* works normally but cannot escalate
   await leader.sql('CREATE USER everywhere ATTRIBUTE \'{"porpoise": "retail/everywhere"}\'');
   await leader.sql("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON *.* TO everywhere");
   expect(
-    leader.mysql.declare({ clusterId: LAB_CLUSTER_ID, revision: "2", users, databases: [] }),
+    leader.mysql.setDesiredAccounts({ clusterId: LAB_CLUSTER_ID, revision: "2", users, databases: [] }),
   ).toBeUndefined();
-  await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
-  expect(leader.mysql.declared().users[0]?.state).toBe("applied");
+  await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 300_000);
+  expect(leader.mysql.getAccountsReport().users[0]?.state).toBe("applied");
   const client = await leader.connect({ username: "everywhere", password: "pw" });
   for (const statement of APPLICATION_STATEMENTS) await client.query(statement);
   for (const statement of ESCALATING_STATEMENTS)

@@ -32,8 +32,8 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "a cluster recovers after a %s dump overwrites its accounts",
   async (name) => {
     const cluster = await LoopbackCluster.start({
-      net: 44,
-      template: true,
+      subnet: 44,
+      usesCachedData: true,
       members: 1,
       ...RELAXED_FAILOVER_TIMING,
     });
@@ -68,7 +68,11 @@ const LOADED = "SELECT COUNT(*) loaded FROM information_schema.tables WHERE tabl
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "replicas apply a forced %s import, and repeated failovers work afterwards",
   async (name) => {
-    const cluster = await LoopbackCluster.start({ net: 44, template: true, ...RELAXED_FAILOVER_TIMING });
+    const cluster = await LoopbackCluster.start({
+      subnet: 44,
+      usesCachedData: true,
+      ...RELAXED_FAILOVER_TIMING,
+    });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
       const primary = await cluster.waitForPrimary();

@@ -69,7 +69,12 @@ async function sample(): Promise<void> {
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "porpoise-secrecy-"));
   const config = { performance_schema_consumer_events_statements_history_long: "ON" };
-  cluster = await LoopbackCluster.start({ net: 146, template: true, config, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 146,
+    usesCachedData: true,
+    config,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   controller = new LoopbackAccountsController(cluster);
@@ -127,7 +132,7 @@ test("twenty supplied, generated, edited and rotated passwords all work", async 
   await changePasswords(() =>
     generated.forEach(({ name, password }) => controller.editSecret(`${name}-mysql`, { password })),
   );
-  await changePasswords(() => void (controller.aheadMs += HOUR_MS));
+  await changePasswords(() => void (controller.clockSkewMs += HOUR_MS));
   expect([...passwords]).toEqual(expect.arrayContaining([...GIVEN, ...EDITED]));
   expect(passwords.size).toBe(20);
 });
@@ -164,7 +169,7 @@ test("no password appears outside its own Secret", async () => {
   const objects = [...controller.kube.objects.values()].filter((object) => !isOwn(object));
   const kinds = new Set(objects.map(({ kind }) => kind));
   expect([...kinds].sort()).toEqual(["Event", "MySQLCluster", "MySQLUser", "Secret"]);
-  const outputs = [...objects.map((object) => JSON.stringify(object)), ...controller.logged, ...seen];
+  const outputs = [...objects.map((object) => JSON.stringify(object)), ...controller.logLines, ...seen];
   expect(all.filter((form) => outputs.some((text) => text.includes(form)))).toEqual([]);
   expect(outputs.join("\n")).toContain("ALTER USER"); // Proves that sampling caught the statements.
   // Logs, data, redo, binary and relay logs of all members.

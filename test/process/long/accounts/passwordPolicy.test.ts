@@ -24,13 +24,18 @@ let revision = 0;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { declaredMs: DRIFT_CHECK_INTERVAL_MS, filesMs: 200, mountsMs: 200, ...LONG_FENCE_TIMEOUTS };
+  const limits = {
+    driftCheckMs: DRIFT_CHECK_INTERVAL_MS,
+    secretPollMs: 200,
+    secretPropagationMs: 200,
+    ...LONG_FENCE_TIMEOUTS,
+  };
   leader = await (await lab.member(1, { limits })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { verb: "drain" });
-  await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { verb: "open" });
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(1, { name: "drain" });
+  await leader.run(1, { name: "arm", requiredAcks: 0 });
+  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { name: "open" });
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
@@ -44,8 +49,8 @@ async function declare(more: Partial<Pick<DesiredAccounts, "policy" | "logins">>
     databases: [],
     ...more,
   };
-  expect(leader.mysql.declare(wanted)).toBeUndefined();
-  await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
+  expect(leader.mysql.setDesiredAccounts(wanted)).toBeUndefined();
+  await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 400_000);
 }
 
 /** Returns "ok" or the MySQL error number. */
@@ -110,14 +115,16 @@ test("the new application password works before it reaches the Secret, and the o
   const login = (...hashes: string[]) => ({ logins: [{ owner: "Secret shop-app", name: "app", hashes }] });
   const both = async (): Promise<unknown[]> => [await logIn("app", "app-pw"), await logIn("app", "next-pw")];
   await declare(login(first, next));
-  expect(leader.mysql.declared().users).toMatchObject([{ owner: "Secret shop-app", hasPasswords: true }]);
+  expect(leader.mysql.getAccountsReport().users).toMatchObject([
+    { owner: "Secret shop-app", hasPasswords: true },
+  ]);
   expect(await both()).toEqual(["ok", "ok"]);
   await declare(login(next, first));
   // The kubelet updates the mounted files later.
-  leader.logged.splice(0);
+  leader.logLines.splice(0);
   leader.setSecrets({ ...LAB_SECRETS, app: { ...LAB_SECRETS.app, password: "next-pw" } });
   await waitUntil("the agent has seen it", () =>
-    leader.logged.some((line) => /^provisioned the account .*app:app/.test(line)),
+    leader.logLines.some((line) => /^provisioned the account .*app:app/.test(line)),
   );
   expect(await both()).toEqual(["ok", "ok"]);
   await declare(login(next));

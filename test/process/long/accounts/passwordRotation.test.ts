@@ -79,7 +79,7 @@ beforeAll(async () => {
   ]);
   mounts = mkdtempSync(join(root, "tmp", "pods-"));
   copyFileSync(join(PROGRAMS, "logins.py"), join(mounts, "logins.py"));
-  cluster = await LoopbackCluster.start({ net: 144, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 144, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   controller = new LoopbackAccountsController(cluster);
@@ -133,16 +133,19 @@ async function failover(): Promise<void> {
 const changedAt = (): string | undefined =>
   (controller.find("MySQLUser", "api") as UserResource | undefined)?.status?.passwordChangedAt;
 
-test.each<{ way: string; replace: () => void | Promise<void> }>([
-  { way: "by age", replace: () => void (controller.aheadMs += HOUR_MS) },
-  { way: "on request, while the primary is killed", replace: () => (requestRotation(), failover()) },
+test.each<{ trigger: string; rotatePassword: () => void | Promise<void> }>([
+  { trigger: "by age", rotatePassword: () => void (controller.clockSkewMs += HOUR_MS) },
   {
-    way: "by an edit of the Secret",
-    replace: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),
+    trigger: "on request, while the primary is killed",
+    rotatePassword: () => (requestRotation(), failover()),
   },
-])("no login is rejected when the password is rotated $way", async ({ replace }) => {
+  {
+    trigger: "by an edit of the Secret",
+    rotatePassword: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),
+  },
+])("no login is rejected when the password is rotated $way", async ({ rotatePassword }) => {
   const before = changedAt();
-  await replace();
+  await rotatePassword();
   const from = Date.now();
   await waitUntil("the new password", () => changedAt() !== before, 300_000);
   const seconds = ((Date.now() - from) / 1_000).toFixed(1);

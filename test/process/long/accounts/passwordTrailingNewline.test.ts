@@ -17,19 +17,21 @@ let leader: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (await lab.member(1, { limits: { filesMs: 200, mountsMs: 0 } })).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { verb: "drain" });
-  await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { verb: "open" });
+  leader = await (
+    await lab.member(1, { limits: { secretPollMs: 200, secretPropagationMs: 0 } })
+  ).fromTemplate();
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(1, { name: "drain" });
+  await leader.run(1, { name: "arm", requiredAcks: 0 });
+  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { name: "open" });
   await waitUntil("the first accounts", () => countAccountUpdates() === 2);
 }, 300_000);
 afterAll(() => lab.close());
 
 /** Counts how often the application or root account has been created or updated. */
 const countAccountUpdates = (): number =>
-  leader.logged.filter((line) => /^provisioned the account .*(app|root):/.test(line)).length;
+  leader.logLines.filter((line) => /^provisioned the account .*(app|root):/.test(line)).length;
 
 /** Lists the passwords with which the application and root can log in. */
 async function listWorkingLogins(...passwords: string[]): Promise<string[]> {

@@ -24,7 +24,7 @@ const MANAGED_SETTINGS = [{ init: "", mode: "STRICT", s: 4 }];
 beforeAll(async () => {
   lab = await MysqldLab.open();
   // Use a long timeout, because fencing kills mysqld if it takes too long on a busy machine.
-  const limits = { filesMs: 200, mountsMs: 0, fenceMs: 10_000 };
+  const limits = { secretPollMs: 200, secretPropagationMs: 0, fenceTimeoutMs: 10_000 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits, userConfig: FORMER_OPTIONS })).fromTemplate();
   toFollow = await startFirstTerm(leader, [follower]);
@@ -49,19 +49,19 @@ async function canLogIn(account: { username: string; password: string }): Promis
 }
 
 const REPLICATION = { username: "porpoise_repl", password: LAB_SECRETS.system.password };
-const logs = (what: RegExp): string[] => leader.logged.filter((line) => what.test(line));
+const logs = (what: RegExp): string[] => leader.logLines.filter((line) => what.test(line));
 
 /** Promotes the same member in a new term, as after a failover. */
 async function startNextTerm(): Promise<void> {
   term += 1;
-  await waitUntil("no commit waits", () => leader.mysql.snapshot().waiting === 0);
-  expect(await leader.run(term, { verb: "fence" })).toMatchObject({ killed: false });
-  await leader.run(term, { verb: "drain" });
-  await leader.run(term, { verb: "arm", k: 1 });
-  toFollow = { ...toFollow, electedSet: await leader.executed() };
+  await waitUntil("no commit waits", () => leader.mysql.snapshot().waitingCommits === 0);
+  expect(await leader.run(term, { name: "fence" })).toMatchObject({ killed: false });
+  await leader.run(term, { name: "drain" });
+  await leader.run(term, { name: "arm", requiredAcks: 1 });
+  toFollow = { ...toFollow, electedSet: await leader.executedGtids() };
   await follower.run(term, toFollow);
-  await leader.run(term, { verb: "barrier", clusterId: toFollow.clusterId });
-  await leader.run(term, { verb: "open" });
+  await leader.run(term, { name: "barrier", clusterId: toFollow.clusterId });
+  await leader.run(term, { name: "open" });
 }
 
 describe("the replication account", () => {
@@ -93,10 +93,10 @@ describe("reserved names in the application Secret", () => {
   const { app } = LAB_SECRETS;
   const withApp = (change: object) => leader.setSecrets({ ...LAB_SECRETS, app: { ...app, ...change } });
   let from = 0;
-  const hasLogged = (what: string) => () => leader.logged.slice(from).some((line) => line.includes(what));
+  const hasLogged = (what: string) => () => leader.logLines.slice(from).some((line) => line.includes(what));
   const names = (): unknown => leader.mysql.snapshot().reservedNames;
   beforeEach(() => {
-    from = leader.logged.length;
+    from = leader.logLines.length;
   });
 
   test("grant no privileges on the mysql database", async () => {
@@ -170,9 +170,9 @@ describe("stored account digests", () => {
   /** Starts a new term and returns the accounts that the primary recreated. */
   async function listRecreatedAccounts(): Promise<string[]> {
     await leader.sql(`DELETE FROM porpoise.account WHERE name = '${LAST_ACCOUNT}'`);
-    const from = leader.logged.length;
+    const from = leader.logLines.length;
     const made = (): string[] =>
-      leader.logged
+      leader.logLines
         .slice(from)
         .flatMap((line) => /^provisioned the account .*"account":"(.*)"/.exec(line)?.[1] ?? []);
     await startNextTerm();
@@ -187,12 +187,12 @@ describe("stored account digests", () => {
 
   test("keep the old format while older agents run, then upgrade without changing passwords", async () => {
     await listRecreatedAccounts(); // Waits for changes from earlier tests to finish.
-    leader.othersReadScrypt = false;
+    leader.peersSupportScrypt = false;
     await writeLegacyDigests();
     const [before, accounts] = [await digests(), await hashes()];
     expect(await listRecreatedAccounts()).toEqual([LAST_ACCOUNT]);
     expect(await digests()).toEqual(before);
-    leader.othersReadScrypt = true;
+    leader.peersSupportScrypt = true;
     await waitUntil("all digests to use scrypt", allUseScrypt);
     expect(await listRecreatedAccounts()).toEqual([LAST_ACCOUNT]);
     expect(await hashes()).toEqual(accounts);

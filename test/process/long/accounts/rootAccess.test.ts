@@ -17,7 +17,7 @@ let primary: LoopbackInstance;
 const open: Connection[] = [];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 171, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 171, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   primary = await cluster.waitForPrimary();
 }, 300_000);
 afterAll(async () => {
@@ -57,8 +57,8 @@ const isConnected = (connection: Connection): Promise<boolean> =>
   );
 const roots = () =>
   primary.sql("SELECT host, account_locked locked FROM mysql.user WHERE user = 'root' ORDER BY host");
-const waitOnAllMembers = async (what: string, holds: (at: LoopbackInstance) => Promise<boolean>) => {
-  for (const at of cluster.instances) await waitUntil(`${at.name}: ${what}`, () => holds(at), 30_000);
+const waitOnAllMembers = async (description: string, holds: (at: LoopbackInstance) => Promise<boolean>) => {
+  for (const at of cluster.instances) await waitUntil(`${at.name}: ${description}`, () => holds(at), 30_000);
 };
 
 test("root can log in over the network only with rootAccess: remote, and only with TLS", async () => {
@@ -70,10 +70,10 @@ test("root can log in over the network only with rootAccess: remote, and only wi
   await session.query("CREATE USER made@'%'");
   await session.query("DROP USER made@'%'");
   // Dumps omit remote root, because they may be loaded into clusters with their own root account.
-  const dumped = await dumpAccounts((sql) => primary.sql(sql), { databases: [], isBare: false });
+  const dumped = await dumpAccounts((sql) => primary.sql(sql), { databases: [], mustLoadGrantTables: false });
   expect(dumped.administrators).toEqual([TEST_MYSQL_ACCOUNTS.root.username]);
-  expect(dumped.accounts).toMatch(/CREATE USER IF NOT EXISTS .root.@.localhost./);
-  expect(dumped.accounts).not.toMatch(/.root.@.%./);
+  expect(dumped.accountsSql).toMatch(/CREATE USER IF NOT EXISTS .root.@.localhost./);
+  expect(dumped.accountsSql).not.toMatch(/.root.@.%./);
 });
 
 test("disabling remote root drops the account and its sessions but keeps user-created root accounts", async () => {

@@ -20,7 +20,7 @@ let toFollow: LabFollowAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { filesMs: 200, ...LONG_FENCE_TIMEOUTS };
+  const limits = { secretPollMs: 200, ...LONG_FENCE_TIMEOUTS };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits })).fromTemplate();
   toFollow = await startFirstTerm(leader, [follower]);
@@ -49,7 +49,7 @@ test("the primary drops an account that shadows the replication account on all m
 });
 
 test("the primary drops a shadowing account even while no replica can connect", async () => {
-  await follower.run(1, { verb: "stopReceiver" });
+  await follower.run(1, { name: "stopReceiver" });
   await createUnlogged();
   await waitUntil(
     "the replica to connect",
@@ -59,15 +59,15 @@ test("the primary drops a shadowing account even while no replica can connect", 
 });
 
 test("a new primary drops a shadowing account before it needs acknowledgements", async () => {
-  await leader.run(2, { verb: "fence" });
+  await leader.run(2, { name: "fence" });
   await leader.sql("SET GLOBAL super_read_only = OFF");
   await createUnlogged();
-  await leader.run(2, { verb: "drain" });
-  await leader.run(2, { verb: "arm", k: 1 });
+  await leader.run(2, { name: "drain" });
+  await leader.run(2, { name: "arm", requiredAcks: 1 });
   expect(await listShadowingAccounts(leader)).toEqual([]);
   const [row] = await leader.sql("SELECT @@gtid_executed electedSet");
   const electedSet = String(row?.["electedSet"]).replaceAll("\n", "");
   expect(await follower.run(2, { ...toFollow, electedSet })).toEqual({ type: "followed", term: 2 });
-  await leader.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(2, { verb: "open" });
+  await leader.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(2, { name: "open" });
 });

@@ -26,7 +26,7 @@ const WATCHER = { username: "watcher", password: "w" };
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { filesMs: 200 };
+  const limits = { secretPollMs: 200 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits })).fromTemplate();
   toFollow = await startFirstTerm(leader, [follower]);
@@ -86,13 +86,13 @@ test("a receiver with an outdated password is reported as lost and reconnects", 
   await killSessions(leader, "user = 'porpoise_repl'");
   const isLoss = (event: RaftEvent): event is Extract<RaftEvent, { type: "receiverLost" }> =>
     event.type === "receiverLost";
-  await follower.event("the loss", isLoss, { from });
+  await follower.waitForEvent("the loss", isLoss, { from });
   expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
 });
 
 test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
   lateMember = await (await lab.member(3)).fromTemplate();
-  await lateMember.setSecrets(buildSecrets("third")).run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await lateMember.setSecrets(buildSecrets("third")).run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect([
     await acceptsPasswords(lateMember, buildSecrets("third")),
     await acceptsPasswords(lateMember, LAB_SECRETS),
@@ -105,10 +105,10 @@ test("a member that missed the password changes starts fenced with the current S
 });
 
 test("a replica that knows only the new password can connect even while commits wait for it", async () => {
-  for (const member of [follower, lateMember]) await member.run(1, { verb: "stopReceiver" });
+  for (const member of [follower, lateMember]) await member.run(1, { name: "stopReceiver" });
   await follower.mysql.stop({ clean: false, limitMs: 0 });
   await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
-  await follower.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await follower.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
   leader.setSecrets(buildSecrets("fourth"));
   await waitUntil(

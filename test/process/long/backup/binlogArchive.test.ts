@@ -50,16 +50,16 @@ const runCleanups = async (): Promise<void> => {
 
 const readExecutedGtids = (server: Parameters<typeof queryExecutedGtidText>[0]): Promise<GtidSet> =>
   queryExecutedGtidText(server).then(parseGtidSet);
-const collectArchivedGtids = (pieces: readonly ArchiveSegment[]): GtidSet =>
-  pieces.map(({ gtids }) => parseGtidSet(gtids)).reduce(unionGtidSets, new Map());
+const collectArchivedGtids = (segments: readonly ArchiveSegment[]): GtidSet =>
+  segments.map(({ gtids }) => parseGtidSet(gtids)).reduce(unionGtidSets, new Map());
 
 /** Asserts that segment numbers are consecutive and that each segment starts where the previous one ended. */
-function assertContinuousHistory(pieces: readonly ArchiveSegment[]): void {
-  expect(pieces.map(({ number }) => number)).toEqual(pieces.map((_, at) => at + 1));
-  const after = pieces.map(({ before, gtids }) =>
+function assertContinuousHistory(segments: readonly ArchiveSegment[]): void {
+  expect(segments.map(({ number }) => number)).toEqual(segments.map((_, at) => at + 1));
+  const after = segments.map(({ before, gtids }) =>
     formatGtidSet(unionGtidSets(parseGtidSet(before), parseGtidSet(gtids))),
   );
-  expect(pieces.slice(1).map(({ before }) => before)).toEqual(after.slice(0, -1));
+  expect(segments.slice(1).map(({ before }) => before)).toEqual(after.slice(0, -1));
 }
 
 describe("binary log archive of a three-instance cluster", () => {
@@ -75,7 +75,7 @@ describe("binary log archive of a three-instance cluster", () => {
   const start = (name = "archive"): ArchiverProcess => {
     const one = ArchiverProcess.start({
       directory: join(cluster.directory, name),
-      home: cluster.directory,
+      storeParentDirectory: cluster.directory,
       port: service.port,
       key,
       clusterId: cluster.intent.clusterId,
@@ -90,21 +90,21 @@ describe("binary log archive of a three-instance cluster", () => {
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
     const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
     const config = prepareBackupJobConfig(cluster, source, { store, uid, key });
-    expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
+    expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
     return config.path;
   };
   const waitUntilArchived = async (primary: LoopbackInstance): Promise<void> => {
     const wanted = await readExecutedGtids(primary);
     await waitUntil(
       "all is archived",
-      () => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), wanted),
+      () => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), wanted),
       120_000,
     );
   };
 
   beforeAll(async () => {
     console.log(`SEED=${seed}`);
-    cluster = await LoopbackCluster.start({ net: 49, template: true, ...RELAXED_FAILOVER_TIMING });
+    cluster = await LoopbackCluster.start({ subnet: 49, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
     cleanups.push(() => cluster.close());
     await cluster.waitForPrimary(LONG_WAIT);
     await cluster.putIntent({ initialised: true });
@@ -134,9 +134,9 @@ describe("binary log archive of a three-instance cluster", () => {
     })();
     const second = start("second");
     try {
-      for (const way of ["end", "terminate"] as const) {
+      for (const stopMethod of ["kill", "terminate"] as const) {
         const primary = await cluster.waitForPrimary(LONG_WAIT);
-        await primary[way]();
+        await primary[stopMethod]();
         await cluster.waitForPrimary({ ...LONG_WAIT, ready: 2 });
         await sleep(3_000);
         await primary.start();
@@ -155,8 +155,8 @@ describe("binary log archive of a three-instance cluster", () => {
     await archive.waitForState("that archiving has resumed", ({ problem }) => problem === undefined);
     await Promise.all(writers.map((writer) => writer.stop()));
     await waitUntilArchived(await cluster.waitForPrimary(LONG_WAIT));
-    assertContinuousHistory(archive.pieces);
-    expect(archive.pieces.filter(({ lost }) => lost !== undefined)).toEqual([]);
+    assertContinuousHistory(archive.segments);
+    expect(archive.segments.filter(({ lost }) => lost !== undefined)).toEqual([]);
     const state = await archive.waitForState(
       "the start of the recovery window",
       ({ from }) => from !== undefined,
@@ -180,7 +180,7 @@ describe("binary log archive of a three-instance cluster", () => {
     expect(await archive.stop()).toBe(0);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
-    renameSync(writeMysqldWrapperScript(programs, cluster.install), join(programs, "mysqld"));
+    renameSync(writeMysqldWrapperScript(programs, cluster.mysqlPackage), join(programs, "mysqld"));
     const root = await ensureDumpChroot("mysql");
     const libraries = ["usr/lib/x86_64-linux-gnu", "usr/lib/mysql/private"].map((each) => join(root, each));
     for (const name of ["mysql", "mysqlbinlog"])
@@ -227,11 +227,11 @@ describe("binary log archive of a three-instance cluster", () => {
         sql: (text: string) => queryOnNewConnection({ socketPath: SOCKET, user: "root" }, text),
       };
       const inBackup = await readExecutedGtids(unprivileged);
-      const needed = archive.pieces.filter(({ gtids }) => !containsGtidSet(inBackup, parseGtidSet(gtids)));
+      const needed = archive.segments.filter(({ gtids }) => !containsGtidSet(inBackup, parseGtidSet(gtids)));
       const [first, middle] = [needed.at(0), needed.at(-2)];
       if (!first || !middle) throw new Error("fewer than two segments follow the backup");
       const getManifestName = ({ number }: ArchiveSegment) => `${formatSegmentNumber(number)}.json`;
-      const oldest = archive.pieces.filter(({ number }) => number <= first.number);
+      const oldest = archive.segments.filter(({ number }) => number <= first.number);
       for (const [names, error] of [
         [oldest.map(getManifestName), "in neither the backup nor the segments"],
         [[getManifestName(middle)], `in neither the backup nor the segments: ${middle.gtids}`],
@@ -262,8 +262,8 @@ describe("binary log archive of a three-instance cluster", () => {
         { one: 1, total: 30_000 },
       ]);
       expect(await restored.sql(sum)).toEqual(await primary.sql(sum));
-      const { before = "" } = archive.pieces[0] ?? {};
-      const all = unionGtidSets(parseGtidSet(before), collectArchivedGtids(archive.pieces));
+      const { before = "" } = archive.segments[0] ?? {};
+      const all = unionGtidSets(parseGtidSet(before), collectArchivedGtids(archive.segments));
       expect(formatGtidSet(await readExecutedGtids(restored))).toBe(formatGtidSet(all));
     } finally {
       server.kill("SIGKILL");
@@ -283,7 +283,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
   const start = (more: Partial<ArchiverConfig> = {}): ArchiverProcess => {
     const one = ArchiverProcess.start({
       directory: join(lab.directory, "archive"),
-      home: lab.directory,
+      storeParentDirectory: lab.directory,
       port: service.port,
       clusterId: LAB_CLUSTER_ID,
       password: LAB_SECRETS.system.password,
@@ -294,14 +294,14 @@ describe("binary log archive of a manually driven primary and replica", () => {
     return one;
   };
   const isArchived = async (server: Parameters<typeof queryExecutedGtidText>[0]): Promise<boolean> =>
-    containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), await readExecutedGtids(server));
+    containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), await readExecutedGtids(server));
 
   /** Promotes the member without replicas and points the Service at it. */
   const open = async (member: LabMember, term: number): Promise<void> => {
-    await member.run(term, { verb: "drain" });
-    await member.run(term, { verb: "arm", k: 0 });
-    await member.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-    await member.run(term, { verb: "open" });
+    await member.run(term, { name: "drain" });
+    await member.run(term, { name: "arm", requiredAcks: 0 });
+    await member.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+    await member.run(term, { name: "open" });
     serving = { host: member.host, port: member.port };
   };
 
@@ -334,7 +334,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
     const { gap } = await archive.waitForState("the gap", (state) => state.gap !== undefined);
     expect(gap).toMatchObject({ gtids: lost, after: expect.any(String) });
     await waitUntil("the row after the gap", () => isArchived(leader));
-    expect(archive.pieces.filter((piece) => piece.lost !== undefined)).toEqual([
+    expect(archive.segments.filter((segment) => segment.lost !== undefined)).toEqual([
       expect.objectContaining({ lost, gaps: [gap], number: gap?.number }),
     ]);
   });
@@ -344,7 +344,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
     await leader.sql("INSERT INTO app.t VALUES (109)");
     await waitUntil("a segment to resume from", () => isArchived(leader));
     expect(await archive.stop()).toBe(0);
-    const [before, known] = [archive.pieces.length, parseGtidSet(archive.reached?.gtids ?? "")];
+    const [before, known] = [archive.segments.length, parseGtidSet(archive.lastCheckpoint?.gtids ?? "")];
     for (const id of [110, 111]) await leader.sql(`INSERT INTO app.t VALUES (${id})`);
     const missing = subtractGtidSet(await readExecutedGtids(leader), known);
     await leader.sql("FLUSH BINARY LOGS");
@@ -353,10 +353,10 @@ describe("binary log archive of a manually driven primary and replica", () => {
     await leader.sql("INSERT INTO app.t VALUES (112)");
     archive = start({ members: [leader, replica].map(({ host, port }) => ({ host, port })) });
     await waitUntil("all three", () => isArchived(leader), 120_000);
-    const since = archive.pieces.slice(before);
+    const since = archive.segments.slice(before);
     expect(since.filter(({ lost }) => lost !== undefined)).toEqual([]);
     expect(containsGtidSet(collectArchivedGtids(since), missing)).toBe(true);
-    assertContinuousHistory(since.map((piece, at) => ({ ...piece, number: at + 1 })));
+    assertContinuousHistory(since.map((segment, at) => ({ ...segment, number: at + 1 })));
   });
 
   test("reports a gap that requires a new backup when the encryption key changes", async () => {
@@ -368,9 +368,9 @@ describe("binary log archive of a manually driven primary and replica", () => {
     archive = start({ key });
     const { gap } = await archive.waitForState("the other key", (state) => state.gap?.isOtherKey === true);
     await waitUntil("the row", () => isArchived(leader));
-    expect(archive.pieces.at(-1)?.gaps?.at(-1)).toEqual(gap);
-    expect(archive.pieces.filter(({ number }) => number >= (gap?.number ?? 0))).toEqual(
-      archive.pieces.filter(({ encrypted }) => encrypted !== undefined),
+    expect(archive.segments.at(-1)?.gaps?.at(-1)).toEqual(gap);
+    expect(archive.segments.filter(({ number }) => number >= (gap?.number ?? 0))).toEqual(
+      archive.segments.filter(({ encrypted }) => encrypted !== undefined),
     );
     expect(await archive.stop()).toBe(0);
     archive = start();
@@ -383,9 +383,9 @@ describe("binary log archive of a manually driven primary and replica", () => {
     const rounds = archive.states.length;
     await waitUntil("some rounds", () => archive.states.length > rounds + 3);
     // Fencing kills mysqld while the commit is waiting. Crash recovery then commits it.
-    await leader.run(2, { verb: "fence" });
+    await leader.run(2, { name: "fence" });
     await done;
-    await leader.run(2, { verb: "startMysqld" }, 120_000);
+    await leader.run(2, { name: "startMysqld" }, 120_000);
     await archive.waitForState("that it has no primary", ({ problem }) =>
       /is not the primary/.test(problem ?? ""),
     );
@@ -395,7 +395,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
     await open(replica, 2);
     await replica.sql("INSERT INTO app.t VALUES (200)");
     await waitUntil("the rows of the new primary", () => isArchived(replica));
-    const all = collectArchivedGtids(archive.pieces);
+    const all = collectArchivedGtids(archive.segments);
     expect(formatGtidSet(subtractGtidSet(tail, all))).toBe(formatGtidSet(tail));
   });
 
@@ -408,9 +408,9 @@ describe("binary log archive of a manually driven primary and replica", () => {
     await leader.sql("INSERT INTO app.t VALUES (300)");
     await archive.waitForState("that archiving has resumed", ({ problem }) => problem === undefined, 240_000);
     await waitUntil("the rows of this primary", () => isArchived(leader));
-    const first = archive.pieces.find(({ timeline }) => timeline !== undefined);
+    const first = archive.segments.find(({ timeline }) => timeline !== undefined);
     expect(first).toMatchObject({ before: "", timeline: { id: 2 } });
     expect(first?.gaps?.at(-1)?.fork).toEqual({ timeline: 2, cause: "diverged" });
-    expect(archive.reached?.gtids).toBe(formatGtidSet(await readExecutedGtids(leader)));
+    expect(archive.lastCheckpoint?.gtids).toBe(formatGtidSet(await readExecutedGtids(leader)));
   });
 });

@@ -26,9 +26,9 @@ async function restart(only: LoopbackInstance): Promise<void> {
 test("retained binary logs survive expiry and a restart, and are purged once the intent allows it", async () => {
   const config = { binlog_expire_logs_seconds: "1" };
   cluster = await LoopbackCluster.start({
-    net: 50,
+    subnet: 50,
     members: 1,
-    template: true,
+    usesCachedData: true,
     config,
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -49,11 +49,16 @@ test("retained binary logs survive expiry and a restart, and are purged once the
 });
 
 test("the size limit purges old binary logs, except those that the archiver still needs", async () => {
-  cluster = await LoopbackCluster.start({ net: 50, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 50,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const only = await cluster.waitForPrimary();
   const archiver = ArchiverProcess.start({
     directory: join(cluster.directory, "archiver"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     clusterId: cluster.intent.clusterId,
     port: LOOPBACK_PORTS.mysql,
     source: { host: only.host, port: LOOPBACK_PORTS.mysql },

@@ -49,7 +49,7 @@ async function writeHistory(name: string, uid: string): Promise<void> {
   const location = { store: await openBackupStore(getStoreConfig()), clusterId: folder };
   const server = await startServer(join(directory, name));
   await server.sql(`UPDATE app.notes SET note = '${name}'`);
-  const gtids = await server.executed();
+  const gtids = await server.executedGtids();
   await server.stop();
   await storeDatadirAsBackup(location, server.datadir, gtids);
   await server.start();
@@ -84,8 +84,8 @@ afterAll(async () => {
 function restore(path: string, to: RestoreTarget | undefined) {
   rmSync(getVolume(), { recursive: true, force: true });
   const request = { store: getStoreConfig(), path, data: getVolume(), ...(to && { to }) };
-  const config = prepareRestoreJobConfig({ directory, install: prepareMysqlPackage() }, request);
-  return startBackupJobProcess(directory, "restore", config).ended;
+  const config = prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage() }, request);
+  return startBackupJobProcess(directory, "restore", config).exit;
 }
 
 test.each([undefined, LATEST])("a restore by cluster ID to %j asks for a choice", async (to) => {

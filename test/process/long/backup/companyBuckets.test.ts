@@ -35,7 +35,7 @@ import {
 } from "../../../samples/storeContract";
 
 const MULTIPART_BYTES = UPLOAD_PART_BYTES + 5;
-const ONE_RETRY = { requestMs: 30_000, patienceMs: 0 };
+const ONE_RETRY = { requestTimeoutMs: 30_000, retryTimeoutMs: 0 };
 const home = mkdtempSync(join(tmpdir(), "company-"));
 let network: CompanyNetwork;
 
@@ -133,7 +133,7 @@ describe.each([
     onTestFinished(() => void silent.close());
     await once(silent.listen(0, "127.0.0.1"), "listening");
     const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-    await expect(write({ url }, {}, { ...ONE_RETRY, requestMs: 2_000 })).rejects.toThrow(
+    await expect(write({ url }, {}, { ...ONE_RETRY, requestTimeoutMs: 2_000 })).rejects.toThrow(
       "its proxy is not responding (PROXY_ETIMEDOUT)",
     );
     expect(attempts).toBe(2);
@@ -198,8 +198,8 @@ describe("workload identity behind a proxy", () => {
       );
 
     expect(await list(network.httpsProxy)).toEqual([]);
-    expect(cloud.asked[0].body.toString()).toContain("=projected");
-    expect(cloud.asked.at(-1).headers.authorization).toContain("issued");
+    expect(cloud.requests[0].body.toString()).toContain("=projected");
+    expect(cloud.requests.at(-1).headers.authorization).toContain("issued");
     await expect(list({ url: network.httpsProxy.url })).rejects.toThrow("its proxy requires a valid login");
   });
 });

@@ -18,8 +18,8 @@ test("backs up an encrypted instance under writes and DDL, and fails once one bi
   const encryptionKey = "a key that is long enough";
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 241,
-    template: true,
+    subnet: 241,
+    usesCachedData: true,
     members: 1,
     encryptionKey,
   });
@@ -48,7 +48,7 @@ test("backs up an encrypted instance under writes and DDL, and fails once one bi
       await source.sql(`UPDATE shop.${name} SET t = REVERSE(t) WHERE id % 20 = ${round % 20}`);
       await source.sql(`ALTER TABLE shop.${name} ${round % 2 === 0 ? "ADD KEY k (t(50))" : "DROP KEY k"}`);
     }
-  const good = await job.ended;
+  const good = await job.exit;
   expect(good.code, JSON.stringify(good.result)).toBe(0);
 
   await source.sql("FLUSH TABLES shop.orders FOR EXPORT");
@@ -57,7 +57,7 @@ test("backs up an encrypted instance under writes and DDL, and fails once one bi
   const { buffer } = await file.read(Buffer.alloc(1), 0, 1, offset);
   await file.write(Buffer.of(buffer[0] ^ 1), 0, 1, offset);
   await file.close();
-  const bad = await backUp("22222222").ended;
+  const bad = await backUp("22222222").exit;
   expect(JSON.stringify(bad.result)).toContain("page 20 of table shop.orders");
   expect(bad.code).not.toBe(0);
 });

@@ -83,9 +83,9 @@ const databasesJob = (
   return startBackupJobProcess(cluster.directory, "databases", { ...config, id, databases, login, clients });
 };
 
-async function exchangeJob(id: string, step: DatabaseSwapConfig["step"]): Promise<object> {
+async function runSwapJob(id: string, step: DatabaseSwapConfig["step"]): Promise<object> {
   const config: DatabaseSwapConfig = { step, id, login };
-  const { result } = await startBackupJobProcess(cluster.directory, "exchange", config).ended;
+  const { result } = await startBackupJobProcess(cluster.directory, "exchange", config).exit;
   return result;
 }
 
@@ -97,7 +97,12 @@ const listStagingDatabases = async (): Promise<string[]> =>
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({ net: 197, template: true, members: 2, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 197,
+    usesCachedData: true,
+    members: 2,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   await waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -127,13 +132,13 @@ beforeAll(async () => {
     "GRANT SELECT (name) ON shop.customers TO joe",
   );
   const config = prepareBackupJobConfig(cluster, await waitForPrimary(), { store: store(), uid: "11111111" });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).result).toMatchObject(
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).result).toMatchObject(
     succeeded,
   );
   ({ path } = config);
   archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: service.port,
     clusterId: cluster.intent.clusterId,
     password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -166,7 +171,7 @@ beforeAll(async () => {
     "all is archived",
     async () =>
       containsGtidSet(
-        parseGtidSet(archive.reached?.gtids ?? ""),
+        parseGtidSet(archive.lastCheckpoint?.gtids ?? ""),
         parseGtidSet(await queryExecutedGtidText(primary)),
       ),
     120_000,
@@ -185,7 +190,7 @@ const readBothDatabases = async (instance?: LoopbackInstance): Promise<object> =
 });
 
 async function expectRestoreFailure(databases: readonly string[], reason: RegExp): Promise<void> {
-  const { code, result } = await databasesJob("ffffffff", databases).ended;
+  const { code, result } = await databasesJob("ffffffff", databases).exit;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) as string } });
   expect(await listStagingDatabases()).toEqual([]);
 }
@@ -194,7 +199,7 @@ test("restores databases to a point in time without affecting others, and revert
   const bad = await readBothDatabases();
   const to = { beforeGtid: mistake };
   const job = databasesJob("aaaaaaaa", NAMES, { path: cluster.intent.clusterId, to });
-  const { result } = await job.ended;
+  const { result } = await job.exit;
   expect(result).toMatchObject({ ...succeeded, restoredTo: expect.stringMatching(/Z$/) as string });
   expect(await readBothDatabases()).toEqual(bad);
   expect(await listStagingDatabases()).toEqual(
@@ -202,7 +207,7 @@ test("restores databases to a point in time without affecting others, and revert
   );
   await run("INSERT INTO app.notes VALUES (3)");
 
-  expect(await exchangeJob("aaaaaaaa", "take")).toEqual({ refused: [] });
+  expect(await runSwapJob("aaaaaaaa", "take")).toEqual({ refused: [] });
   expect(await readBothDatabases()).toEqual(good);
   expect(await (await waitForPrimary()).sql("SELECT id FROM app.notes ORDER BY id")).toEqual(
     [1, 2, 3].map((id) => ({ id })),
@@ -226,22 +231,22 @@ test("restores databases to a point in time without affecting others, and revert
   });
 
   await run("INSERT INTO shop.sales VALUES (2026, 4)");
-  expect(await exchangeJob("aaaaaaaa", "giveUp")).toEqual({
+  expect(await runSwapJob("aaaaaaaa", "giveUp")).toEqual({
     error: expect.stringMatching(/already in use/) as string,
   });
-  expect(await exchangeJob("aaaaaaaa", "revert")).toEqual({ refused: [] });
+  expect(await runSwapJob("aaaaaaaa", "revert")).toEqual({ refused: [] });
   expect([await readBothDatabases(), await listStagingDatabases()]).toEqual([bad, []]);
 }, 900_000);
 
 test("restores dropped databases while skipping a GTID, and removes the staging databases on acceptance", async () => {
   await run("DROP DATABASE stock", "DROP DATABASE shop");
   const job = databasesJob("bbbbbbbb", NAMES, { to: { beforeGtid: dropped }, skipGtids: mistake });
-  expect((await job.ended).result).toMatchObject(succeeded);
-  expect(await exchangeJob("bbbbbbbb", "take")).toEqual({ refused: [] });
+  expect((await job.exit).result).toMatchObject(succeeded);
+  expect(await runSwapJob("bbbbbbbb", "take")).toEqual({ refused: [] });
   const now = await contents("shop");
   expect(now["rows of sales"]).toEqual(good["shop"]?.["rows of sales"]);
   expect(now["rows of later"]).toEqual([]);
-  expect(await exchangeJob("bbbbbbbb", "accept")).toEqual({ refused: [] });
+  expect(await runSwapJob("bbbbbbbb", "accept")).toEqual({ refused: [] });
   expect(await listStagingDatabases()).toEqual([]);
 }, 900_000);
 

@@ -47,14 +47,19 @@ async function write(...statements: readonly string[]): Promise<void> {
 }
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 199, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 199,
+    usesCachedData: true,
+    members: 1,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster); // Also waits for the application account.
   await write("CREATE TABLE app.sales (id INT PRIMARY KEY)", "INSERT INTO app.sales VALUES (1), (2), (3)");
   const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
   ({ path } = config);
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
   await write("INSERT INTO app.sales VALUES (4), (5)", "DELETE FROM app.sales WHERE id < 4");
   harness = new RestoreTestHarness();
   const accounts = async (method: "GET" | "PUT", wanted?: DesiredAccounts): Promise<AccountsReport> =>
@@ -68,14 +73,14 @@ beforeAll(async () => {
       putPasswords: () => Promise.resolve({ since: "", known: 0 }),
     },
     settings: { clusterDomain: "cluster.local" },
-    rules: { user: validateUser, database: validateDatabase },
+    validators: { user: validateUser, database: validateDatabase },
     readCluster: (namespace, name) =>
       Promise.resolve(harness.kube.find<MySQLCluster & KubeObject>(`MySQLCluster ${namespace}/${name}`)),
     now: () => new Date(),
   });
-  const restores = { open: harness.restores, rules: () => [] };
-  const reconcilers = createTestReconcilers({ restores, places: declared.places });
-  harness.ports = { ...harness.ports, agents: createLoopbackAgentClient(cluster), reconcilers };
+  const restores = { openRecords: harness.openRestores, validate: () => [] };
+  const reconcilers = createTestReconcilers({ restores, accountRegistry: declared.clusterRegistry });
+  harness.dependencies = { ...harness.dependencies, agents: createLoopbackAgentClient(cluster), reconcilers };
   const spec = {
     instances: 1,
     failover: { heartbeat: "200ms", electionTimeout: "4s" },
@@ -96,14 +101,14 @@ afterAll(async () => {
 
 async function reconcile(): Promise<void> {
   harness.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
-  await harness.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
+  await harness.reconcile().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
   // Simulate watch events, because MySQLUser resources have their own queue.
   const users = harness.kube.all("MySQLUser");
   for (const user of known.filter(
     (one) => !users.some(({ metadata }) => metadata.name === one.metadata.name),
   ))
-    declared.gone(user);
-  for (const user of users) declared.note(user);
+    declared.onDeleted(user);
+  for (const user of users) declared.onChanged(user);
   known = users;
 }
 let known: readonly KubeObject[] = [];
@@ -134,7 +139,7 @@ async function runJobs(): Promise<void> {
       command === "exchange"
         ? jobConfig
         : prepareRestoreJobConfig(cluster, { ...jobConfig, store: store(), data });
-    const { code, result } = await startBackupJobProcess(cluster.directory, command, config).ended;
+    const { code, result } = await startBackupJobProcess(cluster.directory, command, config).exit;
     harness.finishJob(job.metadata.name, result, code ?? 1);
   }
 }

@@ -110,7 +110,7 @@ beforeEach(async () => {
 });
 
 const swapIn = (aside: StagingDatabaseRole): Promise<readonly string[]> =>
-  inSession((execute) => swapDatabases(execute, { id: ID, take: aside }));
+  inSession((execute) => swapDatabases(execute, { id: ID, newLiveSet: aside }));
 
 test("swaps in complete databases, keeps routine privileges and can swap back", async () => {
   expect(await swapIn("restored")).toEqual([]);
@@ -161,7 +161,7 @@ test("a RENAME lock timeout loses no triggers", async () => {
       isFirst = false;
       throw Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205, sqlState: "HY000" });
     };
-    expect(await swapDatabases(timeOutOnce, { id: ID, take: "restored" })).toEqual([]);
+    expect(await swapDatabases(timeOutOnce, { id: ID, newLiveSet: "restored" })).toEqual([]);
   });
   expect([isFirst, await readContents()]).toEqual([false, restored]);
   await swapIn("former");
@@ -173,13 +173,13 @@ const disconnectAtChange =
   (
     execute: SqlQueryFunction,
     connection: Connection,
-    { at, when }: { readonly at: number; readonly when: string },
+    { statementNumber, timing }: { readonly statementNumber: number; readonly timing: string },
   ): SqlQueryFunction =>
   async (statement) => {
     const isChange = !/^(SELECT|SHOW|SET|USE|UNLOCK)/.test(statement);
     if (isChange) changes += 1;
-    const isLast = isChange && changes === at;
-    if (isLast && when === "before") connection.destroy();
+    const isLast = isChange && changes === statementNumber;
+    if (isLast && timing === "before") connection.destroy();
     const rows = await execute(statement);
     if (isLast) connection.destroy();
     return rows;
@@ -187,18 +187,25 @@ const disconnectAtChange =
 let changes = 0;
 
 test("a retry completes a swap that was killed at any statement", async () => {
-  for (let at = 1, changeCount = at; at <= changeCount; at += 1)
-    for (const when of ["before", "after"])
+  for (
+    let statementNumber = 1, changeCount = statementNumber;
+    statementNumber <= changeCount;
+    statementNumber += 1
+  )
+    for (const timing of ["before", "after"])
       for (const aside of ["restored", "former"] as const) {
         changes = 0;
         await inSession((execute, connection) =>
-          swapDatabases(disconnectAtChange(execute, connection, { at, when }), { id: ID, take: aside }),
+          swapDatabases(disconnectAtChange(execute, connection, { statementNumber, timing }), {
+            id: ID,
+            newLiveSet: aside,
+          }),
         ).catch(() => undefined);
         changeCount = Math.max(changeCount, changes + 1);
         expect(await swapIn(aside)).toEqual([]);
-        expect([at, when, await readContents()]).toEqual([
-          at,
-          when,
+        expect([statementNumber, timing, await readContents()]).toEqual([
+          statementNumber,
+          timing,
           aside === "restored" ? restored : former,
         ]);
       }

@@ -78,9 +78,9 @@ const formatChecksums = (rows: readonly object[]): string[] =>
   rows.map((row) => Object.values(row).join(" "));
 
 describe.each([
-  { kind: "a plain", isEncrypted: false, net: 231 },
-  { kind: "an encrypted", isEncrypted: true, net: 233 },
-])("a differential backup of $kind cluster", ({ isEncrypted, net }) => {
+  { kind: "a plain", isEncrypted: false, subnet: 231 },
+  { kind: "an encrypted", isEncrypted: true, subnet: 233 },
+])("a differential backup of $kind cluster", ({ isEncrypted, subnet }) => {
   let cluster: LoopbackCluster;
   let primary: LoopbackInstance;
   let service: LoopbackService;
@@ -110,8 +110,8 @@ describe.each([
   };
   const readChecksums = async (instance = primary) => formatChecksums(await instance.sql(CHECKSUMS));
 
-  async function runJob(command: string, config: object, program?: string): Promise<Success> {
-    const { result } = await startBackupJobProcess(cluster.directory, command, config, { program }).ended;
+  async function runJob(command: string, config: object, bundle?: string): Promise<Success> {
+    const { result } = await startBackupJobProcess(cluster.directory, command, config, { bundle }).exit;
     if ("error" in result) throw new Error(result.error);
     return result;
   }
@@ -133,8 +133,8 @@ describe.each([
   beforeAll(async () => {
     cluster = await LoopbackCluster.start({
       ...RELAXED_FAILOVER_TIMING,
-      net,
-      template: true,
+      subnet,
+      usesCachedData: true,
       members: 1,
       ...(isEncrypted && { encryptionKey: FIRST_KEY }),
     });
@@ -172,11 +172,11 @@ describe.each([
     expect((await findFilesContainingText(config.data, TEXT)).length === 0).toBe(isEncrypted);
     const restored = await LoopbackCluster.start({
       ...RELAXED_FAILOVER_TIMING,
-      net: net + 1,
-      template: true,
+      subnet: subnet + 1,
+      usesCachedData: true,
       members: 1,
-      restored: config.data,
-      clusterId: `7d3c1a52-0000-4000-8000-000000000${net}`,
+      restoredVolume: config.data,
+      clusterId: `7d3c1a52-0000-4000-8000-000000000${subnet}`,
       ...(isEncrypted && { encryptionKey: SECOND_KEY }),
     });
     try {
@@ -196,7 +196,7 @@ describe.each([
     const { clusterId } = cluster.intent;
     const archive = ArchiverProcess.start({
       directory: locate("archive"),
-      home: cluster.directory,
+      storeParentDirectory: cluster.directory,
       port: service.port,
       key: buildCommonConfig().key,
       clusterId,
@@ -211,7 +211,7 @@ describe.each([
       const last = parseGtidSet(await queryExecutedGtidText(primary));
       await waitUntil(
         "the archive",
-        () => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last),
+        () => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last),
         LONG_MS,
       );
       const config = buildRestoreConfig({ path: clusterId, to: { time: String(row?.["at"]) } });

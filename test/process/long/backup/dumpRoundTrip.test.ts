@@ -18,21 +18,21 @@ import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { buildExtremeValueStatements } from "../../../kit/dumps/extremeValues";
 
 let directory: string;
-let program: JobMysqldConfig;
+let mysqld: JobMysqldConfig;
 let clients: DumpSourceServer["clients"];
 let [source, target]: readonly JobMysqld[] = [];
 const { signal } = new AbortController();
 
 async function serve(name: string): Promise<JobMysqld> {
   const datadir = join(directory, name);
-  await JobMysqld.initialise(program, datadir, {});
-  return JobMysqld.start(program, datadir, { max_allowed_packet: "1G" });
+  await JobMysqld.initialise(mysqld, datadir, {});
+  return JobMysqld.start(mysqld, datadir, { max_allowed_packet: "1G" });
 }
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "exact-"));
   clients = await resolveMysqlClientCommands();
-  program = { command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())], signal };
+  mysqld = { command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())], signal };
   [source, target] = [await serve("source"), await serve("target")];
 });
 afterAll(async () => {
@@ -131,12 +131,12 @@ test("schema verification names a table whose dumped definition MySQL rejects, a
     yield Buffer.from(text);
   };
   const scripts = [await compressSchemaScript({ holds: "structure" }, streamDump())];
-  const scratch = join(directory, "scratch");
-  mkdirSync(scratch);
+  const scratchFolder = join(directory, "scratch");
+  mkdirSync(scratchFolder);
   const verification = verifyDumpSchema(scripts, {
-    program,
+    mysqld,
     options: {},
-    scratch,
+    scratchFolder,
     lostDefiners: [],
     clients,
     signal,
@@ -144,5 +144,5 @@ test("schema verification names a table whose dumped definition MySQL rejects, a
   await expect(verification).rejects.toThrow(
     /^the dump cannot be reloaded, because MySQL rejects its own definition of table s\.odd: ERROR 1067 /,
   );
-  expect(readdirSync(scratch)).toEqual([]);
+  expect(readdirSync(scratchFolder)).toEqual([]);
 });

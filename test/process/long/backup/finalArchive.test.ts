@@ -29,7 +29,7 @@ async function closeAndArchive(cluster: LoopbackCluster): Promise<void> {
   const startArchiver = (host: string, intervalMs: number, isClosed?: true): ArchiverProcess => {
     const archiver = ArchiverProcess.start({
       directory: join(cluster.directory, `archive-${intervalMs}`),
-      home: cluster.directory,
+      storeParentDirectory: cluster.directory,
       port: LOOPBACK_PORTS.mysql,
       source: { host, port: LOOPBACK_PORTS.mysql, isClosed },
       intervalMs,
@@ -45,7 +45,7 @@ async function closeAndArchive(cluster: LoopbackCluster): Promise<void> {
   const context = { cluster: toDefaultedCluster({ ...buildSampleCluster(), status }), clusterId };
   const inspect = async () => {
     const members = await Promise.all(cluster.instances.map((instance) => instance.status()));
-    const common = { wanted: true, kind: "voter", group: "instances" } as const;
+    const common = { isInSpec: true, kind: "voter", group: "instances" } as const;
     return inspectClosedCluster(
       context,
       members.map((member) => ({ ...common, name: member.name, member })),
@@ -86,11 +86,15 @@ async function closeAndArchive(cluster: LoopbackCluster): Promise<void> {
     "the last commits",
     ({ gtids = "", problem }) => problem === undefined && containsGtidSet(parseGtidSet(gtids), executed),
   );
-  expect(final.pieces.filter(({ lost }) => lost !== undefined)).toEqual([]);
+  expect(final.segments.filter(({ lost }) => lost !== undefined)).toEqual([]);
 }
 
 test("archives the last commits of a closed semi-synchronous cluster, also after its pods restart", async () => {
-  const cluster = await LoopbackCluster.start({ net: 193, template: true, ...RELAXED_FAILOVER_TIMING });
+  const cluster = await LoopbackCluster.start({
+    subnet: 193,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   onTestFinished(() => cluster.close());
   await closeAndArchive(cluster);
 });

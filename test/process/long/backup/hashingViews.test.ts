@@ -16,8 +16,8 @@ test("dumps and restores a database whose view calls MD5() and SHA1()", async ()
   const clients = await resolveMysqlClientCommands();
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 238,
-    template: true,
+    subnet: 238,
+    usesCachedData: true,
     members: 1,
   });
   onTestFinished(() => cluster.close());
@@ -42,7 +42,7 @@ test("dumps and restores a database whose view calls MD5() and SHA1()", async ()
     await primary.sql(statement);
   const expected = await primary.sql("SELECT * FROM shop.hashed");
   const runJob = async (command: string, config: object) => {
-    const { code, result } = await startBackupJobProcess(cluster.directory, command, config).ended;
+    const { code, result } = await startBackupJobProcess(cluster.directory, command, config).exit;
     expect(code, `${command}: ${JSON.stringify(result)}`).toBe(0);
     return result;
   };

@@ -32,7 +32,7 @@ let sinceBackup: UniqueIdWriter;
 let exchange: InPlaceRestoreDriver;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 191, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 191, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   chosen = await cluster.waitForPrimary({ limitMs: 300_000 });
   exchange = new InPlaceRestoreDriver(cluster, chosen);
   await cluster.putIntent({ initialised: true });
@@ -106,7 +106,7 @@ test("stages a backup alongside the active data without interrupting writers", a
   await onPrimary(ACCOUNTS);
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
   const backup = prepareBackupJobConfig(cluster, chosen, { store, uid: "11111111" });
-  expect((await startBackupJobProcess(cluster.directory, "backup", backup).ended).code).toBe(0);
+  expect((await startBackupJobProcess(cluster.directory, "backup", backup).exit).code).toBe(0);
   sinceBackup = await write("since");
   await onPrimary(LATER_ACCOUNT_CHANGES);
   await chosen.sql("SET GLOBAL super_read_only=OFF").catch(() => undefined);
@@ -115,7 +115,7 @@ test("stages a backup alongside the active data without interrupting writers", a
   await app.query("DELETE FROM app.ids WHERE id LIKE 'before-%'");
   app.destroy();
   const config = prepareRestoreJobConfig(cluster, { store, path: backup.path, data: data(), beside: true });
-  const { code, result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  const { code, result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
   await writer.stop();
   expect({ code, result }).toMatchObject({
     code: 0,
@@ -130,7 +130,7 @@ test("rejects a data swap while the cluster accepts writes", async () => {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000199";
   expect(await exchange.sendRequest({ step: "swap", take: "prepared", clusterId })).toMatchObject({
     status: 409,
-    answer: { reason: `${chosen.name} has not been notified yet that the cluster is closed to clients` },
+    response: { reason: `${chosen.name} has not been notified yet that the cluster is closed to clients` },
   });
   expect((await cluster.waitForPrimary()).name).toBe(chosen.name);
 });
@@ -173,7 +173,7 @@ test("reverting an in-place restore recovers every row, even if the member is ki
   await chosen.sql("SELECT 1");
   const clusterId = await exchange.requestSwap("former");
   await waitUntil("the order is on the volume", () => existsSync(join(data(), "restore/order.json")));
-  await chosen.end(); // Kills the entire pod.
+  await chosen.kill(); // Kills the entire pod.
   await chosen.start();
   await exchange.completeSwap(clusterId);
   await cluster.waitForPrimary({ limitMs: 120_000 });
@@ -185,10 +185,14 @@ test("reverting an in-place restore recovers every row, even if the member is ki
   expect(listStagedFiles()).toEqual(["undone"]);
   expect(await exchange.sendRequest({ step: "discard", what: "former" })).toEqual({
     status: 200,
-    answer: { done: true },
+    response: { done: true },
   });
   expect(listStagedFiles()).toEqual([]);
   const { writers } = await runFaultUnderWrites(cluster, "after", async () => {});
-  const { lost, divergent } = await checkDataIntegrity(cluster, await cluster.waitForPrimary(), writers);
-  expect([Object.values(lost), divergent]).toEqual([[0, 0, 0], []]);
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(
+    cluster,
+    await cluster.waitForPrimary(),
+    writers,
+  );
+  expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0, 0], []]);
 });

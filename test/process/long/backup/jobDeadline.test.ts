@@ -14,6 +14,6 @@ test("the API server accepts a later deadline for an existing Job", async () => 
   const job = (await kube.get<Job>(ref))!;
   const advancedAtMs = Date.parse(job.metadata.creationTimestamp!) + 7_200_000;
   const progress = { phase: "fetching", bytes: 1, totalBytes: 2, bytesPerSecond: 1, advancedAtMs } as const;
-  await extendJobDeadline({ kube, now: new Date(advancedAtMs) }, job, { is: "running", pod: "", progress });
+  await extendJobDeadline({ kube, now: new Date(advancedAtMs) }, job, { kind: "running", pod: "", progress });
   expect((await kube.get<Job>(ref))?.spec?.activeDeadlineSeconds).toBe(86_400 + 7_200);
 }, 180_000);

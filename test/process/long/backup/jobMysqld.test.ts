@@ -56,13 +56,13 @@ test("creating files counts as progress, but an idle server shows none", async (
 
 test("the check of a copy reports its tables, and then its bytes up to their total", async () => {
   const seen = { parts: [] as string[], bytes: 0, totalBytes: 0 };
-  const program = buildJobMysqldConfig(config, signal, {
-    phase: (_, totalBytes = 0) => (seen.totalBytes = totalBytes),
-    add: (bytes) => (seen.bytes += bytes),
-    at: (bytes) => (seen.bytes = bytes),
-    part: (part) => seen.parts.push(part),
+  const mysqld = buildJobMysqldConfig(config, signal, {
+    startPhase: (_, totalBytes = 0) => (seen.totalBytes = totalBytes),
+    addBytes: (bytes) => (seen.bytes += bytes),
+    setBytes: (bytes) => (seen.bytes = bytes),
+    describeStep: (part) => seen.parts.push(part),
   });
-  await verifyCopiedData({ program, datadir: copy, options }, "shop-0");
+  await verifyCopiedData({ mysqld, datadir: copy, options }, "shop-0");
   expect(seen.totalBytes).toBeGreaterThan(0);
   expect(seen).toMatchObject({ parts: ["table 1 of 1"], bytes: seen.totalBytes });
 }, 180_000);

@@ -66,7 +66,12 @@ async function contents(instance: LoopbackInstance, database: string): Promise<D
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({ net: 71, template: true, members: 2, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 71,
+    usesCachedData: true,
+    members: 2,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the application's account", async () => {
@@ -120,13 +125,13 @@ const dumpJob = (uid: string, more: Partial<DumpJobConfig> = {}) => {
 };
 
 async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.ended;
+  const { code, result } = await job.exit;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
   return result as Extract<BackupJobResult, { path: string }>;
 }
 
 async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
-  const { code, result } = await job.ended;
+  const { code, result } = await job.exit;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
 }
 
@@ -182,10 +187,10 @@ describe("an encrypted dump of all databases", () => {
     await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", { ...config, clients }));
     expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
     const restored = await LoopbackCluster.start({
-      net: 81,
-      template: true,
+      subnet: 81,
+      usesCachedData: true,
       members: 2,
-      restored: data,
+      restoredVolume: data,
       clusterId: NEW_ID,
       ...RELAXED_FAILOVER_TIMING,
     });

@@ -23,7 +23,7 @@ import {
 } from "../../../kit/stores/servers";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 
-const ONE_INSTANCE = { template: true, members: 1, ...RELAXED_FAILOVER_TIMING };
+const ONE_INSTANCE = { usesCachedData: true, members: 1, ...RELAXED_FAILOVER_TIMING };
 const READ_ROWS = "SELECT id, SHA2(payload, 256) digest FROM app.orders ORDER BY id";
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -48,13 +48,13 @@ async function readClock(): Promise<string> {
 async function runJob(command: string, config: object) {
   const { code, result } = await startBackupJobProcess(cluster.directory, command, config, {
     env: DISABLE_CLOUD_METADATA_ENV,
-  }).ended;
+  }).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   return result;
 }
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 55, ...ONE_INSTANCE });
+  cluster = await LoopbackCluster.start({ subnet: 55, ...ONE_INSTANCE });
   network = await startCompanyNetwork(cluster.directory);
   primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
@@ -87,7 +87,7 @@ test.each([
   await runJob("backup", backup);
   const archiver = ArchiverProcess.start({
     directory,
-    home: directory,
+    storeParentDirectory: directory,
     store,
     clusterId,
     port: LOOPBACK_PORTS.mysql,
@@ -112,8 +112,8 @@ test.each([
   const data = join(directory, "volume");
   await runJob("restore", prepareRestoreJobConfig(cluster, { store, path: clusterId, data, to: { time } }));
   const restored = await LoopbackCluster.start({
-    net: 56,
-    restored: data,
+    subnet: 56,
+    restoredVolume: data,
     clusterId: "7d3c1a52-0000-4000-8000-000000000056",
     ...ONE_INSTANCE,
   });

@@ -43,7 +43,7 @@ const LARGE = 70 * MIB;
 /** The servers are built from source once per machine. */
 const BUILD_MS = 3_600_000;
 /** Short timeouts for servers that never respond. */
-const SHORT_TIMEOUTS = { requestMs: 1_500, patienceMs: 3_000 };
+const SHORT_TIMEOUTS = { requestTimeoutMs: 1_500, retryTimeoutMs: 3_000 };
 
 const home = mkdtempSync(join(tmpdir(), "stores-"));
 const putter = join(home, "put.js");
@@ -96,9 +96,9 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
   describe("with broken connections", () => {
     test("completes an interrupted upload", async () => {
-      wire.scheduleResets({ of: "request", after: 5 * MIB, times: 2 });
+      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 2 });
       await store.put("broken/up", Readable.from(generateTestBytes(LARGE)));
-      expect(wire.broken).toBe(2);
+      expect(wire.connectionsReset).toBe(2);
       expect(await hashStreamSha256(await store.get("broken/up"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
@@ -106,39 +106,44 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
     test("resumes an interrupted download", async () => {
       await store.put("broken/down", Readable.from(generateTestBytes(LARGE)));
-      wire.scheduleResets({ of: "answer", after: 5 * MIB, times: 3 });
+      wire.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 3 });
       expect(await hashStreamSha256(await store.get("broken/down"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
-      expect(wire.broken).toBe(3);
+      expect(wire.connectionsReset).toBe(3);
     });
 
     test("downloads ranges concurrently, and resumes those that are interrupted", async () => {
-      const limits = { ...DEFAULT_STORE_LIMITS, downloadsAtOnce: 4 };
+      const limits = { ...DEFAULT_STORE_LIMITS, downloadConcurrency: 4 };
       const parallelStore = await openBackupStore(server.config(wire.port), limits);
       await store.put("broken/ranges", Readable.from(generateTestBytes(LARGE)));
-      wire.scheduleResets({ of: "answer", after: 5 * MIB, times: 2 });
+      wire.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 2 });
       expect(await hashStreamSha256(await parallelStore.get("broken/ranges"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
-      expect(wire.broken).toBe(2);
+      expect(wire.connectionsReset).toBe(2);
     });
 
     test("putIfAbsent recognises its own object after a lost response", async () => {
-      wire.scheduleResets({ of: "answer", after: 0, request: /^(PUT|POST) /, times: 1 });
+      wire.scheduleResets({
+        direction: "response",
+        afterBytes: 0,
+        requestPattern: /^(PUT|POST) /,
+        resetCount: 1,
+      });
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);
-      expect(wire.broken).toBe(1);
+      expect(wire.connectionsReset).toBe(1);
       expect(await readStoredText(store, "broken/once")).toBe("mine");
     });
 
     test("completes an upload when one of four parallel parts is interrupted", async () => {
       const parallelStore = await openBackupStore(server.config(wire.port), {
         ...DEFAULT_STORE_LIMITS,
-        atOnce: 4,
+        uploadConcurrency: 4,
       });
-      wire.scheduleResets({ of: "request", after: 5 * MIB, times: 1 });
+      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 1 });
       await parallelStore.put("broken/four", Readable.from(generateTestBytes(LARGE)));
-      expect(wire.broken).toBe(1);
+      expect(wire.connectionsReset).toBe(1);
       expect(await hashStreamSha256(await store.get("broken/four"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
@@ -146,12 +151,12 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
     test("fails within the timeout and leaves no object when every attempt is interrupted", async () => {
       const shortTimeoutStore = await openBackupStore(server.config(wire.port), SHORT_TIMEOUTS);
-      wire.scheduleResets({ of: "request", after: 5 * MIB, times: Infinity });
+      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: Infinity });
       const message = await captureErrorMessage(
         shortTimeoutStore.put("broken/lost", Readable.from(generateTestBytes(LARGE))),
       );
       expect(message).toMatch(/: it is not responding \(\w+\); check its address/);
-      wire.scheduleResets({ of: "request", after: 0, times: 0 });
+      wire.scheduleResets({ direction: "request", afterBytes: 0, resetCount: 0 });
       expect(await listStoredKeys(store, "broken/lost")).toEqual([]);
     });
   });
@@ -175,7 +180,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
     test("needs less than 150 MB for an object of any size", async () => {
       const pod = run("memory", 300 * MIB);
       await waitUntil("the object is stored", () => pod.getExitStatus() !== undefined, 500_000);
-      const log = readFileSync(pod.log, "utf8");
+      const log = readFileSync(pod.logFile, "utf8");
       expect(log).toMatch(/^peak \d+$/m);
       expect(Number(/^peak (\d+)$/m.exec(log)?.[1])).toBeLessThan(150);
       for await (const found of store.list("pod/memory")) expect(found.bytes).toBe(300 * MIB);
@@ -184,7 +189,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
     test("leaves no object when it is killed", async () => {
       const pod = run("killed", 100_000 * MIB);
-      await waitUntil("parts are sent", () => readFileSync(pod.log, "utf8").includes("sending"), 120_000);
+      await waitUntil("parts are sent", () => readFileSync(pod.logFile, "utf8").includes("sending"), 120_000);
       await pod.stop("SIGKILL");
       expect(await listStoredKeys(store, "pod/")).toEqual([]);
     });
@@ -238,7 +243,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       const begun = performance.now();
       for (const message of await errors(server.config(port)))
         expect(message).toMatch(/: it is not responding \(ETIMEDOUT\); check its address/);
-      expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT_TIMEOUTS.patienceMs);
+      expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT_TIMEOUTS.retryTimeoutMs);
       silent.close();
     });
   });

@@ -38,7 +38,7 @@ test.each([
     await mkdir(encryption.secret);
     await writeFile(join(encryption.secret, "current"), "a key that is long enough");
     const command = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
-    const program = { command, signal: finished.signal, ...(isEncrypted && { encryption }) };
+    const mysqld = { command, signal: finished.signal, ...(isEncrypted && { encryption }) };
     const datadir = join(directory, "data");
     const options = {
       ...NON_DURABLE_MYSQLD_OPTIONS,
@@ -53,8 +53,8 @@ test.each([
       ...(pageBytes <= 16_384 && { zip1: "KEY_BLOCK_SIZE=1", zip4: "KEY_BLOCK_SIZE=4" }),
     };
 
-    await JobMysqld.initialise(program, datadir, options);
-    const server = await JobMysqld.start(program, datadir, {
+    await JobMysqld.initialise(mysqld, datadir, options);
+    const server = await JobMysqld.start(mysqld, datadir, {
       ...options,
       innodb_checksum_algorithm: algorithm,
     });
@@ -83,9 +83,9 @@ test.each([
     if (isEncrypted) await server.query("ALTER TABLESPACE mysql ENCRYPTION='Y'");
     await server.query("ALTER UNDO TABLESPACE innodb_undo_002 SET INACTIVE");
     await server.stop();
-    const copy = { program, datadir, options };
+    const copy = { mysqld, datadir, options };
     await expect(verifyCopiedData(copy, "shop-1")).resolves.toMatchObject({
-      tables: Object.keys(tables).length + 2,
+      tableCount: Object.keys(tables).length + 2,
     });
     if (algorithm === "none") return;
 

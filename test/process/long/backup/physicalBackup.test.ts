@@ -50,10 +50,10 @@ const CUSTOM_CHARSETS = {
 };
 
 /** Starts a cluster with one table for the writers and one static table. */
-async function start(members: number, net: number, config = {}): Promise<LoopbackCluster> {
+async function start(members: number, subnet: number, config = {}): Promise<LoopbackCluster> {
   const cluster = await LoopbackCluster.start({
-    net,
-    template: true,
+    subnet,
+    usesCachedData: true,
     members,
     config,
     ...RELAXED_FAILOVER_TIMING,
@@ -77,20 +77,20 @@ const listObjects = (cluster: LoopbackCluster, path: string): string[] =>
   listLeftoverFiles(join(getStore(cluster).path, path));
 
 async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.ended;
+  const { code, result } = await job.exit;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
   return result as Extract<BackupJobResult, { path: string }>;
 }
 
 async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
-  const { code, result } = await job.ended;
+  const { code, result } = await job.exit;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
 }
 
 describe.each([
-  { members: 1, net: 62, config: CUSTOM_CHARSETS },
-  { members: 3, net: 63, config: {} },
-])("physical backup of a $members-instance cluster", ({ members, net, config }) => {
+  { members: 1, subnet: 62, config: CUSTOM_CHARSETS },
+  { members: 3, subnet: 63, config: {} },
+])("physical backup of a $members-instance cluster", ({ members, subnet, config }) => {
   let cluster: LoopbackCluster;
   let source: LoopbackInstance;
   let path = "";
@@ -100,7 +100,7 @@ describe.each([
   const key: { key?: string } = {};
 
   beforeAll(async () => {
-    cluster = await start(members, net, config);
+    cluster = await start(members, subnet, config);
     if (members === 1) return;
     key.key = join(cluster.directory, "key");
     writeFileSync(key.key, `${KEY}\n`);
@@ -139,11 +139,11 @@ describe.each([
       ...prepareBackupJobConfig(cluster, source, { store: getStore(cluster), uid: "11111111", ...key }),
       path,
     };
-    const begun = performance.now();
+    const startedAt = performance.now();
     expect(
       (await expectJobSuccess(startBackupJobProcess(cluster.directory, "backup", config))).begunAt,
     ).toBeDefined();
-    expect(performance.now() - begun).toBeLessThan(20_000);
+    expect(performance.now() - startedAt).toBeLessThan(20_000);
   });
 
   test("bootstraps a healthy new cluster with every row and equal checksums", async () => {
@@ -153,10 +153,10 @@ describe.each([
     await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", config));
     expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
     const restored = await LoopbackCluster.start({
-      net: net + 10,
-      template: true,
+      subnet: subnet + 10,
+      usesCachedData: true,
       members,
-      restored: data,
+      restoredVolume: data,
       clusterId: `${NEW_ID}${members}`,
       ...RELAXED_FAILOVER_TIMING,
     });
@@ -176,12 +176,15 @@ describe.each([
         400_000,
       );
       const { writers } = await runFaultUnderWrites(restored, "after", async () => {});
-      const { lost, divergent } = await checkDataIntegrity(
+      const { lostByInstance, divergentInstances } = await checkDataIntegrity(
         restored,
         await restored.waitForPrimary({ limitMs: 120_000 }),
         writers,
       );
-      expect([Object.values(lost).filter((count) => count > 0), divergent]).toEqual([[], []]);
+      expect([Object.values(lostByInstance).filter((count) => count > 0), divergentInstances]).toEqual([
+        [],
+        [],
+      ]);
     } finally {
       await restored.close();
     }
@@ -191,7 +194,7 @@ describe.each([
     const folder = join(getStore(cluster).path, path);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
-    renameSync(writeMysqldWrapperScript(programs, cluster.install), join(programs, "mysqld"));
+    renameSync(writeMysqldWrapperScript(programs, cluster.mysqlPackage), join(programs, "mysqld"));
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };
     const page = (mark: string): string => readDocCommands(mark, "manual-restore.md").join("\n");
     const unpack = page(members === 3 ? "decrypt" : "unpack");
@@ -259,10 +262,10 @@ describe("B8: backup and restore failures are reported and leave no files behind
     ] as const) {
       const running = job(uid, { bytesPerSecond: 3 * MIB });
       await running.job.waitForPhase(phase);
-      const asked = performance.now();
+      const requestedAt = performance.now();
       running.job.child.kill("SIGTERM");
       await expectJobFailure(running.job, /^the Job was terminated by SIGTERM$/);
-      expect(performance.now() - asked).toBeLessThan(15_000);
+      expect(performance.now() - requestedAt).toBeLessThan(15_000);
       expectNoLeftovers(running.config);
     }
   });
@@ -346,7 +349,7 @@ async function assertAccounts(data: string): Promise<void> {
       app: { ...TEST_MYSQL_ACCOUNTS.app, password: "other-app" },
     };
     const member = (await lab.member(1)).setSecrets(secrets);
-    await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS * 3);
+    await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS * 3);
     const asSystem = {
       socketPath: join(member.directory, "s.sock"),
       user: "porpoise",

@@ -46,8 +46,8 @@ const REPLICATION = {
 };
 
 let directory = "";
-let program: JobMysqldConfig;
-let shelf: TestBackupLocation;
+let mysqld: JobMysqldConfig;
+let location: TestBackupLocation;
 let [first, second]: BinlogHistoryServer[] = [];
 /** Every committed transaction, in order. */
 let history: readonly BinlogFileTransaction[] = [];
@@ -68,15 +68,15 @@ const last = async (server: BinlogHistoryServer): Promise<string> =>
 beforeAll(async () => {
   await bundlePodPrograms();
   directory = await mkdtemp(join(tmpdir(), "porpoise-moment-"));
-  program = {
+  mysqld = {
     command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
     signal: new AbortController().signal,
   };
   const store = await openBackupStore({ kind: "directory", path: join(directory, "store") });
-  shelf = { store, clusterId: CLUSTER, key: Buffer.from(KEY, "hex") };
+  location = { store, clusterId: CLUSTER, key: Buffer.from(KEY, "hex") };
   writeFileSync(join(directory, "key"), KEY);
   const server = (name: string, options: Readonly<Record<string, string>>): BinlogHistoryServer => {
-    const made = new BinlogHistoryServer(program, join(directory, name), options);
+    const made = new BinlogHistoryServer(mysqld, join(directory, name), options);
     servers.push(made);
     return made;
   };
@@ -86,9 +86,9 @@ beforeAll(async () => {
     "CREATE TABLE app.orders (id INT PRIMARY KEY, seen INT DEFAULT 0)",
     ...insert(0, 50),
   );
-  const held = await first.executed();
+  const held = await first.executedGtids();
   await first.stop();
-  await storeDatadirAsBackup(shelf, first.datadir, held);
+  await storeDatadirAsBackup(location, first.datadir, held);
   const isWanted = (path: string): boolean =>
     dirname(path) !== first?.datadir || isIncludedInBackup(basename(path));
   cpSync(first.datadir, join(directory, "copy"), { recursive: true, filter: isWanted });
@@ -114,9 +114,9 @@ beforeAll(async () => {
   );
   // The second server catches up like a replica that is about to be promoted.
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
-  let known = await archiveNewTransactions(shelf, first, held, 20);
+  let known = await archiveNewTransactions(location, first, held, 20);
   second = await server("second", { server_id: "8" }).start();
-  await second.sql(TESTED_SERIES_FEATURES.resetLogs);
+  await second.sql(TESTED_SERIES_FEATURES.resetBinlogSql);
   await second.sql(
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=${PORT}, SOURCE_USER='repl', SOURCE_PASSWORD='x', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1`,
     "START REPLICA",
@@ -130,12 +130,12 @@ beforeAll(async () => {
   await second.sql(...insert(175, 200), "DROP TABLE app.orders");
   accident = await last(second);
   await second.sql("CREATE TABLE app.later (id INT PRIMARY KEY)");
-  known = await archiveNewTransactions(shelf, second, known, 20);
+  known = await archiveNewTransactions(location, second, known, 20);
   all = known;
   history = await second.transactions();
-  const at = formatCommitTime((history.at(-1)?.committed ?? 0) + HOUR_US);
+  const at = formatCommitTime((history.at(-1)?.committedMicros ?? 0) + HOUR_US);
   const reached = { format: 1, at, gtids: formatGtidSet(all), number: 1_000 } as const;
-  await new BinlogSegmentStore(store, CLUSTER, shelf.key).marks.write(reached);
+  await new BinlogSegmentStore(store, CLUSTER, location.key).checkpoints.write(reached);
 }, 600_000);
 
 afterAll(async () => {
@@ -161,8 +161,8 @@ async function run(
   return startBackupJobProcess(
     directory,
     "restore",
-    prepareRestoreJobConfig({ directory, install: prepareMysqlPackage() }, wanted),
-  ).ended;
+    prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage() }, wanted),
+  ).exit;
 }
 
 /** Restores the data and starts it as the first member would, with a binary log and any enabled events. */
@@ -173,7 +173,7 @@ async function restored(request: RestoreRequest): Promise<{
   const { code, result } = await run(request);
   expect({ code, result }).toMatchObject({ code: 0 });
   expect(listLeftoverFiles(volume()).sort()).toEqual(["mysql", "restored.json"]);
-  const server = await new BinlogHistoryServer(program, join(volume(), "mysql"), {}).start();
+  const server = await new BinlogHistoryServer(mysqld, join(volume(), "mysql"), {}).start();
   servers.push(server);
   return { result: result as Extract<BackupJobResult, { path: string }>, server };
 }
@@ -193,7 +193,7 @@ test("B2: restoring to before a DROP TABLE recovers all rows and objects written
   const { result, server } = await restored({ to: { beforeGtid: accident } });
   expect(await ids(server)).toEqual(range(10, 200));
   const before = history[history.findIndex(({ gtid }) => gtid === accident) - 1];
-  expect(result.restoredTo).toBe(formatCommitTime(before?.committed ?? 0));
+  expect(result.restoredTo).toBe(formatCommitTime(before?.committedMicros ?? 0));
   const expected = subtractGtidSet(
     all,
     parseGtidSet(
@@ -203,7 +203,7 @@ test("B2: restoring to before a DROP TABLE recovers all rows and objects written
         .join(","),
     ),
   );
-  expect(formatGtidSet(await server.executed())).toBe(formatGtidSet(expected));
+  expect(formatGtidSet(await server.executedGtids())).toBe(formatGtidSet(expected));
   expect(result.gtids).toBe(formatGtidSet(expected));
   expect(await server.sql("SELECT app.twice(4) twice")).toEqual([{ twice: 8 }]);
   expect(await server.sql("SELECT user FROM mysql.user WHERE user IN ('shop', 'porpoise-replay')")).toEqual([
@@ -221,8 +221,8 @@ test("B3: restores to a time between two commits in the same second, and a retry
   // The commits of the 61st and 62nd orders are less than a second apart.
   const mark = history.findIndex(({ gtid }) => gtid.endsWith(":63"));
   const [one, next] = [history[mark], history[mark + 1]];
-  const time = formatCommitTime(one?.committed ?? 0);
-  expect((next?.committed ?? 0) - (one?.committed ?? 0)).toBeLessThan(1e6);
+  const time = formatCommitTime(one?.committedMicros ?? 0);
+  expect((next?.committedMicros ?? 0) - (one?.committedMicros ?? 0)).toBeLessThan(1e6);
   const { result, server } = await restored({ to: { time } });
   expect(await ids(server)).toEqual(range(0, 61));
   expect(result.restoredTo).toBe(time);
@@ -232,26 +232,26 @@ test("B3: restores to a time between two commits in the same second, and a retry
 
 test("B4: a target in the idle period after the last commit restores everything", async () => {
   const { server } = await restored({
-    to: { time: formatCommitTime((history.at(-1)?.committed ?? 0) + HOUR_US / 2) },
+    to: { time: formatCommitTime((history.at(-1)?.committedMicros ?? 0) + HOUR_US / 2) },
   });
   expect(await server.sql("SHOW TABLES FROM app")).toEqual(
     ["hashed", "later", "old"].map((Tables_in_app) => ({ Tables_in_app })),
   );
-  expect(formatGtidSet(await server.executed())).toBe(formatGtidSet(all));
+  expect(formatGtidSet(await server.executedGtids())).toBe(formatGtidSet(all));
   await server.stop();
 });
 
 test("skipGtids omits a mistaken DELETE and marks it as executed", async () => {
   const { server } = await restored({ to: { beforeGtid: accident }, skipGtids: wrongDelete });
   expect(await ids(server)).toEqual(range(0, 200));
-  expect(formatGtidSet(await server.executed())).toContain(wrongDelete.slice(0, 36));
-  expect(subtractGtidSet(parseGtidSet(wrongDelete), await server.executed()).size).toBe(0);
+  expect(formatGtidSet(await server.executedGtids())).toContain(wrongDelete.slice(0, 36));
+  expect(subtractGtidSet(parseGtidSet(wrongDelete), await server.executedGtids()).size).toBe(0);
   await server.stop();
 });
 
 test("replays the archive in many batches and leaves no relay logs", async () => {
-  const { store, key } = shelf;
-  const { signal } = program;
+  const { store, key } = location;
+  const { signal } = mysqld;
   const config = {
     store: { kind: "directory", path: "" },
     path: CLUSTER,
@@ -261,20 +261,26 @@ test("replays the archive in many batches and leaves no relay logs", async () =>
   const recovery = await planBinlogReplay(config, { store, key, signal });
   const done: number[] = [];
   const progress = {
-    phase: () => undefined,
-    add: () => undefined,
-    at: (bytes: number) => void done.push(bytes),
+    startPhase: () => undefined,
+    addBytes: () => undefined,
+    setBytes: (bytes: number) => void done.push(bytes),
   };
   const copy = join(directory, "copy");
-  const pace = (): Promise<void> => Promise.resolve();
-  await replayBinlogs(copy, { ...recovery, program, around: { progress, signal }, pace, batchBytes: 1 });
-  expect(recovery.plan.pieces.length).toBeGreaterThan(5);
-  expect(done.at(-1)).toBe(recovery.plan.pieces.reduce((sum, { bytes }) => sum + bytes, 0));
+  const throttle = (): Promise<void> => Promise.resolve();
+  await replayBinlogs(copy, {
+    ...recovery,
+    mysqld,
+    dependencies: { progress, signal },
+    throttle,
+    batchBytes: 1,
+  });
+  expect(recovery.plan.segments.length).toBeGreaterThan(5);
+  expect(done.at(-1)).toBe(recovery.plan.segments.reduce((sum, { bytes }) => sum + bytes, 0));
   expect(listLeftoverFiles(`${copy}.relay`)).toEqual([]);
-  const server = await new BinlogHistoryServer(program, copy, {}).start();
+  const server = await new BinlogHistoryServer(mysqld, copy, {}).start();
   servers.push(server);
   expect(await ids(server)).toEqual(range(10, 200));
-  expect(formatGtidSet(await server.executed())).toBe(formatGtidSet(recovery.plan.gtids));
+  expect(formatGtidSet(await server.executedGtids())).toBe(formatGtidSet(recovery.plan.gtids));
   await server.stop();
 });
 
@@ -288,15 +294,15 @@ test("a replay failure reports MySQL's error and the transaction", async () => {
 });
 
 test("B1: reports a missing or corrupt segment, a late target and a wrong key, leaving the volume empty", async () => {
-  const piece = join(directory, "store", CLUSTER, "log/0000000003.json");
-  renameSync(piece, `${piece}.away`);
+  const segmentFile = join(directory, "store", CLUSTER, "log/0000000003.json");
+  renameSync(segmentFile, `${segmentFile}.away`);
   await expectRejection(
     { to: { beforeGtid: accident } },
     /it is missing 20 transactions .* Segment 3 is not in the store/,
   );
-  renameSync(`${piece}.away`, piece);
+  renameSync(`${segmentFile}.away`, segmentFile);
 
-  const { data } = JSON.parse(readFileSync(piece, "utf8")) as { data: string };
+  const { data } = JSON.parse(readFileSync(segmentFile, "utf8")) as { data: string };
   const file = join(directory, "store", CLUSTER, "log", data);
   const good = readFileSync(file);
   const broken = Buffer.from(good);
@@ -313,7 +319,7 @@ test("B1: reports a missing or corrupt segment, a late target and a wrong key, l
   );
   writeFileSync(file, good);
 
-  const later = formatCommitTime((history.at(-1)?.committed ?? 0) + 2 * HOUR_US);
+  const later = formatCommitTime((history.at(-1)?.committedMicros ?? 0) + 2 * HOUR_US);
   await expectRejection(
     { to: { time: later } },
     /is after the end of the binary log archive: the latest restorable time is/,

@@ -29,7 +29,12 @@ let archive: ArchiverProcess;
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 55, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 55,
+    usesCachedData: true,
+    members: 1,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -41,10 +46,10 @@ beforeAll(async () => {
     store: store(),
     uid: "11111111",
   });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).code).toBe(0);
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
   archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: service.port,
     clusterId: cluster.intent.clusterId,
     password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -72,7 +77,7 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
   await more(20);
   await Promise.all(writers.map((writer) => writer.stop()));
   const last = parseGtidSet(await queryExecutedGtidText(primary));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
 
   const data = join(cluster.directory, "volume");
@@ -82,12 +87,12 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
     data,
     to: { time },
   });
-  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
   const restored = await LoopbackCluster.start({
-    net: 56,
-    template: true,
-    restored: data,
+    subnet: 56,
+    usesCachedData: true,
+    restoredVolume: data,
     clusterId: "7d3c1a52-0000-4000-8000-000000000056",
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -101,8 +106,11 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
     await restored.waitForVoters(names, 400_000);
     const after = await runFaultUnderWrites(restored, "after", async () => {});
     const whole = await restored.waitForPrimary({ limitMs: 300_000 });
-    const { lost, divergent } = await checkDataIntegrity(restored, whole, after.writers);
-    expect([Object.values(lost).filter((count) => count > 0), divergent]).toEqual([[], []]);
+    const { lostByInstance, divergentInstances } = await checkDataIntegrity(restored, whole, after.writers);
+    expect([Object.values(lostByInstance).filter((count) => count > 0), divergentInstances]).toEqual([
+      [],
+      [],
+    ]);
   } finally {
     await restored.close();
   }

@@ -11,8 +11,8 @@ import { waitUntil } from "../../../kit/waits";
 test("a voter's clone interrupts a backup, which waits and then succeeds", async () => {
   const config = { clone_max_data_bandwidth: "2" }; // The repair outlasts the Job's first pause.
   const cluster = await LoopbackCluster.start({
-    net: 167,
-    template: true,
+    subnet: 167,
+    usesCachedData: true,
     config,
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -23,7 +23,7 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   const [donor = primary, lost = primary] = cluster.instances.filter((one) => one !== primary);
-  await lost.end();
+  await lost.kill();
   await primary.sql("FLUSH BINARY LOGS");
   await waitUntil("purged logs, which force a clone", async () => {
     await primary.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
@@ -49,12 +49,16 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
   );
   expect(JSON.stringify(job.lines())).toContain("interrupted by a repair");
   await waitUntil("the repair", async () => (await lost.status()).ready, 120_000);
-  expect(await job.ended).toMatchObject({ code: 0 });
+  expect(await job.exit).toMatchObject({ code: 0 });
   expect(JSON.stringify(job.lines())).toContain("waiting for another clone");
 }, 600_000);
 
 test("two Jobs that start to clone one instance at the same time both succeed", async () => {
-  const cluster = await LoopbackCluster.start({ net: 167, template: true, ...RELAXED_FAILOVER_TIMING });
+  const cluster = await LoopbackCluster.start({
+    subnet: 167,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   onTestFinished(() => cluster.close());
   const donor = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
@@ -66,7 +70,7 @@ test("two Jobs that start to clone one instance at the same time both succeed", 
     onTestFinished(() => void job.child.kill("SIGTERM"));
     return job;
   });
-  for (const job of jobs) expect(await job.ended).toMatchObject({ code: 0 });
+  for (const job of jobs) expect(await job.exit).toMatchObject({ code: 0 });
   expect(JSON.stringify(jobs.map((job) => job.lines()))).toContain(
     "(waiting for another clone of this instance)",
   );

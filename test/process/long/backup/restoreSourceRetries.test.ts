@@ -50,7 +50,12 @@ let clients: Awaited<ReturnType<typeof resolveMysqlClientCommands>>;
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({ net: 186, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 186,
+    usesCachedData: true,
+    members: 1,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   primary = await cluster.waitForPrimary({ ready: 1, limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await primary.sql("CREATE DATABASE shop");
@@ -62,7 +67,7 @@ beforeAll(async () => {
   realDependencies = {
     store: await openBackupStore(store),
     signal: new AbortController().signal,
-    progress: { phase() {}, add() {}, at() {} },
+    progress: { startPhase() {}, addBytes() {}, setBytes() {} },
   };
 });
 afterAll(() => cluster?.close());
@@ -110,7 +115,7 @@ async function failEveryStep(attempt: Attempt<unknown>, afterFailure: () => unkn
   const transfer = (): void => failOnce(`during ${phase}`);
   const dependencies: BackupJobDependencies = {
     signal,
-    progress: { phase: (name) => failOnce((phase = name)), add: transfer, at: transfer },
+    progress: { startPhase: (name) => failOnce((phase = name)), addBytes: transfer, setBytes: transfer },
     store: {
       list: (prefix: string) => (failOnce(`list ${prefix}`), store.list(prefix)),
       get: async (key: string) => (failOnce(`get ${key}`), store.get(key)),
@@ -141,7 +146,7 @@ async function expectRestored(
 ): Promise<void> {
   const target = resolveRestoreDestination(volume);
   const failed = await failEveryStep(attempt, () => {
-    expect(existsSync(target.note)).toBe(false);
+    expect(existsSync(target.markerPath)).toBe(false);
     if (replaceVolume) return replaceVolume();
     expect(existsSync(target.datadir)).toBe(false);
     // A Job that is killed does not clean up.
@@ -150,9 +155,9 @@ async function expectRestored(
   expect(failed).toEqual(expect.arrayContaining([...steps]));
   expect(readdirSync(target.datadir)).not.toContain("leftover");
   // The last step renames the marker file.
-  renameSync(target.note, `${target.note}.tmp`);
+  renameSync(target.markerPath, `${target.markerPath}.tmp`);
   expect((await attempt({}, realDependencies)).accounts).toContain("joe@%");
-  expect(existsSync(target.note)).toBe(true);
+  expect(existsSync(target.markerPath)).toBe(true);
   const server = await JobMysqld.start(
     buildJobMysqldConfig(base, realDependencies.signal),
     target.datadir,
@@ -224,7 +229,7 @@ describe("a snapshot", () => {
       renameSync(target.datadir, getPartialDatadir(target));
       for (let retry = 0; retry < 2; retry += 1)
         await expect(jobOn(data)({}, realDependencies)).rejects.toThrow("has already modified this volume");
-      expect(existsSync(target.note)).toBe(false);
+      expect(existsSync(target.markerPath)).toBe(false);
     });
   });
 

@@ -58,7 +58,7 @@ beforeAll(async () => {
     "CREATE USER joe IDENTIFIED BY 'swordfish'",
     ...CREATE_INTERNAL_TABLES,
   );
-  const held = await source.executed();
+  const held = await source.executedGtids();
   await source.stop();
   await storeDatadirAsBackup({ store, clusterId: CLUSTER }, source.datadir, held);
   await source.start();
@@ -92,7 +92,11 @@ test.each([
   };
   const dependencies = {
     signal: program.signal,
-    progress: { phase: failOnce, add: () => failOnce("unpacking"), at: () => failOnce("applying") },
+    progress: {
+      startPhase: failOnce,
+      addBytes: () => failOnce("unpacking"),
+      setBytes: () => failOnce("applying"),
+    },
     store: {
       list: (prefix: string) => (failOnce(`list ${prefix}`), store.list(prefix)),
       get: async (key: string) => (failOnce(`get ${key}`), store.get(key)),
@@ -103,7 +107,10 @@ test.each([
     if (!(outcome instanceof Error)) break;
     expect(outcome.message).toContain("injected");
     expect(attempt).toBeLessThan(failed.size);
-    expect([existsSync(target.note), existsSync(target.datadir)], outcome.message).toEqual([false, false]);
+    expect([existsSync(target.markerPath), existsSync(target.datadir)], outcome.message).toEqual([
+      false,
+      false,
+    ]);
     // A Job that is killed does not clean up.
     await mkdir(getPartialDatadir(target), { recursive: true });
     await writeFile(join(getPartialDatadir(target), "leftover"), "");
@@ -115,11 +122,11 @@ test.each([
 
   // The last two steps rename the data directory and then the marker file.
   for (const isDataRenamed of [false, true]) {
-    await rename(target.note, `${target.note}.tmp`);
+    await rename(target.markerPath, `${target.markerPath}.tmp`);
     if (!isDataRenamed) await rename(target.datadir, getPartialDatadir(target));
     expect((await restorePhysicalBackup(config, dependencies)).accounts).toContain("joe@%");
   }
-  expect(existsSync(target.note)).toBe(true);
+  expect(existsSync(target.markerPath)).toBe(true);
   const server = await JobMysqld.start(program, target.datadir, COPIED_DATA_MYSQLD_OPTIONS);
   expect(await server.query("SELECT id FROM app.t").finally(() => server.kill())).toEqual([
     { id: 1 },

@@ -40,7 +40,7 @@ async function takeBackup(
   command = "backup",
 ): Promise<string> {
   const config = prepareBackupJobConfig(cluster, source, { ...buildAccess(), uid, ...more });
-  const { code, result } = await startBackupJobProcess(cluster.directory, command, config).ended;
+  const { code, result } = await startBackupJobProcess(cluster.directory, command, config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   return config.path;
 }
@@ -49,14 +49,14 @@ async function insertAndArchive(id: number): Promise<void> {
   await source.sql(`INSERT INTO web_shop.orders VALUES (${id}, 'private')`);
   const committedMs = Date.now();
   await source.sql(`CREATE DATABASE after${id}`);
-  const isArchived = () => Date.parse(archiver.pieces.at(-1)?.lastCommit ?? "") >= committedMs;
+  const isArchived = () => Date.parse(archiver.segments.at(-1)?.lastCommit ?? "") >= committedMs;
   await waitUntil(`order ${id} in the archive`, isArchived, 60_000);
 }
 
 async function runJob(more: Partial<RestoreTestConfig>) {
   const data = mkdtempSync(join(cluster.directory, "volume-"));
   const config = prepareRestoreJobConfig(cluster, { ...buildAccess(), path: fullBackup, data, ...more });
-  const { code, result } = await startBackupJobProcess(cluster.directory, "restore-test", config).ended;
+  const { code, result } = await startBackupJobProcess(cluster.directory, "restore-test", config).exit;
   expect(listLeftoverFiles(join(cluster.directory, "tmp"))).toEqual([]);
   return { code, result, config };
 }
@@ -75,8 +75,8 @@ const buildAssertion = (sql: string): SqlAssertion => ({ sql, database: "web_sho
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 237,
-    template: true,
+    subnet: 237,
+    usesCachedData: true,
     members: 1,
     encryptionKey: "a key that is long enough",
   });
@@ -85,7 +85,7 @@ beforeAll(async () => {
   writeFileSync(key, "0123456789abcdef".repeat(4));
   archiver = ArchiverProcess.start({
     directory: join(cluster.directory, "archiver"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     clusterId: cluster.intent.clusterId,
     port: LOOPBACK_PORTS.mysql,
     source: { host: source.host, port: LOOPBACK_PORTS.mysql },
@@ -184,8 +184,8 @@ describe("an assertion", () => {
     const volume = join(cluster.directory, "copy");
     rmSync(volume, { recursive: true, force: true });
     cpSync(restored.data, volume, { recursive: true });
-    const program = buildJobMysqldConfig(restored, new AbortController().signal);
-    return runSqlAssertion({ program, datadir: join(volume, "mysql"), options: {} }, assertion);
+    const mysqld = buildJobMysqldConfig(restored, new AbortController().signal);
+    return runSqlAssertion({ mysqld, datadir: join(volume, "mysql"), options: {} }, assertion);
   }
 
   test.each([

@@ -49,12 +49,12 @@ async function load(id: string, path: string, selection: TableSelection): Promis
   const encryption = buildJobEncryptionConfig(cluster, id);
   const source = prepareRestoreJobConfig(cluster, { store: store(), path, data, encryption });
   const config: PartialRestoreConfig = { ...source, id, databases: [], selection, login, clients };
-  return (await startBackupJobProcess(cluster.directory, "databases", config).ended).result;
+  return (await startBackupJobProcess(cluster.directory, "databases", config).exit).result;
 }
 
 async function runSteps(id: string, ...steps: readonly DatabaseSwapConfig["step"][]): Promise<void> {
   for (const step of steps) {
-    const { result } = await startBackupJobProcess(cluster.directory, "exchange", { step, id, login }).ended;
+    const { result } = await startBackupJobProcess(cluster.directory, "exchange", { step, id, login }).exit;
     expect(result).toEqual({ refused: [] });
   }
 }
@@ -69,7 +69,7 @@ beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 198,
+    subnet: 198,
     members: 1,
     encryptionKey: "a key that nobody guesses",
     config: { lower_case_table_names: "1" },
@@ -106,7 +106,7 @@ beforeAll(async () => {
       clients,
       path,
     };
-    expect((await startBackupJobProcess(cluster.directory, method, config).ended).result).toMatchObject(
+    expect((await startBackupJobProcess(cluster.directory, method, config).exit).result).toMatchObject(
       SUCCEEDED,
     );
     paths[method] = path;

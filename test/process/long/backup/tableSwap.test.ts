@@ -234,15 +234,15 @@ test("a retry completes a swap of tables that was interrupted at any statement",
   let interruptions = 1;
   for (let at = 1; interruptions > 0; at += 1) {
     interruptions = 0;
-    for (const take of ["restored", "former"] as const) {
+    for (const newLiveSet of ["restored", "former"] as const) {
       await server
-        .inOneSession((query) => swapDatabases(disconnectAt(query, at), { id: ID, take }))
+        .inOneSession((query) => swapDatabases(disconnectAt(query, at), { id: ID, newLiveSet }))
         .catch((error: Error) => {
           expect(error.message).toBe("disconnected");
           interruptions += 1;
         });
-      expect(await server.inOneSession((query) => swapDatabases(query, { id: ID, take }))).toEqual([]);
-      expect([at, await readTables()]).toEqual([at, take === "restored" ? good : bad]);
+      expect(await server.inOneSession((query) => swapDatabases(query, { id: ID, newLiveSet }))).toEqual([]);
+      expect([at, await readTables()]).toEqual([at, newLiveSet === "restored" ? good : bad]);
     }
   }
 }, 600_000);

@@ -41,7 +41,12 @@ let firstBackup = "";
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 144, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 144,
+    usesCachedData: true,
+    members: 1,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
   await primary.sql("CREATE DATABASE shop");
@@ -60,7 +65,7 @@ async function insert(label: string, count: number): Promise<void> {
 
 async function backUp(uid: string): Promise<string> {
   const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).ended).result).not.toHaveProperty(
+  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).result).not.toHaveProperty(
     "error",
   );
   return config.path;
@@ -71,7 +76,7 @@ async function archiveAll() {
   const startedAt = new Date().toISOString();
   const running = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: LOOPBACK_PORTS.mysql,
     source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
     clusterId: cluster.intent.clusterId,
@@ -80,7 +85,7 @@ async function archiveAll() {
   });
   archive = running;
   const state = await running.waitForState("that it works", ({ problem }) => problem === undefined);
-  await waitUntil("everything is archived", () => (running.reached?.at ?? "") > startedAt, LIMIT_MS);
+  await waitUntil("everything is archived", () => (running.lastCheckpoint?.at ?? "") > startedAt, LIMIT_MS);
   expect(await running.stop()).toBe(0);
   return state;
 }
@@ -110,7 +115,7 @@ async function restore(to: RestoreTarget, path = cluster.intent.clusterId) {
   const data = join(cluster.directory, "restored");
   await rm(data, { recursive: true, force: true });
   const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, to });
-  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
   if ("error" in result) return result.error;
   const server = await JobMysqld.start(
     buildJobMysqldConfig(config, AbortSignal.timeout(LIMIT_MS)),
@@ -167,14 +172,14 @@ test("reports a lost segment, archives the newest one again, and restores on eac
     await insert(label, 2);
     await archiveAll();
   }
-  const { pieces, folder } = archive!;
-  const [within, after] = [pieces.at(-2)!, pieces.at(-1)!];
+  const { segments, folder } = archive!;
+  const [within, after] = [segments.at(-2)!, segments.at(-1)!];
   await rm(join(folder, within.data));
   await rm(join(folder, `${formatSegmentNumber(after.number)}.json`));
 
   const { gap, to: time } = await archiveAll();
   expect(gap).toMatchObject({ firstMissing: within.number, number: after.number });
-  expect(archive?.pieces.at(-1)?.gtids).toBe(after.gtids);
+  expect(archive?.segments.at(-1)?.gtids).toBe(after.gtids);
 
   await backUp("55555555");
   await insert("newest", 2);

@@ -33,14 +33,19 @@ let archived: SearchedCluster;
 
 beforeAll(async () => {
   const encryptionKey = randomBytes(32).toString("hex");
-  cluster = await LoopbackCluster.start({ net: 151, members: 2, encryptionKey, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 151,
+    members: 2,
+    encryptionKey,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
   const key = join(cluster.directory, "backup-key");
   await writeFile(key, randomBytes(32).toString("hex"));
   archiver = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: LOOPBACK_PORTS.mysql,
     source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
     clusterId: cluster.intent.clusterId,
@@ -168,7 +173,7 @@ test("lists each transaction once and in order from the archive, a replica and t
     insert(2),
   ]);
   const at = new Date().toISOString();
-  await waitUntil("the first insert is archived", () => (archiver.reached?.at ?? "") > at, LIMIT_MS);
+  await waitUntil("the first insert is archived", () => (archiver.lastCheckpoint?.at ?? "") > at, LIMIT_MS);
   await purgeBinlogs(replica);
   await primary.sql(insert(3));
   await purgeBinlogs(primary);
@@ -182,7 +187,7 @@ test("lists each transaction once and in order from the archive, a replica and t
   ]);
   expect(await search({ cluster, primary }, ...flags)).toEqual(lines.slice(1));
 
-  const lost = archiver.pieces.find(({ gtids }) => gtids !== "");
+  const lost = archiver.segments.find(({ gtids }) => gtids !== "");
   await rm(join(archiver.folder, lost?.data ?? ""));
   const { out, err, code } = await runTransactionsCommand(archived, ...flags);
   expect(err).toContain(`warning: in the archive: cannot read segment ${lost?.number}: `);

@@ -19,7 +19,12 @@ let executed: GtidSet;
 let serverUuid: string;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 187, template: true, members: 1, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 187,
+    usesCachedData: true,
+    members: 1,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await primary.sql("SET GLOBAL gtid_purged = '+7d3c1a52-0000-4000-8000-000000000187:1-5'");
   await primary.sql("CREATE DATABASE shop");

@@ -45,7 +45,12 @@ let service: LoopbackService;
 let archive: ArchiverProcess;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: NET, template: true, members: 3, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: NET,
+    usesCachedData: true,
+    members: 3,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -56,7 +61,7 @@ beforeAll(async () => {
   });
   archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: service.port,
     clusterId: cluster.intent.clusterId,
     password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -70,7 +75,7 @@ afterAll(async () => {
 });
 
 async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.ended;
+  const { code, result } = await job.exit;
   expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
   return result as Extract<BackupJobResult, { path: string }>;
 }
@@ -119,12 +124,12 @@ function bringLogsAhead(taken: string): void {
     copy(join(getVolumePath(source), "mysql", file), join(taken, "mysql", file));
 }
 
-async function countRestoredRows(volume: string, net: number): Promise<number> {
+async function countRestoredRows(volume: string, subnet: number): Promise<number> {
   const restored = await LoopbackCluster.start({
-    net,
-    template: true,
+    subnet,
+    usesCachedData: true,
     members: 1,
-    restored: volume,
+    restoredVolume: volume,
     clusterId: NEW_ID,
     ...RELAXED_FAILOVER_TIMING,
   });
@@ -185,7 +190,7 @@ test("a snapshot restores exactly its own transactions when its binary logs are 
   expect(await countRestoredRows(volume, NET + 1)).toBe(rowsIn(all.slice(0, end)));
 
   const last = parseGtidSet(all.map(({ gtid }) => gtid).join(","));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
   await expectJobSuccess(restore(later, { to: { latest: true } }));
   expect(await countRestoredRows(later, NET + 1)).toBe(written());

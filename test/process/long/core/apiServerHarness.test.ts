@@ -16,7 +16,7 @@ let porpoise: OperatorProcesses;
 beforeAll(async () => {
   api = await startApiServer({ audit: true });
   await installCrds(api.kubeconfig);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
 });
 
 afterAll(async () => {
@@ -62,7 +62,9 @@ test("kubectl diff prints the change plan, and so does a dry-run creation", asyn
 });
 
 test("RBAC denies no request from the module's service accounts", () => {
-  const moduleRequests = api.audit().filter(({ user }) => /:pepr-porpoise(-watcher)?$/.test(user.username));
+  const moduleRequests = api
+    .readAuditLog()
+    .filter(({ user }) => /:pepr-porpoise(-watcher)?$/.test(user.username));
   expect(moduleRequests.length).toBeGreaterThan(10);
   const refused = moduleRequests.filter(({ responseStatus }) => responseStatus?.code === 403);
   expect(refused.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);

@@ -24,7 +24,7 @@ interface Schema extends DebianPackage {
   readonly files: readonly string[];
   readonly tables: number;
   /** Matches lines that need a privilege which application accounts do not have (docs/drivers.md). */
-  readonly leaveOut?: RegExp;
+  readonly skipPattern?: RegExp;
 }
 
 const RADIUS = [
@@ -59,7 +59,7 @@ const SCHEMAS: readonly Schema[] = [
     version: "1.3.0-1+b2",
     tables: 61,
     files: ["usr/share/icingadb/schema/mysql/schema.sql"],
-    leaveOut: /innodb_strict_mode/,
+    skipPattern: /innodb_strict_mode/,
   },
   {
     name: "kea-admin",
@@ -113,7 +113,7 @@ let client: string;
 
 beforeAll(async () => {
   client = await prepareDebianChroot("client", ["mysql-client-core"], "sid");
-  cluster = await LoopbackCluster.start({ net: 62, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 62, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   primary = await cluster.waitForPrimary({ limitMs: 180_000 });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the accounts of root and the application", async () => {
@@ -173,13 +173,13 @@ function read(file: string, leaveOut = /(?!)/): string {
 
 test.each(SCHEMAS)(
   "the schema of $name loads and replicates",
-  async ({ name, version, files, tables, leaveOut }) => {
+  async ({ name, version, files, tables, skipPattern }) => {
     const { dir, version: found } = await fetchSingleDebianPackage({ name, version });
     if (found !== version)
       console.log(`${name}: using version ${found}, because Debian no longer has ${version}`);
     const database = name.replaceAll("-", "_");
     await createDatabase(database);
-    for (const file of files) expect(await load(database, read(join(dir, file), leaveOut)), file).toBe("");
+    for (const file of files) expect(await load(database, read(join(dir, file), skipPattern)), file).toBe("");
     const count = `SELECT COUNT(*) tables, SUM(engine <> 'InnoDB') others FROM information_schema.tables WHERE table_schema = '${database}'`;
     const [made] = await primary.sql(count);
     expect(made).toEqual({ tables: found === version ? tables : expect.any(Number), others: "0" });

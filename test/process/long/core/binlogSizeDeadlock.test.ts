@@ -10,10 +10,10 @@ import type { LabFollowAction } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let replica: LabMember;
-let toFollow: LabFollowAction;
+let followAction: LabFollowAction;
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  ({ replica, toFollow } = await startSemiSyncPair(lab));
+  ({ replica, followAction } = await startSemiSyncPair(lab));
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -21,7 +21,7 @@ test("repeatedly changing max_binlog_size while starting replication does not de
   const sizes = [8_192, 4_096];
   for (let turn = 0; turn < 100; turn += 1) {
     await replica.sql("STOP REPLICA");
-    const end = replica.run(1, toFollow, 20_000);
+    const end = replica.run(1, followAction, 20_000);
     replica.mysql.applyOnlineConfig({ max_binlog_size: String(sizes[turn % 2]) });
     expect(await end).toEqual({ type: "followed", term: 1 });
   }

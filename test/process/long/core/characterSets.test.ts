@@ -23,7 +23,7 @@ const selectNames = async (column: string, table: string): Promise<string[]> =>
 beforeAll(async () => {
   lab = await MysqldLab.open();
   member = await (await lab.member(1)).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   collations = await selectNames("collation_name", "collations");
   charsets = await selectNames("character_set_name", "character_sets");
 }, 600_000);

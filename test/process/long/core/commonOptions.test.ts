@@ -34,7 +34,7 @@ const POLICY = {
 let cluster: LoopbackCluster;
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
-    net: 41,
+    subnet: 41,
     ...RELAXED_FAILOVER_TIMING,
     config: { ...SESSION_OPTIONS, ...POLICY },
   });

@@ -22,7 +22,12 @@ const connections: Connection[] = [];
 
 beforeAll(async () => {
   const config = { max_connections: String(MAX_CONNECTIONS) };
-  cluster = await LoopbackCluster.start({ net: 43, template: true, ...RELAXED_FAILOVER_TIMING, config });
+  cluster = await LoopbackCluster.start({
+    subnet: 43,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+    config,
+  });
   primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: config });
   await createWriterTable(cluster);
@@ -87,9 +92,9 @@ test("a restarted replica reconnects while connections are exhausted", async () 
 test("the event scheduler does not count against max_connections=1", async () => {
   const config = { max_connections: "1" };
   const alone = await LoopbackCluster.start({
-    net: 46,
+    subnet: 46,
     members: 1,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     config,
   });

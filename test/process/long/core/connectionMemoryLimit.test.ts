@@ -34,13 +34,13 @@ async function connect(): Promise<Connection> {
 beforeAll(async () => {
   lab = await MysqldLab.open();
   member = await (await lab.member(1)).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await member.run(1, { verb: "drain" });
-  await member.run(1, { verb: "arm", k: 0 });
-  await member.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await member.run(1, { verb: "open" });
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(1, { name: "drain" });
+  await member.run(1, { name: "arm", requiredAcks: 0 });
+  await member.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await member.run(1, { name: "open" });
   await waitUntil("the application's account", () =>
-    member.logged.some((line) => /^provisioned the account .*app:/.test(line)),
+    member.logLines.some((line) => /^provisioned the account .*app:/.test(line)),
   );
   await createMemoryHungryTable(await connect());
 }, 300_000);
@@ -85,7 +85,7 @@ test.each([
 
 test("a new agent names the account and the digest, without literals, after mysqld was killed", async () => {
   await member.sql("SET GLOBAL connection_memory_limit = DEFAULT");
-  const [app, pid, exited] = [await connect(), await member.pid(), member.exited()];
+  const [app, pid, exited] = [await connect(), await member.pid(), member.waitForExit()];
   const [rows] = await app.query("SELECT STATEMENT_DIGEST(?) digest", [BOUNDED_QUERY]);
   const [{ digest }] = rows as [{ digest: string }];
   const file = join(member.directory, "memory-suspect.json");
@@ -94,7 +94,7 @@ test("a new agent names the account and the digest, without literals, after mysq
   process.kill(pid, "SIGKILL");
   await Promise.all([failure, exited]);
   await member.attach();
-  expect(member.mysql.snapshot().lastEnd?.suspect).toEqual({
+  expect(member.mysql.snapshot().lastCrash?.suspect).toEqual({
     account: "app",
     digest,
     statement: expect.stringMatching(/JSON_ARRAYAGG.* \?\s*$/),

@@ -10,7 +10,7 @@ let cluster: LoopbackCluster;
 let app: Connection;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 42, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 42, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);

@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 test("operator-managed options override the user's configuration", async () => {
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect((await member.sql(SELECT_SETTINGS))[0]).toEqual(FENCED_SETTINGS);
 });
 
@@ -29,10 +29,10 @@ test("SET PERSIST does not unfence the next start, and a clean shutdown is recor
   await member.sql("SET PERSIST offline_mode=OFF");
   await member.sql("SET PERSIST super_read_only=OFF");
   await member.sql("SET GLOBAL super_read_only=ON");
-  expect(member.store.host).toMatchObject({ running: true });
+  expect(member.store.bootRecord).toMatchObject({ running: true });
   await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
-  expect(member.store.host).toMatchObject({ running: false });
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  expect(member.store.bootRecord).toMatchObject({ running: false });
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect((await member.sql(SELECT_SETTINGS))[0]).toEqual(FENCED_SETTINGS);
 });
 
@@ -52,16 +52,18 @@ test("applies interdependent dynamic options and reports a rejected option", asy
 
 test("restarts an interrupted initialisation", async () => {
   const fresh = await lab.member(2);
-  const from = fresh.logged.length;
-  fresh.mysql.start(0, { verb: "startMysqld" });
+  const from = fresh.logLines.length;
+  fresh.mysql.start(0, { name: "startMysqld" });
   const pid = (): string | undefined =>
-    /mysqld started, pid (\d+) \(initialise\)/.exec(fresh.logged.slice(from).join("\n"))?.[1];
+    /mysqld started, pid (\d+) \(initialise\)/.exec(fresh.logLines.slice(from).join("\n"))?.[1];
   await waitUntil("initialisation to start", () => pid() !== undefined, MYSQLD_BOOT_TIMEOUT_MS);
   const begun = join(fresh.directory, "mysql.init", "ibdata1");
   await waitUntil("a part of the data", () => existsSync(begun), MYSQLD_BOOT_TIMEOUT_MS);
   process.kill(Number(pid()), "SIGKILL");
-  await fresh.event("the failure", (event): event is typeof event => event.type === "failed", { from: 0 });
-  expect(await fresh.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+  await fresh.waitForEvent("the failure", (event): event is typeof event => event.type === "failed", {
+    from: 0,
+  });
+  expect(await fresh.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
     type: "mysqldReady",
     received: "",
   });
@@ -72,13 +74,13 @@ test("an existing member does not reinitialise a missing data directory unless i
   const config = { term: 1, version: 1, voters: [member.id], witnesses: [], k: 0 };
   await member.store.save({ ...member.store.durable, config });
   await rm(join(member.directory, "mysql"), { recursive: true });
-  expect(await member.tryRun(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+  expect(await member.tryRun(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
     type: "failed",
     reason: expect.stringMatching(/mysql is missing or empty/),
     dataLost: true,
   });
   await member.store.save({ ...member.store.durable, abstain: true, cloning: true });
-  expect(await member.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+  expect(await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
     received: "",
   });
 });

@@ -28,7 +28,7 @@ test("a member starts without native AIO when the node's limit is exhausted", as
   });
   member.options = { ...member.options, command: [script] };
   await member.attach();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(await member.sql("SELECT @@innodb_use_native_aio native")).toEqual([{ native: 0 }]);
-  expect(member.logged.some((line) => line.includes("no asynchronous I/O slots left"))).toBe(true);
+  expect(member.logLines.some((line) => line.includes("no asynchronous I/O slots left"))).toBe(true);
 });

@@ -35,7 +35,7 @@ const store = () => ({ kind: "directory", path: join(cluster.directory, "store")
 
 beforeAll(async () => {
   image = await unpackImageRoot("official");
-  cluster = await LoopbackCluster.start({ net: 57, image, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 57, image, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -49,13 +49,17 @@ afterAll(async () => {
 function run(command: string, config: object): Promise<BackupJobExit> {
   mkdirSync(join(cluster.directory, "tmp"), { recursive: true });
   chownToPodUser(cluster.directory);
-  const leading = buildImageChrootCommand(image, [
+  const commandPrefix = buildImageChrootCommand(image, [
     cluster.directory,
     dirname(POD_NODE_BINARY),
     join(REPOSITORY, "dist/agent"),
   ]);
-  return startBackupJobProcess(cluster.directory, command, { ...config, mysqld: undefined }, { leading })
-    .ended;
+  return startBackupJobProcess(
+    cluster.directory,
+    command,
+    { ...config, mysqld: undefined },
+    { commandPrefix },
+  ).exit;
 }
 
 test("fails over and clones an empty member on the official image", async () => {
@@ -84,7 +88,7 @@ test("backs up, archives and restores to a point in time on the official image",
   expect(await run("backup", config)).toMatchObject({ code: 0, result: { path: expect.any(String) } });
   archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
     port: LOOPBACK_PORTS.mysql,
     clusterId: cluster.intent.clusterId,
@@ -97,7 +101,7 @@ test("backs up, archives and restores to a point in time on the official image",
   await connection.query("INSERT INTO app.ids VALUES ('after')");
   connection.destroy();
   const last = parseGtidSet(await queryExecutedGtidText(primary));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive?.reached?.gtids ?? ""), last);
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive?.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
 
   const data = join(cluster.directory, "volume");
@@ -107,10 +111,10 @@ test("backs up, archives and restores to a point in time on the official image",
   expect(await run("restore", wanted)).toMatchObject({ code: 0, result: { restoredTo: expect.any(String) } });
   const clusterId = "7d3c1a52-0000-4000-8000-000000000057";
   const restored = await LoopbackCluster.start({
-    net: 58,
+    subnet: 58,
     members: 1,
     image,
-    restored: data,
+    restoredVolume: data,
     clusterId,
     ...RELAXED_FAILOVER_TIMING,
   });

@@ -8,7 +8,7 @@ afterEach(() => cluster.close());
 
 test("system accounts ignore a very high caching_sha2_password_digest_rounds", async () => {
   const config = { caching_sha2_password_digest_rounds: "4095000" };
-  cluster = await LoopbackCluster.start({ net: 42, members: 1, config, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 42, members: 1, config, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary();
   const hash = "SELECT COUNT(*) slow FROM mysql.user WHERE authentication_string LIKE '$A$FFF$%'";
   expect(await primary.sql(hash)).toEqual([{ slow: 0 }]);

@@ -14,13 +14,13 @@ let clone: MysqldAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const { replica, toFollow } = await startSemiSyncPair(lab);
-  clone = { ...toFollow, verb: "clone", donor: replica.id };
+  const { replica, followAction } = await startSemiSyncPair(lab);
+  clone = { ...followAction, name: "clone", donor: replica.id };
   // At this bandwidth, about 60 MB takes three times the stall timeout.
   const userConfig =
     "performance_schema=OFF\nclone_max_data_bandwidth=8\nclone_max_concurrency=1\nclone_delay_after_data_drop=3\n";
   member = await (await lab.member(3, { userConfig, limits: { cloneStallMs: 2_500 } })).fromTemplate();
-  await member.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 

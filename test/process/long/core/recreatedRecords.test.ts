@@ -68,7 +68,7 @@ beforeAll(async () => {
     const path = `${buildFixtureApiPath(record, "original", record.name)}/status`;
     await send({ method: "PATCH", path, body: { status: record.status } });
   }
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
   await create(CLUSTER, "restored");
 });
 
@@ -78,7 +78,7 @@ afterAll(async () => {
 });
 
 test("a new restore with a conclusion is rejected", async () => {
-  expect((await create(RECORDS[3], "restored")).denied.join()).toContain("spec.conclude");
+  expect((await create(RECORDS[3], "restored")).denialReasons.join()).toContain("spec.conclude");
 });
 
 test.each(RECORDS)(
@@ -86,11 +86,11 @@ test.each(RECORDS)(
   async (record) => {
     const readAnnotations = async () => (await read(record, "original")).metadata.annotations;
     await expect.poll(readAnnotations, POLL).toHaveProperty([ANNOTATION.record]);
-    const { denied, warnings } = await create(
+    const { denialReasons, warnings } = await create(
       { ...record, annotations: await readAnnotations() },
       "restored",
     );
-    expect(denied).toEqual([]);
+    expect(denialReasons).toEqual([]);
     expect(warnings.join()).toContain("will not run again");
     await expect
       .poll(async () => (await read(record, "restored")).status?.phase, POLL)

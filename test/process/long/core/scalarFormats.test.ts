@@ -18,7 +18,7 @@ let porpoise: OperatorProcesses;
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true });
 }, 180_000);
 
 afterAll(async () => {

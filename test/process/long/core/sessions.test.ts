@@ -64,8 +64,8 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
     };
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
     cluster = await LoopbackCluster.start({
-      net: 0,
-      template: true,
+      subnet: 0,
+      usesCachedData: true,
       members: 1,
       ...RELAXED_FAILOVER_TIMING,
       env,

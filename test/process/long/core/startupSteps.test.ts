@@ -28,7 +28,7 @@ const controlSession = (member: LabMember) => member.mysql.server.session("contr
 beforeAll(async () => {
   plainLab = await MysqldLab.open();
   const source = await (await plainLab.member(1)).fromTemplate();
-  await source.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await source.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await controlSession(source).batch([
     "SET GLOBAL super_read_only=OFF",
     "SET sql_log_bin=0",
@@ -44,10 +44,10 @@ afterAll(() => plainLab.close());
 async function restoredMember(): Promise<LabMember> {
   const lab = await MysqldLab.open({ encryptionKey: "a key that is long enough" });
   onTestFinished(() => lab.close());
-  const limits = { ...LONG_FENCE_TIMEOUTS, filesMs: 500, declaredMs: 500 };
+  const limits = { ...LONG_FENCE_TIMEOUTS, secretPollMs: 500, driftCheckMs: 500 };
   const member = await lab.member(2, { userConfig: "default_time_zone=+02:00", limits });
   await cp(backup, join(member.directory, "mysql"), { recursive: true });
-  await member.store.saveHost({ ...member.store.host, oldAccounts: true });
+  await member.store.saveHost({ ...member.store.bootRecord, oldAccounts: true });
   return member;
 }
 
@@ -63,8 +63,8 @@ function intercept(session, before: (sql: string) => unknown): void {
 /** Starts mysqld as the topology does. Resolves to the reason of a failure. */
 async function start(member: LabMember, topology = "raft"): Promise<string | undefined> {
   if (topology === "raft")
-    return (await member.tryRun(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).reason;
-  return member.mysql.start({ isGivenUp: true }).then(() => undefined, String);
+    return (await member.tryRun(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).reason;
+  return member.mysql.start({ mayStartEmpty: true }).then(() => undefined, String);
 }
 
 /** The `async` topology starts mysqld with the same action as `raft`. */
@@ -100,7 +100,7 @@ test.each(["raft", "group"])(
       expect(await start(member, topology), String(failing)).toContain("injected failure");
       const { pid, startupFailure } = member.mysql.snapshot();
       observed.push({ pid, startupFailure });
-      member.options.encryption.rotation = () => rotation;
+      member.options.encryption.getRotationRequest = () => rotation;
     }
     expect(observed).toEqual(
       Object.keys(failures).map((step) => ({
@@ -113,8 +113,8 @@ test.each(["raft", "group"])(
     expect(await start(member, topology)).toBeUndefined();
     await expectStartupComplete(member);
     expect(member.mysql.snapshot()).toMatchObject({ startupFailure: undefined, keyring: { rotation } });
-    expect(member.store.host.oldAccounts).toBeUndefined();
-    expect(await member.executed()).toBe("");
+    expect(member.store.bootRecord.oldAccounts).toBeUndefined();
+    expect(await member.executedGtids()).toBe("");
     expect(await findFilesContainingText(join(member.directory, "mysql/shop"), PLAIN_TEXT_MARKER)).toEqual(
       [],
     );
@@ -122,8 +122,8 @@ test.each(["raft", "group"])(
     // A snapshot of data that were encrypted afterwards, and whose master key was rotated, passes verification.
     await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
     const { command, encryption, paths } = member.options;
-    const program = { command, encryption, signal: new AbortController().signal };
-    expect(await findCorruptPage({ program, datadir: paths.datadir, options: {} })).toBeUndefined();
+    const mysqld = { command, encryption, signal: new AbortController().signal };
+    expect(await findCorruptPage({ mysqld, datadir: paths.datadir, options: {} })).toBeUndefined();
   },
 );
 
@@ -134,7 +134,7 @@ test("a new agent completes an interrupted startup, and encryption resumes after
       controlSession(member),
       (sql) => sql.includes("ACCOUNT LOCK") && new Promise(() => interrupted(sql)),
     );
-    member.mysql.start(0, { verb: "startMysqld" });
+    member.mysql.start(0, { name: "startMysqld" });
   });
   const pid = await member.pid();
   member.mysql.server.close();
@@ -157,7 +157,7 @@ test("a new agent completes an interrupted startup, and encryption resumes after
 
   expect(await start(member)).toBeUndefined();
   await expectStartupComplete(member);
-  expect([await member.pid(), await member.executed()]).toEqual([pid, ""]);
+  expect([await member.pid(), await member.executedGtids()]).toEqual([pid, ""]);
 });
 
 test("a table that cannot be encrypted blocks startup after a restore, but is only reported on a live instance", async () => {
@@ -204,7 +204,7 @@ test("mysqld gets no reserved option and no included file from the ConfigMap", a
   await writeFile(included, "[mysqld]\nwait_timeout=77\n");
   const userConfig = `init_file=${script}\n!include ${included}\nnet_retry_count=7`;
   const member = await (await plainLab.member(3, { userConfig })).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(
     await member.sql("SELECT @@init_file file, @@global.wait_timeout wait, @@net_retry_count retries"),
   ).toEqual([{ file: null, wait: 28_800, retries: 7 }]);

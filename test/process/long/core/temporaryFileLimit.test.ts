@@ -30,13 +30,13 @@ beforeAll(async () => {
   mkdirSync(volume);
   execFileSync("mount", ["-t", "tmpfs", "-o", `size=${VOLUME_MIB}m`, "none", volume]);
   leader = await (await lab.member(1)).fromTemplate();
-  await leader.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { verb: "drain" });
-  await leader.run(1, { verb: "arm", k: 0 });
-  await leader.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { verb: "open" });
+  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await leader.run(1, { name: "drain" });
+  await leader.run(1, { name: "arm", requiredAcks: 0 });
+  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(1, { name: "open" });
   await waitUntil("the application's account", () =>
-    leader.logged.some((line) => /^provisioned the account .*app:/.test(line)),
+    leader.logLines.some((line) => /^provisioned the account .*app:/.test(line)),
   );
   const app = await client();
   await app.query("CREATE TABLE pads (id INT AUTO_INCREMENT PRIMARY KEY, pad VARCHAR(1024) NOT NULL)");
@@ -64,7 +64,7 @@ async function client(): Promise<Connection> {
 /** Runs the statement alongside small commits. Returns its error and the slowest commit's duration. */
 async function runAlongsideCommits(
   statement: string,
-): Promise<{ readonly failed: string; readonly slowestMs: number }> {
+): Promise<{ readonly errorText: string; readonly slowestMs: number }> {
   const [large, small] = [await client(), await client()];
   let isOver = false;
   let slowestMs = 0;
@@ -75,12 +75,12 @@ async function runAlongsideCommits(
       slowestMs = Math.max(slowestMs, performance.now() - from);
     }
   })();
-  const failed = await large.query(statement).then(() => "the statement succeeded", String);
+  const errorText = await large.query(statement).then(() => "the statement succeeded", String);
   isOver = true;
   await writes;
   large.destroy();
   small.destroy();
-  return { failed, slowestMs };
+  return { errorText, slowestMs };
 }
 
 const copies = Array.from({ length: 40 }, (_, at) => `SELECT ${at} n`).join(" UNION ALL ");
@@ -94,8 +94,8 @@ test.each([
   ["temporary table", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
 ])("a %s larger than the volume fails without affecting other writers", async (_, statement) => {
   const pid = await leader.pid();
-  const { failed, slowestMs } = await runAlongsideCommits(statement);
-  expect(failed).toMatch(/interrupted|Connection lost/);
+  const { errorText, slowestMs } = await runAlongsideCommits(statement);
+  expect(errorText).toMatch(/interrupted|Connection lost/);
   expect(slowestMs).toBeLessThan(5_000);
   expect(leader.events.filter(({ type }) => type === "stalled" || type === "mysqldExited")).toEqual([]);
   expect(await leader.pid()).toBe(pid);

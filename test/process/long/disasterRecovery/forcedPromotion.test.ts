@@ -89,11 +89,11 @@ const depose = (site: TestSiteName, epoch: number): Promise<void> =>
   });
 
 const failbackStep =
-  (site: TestSiteName, epoch: number, absent: readonly string[] = []) =>
+  (site: TestSiteName, epoch: number, unreadyMembers: readonly string[] = []) =>
   () =>
     advanceSiteRejoin(
       { leader: sites.createSiteClient(site), ids: [SITE_CLUSTER_IDS[site]], epoch },
-      { leader: sites.createSiteClient(getOtherSite(site)), absent },
+      { leader: sites.createSiteClient(getOtherSite(site)), unreadyMembers },
     );
 
 /** A file of discarded transactions has no Previous_gtids event. */
@@ -119,7 +119,7 @@ beforeAll(async () => {
   await run("a", [
     "CREATE TABLE indexed (id INT PRIMARY KEY, j JSON, INDEX ((id + 1)), INDEX ((CAST(j AS UNSIGNED ARRAY))))",
   ]);
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
   await expectEqual("a");
 }, 400_000);
 afterAll(() => sites.close());
@@ -185,7 +185,7 @@ test("discarded transactions do not reappear after switching back to the origina
   await sites.link("b");
   const expected = await readChecksums(await sites.leader("b"));
   await sites.switchOverTo("a");
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
   await expectEqual("a");
   expect(await readChecksums(await sites.leader("b"))).toBe(expected);
 }, 400_000);
@@ -201,14 +201,14 @@ test("promotes a standby that has purged its agents' local transactions", async 
   await purgeLogs("b");
   await sites.switchOverTo("b");
   await run("b", ["INSERT INTO ids VALUES ('after the purge')"]);
-  await sites.waitUntilCurrent("a");
+  await sites.waitUntilCaughtUp("a");
   await expectEqual("b");
 }, 400_000);
 
 test("a demoted site rejects writes as soon as its pods restart, before any controller reaches it", async () => {
-  const { epoch: last } = await sites.waitUntilCurrent("a");
+  const { epoch: last } = await sites.waitUntilCaughtUp("a");
   const epoch = last + 1;
-  for (const instance of clusters.b.instances) await instance.end();
+  for (const instance of clusters.b.instances) await instance.kill();
   await sites.waitForStatus("a", ({ silentMs = 0 }) => silentMs > 2_000);
   await forcePromotion("a", epoch);
   await run("a", ["INSERT INTO ids VALUES ('east again')"]);
@@ -238,7 +238,7 @@ test("a demoted site rejects writes as soon as its pods restart, before any cont
 }, 400_000);
 
 test("a site whose extra transactions cannot be undone saves and reports them and stays read-only", async () => {
-  const epoch = (await sites.waitUntilCurrent("b")).epoch + 1;
+  const epoch = (await sites.waitUntilCaughtUp("b")).epoch + 1;
   await sites.stopLink("b");
   await run("a", ["INSERT INTO ids VALUES ('lost')", "ALTER TABLE keyless ADD COLUMN more INT"]);
   const [before, keptBefore] = [

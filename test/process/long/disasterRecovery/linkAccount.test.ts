@@ -41,7 +41,12 @@ async function runAs({ username: user, password }: typeof LINK, statement = "DO 
 }
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 142, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 142,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   primary = await cluster.waitForPrimary();
   await waitUntil("the link account", async () => (await runAs(LINK)) === "OK");
 });
@@ -67,11 +72,11 @@ test("the link account is sufficient for the first copy of a replica cluster", a
     primary: address,
     clusterId: cluster.intent.clusterId,
     tls: join(cluster.directory, "agent-tls"),
-    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.install)],
+    mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)],
     account,
     data,
   };
-  const { code, result } = await startBackupJobProcess(join(cluster.directory, "job"), "clone", config).ended;
+  const { code, result } = await startBackupJobProcess(join(cluster.directory, "job"), "clone", config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
 });
 

@@ -36,18 +36,18 @@ async function recreate() {
   await clusters.a.instances[0].start();
   await expect(insert("a", "second writer")).rejects.toMatchObject(READ_ONLY);
   return decideSiteRole({
-    own: await sites.waitForStatus("a", ({ phase }) => phase === "unconfirmed"),
-    ownIds: [SITE_CLUSTER_IDS.a],
+    localStatus: await sites.waitForStatus("a", ({ phase }) => phase === "unconfirmed"),
+    localIds: [SITE_CLUSTER_IDS.a],
     minimumWriterEpoch: Infinity,
     hasReplicaOf: true,
-    peer: (await sites.createSiteClient("b").order({ do: "await", gtids: "", forMs: 0 })).status,
+    peerStatus: (await sites.createSiteClient("b").order({ do: "await", gtids: "", forMs: 0 })).status,
     peerId: SITE_CLUSTER_IDS.b,
   });
 }
 
 beforeAll(async () => {
   await sites.start({ a: 1, b: 1 });
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
 });
 afterAll(() => sites.close());
 
@@ -70,19 +70,19 @@ test("a writer accepts clients again after read_only=ON has timed out in a switc
 
 test("a replica cluster stays read-only when its stored intent is unreadable", async () => {
   const [instance] = clusters.b.instances;
-  await instance.end();
+  await instance.kill();
   const file = join(instance.directory, "data/agent/intent.json");
   expect(await readFile(file, "utf8")).toContain(SITE_CLUSTER_IDS.b);
   await writeFile(file, "{");
   await instance.start();
   await expect(insert("b", "no intent")).rejects.toMatchObject(READ_ONLY);
   await clusters.b.putIntent({});
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
 });
 
 test("a re-created writer opens only after its replica's data have confirmed it", async () => {
-  await clusters.a.instances[0].end();
-  expect(await recreate()).toEqual({ is: "writer" });
+  await clusters.a.instances[0].kill();
+  expect(await recreate()).toEqual({ kind: "writer" });
   expect((await sites.createSiteClient("a").order({ do: "reopen", confirmedEpoch: 7 })).status.phase).toBe(
     "unconfirmed",
   );
@@ -94,7 +94,7 @@ test("a re-created writer opens only after its replica's data have confirmed it"
 test("a lost site that is re-created after a forced promotion accepts no write and becomes a replica", async () => {
   await sites.stopLink("b");
   await insert("a", "lost");
-  await clusters.a.instances[0].end();
+  await clusters.a.instances[0].kill();
   await sites.waitForStatus(
     "b",
     ({ phase }) => phase === "writes",
@@ -103,13 +103,13 @@ test("a lost site that is re-created after a forced promotion accepts no write a
   await insert("b", "3 promoted");
 
   const deposed = { epoch: 1, writer: SITE_CLUSTER_IDS.b };
-  expect(await recreate()).toEqual({ is: "deposed", by: deposed });
+  expect(await recreate()).toEqual({ kind: "deposed", notice: deposed });
   await clusters.a.putIntent({ site: { ...sites.getSourceSettings("a"), deposed } });
   const returning = { leader: sites.createSiteClient("a"), ids: [SITE_CLUSTER_IDS.a], epoch: 1 };
   await sites.waitForStatus(
     "a",
     ({ isCurrent }) => isCurrent === true,
-    () => advanceSiteRejoin(returning, { leader: sites.createSiteClient("b"), absent: [] }),
+    () => advanceSiteRejoin(returning, { leader: sites.createSiteClient("b"), unreadyMembers: [] }),
   );
   await waitUntil("a to have the row", async () => (await idsAt("a")).includes("3 promoted"));
   for (const site of ["a", "b"] as const)
@@ -131,6 +131,6 @@ test("a switchover is refused when the replica has a GTID of the writer that the
     leader: sites.createSiteClient("a"),
     clusterId: SITE_CLUSTER_IDS.a,
   });
-  expect(outcome).toEqual({ is: "putBack", reason: expect.stringContaining(gtid) });
+  expect(outcome).toEqual({ kind: "aborted", reason: expect.stringContaining(gtid) });
   await insert("b", "4 still the writer");
 });

@@ -24,7 +24,7 @@ const MANIFESTS = [
 ] as const;
 
 const sites = new TwoSiteHarness(165);
-let w: SiteAccountsHarness;
+let harness: SiteAccountsHarness;
 
 /** Logins without TLS succeed only while the password is in mysqld's authentication cache. */
 async function listRejectedLogins({ withTls = false } = {}): Promise<string[]> {
@@ -32,7 +32,7 @@ async function listRejectedLogins({ withTls = false } = {}): Promise<string[]> {
   for (const server of ACCOUNT_SITES) {
     const logIn = async (site: AccountSite, user: string, ssl?: ConnectionOptions["ssl"]): Promise<void> => {
       const { host } = sites.clusters[NAMES[server]].instances[0];
-      const password = w.readSecret(`${site}/${user}-mysql`);
+      const password = harness.readSecret(`${site}/${user}-mysql`);
       await createConnection({
         host,
         port: LOOPBACK_PORTS.mysql,
@@ -49,7 +49,7 @@ async function listRejectedLogins({ withTls = false } = {}): Promise<string[]> {
       for (const user of ["generated", "supplied"])
         await logIn(site, user, withTls ? { rejectUnauthorized: false } : undefined);
     const [cert, key] = ["tls.crt", "tls.key"].map((file) =>
-      w.readSecret(`${server}/certified-client`, file),
+      harness.readSecret(`${server}/certified-client`, file),
     );
     await logIn(server, "certified", { cert, key, rejectUnauthorized: false });
   }
@@ -60,34 +60,34 @@ const listUnsettled = (): string[] =>
   ACCOUNT_SITES.flatMap((site) =>
     MANIFESTS.flatMap(([kind, name]) => {
       const key = `${kind} ${site}/${name}`;
-      const { phase, counterpart } = w.find(key)?.status ?? {};
-      const expected = site === w.writer ? undefined : `${w.writer}/${name}`;
+      const { phase, counterpart } = harness.find(key)?.status ?? {};
+      const expected = site === harness.writableSite ? undefined : `${harness.writableSite}/${name}`;
       return phase === "Ready" && counterpart === expected
         ? []
-        : [`${key} (${counterpart}) ${w.describeStatus(key)}`];
+        : [`${key} (${counterpart}) ${harness.describeStatus(key)}`];
     }),
   );
 
 const reconcileUntilEmpty = (listPending: () => Promise<string[]> | string[]): Promise<void> =>
-  waitFor("the accounts", { deadlineMs: 45_000, everyMs: 300 }, async () => {
-    for (const site of ACCOUNT_SITES) await w.reconcile(site);
+  waitFor("the accounts", { deadlineMs: 45_000, intervalMs: 300 }, async () => {
+    for (const site of ACCOUNT_SITES) await harness.reconcile(site);
     return (await listPending()).join("\n") || { value: undefined };
   });
 
 beforeAll(async () => {
   await sites.start({ a: 1, b: 1 });
-  await sites.waitUntilCurrent("b");
+  await sites.waitUntilCaughtUp("b");
   const connect = (name: "a" | "b") => ({
     agents: createLoopbackAgentClient(sites.clusters[name]),
     clusterId: SITE_CLUSTER_IDS[name],
   });
-  w = new SiteAccountsHarness({ east: connect("a"), west: connect("b") }, true);
-  w.now = new Date();
+  harness = new SiteAccountsHarness({ east: connect("a"), west: connect("b") }, true);
+  harness.now = new Date();
   for (const site of ACCOUNT_SITES) {
     const { certificate, key } = sites.clusters[NAMES[site]].authority;
-    w.putSecret(`${site}/shop-ca`, { "tls.crt": certificate, "tls.key": key });
-    w.putSecret(`${site}/own`, { password: "the same at both sites" }, "supplied");
-    for (const [kind, name, spec] of MANIFESTS) w.apply(`${kind} ${site}/${name}`, spec);
+    harness.putSecret(`${site}/shop-ca`, { "tls.crt": certificate, "tls.key": key });
+    harness.putSecret(`${site}/own`, { password: "the same at both sites" }, "supplied");
+    for (const [kind, name, spec] of MANIFESTS) harness.apply(`${kind} ${site}/${name}`, spec);
   }
   await reconcileUntilEmpty(listUnsettled);
 }, 400_000);
@@ -98,17 +98,17 @@ test.each(["west", "east"] as const)(
   async (site) => {
     await reconcileUntilEmpty(listRejectedLogins);
     await sites.switchOverTo(NAMES[site]);
-    await sites.waitUntilCurrent(NAMES[w.writer]);
+    await sites.waitUntilCaughtUp(NAMES[harness.writableSite]);
     const rejected = await listRejectedLogins();
-    w.writer = site;
+    harness.writableSite = site;
     await reconcileUntilEmpty(async () => {
       rejected.push(...(await listRejectedLogins()));
       return listUnsettled();
     });
-    const previous = w.readSecret(`${site}/generated-mysql`);
-    w.advanceHours(49);
+    const previous = harness.readSecret(`${site}/generated-mysql`);
+    harness.advanceHours(49);
     await reconcileUntilEmpty(() =>
-      ACCOUNT_SITES.filter((one) => w.readSecret(`${one}/generated-mysql`) === previous),
+      ACCOUNT_SITES.filter((one) => harness.readSecret(`${one}/generated-mysql`) === previous),
     );
     rejected.push(...(await listRejectedLogins({ withTls: true })));
     expect(rejected).toEqual([]);
@@ -117,11 +117,13 @@ test.each(["west", "east"] as const)(
 );
 
 test("the replica cluster reports what a promotion would change, and lists the replicated accounts", async () => {
-  w.apply("MySQLUser west/generated", { grants: [{ scope: "orders.*", preset: "readOnly" }] });
-  w.apply("MySQLDatabase west/orders", { readOnly: true });
-  await w.reconcile("west");
-  expect(w.describeStatus("MySQLUser west/generated")).toMatch(/^DiffersFromSource: .*INSERT.* revoked/);
-  expect(w.describeStatus("MySQLDatabase west/orders")).toMatch(/^DiffersFromSource: .*made read-only/);
+  harness.apply("MySQLUser west/generated", { grants: [{ scope: "orders.*", preset: "readOnly" }] });
+  harness.apply("MySQLDatabase west/orders", { readOnly: true });
+  await harness.reconcile("west");
+  expect(harness.describeStatus("MySQLUser west/generated")).toMatch(
+    /^DiffersFromSource: .*INSERT.* revoked/,
+  );
+  expect(harness.describeStatus("MySQLDatabase west/orders")).toMatch(/^DiffersFromSource: .*made read-only/);
   const readInventory = async (): Promise<unknown> => {
     const request = { clusterId: SITE_CLUSTER_IDS.b, users: [], databases: [], withInventory: true };
     const { body } = await (await sites.leader("b")).requestAgent("POST", "/v1/accounts/inspection", request);

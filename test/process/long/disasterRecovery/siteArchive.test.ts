@@ -57,17 +57,17 @@ const insertNote = (bytes: number) =>
   writer.sql(`INSERT INTO app.notes (body) VALUES (REPEAT(RANDOM_BYTES(10), ${bytes / 10}))`);
 
 beforeAll(async () => {
-  const from = await LoopbackCluster.start({
+  const sourceCluster = await LoopbackCluster.start({
     members: 1,
-    template: true,
-    net: 71,
+    usesCachedData: true,
+    subnet: 71,
     clusterId: SITE_CLUSTER_IDS.a,
     ...RELAXED_FAILOVER_TIMING,
   });
-  cleanups.push(() => from.close());
-  writer = await from.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
-  await from.putIntent({ initialised: true });
-  await createWriterTable(from);
+  cleanups.push(() => sourceCluster.close());
+  writer = await sourceCluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
+  await sourceCluster.putIntent({ initialised: true });
+  await createWriterTable(sourceCluster);
   await writer.sql("CREATE TABLE app.notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGBLOB)");
   await writer.sql("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 0");
   await waitUntil(
@@ -78,12 +78,12 @@ beforeAll(async () => {
   const localService = await LoopbackService.open(async () => endpoint);
   const remoteService = await LoopbackService.open(async () => (isPrimaryReachable ? endpoint : undefined));
   cleanups.push(() => [localService, remoteService].forEach((service) => service.close()));
-  const { directory } = from;
+  const { directory } = sourceCluster;
   const [key, data] = [join(directory, "key"), join(directory, "volume")];
   writeFileSync(key, "ab".repeat(32));
   const archive = ArchiverProcess.start({
     directory: join(directory, "archive"),
-    home: directory,
+    storeParentDirectory: directory,
     port: localService.port,
     key,
     clusterId: SITE_CLUSTER_IDS.a,
@@ -93,10 +93,16 @@ beforeAll(async () => {
   cleanups.push(() => archive.kill());
   const store = { kind: "directory", path: join(directory, "store") } as const;
   const clients = await resolveMysqlClientCommands();
-  const dump = prepareBackupJobConfig(from, writer, { store, uid: "dump0000", clients });
-  expect((await startBackupJobProcess(directory, "dump", dump).ended).result).not.toHaveProperty("error");
-  const restore = prepareRestoreJobConfig(from, { store, path: dump.path, data, clients, follows: true });
-  expect((await startBackupJobProcess(directory, "restore", restore).ended).result).not.toHaveProperty(
+  const dump = prepareBackupJobConfig(sourceCluster, writer, { store, uid: "dump0000", clients });
+  expect((await startBackupJobProcess(directory, "dump", dump).exit).result).not.toHaveProperty("error");
+  const restore = prepareRestoreJobConfig(sourceCluster, {
+    store,
+    path: dump.path,
+    data,
+    clients,
+    follows: true,
+  });
+  expect((await startBackupJobProcess(directory, "restore", restore).exit).result).not.toHaveProperty(
     "error",
   );
   const site = {
@@ -108,8 +114,8 @@ beforeAll(async () => {
   };
   follower = await LoopbackCluster.start({
     members: 1,
-    restored: data,
-    net: 72,
+    restoredVolume: data,
+    subnet: 72,
     clusterId: SITE_CLUSTER_IDS.b,
     site,
     ...RELAXED_FAILOVER_TIMING,
@@ -118,9 +124,9 @@ beforeAll(async () => {
   restartLink = () => {
     link?.child.kill("SIGKILL");
     link = startLinkBetweenClusters({
-      from,
-      primary: remoteService,
-      to: follower,
+      sourceCluster,
+      primaryService: remoteService,
+      replicaCluster: follower,
       port: LINK_PORT,
       archive: { store, key, clusterId: SITE_CLUSTER_IDS.a },
     });

@@ -59,7 +59,7 @@ test("does not forward an unacknowledged commit that a failover discards", async
   expect(await Promise.race([outcome, Promise.resolve("waiting")])).toBe("waiting");
 
   // Killing the frozen replicas discards the transaction in their socket buffers.
-  await Promise.all(source.instances.map((each) => each.end()));
+  await Promise.all(source.instances.map((each) => each.kill()));
   expect(await outcome).toBe("error");
   await Promise.all(replicas.map((each) => each.start()));
   const successor = await source.waitForPrimary({ ready: 2, limitMs: SITE_WAIT_TIMEOUT_MS });

@@ -39,23 +39,23 @@ async function connectAt(site: TestSiteName): Promise<Connection> {
 
 interface FaultTarget {
   readonly site: TestSiteName;
-  readonly mysqld: number;
-  readonly agent: number;
-  readonly awayMs: number;
+  readonly mysqldPid: number;
+  readonly agentPid: number;
+  readonly outageMs: number;
 }
 
 /** Each function injects its fault before returning, and resolves when the fault is over. */
 const FAULTS: Readonly<Record<string, (target: FaultTarget) => Promise<unknown>>> = {
-  "mysqld killed": async ({ mysqld }) => process.kill(mysqld, "SIGKILL"),
-  "agent killed": async ({ agent }) => process.kill(agent, "SIGKILL"),
-  async frozen({ mysqld, agent, awayMs }) {
-    const thaw = freezeInCgroup([mysqld, agent]);
-    await sleep(awayMs);
+  "mysqld killed": async ({ mysqldPid }) => process.kill(mysqldPid, "SIGKILL"),
+  "agent killed": async ({ agentPid }) => process.kill(agentPid, "SIGKILL"),
+  async frozen({ mysqldPid, agentPid, outageMs }) {
+    const thaw = freezeInCgroup([mysqldPid, agentPid]);
+    await sleep(outageMs);
     thaw();
   },
-  async "link cut"({ site, awayMs }) {
+  async "link cut"({ site, outageMs }) {
     await sites.stopLink(site);
-    await sleep(awayMs);
+    await sleep(outageMs);
     await sites.link(site);
   },
   "controller crashed": async () => undefined,
@@ -66,8 +66,10 @@ beforeAll(async () => {
   await sites.clusters.a.putIntent({ site: sites.getSourceSettings("a") });
   const leader = await sites.leader("a");
   for (const statement of CREATE_COUNTER_STATEMENTS) await leader.sql(statement);
-  const places = ["a", "a", "a", "a", "b", "b", "b", "b"] as const;
-  counter = new CounterWorkload(places.map((place) => ({ place, connect: () => connectAt(place) })));
+  const locations = ["a", "a", "a", "a", "b", "b", "b", "b"] as const;
+  counter = new CounterWorkload(
+    locations.map((location) => ({ location, connect: () => connectAt(location) })),
+  );
 }, 400_000);
 afterAll(async () => {
   await counter?.stop();
@@ -79,10 +81,10 @@ async function settled(): Promise<TestSiteName> {
   for (const cluster of Object.values(sites.clusters))
     await cluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
   let writer: TestSiteName | undefined;
-  const { given } = counter;
-  const before = given.length;
+  const { returnedValues } = counter;
+  const before = returnedValues.length;
   const hasRecovered = async (): Promise<boolean> => {
-    writer = given.length > before + 4 ? given.at(-1)?.place : undefined;
+    writer = returnedValues.length > before + 4 ? returnedValues.at(-1)?.location : undefined;
     return (
       writer !== undefined &&
       (await (await sites.leader(getOtherSite(writer))).status()).site?.isCurrent === true
@@ -96,24 +98,24 @@ const next = createSeededRandom(SEED);
 const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const incidents = Array.from({ length: N }, () => ({
   fault: pick(Object.keys(FAULTS)),
-  of: pick(["writer", "follower"]),
+  victim: pick(["writer", "follower"]),
   // The first three requests are read-only.
-  moment: 6 + Math.floor(next() * (2 * SWITCHOVER_REQUESTS - 6)),
-  awayMs: pick(OUTAGE_DURATIONS_MS),
+  faultPoint: 6 + Math.floor(next() * (2 * SWITCHOVER_REQUESTS - 6)),
+  outageMs: pick(OUTAGE_DURATIONS_MS),
 }));
 
 test.each(incidents)(
   `a site switchover loses no commit (seed ${SEED}): $fault on the $of at fault point $moment for $awayMs ms`,
-  async ({ fault, of, moment, awayMs }) => {
+  async ({ fault, victim, faultPoint, outageMs }) => {
     const from = await settled();
     const to = getOtherSite(from);
-    const site = of === "writer" ? from : to;
+    const site = victim === "writer" ? from : to;
     const leader = await sites.leader(site);
-    const target = { site, awayMs, mysqld: await leader.mysqldPid(), agent: await leader.agentPid() };
+    const target = { site, outageMs, mysqldPid: await leader.mysqldPid(), agentPid: await leader.agentPid() };
     let now = 0;
     const injected: Promise<unknown>[] = [];
     const passFaultPoint = (): void => {
-      if (now++ === moment) injected.push(FAULTS[fault](target));
+      if (now++ === faultPoint) injected.push(FAULTS[fault](target));
       if (injected.length > 0 && fault === "controller crashed") throw new Error("injected controller crash");
     };
     const withFaultInjection = (who: TestSiteName): SitePrimaryClient => ({
@@ -138,13 +140,13 @@ test.each(incidents)(
     await Promise.all(injected);
     const writer = await settled();
     console.log(
-      `${outcome.is}: the ${writer === to ? "new" : "original"} site is writable, ${counter.given.length} commits so far`,
+      `${outcome.kind}: the ${writer === to ? "new" : "original"} site is writable, ${counter.returnedValues.length} commits so far`,
     );
-    const { highest } = counter;
-    expect(counter.givenTwice, "duplicate counter values").toBe(0);
+    const { highestValue } = counter;
+    expect(counter.duplicateCount, "duplicate counter values").toBe(0);
     for (const { instances } of Object.values(sites.clusters))
       for (const instance of instances) {
-        const hasAll = async () => Number((await instance.sql(READ_COUNTER_SQL))[0]?.["n"]) >= highest;
+        const hasAll = async () => Number((await instance.sql(READ_COUNTER_SQL))[0]?.["n"]) >= highestValue;
         await waitUntil(`${instance.host} has every commit`, hasAll);
       }
   },

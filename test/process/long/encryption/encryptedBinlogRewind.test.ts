@@ -23,28 +23,28 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 test("a new pod rewinds an encrypted binary log, keeps the discarded part encrypted and catches up", async () => {
-  const { leader, replica, toFollow } = pair;
+  const { leader, replica, followAction } = pair;
   await leader.sql("INSERT INTO app.t VALUES (100)");
   const clients = [await leader.connect(LAB_SECRETS.app), await leader.connect(LAB_SECRETS.app)];
-  const { answers, done } = await startBlockedCommits(pair, clients);
+  const { results, done } = await startBlockedCommits(pair, clients);
   const from = leader.events.length;
   process.kill(await leader.pid(), "SIGKILL");
-  await leader.exited(from);
+  await leader.waitForExit(from);
   await done;
-  expect(answers).toEqual(["error", "error"]);
+  expect(results).toEqual(["error", "error"]);
   await rm(join(leader.directory, "memory"), { recursive: true });
   await leader.attach();
 
-  const stopped = await replica.run(2, { verb: "stopReceiver" });
+  const stopped = await replica.run(2, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const electedSet = stopped.received;
-  await replica.run(2, { verb: "drain" });
-  await replica.run(2, { verb: "arm", k: 0 });
-  await replica.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await replica.run(2, { verb: "open" });
+  await replica.run(2, { name: "drain" });
+  await replica.run(2, { name: "arm", requiredAcks: 0 });
+  await replica.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await replica.run(2, { name: "open" });
   await replica.sql("INSERT INTO app.t VALUES (200)");
 
-  const rewound = await leader.run(2, { verb: "rewind", electedSet }, MYSQLD_BOOT_TIMEOUT_MS);
+  const rewound = await leader.run(2, { name: "rewind", electedSet }, MYSQLD_BOOT_TIMEOUT_MS);
   expect(rewound).toMatchObject({ type: "rewound", result: "ok" });
   const { errant = "" } = rewound as { errant?: string };
   const discarded = join(leader.directory, "discarded");
@@ -60,9 +60,9 @@ test("a new pod rewinds an encrypted binary log, keeps the discarded part encryp
   expect([kept.length, formatGtidList(kept)]).toEqual([2, errant]);
 
   const leaderUuid = await replica.uuid();
-  await leader.run(2, { ...toFollow, leader: replica.id, leaderUuid, electedSet });
-  const wanted = parseGtidSet(await replica.executed());
-  const hasAll = async () => containsGtidSet(parseGtidSet(await leader.executed()), wanted);
+  await leader.run(2, { ...followAction, leader: replica.id, leaderUuid, electedSet });
+  const wanted = parseGtidSet(await replica.executedGtids());
+  const hasAll = async () => containsGtidSet(parseGtidSet(await leader.executedGtids()), wanted);
   await waitUntil("the former primary to catch up", hasAll);
   expect(await leader.sql("SELECT id FROM app.t ORDER BY id")).toEqual([{ id: 100 }, { id: 200 }]);
   const [one, other] = await readStableChecksums([leader, replica]);

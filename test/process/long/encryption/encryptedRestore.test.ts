@@ -48,8 +48,8 @@ const store = () => ({ kind: "directory", path: join(cluster.directory, "store")
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 212,
-    template: true,
+    subnet: 212,
+    usesCachedData: true,
     members: 2,
     encryptionKey: FIRST_KEY,
   });
@@ -70,11 +70,11 @@ beforeAll(async () => {
     key,
     encryption,
   });
-  expect(await startBackupJobProcess(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
+  expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
   ({ path } = config);
   archive = ArchiverProcess.start({
     directory: join(cluster.directory, "archive"),
-    home: cluster.directory,
+    storeParentDirectory: cluster.directory,
     port: service.port,
     key,
     clusterId: cluster.intent.clusterId,
@@ -113,7 +113,7 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
   const [row] = await chosen.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
   written = [early, later, await write("last")];
   const last = parseGtidSet(await queryExecutedGtidText(chosen));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.reached?.gtids ?? ""), last);
+  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
   expect(await findFilesContainingText(store().path, TEXT)).toEqual([]);
 
@@ -126,16 +126,16 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
     to: { time: String(row?.["at"]) },
     encryption: buildJobEncryptionConfig(cluster, "restore"),
   });
-  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).ended;
+  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
   expect(await findFilesContainingText(data, TEXT)).toEqual([]);
   const clusterId = "7d3c1a52-0000-4000-8000-000000000213";
   const restored = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 213,
-    template: true,
+    subnet: 213,
+    usesCachedData: true,
     members: 1,
-    restored: data,
+    restoredVolume: data,
     clusterId,
     encryptionKey: FIRST_KEY,
   });
@@ -170,7 +170,7 @@ const prepare = () => {
     beside: true,
     encryption,
   });
-  return startBackupJobProcess(cluster.directory, "restore", config).ended;
+  return startBackupJobProcess(cluster.directory, "restore", config).exit;
 };
 
 test("an in-place restore can be reverted after the key was replaced and the old key deleted", async () => {
@@ -207,8 +207,8 @@ test("restores an older backup in place with the previous key, and restarts afte
   await cluster.writeKey({ current: SECOND_KEY });
   await exchange.swap("prepared");
   expect(await exchange.sendRequest({ step: "discard", what: "former" })).toMatchObject({ status: 200 });
-  await chosen.end();
-  await rm(chosen.memory, { recursive: true });
+  await chosen.kill();
+  await rm(chosen.tmpfsDirectory, { recursive: true });
   await chosen.start();
   await cluster.waitForPrimary({ limitMs: LONG_MS });
   for (const instance of cluster.instances)

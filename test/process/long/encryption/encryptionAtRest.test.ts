@@ -27,8 +27,8 @@ let cluster: LoopbackCluster;
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 61,
-    template: true,
+    subnet: 61,
+    usesCachedData: true,
     encryptionKey: FIRST_KEY,
   });
 });
@@ -77,8 +77,8 @@ test("no file on an encrypted data volume contains plain text", async () => {
 
 /** Kills the pod and deletes its in-memory files, keeping the volume. */
 async function killPod(instance: LoopbackInstance): Promise<void> {
-  await instance.end();
-  await rm(instance.memory, { recursive: true });
+  await instance.kill();
+  await rm(instance.tmpfsDirectory, { recursive: true });
 }
 
 test("an encrypted cluster keeps every row and accepts writes after all pods are killed", async () => {
@@ -160,7 +160,7 @@ test("restoring a backup of encrypted data requires the user's key", async () =>
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
   const encryption = buildJobEncryptionConfig(cluster, "backup");
   const config = prepareBackupJobConfig(cluster, source, { store, uid: "11111111", encryption });
-  expect(await startBackupJobProcess(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
+  expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
   const data = join(cluster.directory, "restored");
   const wanted = { store, path: config.path, data, clusterId: cluster.intent.clusterId };
   const without = startBackupJobProcess(
@@ -168,14 +168,14 @@ test("restoring a backup of encrypted data requires the user's key", async () =>
     "restore",
     prepareRestoreJobConfig(cluster, wanted),
   );
-  expect((await without.ended).result).toEqual({
+  expect((await without.exit).result).toEqual({
     error: expect.stringContaining("data is encrypted at rest"),
   });
   const restore = prepareRestoreJobConfig(cluster, {
     ...wanted,
     encryption: buildJobEncryptionConfig(cluster, "restore"),
   });
-  expect(await startBackupJobProcess(cluster.directory, "restore", restore).ended).toMatchObject({ code: 0 });
+  expect(await startBackupJobProcess(cluster.directory, "restore", restore).exit).toMatchObject({ code: 0 });
   expect(await findFilesContainingText(data, TEXT)).toEqual([]);
   expect(await readdir(join(data, "mysql"))).toContain("keyring.sealed");
 });

@@ -28,8 +28,8 @@ test.each([
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
-    net: isGroup ? 0 : 242,
-    template: true,
+    subnet: isGroup ? 0 : 242,
+    usesCachedData: true,
     members,
     programs: await buildReleasedPrograms(RELEASE_0_3_0),
     env: { ...RELAXED_FAILOVER_TIMING.env, ...(isGroup && { [POD_ENV.topology]: "group" }) },

@@ -26,8 +26,8 @@ beforeAll(async () => {
   console.log(`SEED=${seed}`);
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: 211,
-    template: true,
+    subnet: 211,
+    usesCachedData: true,
     encryptionKey: "a key of some length",
   });
   await cluster.waitForPrimary({ limitMs: LONG_MS });
@@ -42,8 +42,8 @@ afterAll(async () => {
 
 /** Simulates node loss: kills the agent and mysqld and deletes the in-memory files. */
 async function killPod(instance: LoopbackInstance): Promise<void> {
-  await instance.end();
-  await rm(instance.memory, { recursive: true, force: true });
+  await instance.kill();
+  await rm(instance.tmpfsDirectory, { recursive: true, force: true });
 }
 
 const readSealedKeyring = ({ directory }: LoopbackInstance): Promise<string> =>

@@ -40,11 +40,11 @@ let service: LoopbackService;
 let login = "";
 let clients: DumpJobConfig["clients"];
 
-async function open(net: number, more: object): Promise<LoopbackCluster> {
+async function open(subnet: number, more: object): Promise<LoopbackCluster> {
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net,
-    template: true,
+    subnet,
+    usesCachedData: true,
     members: 1,
     ...more,
   });
@@ -109,20 +109,20 @@ async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Prom
     clients,
     path: buildBackupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
   };
-  expect(await startBackupJobProcess(cluster.directory, method, config).ended).toMatchObject(done);
+  expect(await startBackupJobProcess(cluster.directory, method, config).exit).toMatchObject(done);
   return config.path;
 }
 
 /** Restores a backup onto a volume with the encryption settings of `to`. */
 async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string) {
-  const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.net}`);
+  const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.subnet}`);
   const config = prepareRestoreJobConfig(to, {
     store: getStore(from),
     path,
     data,
     ...jobKeys(to, "restore"),
   });
-  return { data, ...(await startBackupJobProcess(to.directory, "restore", { ...config, clients }).ended) };
+  return { data, ...(await startBackupJobProcess(to.directory, "restore", { ...config, clients }).exit) };
 }
 
 /** Starts a cluster on the restored data with the encryption settings of `to`. */
@@ -226,9 +226,9 @@ test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async (
     clients,
     sql: [{ title: "ConfigMap sql", folder }],
     encryption: buildJobEncryptionConfig(encrypted, "init"),
-    mysqld: [writeMysqldWrapperScript(encrypted.directory, encrypted.install)],
+    mysqld: [writeMysqldWrapperScript(encrypted.directory, encrypted.mysqlPackage)],
   };
-  expect(await startBackupJobProcess(encrypted.directory, "init", config).ended).toEqual({
+  expect(await startBackupJobProcess(encrypted.directory, "init", config).exit).toEqual({
     code: 0,
     result: {},
   });
@@ -248,13 +248,13 @@ test("a database restored into a running encrypted cluster is encrypted", async 
     login,
     clients,
   };
-  expect(await startBackupJobProcess(encrypted.directory, "databases", config).ended).toMatchObject(done);
+  expect(await startBackupJobProcess(encrypted.directory, "databases", config).exit).toMatchObject(done);
   for (const step of ["take", "accept"]) {
     const ended = await startBackupJobProcess(encrypted.directory, "exchange", {
       step,
       id: "aaaaaaaa",
       login,
-    }).ended;
+    }).exit;
     expect(ended.result).toEqual({ refused: [] });
   }
   await assertEncrypted(await encrypted.waitForPrimary());

@@ -20,11 +20,11 @@ let link: ThrottledRelay;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { stalledMs: STALLED_MS, probeMs: PROBE_MS, fenceMs: 2_000 };
+  const limits = { stallTimeoutMs: STALLED_MS, probeIntervalMs: PROBE_MS, fenceTimeoutMs: 2_000 };
   a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  link = await ThrottledRelay.open({ to: { host: a.host, port: a.port }, from: b.host });
-  lab.detours.set(a.id, link.address);
+  link = await ThrottledRelay.open({ destination: { host: a.host, port: a.port }, sourceAddress: b.host });
+  lab.addressOverrides.set(a.id, link.address);
   await startFirstTerm(a, [b]);
   await a.sql("CREATE TABLE app.big (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(1000))");
   await a.sql("CREATE TABLE app.small (id INT AUTO_INCREMENT PRIMARY KEY)");
@@ -53,7 +53,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   );
   const write = writer.query("INSERT INTO app.small VALUES ()");
   let by: string | undefined;
-  const pollTimer = setInterval(() => (by = a.mysql.snapshot().blocked?.by ?? by), 200);
+  const pollTimer = setInterval(() => (by = a.mysql.snapshot().writesBlocked?.blocker ?? by), 200);
   await Promise.all([load, write]);
   clearInterval(pollTimer);
   const ms = performance.now() - started;
@@ -63,7 +63,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   const expectedPrefix = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas (`;
   expect(by?.startsWith(expectedPrefix), by).toBe(true);
   expect(listEvents("blocked", from)).toHaveLength(1);
-  await waitUntil("nobody waits any more", () => a.mysql.snapshot().blocked === undefined);
+  await waitUntil("nobody waits any more", () => a.mysql.snapshot().writesBlocked === undefined);
   for (const connection of [loader, writer]) connection.destroy();
 });
 
@@ -74,14 +74,14 @@ test("FLUSH TABLES WITH READ LOCK is not a stall, and the status names its holde
   const write = writer.query("INSERT INTO app.small VALUES ()");
   await sleep(3 * STALLED_MS);
   expect(listEvents("stalled", from)).toEqual([]);
-  const { by, since = 0 } = a.mysql.snapshot().blocked ?? {};
-  expect(by).toBe(`the global read lock of connection ${root.threadId} (root from localhost)`);
+  const { blocker, since = 0 } = a.mysql.snapshot().writesBlocked ?? {};
+  expect(blocker).toBe(`the global read lock of connection ${root.threadId} (root from localhost)`);
   expect(Math.abs(Date.now() - 3 * STALLED_MS - since), "error in the reported start time").toBeLessThan(
     2_000,
   );
   await root.query("UNLOCK TABLES");
   await write;
-  await waitUntil("nobody waits any more", () => a.mysql.snapshot().blocked === undefined);
+  await waitUntil("nobody waits any more", () => a.mysql.snapshot().writesBlocked === undefined);
   for (const connection of [root, writer]) connection.destroy();
 });
 
@@ -91,7 +91,7 @@ test("a link failure during a large commit is reported as a stall promptly", asy
   link.bytesPerSecond = 3 * MB;
   const load = loader.query(buildLargeInsert(24)).catch(() => undefined);
   await waitUntil("the commit to start replicating", () =>
-    /MB sent so far/.test(a.mysql.snapshot().blocked?.by ?? ""),
+    /MB sent so far/.test(a.mysql.snapshot().writesBlocked?.blocker ?? ""),
   );
   expect(listEvents("stalled", from)).toEqual([]);
   link.bytesPerSecond = 0;
@@ -138,12 +138,12 @@ test("a switchover does not wait for a long statement to roll back", async () =>
     return Number(row?.["n"]);
   };
   await waitUntil("a large uncommitted change", async () => (await changed()) > 80_000, 60_000);
-  expect((await a.mysql.findLongTransactions())?.what).toMatch(
+  expect((await a.mysql.findLongTransactions())?.description).toMatch(
     /^the transaction of connection \d+ \(app from 127\.0\.0\.1\), running for \d+ s with [\d,]+ rows changed$/,
   );
   const [from, rowsChanged] = [a.events.length, await changed()];
   const started = performance.now();
-  a.mysql.start(1, { verb: "quiesce" });
+  a.mysql.start(1, { name: "quiesce" });
   // The switchover can proceed after either event.
   await waitUntil(
     "mysqld to quiesce or exit",

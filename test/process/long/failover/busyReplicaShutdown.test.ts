@@ -17,10 +17,10 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  wire = await TruncatingRelay.open({ to: a, from: b.host });
-  lab.detours.set(a.id, wire.address);
+  wire = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
+  lab.addressOverrides.set(a.id, wire.address);
   toFollow = await startFirstTerm(a, [b]);
-  await a.run(1, { verb: "setAcks", k: 0 });
+  await a.run(1, { name: "setAcks", requiredAcks: 0 });
   app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v TEXT)");
   await waitForCatchUp();
@@ -31,17 +31,18 @@ afterAll(async () => {
 });
 
 const waitForCatchUp = () =>
-  waitUntil("the replica to catch up", async () => (await b.executed()) === (await a.executed()));
-const waitForRow = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
+  waitUntil("the replica to catch up", async () => (await b.executedGtids()) === (await a.executedGtids()));
+const waitForRow = (description: string, sql: string) =>
+  waitUntil(description, async () => (await b.sql(sql)).length > 0);
 
 async function expectCleanRestart(): Promise<void> {
   const pid = await b.pid();
   await b.mysql.stop({ clean: true, limitMs: 50_000 });
-  const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} exited`));
+  const end = () => b.logLines.find((line) => line.includes(`mysqld ${pid} exited`));
   await waitUntil("mysqld to exit", () => end() !== undefined);
-  expect(end(), b.logged.slice(-80).join("\n")).toContain("code 0");
+  expect(end(), b.logLines.slice(-80).join("\n")).toContain("code 0");
   wire.allow(Infinity);
-  await b.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await b.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await b.run(1, toFollow);
   await waitForCatchUp();
   expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));

@@ -20,7 +20,7 @@ let cluster: LoopbackCluster;
 let processes: TestProcessGroup;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: NET, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: NET, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   processes = new TestProcessGroup(cluster.directory);
   await (
     await waitForWritableCluster(cluster)
@@ -30,7 +30,7 @@ afterEach(() => processes.close());
 afterAll(() => cluster?.close());
 
 async function listReaders(): Promise<string[]> {
-  const slice = await readEndpointSliceFile(cluster.boardDirectory, "replicas");
+  const slice = await readEndpointSliceFile(cluster.publishDirectory, "replicas");
   return slice?.endpoints.map(({ instance }) => instance) ?? [];
 }
 

@@ -20,11 +20,11 @@ let target: ApplicationTestCluster;
 let drivers: DriverSuite;
 
 beforeAll(async () => {
-  drivers = await DriverSuite.of("drivers");
+  drivers = await DriverSuite.create("drivers");
   await drivers.prepare();
   target = await startLoopbackTarget({
     ...RELAXED_FAILOVER_TIMING,
-    net: 173,
+    subnet: 173,
     config: { require_secure_transport: "ON" },
   });
   for (const table of CREATE_DRIVER_TABLES) await target.query(table);
@@ -50,16 +50,16 @@ test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", a
     cluster,
     host: SERVICE,
     port,
-    authority: ca,
+    caBundle: ca,
   })["jdbc-url"];
   const trusting = ["trustStore=/tmp/shop.p12", "trustStorePassword=changeit"];
   const known = trusting.map((one) => `-Djavax.net.ssl.${one}`);
   for (const driver of ["/tmp/mysql.jar", "/tmp/mariadb.jar", "/usr/share/java/mariadb-java-client.jar"]) {
     const program = ["-cp", driver, "/tmp/Address.java"];
-    expect(await drivers.java(["java", ...known, ...program, application, username, password])).toMatch(
+    expect(await drivers.runJdkTool(["java", ...known, ...program, application, username, password])).toMatch(
       /^TLS_/m,
     );
-    expect(await drivers.java(["java", ...program, ofUser ?? ""])).toMatch(/^TLS_/m);
+    expect(await drivers.runJdkTool(["java", ...program, ofUser ?? ""])).toMatch(/^TLS_/m);
   }
 });
 
@@ -67,12 +67,12 @@ test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s"
   await target.waitUntilHealthy();
   await sleep(SETTLE_MS);
   const from = Date.now();
-  const undo = await target.inject(fault);
+  const undo = await target.injectFault(fault);
   await undo();
   await target.waitUntilHealthy();
   await sleep(SETTLE_MS);
-  for (const { name, lines, gaveUp } of drivers.writers) {
-    expect(gaveUp).toBeUndefined();
+  for (const { name, lines, exitError } of drivers.writers) {
+    expect(exitError).toBeUndefined();
     const entries = lines.map(({ at, n = 0 }): WriteLogEntry => ({
       writer: 0,
       seq: n,
@@ -83,8 +83,8 @@ test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s"
     const errors = new Set(
       lines.flatMap(({ at, error }) => (at >= from && error !== undefined ? [error] : [])),
     );
-    console.log(`${fault}, ${name}: ${silence?.ms} ms; ${[...errors].join("; ")}`);
-    expect(silence?.ms, name).toBeLessThan(MAX_STALL_MS);
+    console.log(`${fault}, ${name}: ${silence?.durationMs} ms; ${[...errors].join("; ")}`);
+    expect(silence?.durationMs, name).toBeLessThan(MAX_STALL_MS);
   }
 });
 
@@ -92,5 +92,5 @@ test("every row acknowledged to a driver exists and was written over TLS", async
   drivers.stop();
   expect(await target.query("SELECT @@require_secure_transport only")).toEqual([{ only: 1 }]);
   const there = new Set((await target.query(SELECT_DRIVER_ROWS)).map(({ id }) => String(id)));
-  expect(drivers.acknowledged().filter((row) => !there.has(row))).toEqual([]);
+  expect(drivers.listAcknowledgedRows().filter((row) => !there.has(row))).toEqual([]);
 });

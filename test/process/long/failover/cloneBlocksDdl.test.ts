@@ -26,7 +26,7 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   pair = await startSemiSyncPair(lab);
   recipient = await (await lab.member(3)).fromTemplate();
-  await recipient.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await recipient.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   await recipient.sql("SET GLOBAL super_read_only=OFF, GLOBAL clone_max_concurrency=1");
   await createWideTable(pair.leader);
 }, 300_000);
@@ -44,7 +44,10 @@ async function waitForStage(stage: string): Promise<void> {
 
 /** Starts a clone as a backup does, and slows it down once it is copying changed pages. */
 async function startCloneInPageStage(donor: LabMember): Promise<void> {
-  const relay = await ThrottledRelay.open({ to: lab.address(donor.id), from: recipient.host });
+  const relay = await ThrottledRelay.open({
+    destination: lab.address(donor.id),
+    sourceAddress: recipient.host,
+  });
   const { host, port } = relay.address;
   const { username, password } = getReplicationAccount(LAB_SECRETS);
   const target = join(lab.directory, `copy${(clones += 1)}`);
@@ -65,7 +68,7 @@ async function startCloneInPageStage(donor: LabMember): Promise<void> {
   await writer.query("SET binlog_row_image=MINIMAL");
   await writer.query("UPDATE app.wide SET n = n + 1");
   writer.destroy();
-  await donor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await pair.leader.executed()}')`);
+  await donor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await pair.leader.executedGtids()}')`);
   await donor.sql("FLUSH TABLES app.wide FOR EXPORT");
   relay.bytesPerSecond = 32 * MIB;
   await waitForStage("PAGE COPY");
@@ -82,11 +85,11 @@ async function startBlockedDdl(donor: LabMember): Promise<void> {
 }
 
 test("a clone survives an election during which no DDL runs", async () => {
-  const { replica, toFollow } = pair;
+  const { replica, followAction } = pair;
   await startCloneInPageStage(replica);
-  await replica.run(1, { verb: "stopReceiver" });
-  await replica.run(1, { verb: "drain" });
-  await replica.run(1, toFollow);
+  await replica.run(1, { name: "stopReceiver" });
+  await replica.run(1, { name: "drain" });
+  await replica.run(1, followAction);
   expect(await listCloneSessions(replica)).not.toEqual([]);
 });
 
@@ -94,18 +97,18 @@ test("an elected replica applies DDL that was waiting for a clone", async () => 
   const { leader, replica } = pair;
   await startCloneInPageStage(replica);
   await startBlockedDdl(replica);
-  await replica.run(1, { verb: "stopReceiver" });
-  await replica.run(1, { verb: "drain" }, ACTION_TIMEOUT_MS);
-  expect(await replica.executed()).toBe(await leader.executed());
+  await replica.run(1, { name: "stopReceiver" });
+  await replica.run(1, { name: "drain" }, ACTION_TIMEOUT_MS);
+  expect(await replica.executedGtids()).toBe(await leader.executedGtids());
 });
 
 test("a replica follows the new primary although its applier was waiting for a clone", async () => {
-  const { replica, toFollow } = pair;
-  await replica.run(1, toFollow);
+  const { replica, followAction } = pair;
+  await replica.run(1, followAction);
   await startCloneInPageStage(replica);
   await startBlockedDdl(replica);
-  await replica.run(1, { verb: "stopReceiver" });
-  expect(await replica.run(1, toFollow, ACTION_TIMEOUT_MS)).toMatchObject({ type: "followed" });
+  await replica.run(1, { name: "stopReceiver" });
+  expect(await replica.run(1, followAction, ACTION_TIMEOUT_MS)).toMatchObject({ type: "followed" });
 });
 
 test("a switchover between clusters does not wait for a clone that blocks the last transaction", async () => {
@@ -113,7 +116,7 @@ test("a switchover between clusters does not wait for a clone that blocks the la
   await startCloneInPageStage(leader);
   await startBlockedDdl(leader);
   const uuid = await leader.uuid();
-  const gtids = `${uuid}:${getLastGtidNumber(parseGtidSet(await leader.executed()), uuid) + 1}`;
+  const gtids = `${uuid}:${getLastGtidNumber(parseGtidSet(await leader.executedGtids()), uuid) + 1}`;
   await leader.mysql.handleSiteRequest({ do: "await", gtids, forMs: ACTION_TIMEOUT_MS });
   expect(await leader.sql(`SELECT GTID_SUBSET('${gtids}', @@gtid_executed) done`)).toEqual([{ done: 1 }]);
 });
@@ -122,5 +125,5 @@ test("a primary whose DDL waits for a clone is quiesced for a switchover without
   const { leader } = pair;
   await startCloneInPageStage(leader);
   await startBlockedDdl(leader);
-  expect(await leader.run(1, { verb: "quiesce" }, ACTION_TIMEOUT_MS)).toMatchObject({ type: "quiesced" });
+  expect(await leader.run(1, { name: "quiesce" }, ACTION_TIMEOUT_MS)).toMatchObject({ type: "quiesced" });
 });

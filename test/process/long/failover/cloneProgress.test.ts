@@ -15,12 +15,12 @@ let clone: MysqldAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const { replica, toFollow } = await startSemiSyncPair(lab);
-  clone = { ...toFollow, verb: "clone", donor: replica.id };
+  const { replica, followAction } = await startSemiSyncPair(lab);
+  clone = { ...followAction, name: "clone", donor: replica.id };
   member = await (await lab.member(3, { limits: { cloneStallMs: 3_000 } })).fromTemplate();
-  await member.run(1, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  relay = await ThrottledRelay.open({ to: lab.address(replica.id), from: member.host });
-  lab.detours.set(replica.id, relay.address);
+  await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  relay = await ThrottledRelay.open({ destination: lab.address(replica.id), sourceAddress: member.host });
+  lab.addressOverrides.set(replica.id, relay.address);
 }, 300_000);
 afterAll(async () => {
   relay.close();

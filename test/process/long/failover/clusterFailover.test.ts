@@ -57,11 +57,11 @@ test("I1: killing the primary's mysqld under write load loses no acknowledged co
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
-  const { outage, writers } = await runFaultUnderWrites(cluster, "sigkill", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "sigkill", async () => {
     process.kill(pid, "SIGKILL");
     await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
   });
-  console.log(`mysqld SIGKILL: last OK -> first OK ${outage} ms`);
+  console.log(`mysqld SIGKILL: last OK -> first OK ${outageMs} ms`);
   const next = await cluster.waitForPrimary({ above: term });
   expect(await checkDataIntegrity(cluster, next, writers)).toEqual(NO_DATA_LOSS);
   const record = await waitForFailoverRecord(primary, term);
@@ -73,7 +73,7 @@ test("I7: killing the primary's agent fences its mysqld and fails over without d
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const agent = await primary.agentPid();
-  const { outage, writers } = await runFaultUnderWrites(cluster, "leader-agent", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "leader-agent", async () => {
     process.kill(agent, "SIGKILL");
     await waitUntil("a newer term", async () => {
       const terms = await Promise.all(
@@ -87,7 +87,7 @@ test("I7: killing the primary's agent fences its mysqld and fails over without d
       return Math.max(...terms) > term;
     });
   });
-  console.log(`primary's agent killed: last OK -> first OK ${outage} ms`);
+  console.log(`primary's agent killed: last OK -> first OK ${outageMs} ms`);
   const next = await cluster.waitForPrimary({ above: term });
   expect(await checkDataIntegrity(cluster, next, writers)).toEqual(NO_DATA_LOSS);
 });
@@ -95,11 +95,11 @@ test("I7: killing the primary's agent fences its mysqld and fails over without d
 test("SIGTERM to the primary's pod triggers a switchover, and the pod rejoins as a replica", async () => {
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
-  const { outage, writers } = await runFaultUnderWrites(cluster, "sigterm", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "sigterm", async () => {
     await primary.terminate();
     await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
   });
-  console.log(`SIGTERM of the pod: last OK -> first OK ${outage} ms`);
+  console.log(`SIGTERM of the pod: last OK -> first OK ${outageMs} ms`);
   expect(await waitForFailoverRecord(primary, term)).toMatchObject({ reason: "transfer" });
   await primary.start();
   await waitUntil("a replica again", async () => {

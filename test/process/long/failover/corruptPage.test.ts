@@ -23,7 +23,7 @@ const config = { innodb_buffer_pool_load_at_startup: "OFF", innodb_print_all_dea
 const OBSERVATION_MS = 3_000;
 
 const startCluster = (members: number): Promise<LoopbackCluster> =>
-  startWritableCluster({ net: 92, members, config, ...RELAXED_FAILOVER_TIMING });
+  startWritableCluster({ subnet: 92, members, config, ...RELAXED_FAILOVER_TIMING });
 const getDatadir = ({ directory }: LoopbackInstance): string => join(directory, "data/mysql");
 
 async function createTable(cluster: LoopbackCluster): Promise<void> {
@@ -93,7 +93,7 @@ test("a sole primary that crashes on a corrupt page keeps serving, remembers the
   await cluster.waitForPrimary({ above: term });
   await waitForCorruption(primary);
   const { corruption } = await primary.status();
-  await primary.end();
+  await primary.kill();
   await primary.start();
   await cluster.waitForPrimary();
   expect((await primary.status()).corruption).toEqual(corruption);
@@ -106,7 +106,7 @@ test("a sole primary that crashes on a corrupt page keeps serving, remembers the
 
 test("neither a statement that imitates InnoDB in a deadlock report nor a repaired torn page counts as corruption", async () => {
   const cluster = await startCluster(1);
-  const { primary, term, mysqld } = await waitForRoles(cluster);
+  const { primary, term, mysqldPid } = await waitForRoles(cluster);
   await createTable(cluster);
   const space = await readSpaceId(primary);
   const forged = [DAMAGED_PAGE, 4_000_000].map(
@@ -115,7 +115,7 @@ test("neither a statement that imitates InnoDB in a deadlock report nor a repair
   );
   await provokeDeadlock(primary, `\n${forged.join("\n")}\n`);
   await waitUntil("the deadlock report", () => readFileSync(primary.logFile, "utf8").includes("=4000000"));
-  process.kill(mysqld, "SIGKILL");
+  process.kill(mysqldPid, "SIGKILL");
   await cluster.waitForPrimary({ above: term });
   expect((await primary.status()).lastEnd?.errors).toEqual(expect.arrayContaining(forged));
   await sleep(OBSERVATION_MS);
@@ -125,7 +125,7 @@ test("neither a statement that imitates InnoDB in a deadlock report nor a repair
   // The flush leaves a copy of the page in the doublewrite buffer.
   await primary.sql(`UPDATE ${TABLE} SET payload = REPEAT('z', 1000)`);
   await primary.sql(`FLUSH TABLES ${TABLE} FOR EXPORT`);
-  await primary.end();
+  await primary.kill();
   await damagePage(getDatadir(primary), TABLE);
   await primary.start();
   await cluster.waitForPrimary();
@@ -156,7 +156,7 @@ test("a corrupt primary hands over if failover is automatic, rejects clients, lo
   expect(refusal.body).toContain(`${victim.name} has corrupt data`);
 
   const { term: later } = await successor.status();
-  await successor.end();
+  await successor.kill();
   const survivor = await cluster.waitForPrimary({ above: later, ready: 1 });
   expect([survivor.name, (await survivor.status()).term]).toEqual([
     cluster.instances.find((one) => one !== victim && one !== successor)?.name,
@@ -166,7 +166,7 @@ test("a corrupt primary hands over if failover is automatic, rejects clients, lo
   await cluster.waitForPrimary({ ready: 2 });
 
   // Purged binary logs make the member clone over its data.
-  await victim.end();
+  await victim.kill();
   await survivor.sql("CREATE TABLE app.missed (id INT PRIMARY KEY)");
   await waitUntil("the clone", async () => {
     await survivor.sql("FLUSH BINARY LOGS");

@@ -17,7 +17,12 @@ let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
 
 async function startCluster(members: number): Promise<LoopbackInstance> {
-  cluster = await LoopbackCluster.start({ net: 31, template: true, members, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 31,
+    usesCachedData: true,
+    members,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);

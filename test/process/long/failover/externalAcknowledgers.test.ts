@@ -124,7 +124,7 @@ async function waitUntilAccepted(client: BinlogClient): Promise<void> {
     const { requestedAtMs = Infinity, endedAtMs } = client.streams.at(-1) ?? {};
     return endedAtMs === undefined && performance.now() - requestedAtMs > 2_500;
   });
-  const events = () => client.streams.at(-1)?.events ?? 0;
+  const events = () => client.streams.at(-1)?.eventCount ?? 0;
   const before = events();
   await insert();
   await waitUntil("the CDC client receives a commit", () => events() > before);
@@ -134,8 +134,8 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
   beforeAll(async () => {
     cluster = await LoopbackCluster.start({
       ...RELAXED_FAILOVER_TIMING,
-      net: 140,
-      template: true,
+      subnet: 140,
+      usesCachedData: true,
       programs: await buildReleasedPrograms(RELEASE_0_3_0),
       config: { performance_schema: performanceSchema },
     });
@@ -271,7 +271,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     process.kill(agent, "SIGSTOP");
     const cdc = connectClient({ user: "together", semiSync: false });
     const replica = connectClient({ user: "together", semiSync: true });
-    const bothStream = () => [cdc, replica].every(({ streams }) => (streams[0]?.events ?? 0) > 0);
+    const bothStream = () => [cdc, replica].every(({ streams }) => (streams[0]?.eventCount ?? 0) > 0);
     await waitUntil("both clients stream", bothStream).finally(() => process.kill(agent, "SIGCONT"));
     await waitUntil("the account is reported", async () => (await reportedUsers()).includes("together"));
     await waitUntil("the replica is disconnected", () => replica.streams.at(-1)?.endedAtMs !== undefined);

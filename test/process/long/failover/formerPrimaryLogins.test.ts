@@ -16,7 +16,7 @@ import { sleep, waitUntil } from "../../../kit/waits";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 172, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 172, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
 }, 300_000);
 afterAll(() => cluster.close());
@@ -44,18 +44,18 @@ test("a former primary rejects logins for five seconds while clients keep arrivi
   const former = await cluster.waitForPrimary();
   await waitUntil("the application writes", async () => (await probeLogin(former)) === "writes");
   await requestSwitchover(former);
-  const seen: { readonly at: number; readonly what: string }[] = [];
+  const probes: { readonly at: number; readonly outcome: string }[] = [];
   const from = performance.now();
-  while (seen.at(-1)?.what !== "reads only" && performance.now() - from < 60_000) {
+  while (probes.at(-1)?.outcome !== "reads only" && performance.now() - from < 60_000) {
     const at = performance.now() - from;
-    seen.push({ at, what: await probeLogin(former) });
+    probes.push({ at, outcome: await probeLogin(former) });
     await sleep(20);
   }
-  const last = seen.at(-1);
-  expect(last?.what).toBe("reads only");
-  const wrote = seen.findLast(({ what }) => what === "writes")?.at ?? 0;
+  const last = probes.at(-1);
+  expect(last?.outcome).toBe("reads only");
+  const wrote = probes.findLast(({ outcome }) => outcome === "writes")?.at ?? 0;
   expect((last?.at ?? 0) - wrote).toBeGreaterThan(4_500);
-  expect(seen.filter(({ what }) => what === "ER_SERVER_OFFLINE_MODE").length).toBeGreaterThan(0);
+  expect(probes.filter(({ outcome }) => outcome === "ER_SERVER_OFFLINE_MODE").length).toBeGreaterThan(0);
   await cluster.waitForPrimary(); // Ready again: it serves reads.
 });
 

@@ -49,12 +49,12 @@ testInNamespace(
     await primary.sql("CREATE DATABASE blocked");
 
     await donor.sql("SET GLOBAL group_replication_member_weight=100");
-    await primary.end();
+    await primary.kill();
     await waitUntil("the new primary", async () => (await donor.status()).phase.includes("open for writes"));
     expect(await donor.sql("SHOW DATABASES LIKE 'blocked'")).toHaveLength(1);
     await waitUntil("the interruption", () => JSON.stringify(job.lines()).includes("interrupted by"), 10_000);
     job.child.kill("SIGTERM");
-    await job.ended;
+    await job.exit;
 
     for (const member of others) {
       await member.sql("FLUSH BINARY LOGS");

@@ -122,7 +122,7 @@ testInNamespace("an encrypted group survives a lost primary, a clone and a total
   // Each member rotates its master keys when it starts, and must still read its earlier logs.
   const rotation = new Date().toISOString();
   await cluster.putIntent({ keyRotation: rotation });
-  await Promise.all(cluster.instances.map((one) => one.end()));
+  await Promise.all(cluster.instances.map((one) => one.kill()));
   await Promise.all(cluster.instances.map((one) => one.start()));
   await expectEncrypted(3);
   for (const one of cluster.instances) expect((await one.status()).keyring).toMatchObject({ rotation });
@@ -138,7 +138,7 @@ testInNamespace(
     await cluster.writeConfig({ ...GROUP_TEST_CONFIG, ...NEWEST.config });
     const upgrade = async (instance: LoopbackInstance): Promise<void> => {
       await instance.terminate();
-      instance.mysqld = NEWEST.command;
+      instance.mysqldCommand = NEWEST.command;
       await instance.start();
       await runAsApplication(await cluster.waitForPrimary({ limitMs: 180_000 }), INSERT_NOTE);
     };

@@ -7,8 +7,11 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 
-const waitForStatus = (what: string, instance: LoopbackInstance, check: (status: MemberStatus) => boolean) =>
-  waitUntil(`${what} on ${instance.name}`, async () => check(await instance.status()));
+const waitForStatus = (
+  description: string,
+  instance: LoopbackInstance,
+  check: (status: MemberStatus) => boolean,
+) => waitUntil(`${description} on ${instance.name}`, async () => check(await instance.status()));
 
 const readMetrics = async ({ host }: LoopbackInstance): Promise<string> =>
   (await fetch(`http://${host}:${LOOPBACK_PORTS.health}/metrics`)).text();
@@ -39,7 +42,11 @@ async function checkProbes(cluster: LoopbackCluster): Promise<void> {
 }
 
 test("the probes report latencies and errors, and the write probe follows the primary", async () => {
-  const cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, net: 183, template: true });
+  const cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    subnet: 183,
+    usesCachedData: true,
+  });
   onTestFinished(() => cluster.close());
   await checkProbes(cluster);
 });

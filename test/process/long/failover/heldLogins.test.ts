@@ -17,7 +17,7 @@ const releases: (() => void)[] = [];
 const releaseAll = () => releases.splice(0).forEach((release) => release());
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 174, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 174, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   await createWriterTable(cluster);
 }, 300_000);
@@ -46,7 +46,7 @@ async function blockReadOnly({ directory }: LoopbackInstance): Promise<void> {
 /** Starts a switchover in which the primary cannot become read-only, and connects a client to the target. */
 async function startBlockedSwitchover(
   runQuery = runFirstStatement,
-): Promise<{ successor: LoopbackInstance; first: Promise<string> }> {
+): Promise<{ successor: LoopbackInstance; firstStatement: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
     const leader = await cluster.waitForPrimary();
     const successor = cluster.instances.find((one) => one !== leader) as LoopbackInstance;
@@ -58,7 +58,7 @@ async function startBlockedSwitchover(
         ([row]) => row?.["held"] === 1,
         () => false,
       );
-      if (isHeld) return { successor, first: runQuery(await connectAsApplication(successor.host)) };
+      if (isHeld) return { successor, firstStatement: runQuery(await connectAsApplication(successor.host)) };
     }
     // On a busy machine the replicas may be repointed too slowly.
     releaseAll();
@@ -68,9 +68,9 @@ async function startBlockedSwitchover(
 }
 
 test("a client held during a switchover runs its first statement on a writable primary", async () => {
-  const { successor, first } = await startBlockedSwitchover();
+  const { successor, firstStatement } = await startBlockedSwitchover();
   releaseAll();
-  expect(await first).toBe("writes");
+  expect(await firstStatement).toBe("writes");
   expect(await cluster.waitForPrimary()).toBe(successor);
   expect(await readInitConnect(successor)).toBe("");
   const applier = async () => (await successor.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
@@ -81,7 +81,7 @@ test("a client held during a switchover is subject to max_binlog_cache_size", as
   await cluster.putIntent({ onlineConfig: { max_binlog_cache_size: String(2 ** 20) } });
   const maker = await connectAsApplication((await cluster.waitForPrimary()).host);
   await maker.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => maker.destroy());
-  const { first } = await startBlockedSwitchover(async (connection) => {
+  const { firstStatement } = await startBlockedSwitchover(async (connection) => {
     const insert = (rows: number) =>
       connection.query(`INSERT INTO app.large VALUES ${Array(rows).fill("(REPEAT('x', 7000))").join()}`);
     await insert(1);
@@ -93,17 +93,17 @@ test("a client held during a switchover is subject to max_binlog_cache_size", as
       .finally(() => connection.destroy());
   });
   releaseAll();
-  expect(await first).toBe("error 1197");
+  expect(await firstStatement).toBe("error 1197");
 });
 
 test.each(["SIGKILL", "SIGSTOP"])(
   "held clients are disconnected when the target's agent receives %s",
   async (signal) => {
-    const { successor, first } = await startBlockedSwitchover();
+    const { successor, firstStatement } = await startBlockedSwitchover();
     const agent = await successor.agentPid();
     process.kill(agent, signal);
     if (signal === "SIGSTOP") releases.push(() => process.kill(agent, "SIGCONT"));
-    expect(await first).toBe("cut off");
+    expect(await firstStatement).toBe("cut off");
     releaseAll();
     await cluster.waitForPrimary();
     await waitUntil(

@@ -16,7 +16,7 @@ testInNamespace(
     const cluster = await startWritableCluster(await createMemberNetworks());
     const lag = await makeReplicasLag(cluster);
     await setLinkDown(getInstanceLink(lag.primary));
-    await lag.primary.end();
+    await lag.primary.kill();
     await expectHandOverToReplica(cluster, lag);
     await setLinkUp(getInstanceLink(lag.primary));
     await lag.primary.start();
@@ -31,8 +31,8 @@ for (const victim of ["mysqld", "pod"])
       const cluster = await startWritableCluster(await createMemberNetworks());
       const lag = await makeReplicasLag(cluster);
       const earlier = (await cluster.events()).length;
-      if (victim === "pod") await lag.primary.end();
-      else process.kill(lag.mysqld, "SIGKILL");
+      if (victim === "pod") await lag.primary.kill();
+      else process.kill(lag.mysqldPid, "SIGKILL");
       const leader = await waitForLaggingLeader(lag);
       if (victim === "pod") await lag.primary.start();
       await waitForHandOver(cluster, leader, lag.primary);

@@ -14,7 +14,7 @@ import {
 let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 22, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 22, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -27,14 +27,14 @@ test("killing a replica's agent causes neither an election nor a mysqld restart"
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
   const [mysqld, agent] = [await replica.mysqldPid(), await replica.agentPid()];
-  const { outage, writers } = await runFaultUnderWrites(cluster, "follower-agent", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "follower-agent", async () => {
     process.kill(agent, "SIGKILL");
     await waitUntil("a new agent", async () => {
       const pid = await replica.agentPid().catch(() => agent);
       return pid !== agent;
     });
   });
-  console.log(`follower's agent killed: longest pause ${outage} ms`);
+  console.log(`follower's agent killed: longest pause ${outageMs} ms`);
   const same = await cluster.waitForPrimary();
   expect([same.name, (await same.status()).term]).toEqual([primary.name, term]);
   expect(await replica.mysqldPid()).toBe(mysqld);
@@ -59,7 +59,7 @@ test("POST /v1/transfer switches over to the requested instance", async () => {
   const target = cluster.instances.find((each) => each !== primary);
   if (!target) throw new Error("no target");
   expect((await target.requestAgent("POST", "/v1/transfer", { reason: "test" })).status).toBe(409);
-  const { outage, writers } = await runFaultUnderWrites(cluster, "transfer", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "transfer", async () => {
     const reply = await primary.requestAgent("POST", "/v1/transfer", { to: target.name, reason: "test" });
     expect(JSON.parse(reply.body)).toEqual({ accepted: true, term });
     await waitUntil(
@@ -67,7 +67,7 @@ test("POST /v1/transfer switches over to the requested instance", async () => {
       async () => (await cluster.endpoint())?.instance === target.name,
     );
   });
-  console.log(`transfer: last OK -> first OK ${outage} ms`);
+  console.log(`transfer: last OK -> first OK ${outageMs} ms`);
   const next = await cluster.waitForPrimary({ above: term });
   const expectedEvent = `SwitchedOver: ${target.name} took over as primary in term ${term + 1}`;
   expect((await cluster.events()).filter((event) => event.startsWith(expectedEvent))).toHaveLength(1);

@@ -30,13 +30,18 @@ const env: Record<string, string> = {
 };
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 47, template: true, ...RELAXED_FAILOVER_TIMING, env });
+  cluster = await LoopbackCluster.start({
+    subnet: 47,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+    env,
+  });
   await settled();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
 });
 afterAll(async () => {
-  await Promise.all(cluster.instances.map((instance) => instance.end()));
+  await Promise.all(cluster.instances.map((instance) => instance.kill()));
   await volume?.close();
   await cluster.close();
 });
@@ -134,7 +139,7 @@ test("a replica loses no data in a power cut once its shutdown has started", asy
     await sleep(1_000);
     await stopSlowly(instance);
     await volume?.cutPower();
-    await instance.end();
+    await instance.kill();
   });
   await volume.remount();
   expect(await readHostState(instance)).toMatchObject({ relaxed: false });
@@ -167,8 +172,8 @@ test("SIGTERM to all of a replica's processes shuts mysqld down cleanly and need
 test("SIGTERM to all of the primary's processes fails over without data loss or a clone", async () => {
   const primary = await settled();
   const { term } = await primary.status();
-  const { outage, writers } = await runFaultUnderWrites(cluster, "primary", () => signalAll(primary));
-  console.log(`SIGTERM to all of the primary's processes: longest pause ${outage} ms`);
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "primary", () => signalAll(primary));
+  console.log(`SIGTERM to all of the primary's processes: longest pause ${outageMs} ms`);
   const next = await settled({ above: term, ready: 2 });
   expect(next.name).not.toBe(primary.name);
   await expectRejoinWithoutClone(primary, writers);

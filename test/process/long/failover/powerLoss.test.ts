@@ -24,8 +24,8 @@ let volume: Ext4Volume;
 let datadir: string;
 
 beforeAll(async () => {
-  const data = IS_ENCRYPTED ? { encryptionKey: "k".repeat(44) } : { template: true };
-  cluster = await LoopbackCluster.start({ net: 168, ...data, ...RELAXED_FAILOVER_TIMING });
+  const data = IS_ENCRYPTED ? { encryptionKey: "k".repeat(44) } : { usesCachedData: true };
+  cluster = await LoopbackCluster.start({ subnet: 168, ...data, ...RELAXED_FAILOVER_TIMING });
   primary = await cluster.waitForPrimary({ limitMs: 200_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -40,7 +40,7 @@ afterEach(async ({ task }) => {
   if (task.result?.state === "fail") console.log((await cluster.logTails(15))[replica.ordinal]);
 });
 afterAll(async () => {
-  await Promise.all(cluster.instances.map((instance) => instance.end()));
+  await Promise.all(cluster.instances.map((instance) => instance.kill()));
   await volume.close();
   await cluster.close();
 });
@@ -61,7 +61,7 @@ async function flushRedoLog(): Promise<void> {
 }
 
 async function cutPower({ flushesBinlog = false, reboots = true, durable = {} } = {}): Promise<void> {
-  await replica.end();
+  await replica.kill();
   if (flushesBinlog)
     for (const name of await readdir(datadir))
       if (name.startsWith("binlog.")) await fsyncPath(join(datadir, name));
@@ -196,16 +196,20 @@ test("a replica with a prepared XA transaction is cloned, and can then commit it
 });
 
 test.each([
-  { name: "a missing database directory", damage: () => rmdir(join(datadir, "later")), says: "directories" },
+  {
+    name: "a missing database directory",
+    damage: () => rmdir(join(datadir, "later")),
+    expectedMessage: "directories",
+  },
   {
     name: "a missing tablespace",
     damage: () => rm(join(datadir, "app/later.ibd")),
-    says: "InnoDB reported errors",
+    expectedMessage: "InnoDB reported errors",
   },
-])("a replica with $name is cloned", async ({ damage, says }) => {
+])("a replica with $name is cloned", async ({ damage, expectedMessage }) => {
   await cutPower();
   await damage();
-  expect(await rejoin(2)).toEqual([expect.stringContaining(says), CLONED]);
+  expect(await rejoin(2)).toEqual([expect.stringContaining(expectedMessage), CLONED]);
   expect(await replica.sql("SELECT id FROM app.later")).toEqual([{ id: 7 }]);
   expect(await readdir(datadir)).toContain("later");
 });

@@ -10,7 +10,7 @@ import { waitUntil } from "../../../kit/waits";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 21, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 21, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
 });
 afterAll(() => cluster.close());
 

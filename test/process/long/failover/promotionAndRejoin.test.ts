@@ -33,7 +33,7 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   a = await (await lab.member(1)).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  c = await (await lab.member(3, { limits: { replayTransactions: 5 } })).fromTemplate();
+  c = await (await lab.member(3, { limits: { maxReplayTransactions: 5 } })).fromTemplate();
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -49,9 +49,9 @@ async function promote({ leader, followers, term, electedSet }: Promotion): Prom
   const started = performance.now();
   const lap = (name: string): void =>
     void (phases[`${term} ${name}`] = Math.round(performance.now() - started));
-  await leader.run(term, { verb: "drain" });
+  await leader.run(term, { name: "drain" });
   lap("drained");
-  await leader.run(term, { verb: "arm", k: 1 });
+  await leader.run(term, { name: "arm", requiredAcks: 1 });
   const verb = await buildFollowAction(leader, electedSet);
   await Promise.all(
     followers.map(async (follower) =>
@@ -59,11 +59,11 @@ async function promote({ leader, followers, term, electedSet }: Promotion): Prom
     ),
   );
   lap("followed");
-  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   lap("barrier");
-  await leader.mysql.watchdog(true);
-  leader.mysql.beat(performance.now() + 600_000);
-  await leader.run(term, { verb: "open" });
+  await leader.mysql.setWatchdogArmed(true);
+  leader.mysql.renewLease(performance.now() + 600_000);
+  await leader.run(term, { name: "open" });
   lap("open");
 }
 
@@ -76,22 +76,22 @@ const describeElection = async (leader: LabMember, electedSet: GtidText): Promis
   markers: "",
 });
 const buildFollowAction = async (leader: LabMember, electedSet: GtidText): Promise<MysqldAction> => ({
-  verb: "follow",
+  name: "follow",
   ...(await describeElection(leader, electedSet)),
   acknowledge: true,
 });
 
 async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promise<void> {
-  const wanted = parseGtidSet(await leader.executed());
+  const wanted = parseGtidSet(await leader.executedGtids());
   for (const follower of followers)
     await waitUntil(`${follower.id} to catch up`, async () =>
-      containsGtidSet(parseGtidSet(await follower.executed()), wanted),
+      containsGtidSet(parseGtidSet(await follower.executedGtids()), wanted),
     );
 }
 
 test("three empty members start fenced and without GTIDs", async () => {
   const boots = await Promise.all(
-    [a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+    [a, b, c].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
   );
   for (const ready of boots) expect(ready).toMatchObject({ type: "mysqldReady", received: "" });
   const row = (
@@ -104,7 +104,7 @@ test("three empty members start fenced and without GTIDs", async () => {
 
 test("the first primary commits its barrier, accepts writes and replicates the built-in accounts", async () => {
   await promote({ leader: a, followers: [b, c], term: 1, electedSet: "" });
-  expect(parseGtidSet(await a.executed()).get(LAB_CLUSTER_ID)).toEqual([[1, 1]]);
+  expect(parseGtidSet(await a.executedGtids()).get(LAB_CLUSTER_ID)).toEqual([[1, 1]]);
   await waitForBuiltInAccounts(a);
   await waitUntil("the application's account", async () => {
     const rows = await c.sql("SELECT 1 FROM mysql.user WHERE user = 'app'");
@@ -123,29 +123,29 @@ test("the first primary commits its barrier, accepts writes and replicates the b
 });
 
 test("a barrier transaction is never attempted twice in one term", async () => {
-  const end = await a.tryRun(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  const end = await a.tryRun(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   expect(end).toMatchObject({ type: "failed", reason: expect.stringMatching(/has already been executed/) });
   // The session must not be left with a foreign GTID.
   expect(
-    await a.run(1, { verb: "mark", to: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` }),
+    await a.run(1, { name: "mark", forMember: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` }),
   ).toMatchObject({ type: "marked" });
 });
 
 test("a replica that has caught up contains the marker transaction", async () => {
   const marked = await a.run(1, {
-    verb: "mark",
-    to: b.id,
+    name: "mark",
+    forMember: b.id,
     marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000002`,
   });
   if (marked.type !== "marked") throw new Error("no marker");
   expect(marked.marker).toMatch(/^[0-9a-f-]{36}:\d+$/);
   await waitForCatchUp(a, [b]);
-  expect(containsGtidSet(parseGtidSet(await b.executed()), parseGtidSet(marked.marker))).toBe(true);
+  expect(containsGtidSet(parseGtidSet(await b.executedGtids()), parseGtidSet(marked.marker))).toBe(true);
 });
 
 test("I1, I2: after a crash with waiting commits, the new primary has exactly the acknowledged transactions", async () => {
   // Both receivers stop, as they do before voting, so later commits are not acknowledged.
-  await Promise.all([b, c].map((member) => member.run(2, { verb: "stopReceiver" })));
+  await Promise.all([b, c].map((member) => member.run(2, { name: "stopReceiver" })));
   const app = await a.connect(LAB_SECRETS.app);
   let answer = "none";
   const hanging = app.query("INSERT INTO app.t VALUES (666, 'tail')").then(
@@ -157,11 +157,11 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
   );
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
-  await a.exited(from);
+  await a.waitForExit(from);
   await hanging;
   expect(answer).toBe("error");
 
-  const stopped = await b.run(2, { verb: "stopReceiver" });
+  const stopped = await b.run(2, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   await promote({ leader: b, followers: [c], term: 2, electedSet: stopped.received });
   const writer = await b.connect(LAB_SECRETS.app);
@@ -172,9 +172,9 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
 });
 
 test("the former primary discards and reports unacknowledged transactions, then replicates with a new server UUID", async () => {
-  const electedSet = (await c.executed()).includes(":") ? await getElectedSet(b) : "";
+  const electedSet = (await c.executedGtids()).includes(":") ? await getElectedSet(b) : "";
   const auto = await readFile(join(a.directory, "mysql/auto.cnf"), "utf8");
-  const rewound = await a.run(2, { verb: "rewind", electedSet });
+  const rewound = await a.run(2, { name: "rewind", electedSet });
   expect(rewound).toMatchObject({ type: "rewound", result: "ok" });
   if (rewound.type !== "rewound") throw new Error("not rewound");
   expect(rewound.errant).toMatch(/^[0-9a-f-]{36}:\d+/);
@@ -201,14 +201,14 @@ test("I10: all members have equal checksums once writes stop", async () => {
 
 test("a wiped member replays a long history only if no donor can provide a clone", async () => {
   await empty(c);
-  await c.run(2, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await c.run(2, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   const verb = {
-    verb: "follow",
+    name: "follow",
     ...(await describeElection(b, await getElectedSet(b))),
     acknowledge: false,
   } as const;
   expect(await c.run(2, verb)).toEqual({ type: "receiverLost", term: 2, purged: true });
-  expect(await c.run(2, { ...verb, replay: true })).toEqual({ type: "followed", term: 2 });
+  expect(await c.run(2, { ...verb, replaysAllHistory: true })).toEqual({ type: "followed", term: 2 });
   await waitForCatchUp(b, [c]);
   await expectEqual([b, c]);
 });
@@ -216,10 +216,10 @@ test("a wiped member replays a long history only if no donor can provide a clone
 test("a wiped member is cloned and replicates with a new server UUID", async () => {
   const before = await c.uuid();
   const election = await describeElection(b, await getElectedSet(b));
-  expect(await c.run(2, { verb: "clone", donor: a.id, ...election }, 60_000)).toEqual({
+  expect(await c.run(2, { name: "clone", donor: a.id, ...election }, 60_000)).toEqual({
     type: "cloned",
     term: 2,
-    complete: true,
+    hasAllReceived: true,
   });
   expect(c.events.filter(({ type }) => type === "discarded")).toEqual([]);
   expect(await c.uuid()).not.toBe(before);
@@ -231,7 +231,7 @@ test("a wiped member is cloned and replicates with a new server UUID", async () 
 });
 
 test("I9: a member with an errant transaction is diverged and serves no reads", async () => {
-  await c.run(2, { verb: "stopReceiver" });
+  await c.run(2, { name: "stopReceiver" });
   await c.sql("SET GLOBAL super_read_only=OFF");
   await c.sql("INSERT INTO app.t VALUES (777, 'by hand')");
   await c.sql("SET GLOBAL super_read_only=ON");
@@ -251,12 +251,12 @@ test("errant transactions are saved and reported before a clone overwrites them"
   const discarded = {
     type: "discarded",
     gtids,
-    kept: expect.stringMatching(/^kept in discarded\/.*\.binlog$/),
+    savedCopyMessage: expect.stringMatching(/^kept in discarded\/.*\.binlog$/),
   };
   // An automatic rebuild requires the transactions to be saved, which this file prevents.
   const blockingFile = join(c.directory, "discarded");
   await writeFile(blockingFile, "");
-  const byPolicy = { verb: "clone", donor: a.id, onlyIfKept: true, ...election } as const;
+  const byPolicy = { name: "clone", donor: a.id, onlyIfSaved: true, ...election } as const;
   expect(await c.tryRun(2, byPolicy)).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(/^not kept: E/),
@@ -268,7 +268,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   await rm(blockingFile);
   // The donor is unreachable: the data stays, and the transactions have been reported.
   const gone = "m-9.00000000";
-  expect(await c.tryRun(2, { verb: "clone", donor: gone, ...election, leader: gone })).toMatchObject({
+  expect(await c.tryRun(2, { name: "clone", donor: gone, ...election, leader: gone })).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(
       /^failed to clone from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)/,
@@ -281,7 +281,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   // The donor responds but cannot serve a clone. The clone limits have been set by then.
   await a.sql("SET GLOBAL super_read_only=OFF");
   await a.sql("UNINSTALL PLUGIN clone");
-  expect(await c.tryRun(2, { verb: "clone", donor: a.id, ...election })).toMatchObject({
+  expect(await c.tryRun(2, { name: "clone", donor: a.id, ...election })).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(/^failed to clone from /),
   });
@@ -291,7 +291,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   expect(await c.sql("SELECT id FROM app.t WHERE id = 777")).toHaveLength(1);
   await a.sql("INSTALL PLUGIN clone SONAME 'mysql_clone.so'");
   await a.sql("SET GLOBAL super_read_only=ON");
-  await c.run(2, { verb: "clone", donor: a.id, ...election }, 60_000);
+  await c.run(2, { name: "clone", donor: a.id, ...election }, 60_000);
   const [first, again] = c.events.filter(({ type }) => type === "discarded");
   expect(first).toMatchObject(discarded);
   expect(again).toEqual(first);
@@ -300,7 +300,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
 });
 
 test("unacknowledged transactions committed by crash recovery cannot be rewound and are saved before a clone", async () => {
-  const stopped = await a.run(3, { verb: "stopReceiver" });
+  const stopped = await a.run(3, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const app = await b.connect(LAB_SECRETS.app);
   const hanging = app.query("INSERT INTO app.t VALUES (888, 'never acknowledged')").catch(() => undefined);
@@ -309,14 +309,14 @@ test("unacknowledged transactions committed by crash recovery cannot be rewound 
   );
   await killMysqld(b);
   await hanging;
-  await b.run(3, { verb: "startMysqld" });
+  await b.run(3, { name: "startMysqld" });
   expect(await b.sql("SELECT id FROM app.t WHERE id = 888")).toHaveLength(1);
   await killMysqld(b);
 
   const election = await describeElection(a, stopped.received);
-  const rewound = await b.run(3, { verb: "rewind", electedSet: stopped.received });
+  const rewound = await b.run(3, { name: "rewind", electedSet: stopped.received });
   expect(rewound).toMatchObject({ type: "rewound", result: "impossible" });
-  await b.run(3, { verb: "clone", donor: a.id, ...election }, 60_000);
+  await b.run(3, { name: "clone", donor: a.id, ...election }, 60_000);
   const discarded = b.events.find(({ type }) => type === "discarded");
   expect(discarded).toMatchObject({ gtids: (rewound as { errant?: string }).errant });
   expect(await decodeDiscardedBinlog(b, discarded)).toContain("'never acknowledged'");
@@ -327,9 +327,9 @@ test("a member that crashes soon after a clone restarts cleanly", async () => {
   await b.sql("SET GLOBAL super_read_only=OFF");
   await b.sql("INSERT INTO app.t VALUES (997, 'lost 997')");
   await killMysqld(b);
-  const from = b.logged.length;
-  await b.run(3, { verb: "startMysqld" });
-  expect(b.logged.slice(from).filter((line) => line.includes("corrupt"))).toEqual([]);
+  const from = b.logLines.length;
+  await b.run(3, { name: "startMysqld" });
+  expect(b.logLines.slice(from).filter((line) => line.includes("corrupt"))).toEqual([]);
   expect(await b.sql("SELECT id FROM app.t WHERE id = 997")).toHaveLength(1);
 });
 
@@ -340,20 +340,20 @@ test("saves and reports the transactions that precede the damage in a corrupt bi
   await killMysqld(b);
   await overwriteWithZeros(join(b.directory, "mysql", await readLastBinlogName(b)), -150);
 
-  const electedSet = await a.executed();
-  expect(await b.run(3, { verb: "rewind", electedSet })).toMatchObject({ result: "impossible", errant: "" });
+  const electedSet = await a.executedGtids();
+  expect(await b.run(3, { name: "rewind", electedSet })).toMatchObject({ result: "impossible", errant: "" });
   await b.run(
     3,
-    { verb: "clone", donor: a.id, ...(await describeElection(a, electedSet)) },
+    { name: "clone", donor: a.id, ...(await describeElection(a, electedSet)) },
     MYSQLD_BOOT_TIMEOUT_MS,
   );
   const discarded = b.events.filter(({ type }) => type === "discarded").slice(-2);
-  const kept = expect.stringMatching(
+  const savedCopyMessage = expect.stringMatching(
     /^kept in part in \S+: 1 of 3 transactions missing or incomplete: binlog\.\d+ is corrupt at offset \d+/,
   );
   // Reported twice: from the logs before mysqld starts, then from the server, which has less information.
   expect(discarded).toEqual([discarded[0], discarded[0]]);
-  expect(discarded[0]).toMatchObject({ gtids, kept });
+  expect(discarded[0]).toMatchObject({ gtids, savedCopyMessage });
   expect(await decodeDiscardedBinlog(b, discarded[0])).toMatch(/'lost 997'[^]*'lost 998'/);
 });
 
@@ -362,22 +362,22 @@ test("a member is cloned even if mysqld cannot start on its data", async () => {
   await overwriteWithZeros(join(b.directory, "mysql", await readLastBinlogName(b)), 200);
   await overwriteWithZeros(join(b.directory, "mysql/ibdata1"), 1_000_000);
   const from = b.events.length;
-  const election = await describeElection(a, await a.executed());
-  await b.run(3, { verb: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
+  const election = await describeElection(a, await a.executedGtids());
+  await b.run(3, { name: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
   const discarded = b.events.slice(from).filter(({ type }) => type === "discarded");
   expect(discarded).toMatchObject([
-    { gtids: "", kept: expect.stringMatching(/^not kept: binlog\.\d+ is not a binary log/) },
+    { gtids: "", savedCopyMessage: expect.stringMatching(/^not kept: binlog\.\d+ is not a binary log/) },
   ]);
-  expect(b.logged.some((line) => line.includes("starting on an empty data directory"))).toBe(true);
+  expect(b.logLines.some((line) => line.includes("starting on an empty data directory"))).toBe(true);
   expect(await readdir(b.directory)).not.toContain("mysql.old");
   await expectEqual([a, b]);
 });
 
 test("never clones from a donor whose volume was emptied, and falls back to the primary", async () => {
   await empty(c);
-  await c.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  const election = await describeElection(a, await a.executed());
-  const cloneFromEmptyDonor = { verb: "clone", ...election, donor: c.id, leader: c.id } as const;
+  await c.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const election = await describeElection(a, await a.executedGtids());
+  const cloneFromEmptyDonor = { name: "clone", ...election, donor: c.id, leader: c.id } as const;
   expect(await b.tryRun(3, cloneFromEmptyDonor)).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(
@@ -385,8 +385,8 @@ test("never clones from a donor whose volume was emptied, and falls back to the 
     ),
   });
   await expectEqual([a, b]);
-  expect(await b.run(3, { verb: "clone", donor: c.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
-    complete: true,
+  expect(await b.run(3, { name: "clone", donor: c.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+    hasAllReceived: true,
   });
   await expectEqual([a, b]);
 });
@@ -395,12 +395,12 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
   await empty(c);
   const limits = "clone_max_data_bandwidth = 1\nclone_max_concurrency = 1\n";
   await writeFile(join(c.directory, "user.cnf"), limits);
-  await c.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  const election = await describeElection(a, await a.executed());
+  await c.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const election = await describeElection(a, await a.executedGtids());
   // Start this member first: on a slow machine, initialisation takes as long as the clone.
   await empty(b);
-  await b.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  const cloned = c.run(3, { verb: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
+  await b.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const cloned = c.run(3, { name: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
   const limit = async (): Promise<unknown> =>
     (await c.sql("SELECT @@clone_max_data_bandwidth mib"))[0]?.["mib"];
   await waitUntil("the clone to start copying", async () => {
@@ -408,9 +408,9 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
     return (await c.sql(sql))[0]?.["state"] === "In Progress";
   });
   expect(await limit()).toBe(1);
-  expect(await b.run(3, { verb: "clone", donor: a.id, ...election })).toMatchObject({
+  expect(await b.run(3, { name: "clone", donor: a.id, ...election })).toMatchObject({
     type: "cloneAborted",
-    busy: true,
+    isDonorBusy: true,
   });
   c.mysql.applyOnlineConfig({ clone_max_data_bandwidth: "0" });
   await waitUntil("the running clone to use the new limit", async () => (await limit()) === 0);
@@ -426,7 +426,7 @@ async function empty(member: LabMember): Promise<void> {
 async function killMysqld(member: LabMember): Promise<void> {
   const from = member.events.length;
   process.kill(await member.pid(), "SIGKILL");
-  await member.exited(from);
+  await member.waitForExit(from);
 }
 
 test("promotion completes within 10 seconds", () => {

@@ -28,22 +28,22 @@ test("draining applies one long transaction to completion without treating it as
   );
   await waitUntil(
     "the replica to catch up",
-    async () => (await b.executed()) === (await a.executed()),
+    async () => (await b.executedGtids()) === (await a.executedGtids()),
     120_000,
   );
   await b.sql("STOP REPLICA SQL_THREAD");
   await app.query("UPDATE app.big SET v = REPEAT('y', 90)"); // Acknowledged: b has received it.
-  const executed = await a.executed();
+  const executed = await a.executedGtids();
   app.destroy();
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
-  await a.exited(from);
-  await b.run(2, { verb: "stopReceiver" });
+  await a.waitForExit(from);
+  await b.run(2, { name: "stopReceiver" });
   const started = performance.now();
-  await b.run(2, { verb: "drain" });
+  await b.run(2, { name: "drain" });
   const took = performance.now() - started;
   expect(took, "the transaction must outlast the stall timeout").toBeGreaterThan(2 * STALL_MS);
   // The agent's write probe may have added later transactions.
-  expect(containsGtidSet(parseGtidSet(await b.executed()), parseGtidSet(executed))).toBe(true);
+  expect(containsGtidSet(parseGtidSet(await b.executedGtids()), parseGtidSet(executed))).toBe(true);
   expect(await b.sql("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'")).toEqual([{ n: 300_000 }]);
 });

@@ -18,7 +18,7 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   a = await (await lab.member(1)).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
-  await Promise.all([a, b].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)));
+  await Promise.all([a, b].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)));
   await follow(a, b, { term: 1, electedSet: "" });
   await open(a, 1);
   await waitUntil("the application's account", async () => {
@@ -36,30 +36,30 @@ interface Elected {
 /** Runs a promotion up to the barrier, with `follower` acknowledging. */
 async function follow(leader: LabMember, follower: LabMember, elected: Elected): Promise<void> {
   const { term } = elected;
-  await leader.run(term, { verb: "drain" });
-  await leader.run(term, { verb: "arm", k: 1 });
+  await leader.run(term, { name: "drain" });
+  await leader.run(term, { name: "arm", requiredAcks: 1 });
   const source = {
     leader: leader.id,
     leaderUuid: await leader.uuid(),
     clusterId: LAB_CLUSTER_ID,
     markers: "",
   };
-  await follower.run(term, { verb: "follow", ...source, ...elected, acknowledge: true });
+  await follower.run(term, { name: "follow", ...source, ...elected, acknowledge: true });
 }
 
 async function open(leader: LabMember, term: number): Promise<void> {
-  await leader.run(term, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.mysql.watchdog(true);
-  leader.mysql.beat(performance.now() + 600_000);
-  await leader.run(term, { verb: "open" });
+  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await leader.mysql.setWatchdogArmed(true);
+  leader.mysql.renewLease(performance.now() + 600_000);
+  await leader.run(term, { name: "open" });
 }
 
 /** Runs a switchover up to the new primary's barrier. */
 async function switchOver(from: LabMember, to: LabMember, term: number): Promise<void> {
-  await from.run(term - 1, { verb: "quiesce" });
-  const stopped = await to.run(term, { verb: "stopReceiver" });
+  await from.run(term - 1, { name: "quiesce" });
+  const stopped = await to.run(term, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
-  await from.run(term, { verb: "fence" });
+  await from.run(term, { name: "fence" });
   await follow(to, from, { term, electedSet: stopped.received });
 }
 
@@ -148,9 +148,9 @@ test("an event that is due during promotion waits until the primary is writable,
   await a.sql(`CREATE EVENT app.due ON SCHEDULE AT NOW() + INTERVAL 2 SECOND DO ${insert("late")}`);
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
-  await a.exited(from);
-  await a.run(3, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await follow(a, b, { term: 4, electedSet: await a.executed() });
+  await a.waitForExit(from);
+  await a.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await follow(a, b, { term: 4, electedSet: await a.executedGtids() });
   await a.sql("SET GLOBAL super_read_only=OFF"); // Simulates a slow barrier.
   await sleep(3_000);
   expect(await statuses(a)).toMatchObject({ due: "ENABLED" });

@@ -28,28 +28,28 @@ beforeEach(async () => {
 afterEach(() => lab.close());
 
 test("a fenced mysqld shuts down cleanly when its pod terminates", async () => {
-  await a.run(2, { verb: "fence" });
-  await a.mysql.watchdog(false); // The Raft core disarms the watchdog in the same way.
+  await a.run(2, { name: "fence" });
+  await a.mysql.setWatchdogArmed(false); // The Raft core disarms the watchdog in the same way.
   await a.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
-  await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ exited: /.test(line)));
-  expect(a.logged.join("\n")).toMatch(/mysqld \d+ exited: code 0/);
+  await waitUntil("mysqld to exit", () => a.logLines.some((line) => /mysqld \d+ exited: /.test(line)));
+  expect(a.logLines.join("\n")).toMatch(/mysqld \d+ exited: code 0/);
 });
 
 test("I2: a writable mysqld is never stopped with SIGTERM, which would acknowledge waiting commits", async () => {
-  const { answers, done } = await startBlockedCommits(pair, [
+  const { results, done } = await startBlockedCommits(pair, [
     await a.connect(LAB_SECRETS.app),
     await a.connect(LAB_SECRETS.app),
   ]);
   await a.mysql.stop({ clean: true, limitMs: 5_000 });
   await done;
-  expect(answers).toEqual(["error", "error"]);
+  expect(results).toEqual(["error", "error"]);
 });
 
 test("I5: a primary does not become writable while semi-sync is disabled", async () => {
-  await a.run(2, { verb: "fence" });
-  await a.run(2, { verb: "arm", k: 1 });
+  await a.run(2, { name: "fence" });
+  await a.run(2, { name: "arm", requiredAcks: 1 });
   await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF");
-  const end = await a.tryRun(2, { verb: "open" });
+  const end = await a.tryRun(2, { name: "open" });
   expect(end).toMatchObject({ type: "failed", reason: expect.stringContaining("semi-sync is off") });
   expect(await a.sql("SELECT @@read_only ro, @@offline_mode offline")).toEqual([{ ro: 1, offline: 1 }]);
 });
@@ -58,17 +58,17 @@ test("a nudge transaction releases a commit whose acknowledgement was lost", asy
   // The replica keeps the transaction, but its acknowledgement is lost with the connection (mysql.md, Lost
   // acknowledgements).
   const client = await a.connect(LAB_SECRETS.app);
-  await b.run(1, { verb: "stopReceiver" });
+  await b.run(1, { name: "stopReceiver" });
   let answered = false;
   const commit = client.query("INSERT INTO app.t VALUES (1)").then(() => (answered = true));
   await sleep(200);
   expect(answered).toBe(false);
   // Receive the transaction with semi-sync off and then enable it, so its position is never acknowledged.
-  await b.run(1, { ...pair.toFollow, acknowledge: false });
+  await b.run(1, { ...pair.followAction, acknowledge: false });
   await waitUntil("b has it", async () => (await b.sql("SELECT id FROM app.t")).length === 1);
   expect(answered).toBe(false);
   const started = performance.now();
-  await b.run(1, pair.toFollow);
+  await b.run(1, pair.followAction);
   await commit; // This primary has no write probe, so only the nudge can release the commit.
   console.log(`nudged after ${Math.round(performance.now() - started)} ms`);
 });
@@ -77,16 +77,16 @@ test("I7: the watchdog suspends mysqld when the agent's heartbeat expires, and n
   lab = await openWatchdogLab();
   const from = a.events.length;
   const pid = await a.pid();
-  a.mysql.beat(performance.now() + 3_000);
-  await a.mysql.watchdog(true);
+  a.mysql.renewLease(performance.now() + 3_000);
+  await a.mysql.setWatchdogArmed(true);
   await sleep(500);
   const lastUntil = performance.now() + 3_000;
-  a.mysql.beat(lastUntil);
+  a.mysql.renewLease(lastUntil);
   await waitUntilStopped(pid);
   expect(performance.now()).toBeGreaterThanOrEqual(lastUntil);
-  await a.exited(from);
-  expect(a.logged.join("\n")).not.toMatch(/watchdog: resumed mysqld/);
-  expect(a.logged.join("\n")).toMatch(/watchdog: killing mysqld/);
+  await a.waitForExit(from);
+  expect(a.logLines.join("\n")).not.toMatch(/watchdog: resumed mysqld/);
+  expect(a.logLines.join("\n")).toMatch(/watchdog: killing mysqld/);
 });
 
 /**
@@ -97,23 +97,27 @@ async function openWatchdogLab(): Promise<MysqldLab> {
   await lab.close();
   const fresh = await MysqldLab.open();
   a = await (await fresh.member(1, { graceMs: 100 })).fromTemplate();
-  await a.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await a.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
   return fresh;
 }
 
 test("a superseded action fails, as do later actions of its term", async () => {
-  await b.run(1, { verb: "stopReceiver" });
-  const ending = a.tryRun(1, { verb: "mark", to: b.id, marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001` });
+  await b.run(1, { name: "stopReceiver" });
+  const ending = a.tryRun(1, {
+    name: "mark",
+    forMember: b.id,
+    marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001`,
+  });
   await waitUntil("the mark waits", async () =>
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
   );
   a.mysql.supersede(2);
   expect(await ending).toMatchObject({
     type: "failed",
-    verb: "mark",
+    actionName: "mark",
     reason: expect.stringMatching(/superseded/),
   });
-  expect(await a.tryRun(1, { verb: "open" })).toMatchObject({ type: "failed", verb: "open" });
+  expect(await a.tryRun(1, { name: "open" })).toMatchObject({ type: "failed", actionName: "open" });
 });
 
 test("an unexpected receiver stop is reported once", async () => {
@@ -126,8 +130,8 @@ test("an unexpected receiver stop is reported once", async () => {
 });
 
 test("reports receiverLost when the primary has purged transactions that the replica needs", async () => {
-  await b.run(1, { verb: "stopReceiver" });
-  await a.run(1, { verb: "arm", k: 0 }); // So that a can write alone here.
+  await b.run(1, { name: "stopReceiver" });
+  await a.run(1, { name: "arm", requiredAcks: 0 }); // So that a can write alone here.
   // A dump thread exits only when a write fails. Until then its file is in use and PURGE only warns.
   await waitUntil("the end of the dump to b", async () => {
     const list = await a.sql("SHOW PROCESSLIST");
@@ -142,11 +146,11 @@ test("reports receiverLost when the primary has purged transactions that the rep
     return (await files()).length === 1;
   });
   const from = b.events.length;
-  b.mysql.start(1, pair.toFollow);
+  b.mysql.start(1, pair.followAction);
   // Ignore `followed`, because the receiver connects before the primary rejects its request.
   const ends = ["diverged", "receiverLost", "failed"];
   const is = (event: RaftEvent): event is RaftEvent => ends.includes(event.type);
-  expect(await b.event("the end of follow", is, { from })).toEqual({
+  expect(await b.waitForEvent("the end of follow", is, { from })).toEqual({
     type: "receiverLost",
     term: 1,
     purged: true,
@@ -159,21 +163,21 @@ test("commits that wait too long are reported as stalled", async () => {
   const { done } = await startBlockedCommits(pair, [await a.connect(LAB_SECRETS.app)]);
   await waitUntil("stalled", () => listStalledEvents().length > 0);
   expect(listStalledEvents()).toEqual([{ type: "stalled", term: 1 }]);
-  await a.run(2, { verb: "fence" });
+  await a.run(2, { name: "fence" });
   await done;
 });
 
 test("quiesce disconnects clients and waits for pending commits", async () => {
   const client = await a.connect(LAB_SECRETS.app);
-  const { answers, done } = await startBlockedCommits(pair, [client]);
+  const { results, done } = await startBlockedCommits(pair, [client]);
   const from = a.events.length;
-  const quiesced = a.run(1, { verb: "quiesce" });
+  const quiesced = a.run(1, { name: "quiesce" });
   await done;
-  expect(answers).toEqual(["error"]); // Disconnected, although the commit may still succeed.
+  expect(results).toEqual(["error"]); // Disconnected, although the commit may still succeed.
   await sleep(300);
   expect(a.events.slice(from).some(({ type }) => type === "quiesced")).toBe(false);
-  await b.run(1, pair.toFollow);
-  expect(await quiesced).toMatchObject({ type: "quiesced", executed: await a.executed() });
+  await b.run(1, pair.followAction);
+  expect(await quiesced).toMatchObject({ type: "quiesced", executed: await a.executedGtids() });
 });
 
 test("a restarted agent reattaches to the running mysqld", async () => {
@@ -186,6 +190,6 @@ test("a restarted agent reattaches to the running mysqld", async () => {
     canSuspend: true,
   });
   expect(await a.pid()).toBe(pid);
-  expect(await a.run(2, { verb: "startMysqld" })).toMatchObject({ type: "mysqldReady" });
+  expect(await a.run(2, { name: "startMysqld" })).toMatchObject({ type: "mysqldReady" });
   expect(await a.pid()).toBe(pid);
 });

@@ -37,16 +37,16 @@ testInNamespace("freezing the primary's pod for 1.5 s causes no kill, election o
 });
 
 testInNamespace("freezing the primary's agent for 1.5 s suspends mysqld and then resumes it", async () => {
-  await expectOnlyAPause(await startCluster(), async ({ primary, mysqld }) => {
+  await expectOnlyAPause(await startCluster(), async ({ primary, mysqldPid }) => {
     const thaw = freezeInCgroup([await primary.agentPid()]);
-    await Promise.all([waitUntilStopped(mysqld), sleep(SHORT_STALL_MS)]).finally(thaw);
+    await Promise.all([waitUntilStopped(mysqldPid), sleep(SHORT_STALL_MS)]).finally(thaw);
   });
 });
 
 testInNamespace("cutting all members off for 1.5 s suspends mysqld and then resumes it", async () => {
   const cluster = await startCluster();
-  await expectOnlyAPause(cluster, async ({ mysqld }) => {
-    await Promise.all([waitUntilStopped(mysqld), cutAllMembersFor(cluster, SHORT_STALL_MS)]);
+  await expectOnlyAPause(cluster, async ({ mysqldPid }) => {
+    await Promise.all([waitUntilStopped(mysqldPid), cutAllMembersFor(cluster, SHORT_STALL_MS)]);
   });
 });
 
@@ -70,7 +70,7 @@ testInNamespace(
     );
     expect(after.term).toBe(before.term + 1);
     await expectNoDataLoss(cluster, async (roles) => {
-      process.kill(roles.mysqld, "SIGKILL");
+      process.kill(roles.mysqldPid, "SIGKILL");
       await waitForSuccessor(roles);
     });
     await expectNoDataLoss(cluster, async (roles) => {

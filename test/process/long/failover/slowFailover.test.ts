@@ -15,7 +15,12 @@ const READ_ONLY_ERROR = "ER_OPTION_PREVENTS_STATEMENT";
 let cluster: LoopbackCluster;
 beforeAll(async () => {
   const env = { ...RELAXED_FAILOVER_TIMING.env, PORPOISE_SHUTDOWN_LIMIT_MS: "115000" };
-  cluster = await LoopbackCluster.start({ net: 176, template: true, ...RELAXED_FAILOVER_TIMING, env });
+  cluster = await LoopbackCluster.start({
+    subnet: 176,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+    env,
+  });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await waitUntil("the application's table", async () => {
@@ -59,7 +64,7 @@ async function blockApplier(instance: LoopbackInstance): Promise<Connection> {
   return connection;
 }
 
-const sliceFile = (): string => join(cluster.boardDirectory, "primary.json");
+const sliceFile = (): string => join(cluster.publishDirectory, "primary.json");
 
 /** A slice from a later term cannot be overwritten, so the Service stays as it is in a slow failover. */
 async function freezePrimaryService(): Promise<() => Promise<void>> {
@@ -81,14 +86,14 @@ test("a former primary rejects clients for as long as the primary Service may ro
 
   // The container restarts while no member can read the slice.
   await writeFile(sliceFile(), "unreadable");
-  await former.end();
+  await former.kill();
   await former.start();
   await waitUntil("the former primary to follow", () => isReplicating(former), 120_000);
   expect(await observeWrites(former)).toEqual(["ER_SERVER_OFFLINE_MODE"]);
 
   // The closed member acknowledges commits, and a replica that was never published opens as usual.
   const [third] = listOthers(former).filter((instance) => instance !== primary) as [LoopbackInstance];
-  await third.end();
+  await third.kill();
   expect(await tryWrite(primary)).toBe("ok");
   await third.start();
   await waitUntil("the replica to open", async () => (await tryWrite(third)) === READ_ONLY_ERROR);

@@ -24,11 +24,11 @@ beforeEach(async () => {
     (await lab.member(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
   [leader, successor, third] = [await member(1), await member(2), await member(3)];
   toFollow = await startFirstTerm(leader, [successor, third]);
-  await leader.run(1, { verb: "quiesce" });
-  await leader.run(1, { verb: "fence" });
-  await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executed()}')`);
+  await leader.run(1, { name: "quiesce" });
+  await leader.run(1, { name: "fence" });
+  await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executedGtids()}')`);
   successor.mysql.expectReceivers();
-  await third.run(1, { ...toFollow, via: successor.id });
+  await third.run(1, { ...toFollow, repointTarget: successor.id });
   await expect.poll(dumpThreads, { timeout: 20_000 }).toHaveLength(1);
 }, 300_000);
 afterEach(() => lab.close());
@@ -38,21 +38,21 @@ const dumpThreads = () =>
     WHERE user = '${getReplicationAccount(LAB_SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
 
 test("kills dump threads from a cancelled switchover before enabling semi-sync", async () => {
-  await successor.run(2, { verb: "stopReceiver" });
-  await third.run(2, { verb: "stopReceiver" });
-  await successor.run(2, { verb: "drain" });
+  await successor.run(2, { name: "stopReceiver" });
+  await third.run(2, { name: "stopReceiver" });
+  await successor.run(2, { name: "drain" });
   expect(await dumpThreads()).toEqual([]);
-  await successor.run(2, { verb: "arm", k: 1 });
-  const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executed() };
+  await successor.run(2, { name: "arm", requiredAcks: 1 });
+  const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executedGtids() };
   await third.run(2, { ...toFollow, ...elected, leader: successor.id });
-  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await successor.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
 });
 
 test("keeps the dump threads when the switchover completes", async () => {
   const before = await dumpThreads();
-  await successor.run(2, { verb: "stopReceiver", awaits: await leader.executed() });
-  await successor.run(2, { verb: "drain" });
-  await successor.run(2, { verb: "arm", k: 1 });
-  await successor.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
+  await successor.run(2, { name: "stopReceiver", awaitedGtids: await leader.executedGtids() });
+  await successor.run(2, { name: "drain" });
+  await successor.run(2, { name: "arm", requiredAcks: 1 });
+  await successor.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   expect(await dumpThreads()).toEqual(before);
 });

@@ -28,7 +28,7 @@ type Suspend = (roles: ClusterRoles) => Promise<(() => void) | void>;
 
 async function suspendByPartition(roles: ClusterRoles, direction?: "in" | "out"): Promise<void> {
   await partitionPrimary(roles, direction);
-  await waitUntilStopped(roles.mysqld);
+  await waitUntilStopped(roles.mysqldPid);
 }
 
 const SUSPENSIONS: Readonly<Record<string, Suspend>> = {
@@ -44,10 +44,10 @@ const SUSPENSIONS: Readonly<Record<string, Suspend>> = {
     process.kill(agent, "SIGKILL");
   },
   // The responses to the agent's last heartbeats may still be waiting in its sockets when it is thawed.
-  "its agent freezes": async ({ primary, mysqld }) => {
+  "its agent freezes": async ({ primary, mysqldPid }) => {
     const thaw = freezeInCgroup([await primary.agentPid()]);
     onTestFinished(thaw);
-    await waitUntilStopped(mysqld);
+    await waitUntilStopped(mysqldPid);
     return thaw;
   },
 };
@@ -68,7 +68,7 @@ for (const [cause, suspend] of Object.entries(SUSPENSIONS))
       expect({ early: await early, late: await late }).toEqual({ early: "failed", late: "failed" });
     });
     expect(after.primary.name).not.toBe(before.primary.name);
-    expect(await before.primary.mysqldPid()).not.toBe(before.mysqld);
+    expect(await before.primary.mysqldPid()).not.toBe(before.mysqldPid);
   });
 
 const listClones = async (cluster: LoopbackCluster): Promise<string[]> =>

@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 async function start(options: LoopbackClusterOptions): Promise<LoopbackInstance> {
-  cluster = await LoopbackCluster.start({ ...options, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ ...options, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -43,7 +43,7 @@ const others = (but: LoopbackInstance): LoopbackInstance[] =>
   cluster.instances.filter((each) => each !== but);
 
 test("two instances and a witness resume writes after losing the primary, which later rejoins", async () => {
-  const primary = await start({ net: 14, members: 2, witness: true });
+  const primary = await start({ subnet: 14, members: 2, witness: true });
   const [witness] = cluster.instances.filter(({ role }) => role === "witness");
   const [survivor] = others(primary).filter((each) => each !== witness);
   if (!witness || !survivor) throw new Error("no witness or no survivor");
@@ -60,7 +60,7 @@ test("two instances and a witness resume writes after losing the primary, which 
   console.log(`witness: ${JSON.stringify(witnessStatus.rssBytes)}`);
   expect((witnessStatus.rssBytes?.agent ?? Infinity) / 2 ** 20).toBeLessThan(160);
 
-  await primary.end(); // The whole pod.
+  await primary.kill(); // The whole pod.
   await cluster.waitForVoters([survivor.name, witness.name]);
   expect((await survivor.status()).configuration?.k).toBe(0);
   await waitForWrites(20);
@@ -73,17 +73,21 @@ test("two instances and a witness resume writes after losing the primary, which 
   await writer?.stop();
   const leader = await cluster.waitForPrimary();
   cluster.instances.splice(cluster.instances.indexOf(witness), 1); // It holds no data to compare.
-  const { lost, divergent } = await checkDataIntegrity(cluster, leader, writer ? [writer] : []);
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(
+    cluster,
+    leader,
+    writer ? [writer] : [],
+  );
   cluster.instances.push(witness);
-  expect([lost, divergent]).toEqual([{ [primary.name]: 0, [survivor.name]: 0 }, []]);
+  expect([lostByInstance, divergentInstances]).toEqual([{ [primary.name]: 0, [survivor.name]: 0 }, []]);
 });
 
 test("the survivor of two instances without a witness does not promote itself, and reports why", async () => {
-  const primary = await start({ net: 28, members: 2 });
+  const primary = await start({ subnet: 28, members: 2 });
   const { term } = await primary.status();
   const [survivor] = others(primary);
   if (!survivor) throw new Error("no survivor");
-  await primary.end();
+  await primary.kill();
   const alone =
     /^no primary is reachable; checking whether it could be elected in term \d+ \(1 of 2 votes\)$/;
   // A member that its leader needs for quorum waits four times as long before it starts an election.
@@ -98,16 +102,16 @@ test("the survivor of two instances without a witness does not promote itself, a
   await cluster.putIntent({}, [primary]);
   await waitForWrites(20);
   await writer?.stop();
-  const { lost, divergent } = await checkDataIntegrity(
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(
     cluster,
     await cluster.waitForPrimary(),
     writer ? [writer] : [],
   );
-  expect([Object.values(lost), divergent]).toEqual([[0, 0], []]);
+  expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0], []]);
 });
 
 test("quorum recovery needs a plan and a confirmation, and the lost members are rebuilt when they return", async () => {
-  const primary = await start({ net: 15 });
+  const primary = await start({ subnet: 15 });
   const [survivor, other] = others(primary);
   if (!survivor || !other) throw new Error("no replicas");
   const recover = async (body: object): Promise<{ status: number; body: string }> =>
@@ -115,7 +119,7 @@ test("quorum recovery needs a plan and a confirmation, and the lost members are 
   // Nothing is lost yet.
   expect(await recover({ step: "plan" })).toMatchObject({ status: 409 });
   const { clusterId: former, term } = await survivor.status();
-  await Promise.all([primary.end(), other.end()]);
+  await Promise.all([primary.kill(), other.kill()]);
   await writer?.stop();
   const acknowledged = writer?.acks.length ?? 0;
 
@@ -154,8 +158,8 @@ test("quorum recovery needs a plan and a confirmation, and the lost members are 
   await waitForWrites(20);
   await writer.stop();
   const leader = await cluster.waitForPrimary();
-  const { lost, divergent } = await checkDataIntegrity(cluster, leader, [writer]);
-  expect([Object.values(lost), divergent]).toEqual([[0, 0, 0], []]);
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(cluster, leader, [writer]);
+  expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0, 0], []]);
   const [row] = await leader.sql("SELECT COUNT(*) n FROM app.ids WHERE id LIKE 'majority-%'");
   console.log(
     `${acknowledged} rows acknowledged before the quorum loss, ${String(row?.["n"])} rows after recovery`,

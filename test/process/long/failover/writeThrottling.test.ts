@@ -12,7 +12,7 @@ let cluster: LoopbackCluster;
 let writer: UniqueIdWriter;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 175, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 175, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   const onlineConfig = { binlog_group_commit_sync_delay: String(USER_DELAY_US) };
   await cluster.putIntent({ initialised: true, catchUpDelayMs: 20, onlineConfig });

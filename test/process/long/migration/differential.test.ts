@@ -62,7 +62,7 @@ const AS_TEXT: ConnectionOptions = { typeCast: (field) => field.string("utf8") }
 
 /** Returns the last statement's rows, or `failed` with the number of statements that succeeded. */
 async function runProbe(address: ConnectionOptions, probe: BehaviourProbe): Promise<string> {
-  const { as: user = "api", password = FIXTURE_PASSWORD, sql } = probe;
+  const { user = "api", password = FIXTURE_PASSWORD, sql } = probe;
   const login = { ...address, ...AS_TEXT, user, password, ssl: { rejectUnauthorized: false } };
   let [done, result]: [number, unknown] = [0, undefined];
   try {
@@ -122,7 +122,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
   const family = origin.startsWith("mariadb") ? "mariadb" : origin === "5.7" ? "5.7" : "mysql";
   const directory = mkdtempSync(join(tmpdir(), "differential-"));
   const accounts = listFixtureAccounts(family);
-  const probes = BEHAVIOUR_PROBES.filter(({ on }) => on?.includes(family) ?? true);
+  const probes = BEHAVIOUR_PROBES.filter(({ sourceFamilies }) => sourceFamilies?.includes(family) ?? true);
   const sourceAddress = { host: "127.0.0.1", port: PORTS.source };
   const sourceRoot = { socketPath: join(directory, "source/s"), user: "root" };
   const config: ExternalLinkSource = {
@@ -158,7 +158,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
     } satisfies MigrationJobConfig);
     let log = "";
     job.child.stderr?.on("data", (text: string) => (log += text));
-    expect((await job.ended).result.error).toBeUndefined();
+    expect((await job.exit).result.error).toBeUndefined();
     return log.split("\n").map(parseMigrationReportLine).find(Boolean) as MigrationReport;
   }
 
@@ -183,8 +183,8 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
     report = await copy();
     cluster = await LoopbackCluster.start({
       members: 1,
-      net: 231,
-      restored: join(directory, "volume"),
+      subnet: 231,
+      restoredVolume: join(directory, "volume"),
       site: { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true },
       ...RELAXED_FAILOVER_TIMING,
     });
@@ -349,7 +349,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
           until: new Date(Date.now() + forMs).toISOString(),
         } satisfies SourceWatchConfig);
         onTestFinished(() => void job.child.kill("SIGKILL"));
-        return job.ended;
+        return job.exit;
       };
       expect((await watch(0)).result).toEqual({});
       const watching = watch(LIMIT_MS);
@@ -374,7 +374,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
       const ours = await runProbe({ host: primary.host, port: LOOPBACK_PORTS.mysql }, probe);
       expect
         .soft(theirs.startsWith("failed"), `${probe.sql.join("; ")}: ${theirs}`)
-        .toBe(probe.fails === true);
+        .toBe(probe.failsOnSource === true);
       if (theirs !== ours) differences.push({ ...probe, theirs, ours });
     }
     return differences;
@@ -390,10 +390,11 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
       const differences = await compareProbes(probes);
       expect(
         differences.filter(
-          ({ option = "", reportedAs }) => !(option in report.config) && !isReported(reportedAs),
+          ({ remedyOption = "", expectedWarning }) =>
+            !(remedyOption in report.config) && !isReported(expectedWarning),
         ),
       ).toEqual([]);
-      expect(differences.map(({ option }) => option)).toContain("group_concat_max_len");
+      expect(differences.map(({ remedyOption }) => remedyOption)).toContain("group_concat_max_len");
     },
     LIMIT_MS,
   );
@@ -403,7 +404,9 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
     async () => {
       await cluster.putIntent({ onlineConfig: selectDynamicOptions(report.config) });
       await waitUntil("the same outcomes", async () => {
-        expect(await compareProbes(probes.filter(({ option }) => option !== undefined))).toEqual([]);
+        expect(await compareProbes(probes.filter(({ remedyOption }) => remedyOption !== undefined))).toEqual(
+          [],
+        );
         return true;
       });
     },

@@ -33,7 +33,12 @@ let directory: string;
 
 beforeAll(async () => {
   const members = Number(process.env["MEMBERS"] ?? 3);
-  cluster = await LoopbackCluster.start({ net: 43, template: true, members, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 43,
+    usesCachedData: true,
+    members,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await waitUntil("the application's account", async () => {

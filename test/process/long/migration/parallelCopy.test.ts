@@ -106,16 +106,21 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
     db: string,
     {
       user = "mover",
-      onTarget = [],
+      targetStatements = [],
       ...options
-    }: Partial<ParallelCopyOptions> & { user?: string; onTarget?: string[] } = {},
+    }: Partial<ParallelCopyOptions> & { user?: string; targetStatements?: string[] } = {},
   ) {
     const source = await connect(user);
     try {
       const { tables } = await readExternalSchema(source, buildDestination(db));
       const definitions = tables.map(({ definition }) => definition.toString());
       const recreate = [`DROP DATABASE IF EXISTS ${db}`, `CREATE DATABASE ${db}`, `USE ${db}`];
-      await target.run([`SET foreign_key_checks=0, ${LENIENT}`, ...recreate, ...definitions, ...onTarget]);
+      await target.run([
+        `SET foreign_key_checks=0, ${LENIENT}`,
+        ...recreate,
+        ...definitions,
+        ...targetStatements,
+      ]);
       const lines: string[] = [];
       const gtids = await copyTablesFromSnapshot({
         source,
@@ -123,9 +128,9 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
         socket,
         tables,
         signal: new AbortController().signal,
-        progress: { add: () => undefined },
+        progress: { addBytes: () => undefined },
         log: (line) => lines.push(line),
-        sessions: 4,
+        sessionCount: 4,
         rangeBytes: 2_048,
         ...options,
       });
@@ -289,22 +294,22 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
   });
 
   test("verifies a table whose key the target sorts differently", async () => {
-    const onTarget = ["ALTER TABLE list MODIFY a VARCHAR(9) COLLATE utf8mb4_bin"];
-    expect((await copy("words", { onTarget })).log).toMatch(/ranges: 400 rows/);
+    const targetStatements = ["ALTER TABLE list MODIFY a VARCHAR(9) COLLATE utf8mb4_bin"];
+    expect((await copy("words", { targetStatements })).log).toMatch(/ranges: 400 rows/);
   });
 
   test("fails if the target changes one value", async () => {
-    const onTarget = [
+    const targetStatements = [
       "CREATE TRIGGER t BEFORE INSERT ON list FOR EACH ROW SET NEW.b = NEW.b + (NEW.a = 'c200')",
     ];
-    await expect(copy("words", { onTarget })).rejects.toThrow(
+    await expect(copy("words", { targetStatements })).rejects.toThrow(
       "failed to copy `words`.`list`: the copy differs",
     );
   });
 
   test("reports a rejected row and leaves no session on the source", async () => {
     await expect(
-      copy("wide", { onTarget: ["INSERT INTO files VALUES (1, '')"], rangeBytes: 2 ** 22 }),
+      copy("wide", { targetStatements: ["INSERT INTO files VALUES (1, '')"], rangeBytes: 2 ** 22 }),
     ).rejects.toThrow("failed to copy `wide`.`files`: MySQL rejected 1 row: Duplicate entry");
     const sessions = "SELECT 1 FROM information_schema.processlist WHERE user = 'mover'";
     await waitUntil("the sessions to end", async () => (await query(external, sessions)).length === 0);
@@ -312,14 +317,14 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
 
   test("stops when the Job is terminated", async () => {
     const job = new AbortController();
-    const progress = { add: () => job.abort(new Error("terminated")) };
+    const progress = { addBytes: () => job.abort(new Error("terminated")) };
     await expect(copy("wide", { signal: job.signal, progress, rangeBytes: 2 ** 30 })).rejects.toThrow(
       "terminated",
     );
   });
 
   test("fails if the source dies in the middle of a range", async () => {
-    const progress = { add: () => void external.close() };
+    const progress = { addBytes: () => void external.close() };
     await expect(copy("wide", { progress, rangeBytes: 2 ** 30 })).rejects.toThrow("failed to copy `wide`.");
   });
 });

@@ -41,7 +41,7 @@ const LIMIT_MS = 400_000;
 beforeAll(() => bundlePodPrograms(), LIMIT_MS);
 
 async function setUp(
-  start: (place: { directory: string; port: number }) => Promise<ExternalTestServer>,
+  start: (location: { directory: string; port: number }) => Promise<ExternalTestServer>,
   scope: Partial<MigrationDestination>,
 ) {
   const directory = mkdtempSync(join(tmpdir(), "preflight-"));
@@ -75,7 +75,7 @@ async function runJob(config: MigrationJobConfig) {
   const job = startBackupJobProcess(config.outside.account, "move-in", config);
   let log = "";
   job.child.stderr?.on("data", (text: string) => (log += text));
-  const { error } = (await job.ended).result;
+  const { error } = (await job.exit).result;
   const report = log.split("\n").map(parseMigrationReportLine).find(Boolean);
   if (!report) throw new Error(`the Job wrote no report: ${error}`);
   return { report, error, log };
@@ -96,8 +96,8 @@ async function replicateAndCutOver(
   };
   const cluster = await LoopbackCluster.start({
     members: 1,
-    net: 76,
-    restored: data,
+    subnet: 76,
+    restoredVolume: data,
     config: options,
     site,
     ...RELAXED_FAILOVER_TIMING,
@@ -129,7 +129,7 @@ describe.each(["5.7", "mariadb"])("a legacy %s server", (series) => {
   test(
     "gets one report before any row is copied, and migrates under write load after the fixes in that report",
     async () => {
-      const { source, config } = await setUp((place) => startLegacySource(series, place), {
+      const { source, config } = await setUp((location) => startLegacySource(series, location), {
         users: ["api@%"],
       });
       const { report, error, log } = await runJob(config);
@@ -172,7 +172,7 @@ test(
   "reports hash functions anywhere in a MySQL 8.0 table, and mistakes in the migration's scope",
   async () => {
     const scope = { databases: ["shop", "typo"], exclude: { tables: ["shop.parent", "shop.typo"] } };
-    const { source, config } = await setUp((place) => ExternalTestServer.start("8.0", place), scope);
+    const { source, config } = await setUp((location) => ExternalTestServer.start("8.0", location), scope);
     await source.run([
       "GRANT LOCK TABLES ON *.* TO mover",
       "SET GLOBAL partial_revokes=ON",

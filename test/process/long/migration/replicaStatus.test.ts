@@ -24,13 +24,16 @@ let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 let link: BackupJobProcess;
 
-async function waitForStatus(what: string, holds: (status: SiteReplicationStatus) => boolean): Promise<void> {
+async function waitForStatus(
+  description: string,
+  holds: (status: SiteReplicationStatus) => boolean,
+): Promise<void> {
   const check = async (): Promise<boolean> => {
     const { site } = await primary.status();
     if (!site || !holds(site)) throw new Error(JSON.stringify(site));
     return true;
   };
-  await waitUntil(what, check, LIMIT_MS);
+  await waitUntil(description, check, LIMIT_MS);
 }
 
 /** Samples the status for long enough to span several retries of the channel. */
@@ -57,7 +60,7 @@ async function changeReplicaOnly(statement: string): Promise<void> {
 
 beforeAll(async () => {
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
-  cluster = await LoopbackCluster.start({ members: 1, net: 146, site, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ members: 1, subnet: 146, site, ...RELAXED_FAILOVER_TIMING });
   source = await ExternalTestServer.start("8.0", {
     directory: join(directory, "source"),
     port: PORTS.source,

@@ -33,9 +33,9 @@ const ORIGINS = (process.env["FROM"] ?? "5.7,5.7-plain,8.0,mariadb,mariadb-11").
 const DATABASES = ["shop"];
 const EXCLUDED = { tables: ["shop.cache"], views: ["shop.old_view"], routines: ["shop.old_routine"] };
 
-async function waitForValue<T>(what: string, read: () => Promise<T | false | undefined>): Promise<T> {
+async function waitForValue<T>(description: string, read: () => Promise<T | false | undefined>): Promise<T> {
   let value: T | false | undefined;
-  await waitUntil(what, async () => Boolean((value = await read())), LIMIT_MS);
+  await waitUntil(description, async () => Boolean((value = await read())), LIMIT_MS);
   return value as T;
 }
 
@@ -83,7 +83,7 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
 
   async function expectSameRows(query: string): Promise<void> {
     expect(await replicate([])).toEqual({});
-    expect(await primary.sql(query)).toEqual(await session.rows(query));
+    expect(await primary.sql(query)).toEqual(await session.queryRows(query));
   }
 
   beforeAll(async () => {
@@ -101,7 +101,7 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
       ...(isMariadb || isPlain ? [] : ["--gtid-mode=ON", "--enforce-gtid-consistency=ON"]),
     ];
     [cluster, source] = await Promise.all([
-      LoopbackCluster.start({ members: 1, net: 227, site, ...RELAXED_FAILOVER_TIMING }),
+      LoopbackCluster.start({ members: 1, subnet: 227, site, ...RELAXED_FAILOVER_TIMING }),
       ExternalTestServer.start(origin.replace("-plain", ""), {
         directory: join(directory, "source"),
         port: PORTS.source,
@@ -165,18 +165,18 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
 
   test("a second migration does not disconnect the first", async () => {
     const listReaders = () =>
-      session.rows("SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'");
+      session.queryRows("SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'");
     const before = await listReaders();
-    const known = parseGtidSet((await send({ do: "ask", check: false })).gtids);
-    const [stop, to] = [new AbortController(), new PassThrough()];
+    const replicaGtids = parseGtidSet((await send({ do: "ask", check: false })).gtids);
+    const [stop, output] = [new AbortController(), new PassThrough()];
     let received = "";
-    to.on("data", (bytes: Buffer) => (received += bytes.toString("latin1")));
+    output.on("data", (bytes: Buffer) => (received += bytes.toString("latin1")));
     const second = ExternalBinlogFeed.run({
       ...config,
-      known,
+      replicaGtids,
       signal: stop.signal,
-      log: new ExternalCommitTracker(),
-      out: new BinlogSender({ to, serverId: 7 }),
+      commitTracker: new ExternalCommitTracker(),
+      sender: new BinlogSender({ output, serverId: 7 }),
     }).catch(() => undefined);
     try {
       await waitUntil("the second reader", () => received !== "", LIMIT_MS);
@@ -377,6 +377,6 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
       await heartbeat;
     }
     const query = "SELECT * FROM shop.marks ORDER BY BINARY id";
-    expect(await primary.sql(query)).toEqual(await session.rows(query));
+    expect(await primary.sql(query)).toEqual(await session.queryRows(query));
   });
 });

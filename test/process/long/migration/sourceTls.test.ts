@@ -33,7 +33,7 @@ async function readTlsVersion(settings: Partial<ExternalServerConfig>): Promise<
     verify: "none",
     ...settings,
   });
-  return (await session.row("SHOW STATUS LIKE 'Ssl_version'").finally(() => session.close()))["Value"];
+  return (await session.queryRow("SHOW STATUS LIKE 'Ssl_version'").finally(() => session.close()))["Value"];
 }
 
 test("connects to a MariaDB without TLS only when TLS is disabled", async () => {

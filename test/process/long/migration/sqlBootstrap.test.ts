@@ -61,7 +61,7 @@ async function run(sql: readonly InitSqlSource[], more: Partial<InitJobConfig> =
     clients,
     ...more,
   };
-  return startBackupJobProcess(directory, "init", config).ended;
+  return startBackupJobProcess(directory, "init", config).exit;
 }
 
 /** Builds a script that creates a table with one non-ASCII row, which reveals encoding errors. */
@@ -99,10 +99,10 @@ test("loads SQL files in every supported encoding and makes the application thei
   expect(await run(sql, { store, collation: "utf8mb4_bin", options })).toEqual({ code: 0, result: {} });
   expect(listLeftoverFiles(data()).sort()).toEqual(["mysql", "restored.json"]);
   const cluster = await LoopbackCluster.start({
-    net: 82,
-    template: true,
+    subnet: 82,
+    usesCachedData: true,
     members: 1,
-    restored: data(),
+    restoredVolume: data(),
     ...RELAXED_FAILOVER_TIMING,
   });
   try {
@@ -185,7 +185,7 @@ test.each<[string, () => InitSqlSource, RegExp]>([
   [
     "a definer that does not exist",
     () => folder("definer", { "1.sql": "\r\nCREATE DEFINER=ghost VIEW v AS SELECT 1;" }),
-    TESTED_SERIES_FEATURES.takesLostDefiners === true
+    TESTED_SERIES_FEATURES.allowsMissingDefiners === true
       ? /^ConfigMap definer, 1\.sql: the definer account ghost@% does not exist\. Create the DEFINER account/
       : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* Create the DEFINER account/,
   ],

@@ -51,7 +51,7 @@ describe.each([
   }
 
   function runPromtool(
-    { series, minutes = 20, sampleSeconds = 30 }: Omit<AlertIncident, "fires">,
+    { series, durationMinutes = 20, sampleSeconds = 30 }: Omit<AlertIncident, "expectedAlerts">,
     checks: object,
   ): string {
     const interval = `${sampleSeconds}s`;
@@ -60,7 +60,7 @@ describe.each([
       .map(([name, values]) => ({
         series: addExternalLabel(relabel(name)),
         values: values
-          .replaceAll("#", String((minutes * 60) / sampleSeconds))
+          .replaceAll("#", String((durationMinutes * 60) / sampleSeconds))
           .replace("~", String(sampleSeconds)),
       }));
     writeFileSync(join(folder, "rules.yaml"), dump({ groups }));
@@ -82,15 +82,17 @@ describe.each([
   }
 
   test.each(
-    Object.entries(ALERT_INCIDENTS).filter(([, { only }]) => only !== (kind === "own" ? "shared" : "own")),
+    Object.entries(ALERT_INCIDENTS).filter(
+      ([, { ruleSource }]) => ruleSource !== (kind === "own" ? "shared" : "own"),
+    ),
   )("raise exactly the expected alerts: %s", (_title, incident) => {
-    const { fires, minutes = 20 } = incident;
+    const { expectedAlerts, durationMinutes = 20 } = incident;
     const check = {
-      expr: `count by (namespace, cluster, mysql_cluster, alertname) (max_over_time(ALERTS{alertstate="firing"}[${minutes}m]))`,
-      eval_time: `${minutes}m`,
-      exp_samples: [...new Set(fires)].map((name) => ({
+      expr: `count by (namespace, cluster, mysql_cluster, alertname) (max_over_time(ALERTS{alertstate="firing"}[${durationMinutes}m]))`,
+      eval_time: `${durationMinutes}m`,
+      exp_samples: [...new Set(expectedAlerts)].map((name) => ({
         labels: `{${relabel(shop)},alertname="Porpoise${name}"}`,
-        value: fires.filter((other) => other === name).length,
+        value: expectedAlerts.filter((other) => other === name).length,
       })),
     };
     expect(runPromtool(incident, { promql_expr_test: [check] })).toContain("SUCCESS");

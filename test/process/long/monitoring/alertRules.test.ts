@@ -54,9 +54,13 @@ const buildFiringQuery = (name: string): string =>
   `count(ALERTS{alertname=~"${name}",alertstate="firing"}) > bool 0`;
 
 /** Builds a `promtool` test case that checks whether the alert is firing at time `after`. */
-function buildRuleTest(name: string, { series, after, spares }: AlertScenario, shouldFire: boolean) {
-  const seconds = SAMPLE_INTERVAL_SECONDS[classifyDuration(after)];
-  const samples = String(Math.ceil(parseSeconds(after) / seconds) + 1);
+function buildRuleTest(
+  name: string,
+  { series, firingAfter, suppressedAlert }: AlertScenario,
+  shouldFire: boolean,
+) {
+  const seconds = SAMPLE_INTERVAL_SECONDS[classifyDuration(firingAfter)];
+  const samples = String(Math.ceil(parseSeconds(firingAfter) / seconds) + 1);
   return {
     name,
     interval: `${seconds}s`,
@@ -67,12 +71,12 @@ function buildRuleTest(name: string, { series, after, spares }: AlertScenario, s
     promql_expr_test: [
       {
         expr: buildFiringQuery(shouldFire ? name : ".*"),
-        eval_time: after,
+        eval_time: firingAfter,
         exp_samples: shouldFire ? [{ labels: "{}", value: 1 }] : [],
       },
-      ...(spares === undefined
+      ...(suppressedAlert === undefined
         ? []
-        : [{ expr: buildFiringQuery(spares), eval_time: after, exp_samples: [] }]),
+        : [{ expr: buildFiringQuery(suppressedAlert), eval_time: firingAfter, exp_samples: [] }]),
     ],
   };
 }
@@ -85,9 +89,9 @@ test.each(["short", "long"] as const)(
   (pace) => {
     const quiet = pace === "short" ? ["10m", "2h"] : ["30h"];
     const tests = [
-      ...quiet.map((after) => buildRuleTest("healthy cluster", { series: {}, after }, false)),
+      ...quiet.map((firingAfter) => buildRuleTest("healthy cluster", { series: {}, firingAfter }, false)),
       ...Object.entries(ALERT_SCENARIOS)
-        .filter(([, { after }]) => classifyDuration(after) === pace)
+        .filter(([, { firingAfter }]) => classifyDuration(firingAfter) === pace)
         .map(([name, cause]) => buildRuleTest(name, cause, true)),
     ];
     const rules = {

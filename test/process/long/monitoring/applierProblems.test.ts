@@ -10,7 +10,7 @@ import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 17, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 17, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);

@@ -30,9 +30,9 @@ async function scan(): Promise<Record<string, number>> {
 
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
-    net: 52,
+    subnet: 52,
     members: 1,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     intentLimitMs: SLOW_MS,
   });

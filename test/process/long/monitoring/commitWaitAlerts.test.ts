@@ -19,27 +19,27 @@ const FREEZE_INTERVAL_MS = 4_000;
 const CPU_SLICE_MS = 30;
 
 let cluster: LoopbackCluster;
-let trial: AlertTestHarness;
+let harness: AlertTestHarness;
 /** Process IDs of the frozen mysqld processes. */
 let frozen: readonly number[] = [];
 
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({
-    net: 59,
-    template: true,
+    subnet: 59,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     intentLimitMs: SLOW_MS,
   });
   await cluster.waitForPrimary({ limitMs: SLOW_MS });
   await cluster.putIntent({ initialised: true });
   await createExporterAccount(cluster);
-  trial = await AlertTestHarness.start(29_221, async (started) => [
+  harness = await AlertTestHarness.start(29_221, async (started) => [
     new URL((await startMetricsPod(started, cluster, 29_224)).url).host,
   ]);
 }, SETUP_MS);
 afterAll(async () => {
   await thaw();
-  await trial?.close();
+  await harness?.close();
   await cluster?.close();
 }, SETUP_MS);
 
@@ -79,8 +79,8 @@ test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", a
     (await primary.sql("SHOW PROCESSLIST")).some(
       (row) => row["Id"] === client.threadId && /semi-sync ACK/.test(String(row["State"])),
     );
-  await trial.expectFiresAndResolves("PorpoiseCommitsWait", {
-    async begins() {
+  await harness.expectFiresAndResolves("PorpoiseCommitsWait", {
+    async inject() {
       load = client.query(LOAD);
       load.catch(() => undefined); // The promise is awaited at the end of the test.
       await waitUntil("its commit waits", isAwaitingAck, SLOW_MS);
@@ -88,7 +88,7 @@ test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", a
       void starve();
       return Date.now();
     },
-    ends: thaw,
+    revert: thaw,
     limitMs: SLOW_MS,
   });
   // The commit succeeds because it was not treated as a stall.
@@ -98,9 +98,9 @@ test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", a
 
 test("PorpoiseNobodyWrites fires when all replicas are frozen", async () => {
   const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  await trial.expectFiresAndResolves("PorpoiseNobodyWrites", {
-    begins: () => freezeReplicas(primary),
-    ends: thaw,
+  await harness.expectFiresAndResolves("PorpoiseNobodyWrites", {
+    inject: () => freezeReplicas(primary),
+    revert: thaw,
   });
   await cluster.waitForPrimary({ limitMs: SLOW_MS });
 });

@@ -63,8 +63,8 @@ let pod: LoopbackMetricsPod;
 beforeAll(async () => {
   await installMonitoringPackages();
   cluster = await LoopbackCluster.start({
-    net: 52,
-    template: true,
+    subnet: 52,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     intentLimitMs: SLOW_MS,
   });
@@ -101,7 +101,7 @@ function parseSamples(text: string): readonly Sample[] {
 }
 
 test("one endpoint serves every member's metrics with cluster, instance and role labels", async () => {
-  const samples = parseSamples(await pod.metrics());
+  const samples = parseSamples(await pod.scrape());
   const up = samples.filter(({ name }) => name === "mysql_up");
   expect(up.map(({ labels }) => labels["instance"]).sort()).toEqual(["shop-0", "shop-1", "shop-2"]);
   expect(up.map(({ value }) => value)).toEqual([1, 1, 1]);
@@ -113,7 +113,7 @@ test("one endpoint serves every member's metrics with cluster, instance and role
 test.each(Object.entries(EXPECTED_MEMBER_METRICS))(
   "%s: every metric that the dashboards query has a value",
   async (_, names) => {
-    const samples = parseSamples(await pod.metrics());
+    const samples = parseSamples(await pod.scrape());
     const missing = names.filter(
       (name) =>
         new Set(samples.flatMap((one) => (one.name === name ? one.labels["instance"] : []))).size !== 3,
@@ -123,7 +123,7 @@ test.each(Object.entries(EXPECTED_MEMBER_METRICS))(
 );
 
 test("replication metrics have both their legacy and current names", async () => {
-  const samples = parseSamples(await pod.metrics()).filter(({ labels }) => labels["role"] === "replica");
+  const samples = parseSamples(await pod.scrape()).filter(({ labels }) => labels["role"] === "replica");
   const missing = EXPECTED_REPLICA_METRICS.filter(
     (name) => samples.filter((one) => one.name === name && Number.isFinite(one.value)).length !== 2,
   );
@@ -134,7 +134,7 @@ test("custom queries run once on a replica, and a timeout fails only the slow qu
   await primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY, status VARCHAR(9))");
   await primary.sql("REPLACE INTO app.orders VALUES (1, 'new'), (2, 'new'), (3, 'sent')");
   await primary.sql(`GRANT SELECT ON app.* TO '${EXPORTER_TEST_LOGIN.username}'@'%'`);
-  const own = async (name: string) => parseSamples(await pod.metrics()).filter((one) => one.name === name);
+  const own = async (name: string) => parseSamples(await pod.scrape()).filter((one) => one.name === name);
   await waitUntil("the orders", async () => (await own("shop_orders_open")).length === 2);
   const labels = { namespace: "retail", cluster: "shop", instance: "shop" };
   expect(await own("shop_orders_open")).toEqual([
@@ -153,9 +153,9 @@ test("the exporter picks up a changed password without interruption", async () =
     `ALTER USER '${EXPORTER_TEST_LOGIN.username}'@'%' IDENTIFIED BY 'another' RETAIN CURRENT PASSWORD`,
   );
   await writeLoginFiles(join(pod.folder, "account"), { ...EXPORTER_TEST_LOGIN, password: "another" });
-  await pod.metrics();
+  await pod.scrape();
   await primary.sql(`ALTER USER '${EXPORTER_TEST_LOGIN.username}'@'%' DISCARD OLD PASSWORD`);
-  const up = parseSamples(await pod.metrics()).filter(({ name }) => name === "mysql_up");
+  const up = parseSamples(await pod.scrape()).filter(({ name }) => name === "mysql_up");
   expect(up.map(({ value }) => value)).toEqual([1, 1, 1]);
 });
 
@@ -170,11 +170,11 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
       honor_labels: true,
       static_configs: [{ targets: [of], labels }],
     });
-    const scrapes = [
+    const scrapeConfigs = [
       { job_name: "mysql", ...target(new URL(pod.url).host) },
       { job_name: "porpoise", ...target(backups.address, { pod: "pepr-porpoise-watcher" }) },
     ];
-    const prometheus = await startPrometheus(started, { port: 29_190, scrapes, intervalSeconds: 10 });
+    const prometheus = await startPrometheus(started, { port: 29_190, scrapeConfigs, intervalSeconds: 10 });
     await waitUntil(
       "both targets to be scraped",
       async () => (await prometheus.queryInstant("up == 1")).length === 2,
@@ -186,23 +186,23 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
     process.kill(await primary.mysqldPid(), "SIGKILL");
     await cluster.waitForPrimary({ above: term, limitMs: SLOW_MS });
     await sleep(PICTURE_MS / 2);
-    const chosen = { namespace: "retail", cluster: "shop", instance: ".*" };
+    const variableValues = { namespace: "retail", cluster: "shop", instance: ".*" };
     const empty = async (): Promise<readonly string[]> =>
       (
         await Promise.all(
-          Object.values(DASHBOARDS).map((one) => findEmptyDashboardPanels(prometheus, one, chosen)),
+          Object.values(DASHBOARDS).map((one) => findEmptyDashboardPanels(prometheus, one, variableValues)),
         )
       ).flat();
     let last: readonly string[] = [];
     const isFull = async (): Promise<boolean> => (last = await empty()).length === 0;
     await waitUntil("every panel", isFull, 180_000).catch(() => undefined);
     expect(last).toEqual([]);
-    expect(await prometheus.firing()).toEqual([]);
+    expect(await prometheus.listFiringAlerts()).toEqual([]);
     mkdirSync(PICTURES, { recursive: true });
     for (const [name, dashboard] of Object.entries(DASHBOARDS))
       writeFileSync(
         join(PICTURES, `dashboard-${name}.svg`),
-        await captureDashboardSvg(prometheus, dashboard, { fromMs, chosen }),
+        await captureDashboardSvg(prometheus, dashboard, { fromMs, variableValues }),
       );
   } finally {
     clearInterval(reviews);

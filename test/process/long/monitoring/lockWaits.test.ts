@@ -14,8 +14,8 @@ const SLOW_MS = 120_000;
 test("reports the age of row and metadata lock waits, whatever the server's time zone", async () => {
   await installMonitoringPackages();
   const cluster = await LoopbackCluster.start({
-    net: 52,
-    template: true,
+    subnet: 52,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     intentLimitMs: SLOW_MS,
   });

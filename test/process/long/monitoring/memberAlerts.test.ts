@@ -44,7 +44,7 @@ const SCOPE = { namespace: "retail", cluster: "shop" };
 let cluster: LoopbackCluster;
 let started: TestProcessGroup;
 let pod: LoopbackMetricsPod;
-let pager: TestAlertmanager;
+let alertmanager: TestAlertmanager;
 let prometheus: TestPrometheus;
 let backups: BackupMetricsHarness;
 /** Cleanups run in reverse order, even if setup fails partway. */
@@ -56,8 +56,8 @@ const table: string[] = [];
 async function withMembers({ ownVolumes = false } = {}): Promise<void> {
   await startAlertReceiver();
   cluster = await LoopbackCluster.start({
-    net: 53,
-    template: true,
+    subnet: 53,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
     intentLimitMs: SLOW_MS,
   });
@@ -90,17 +90,17 @@ async function startAlertReceiver(): Promise<void> {
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
   cleanups.push(() => rm(started.directory, { recursive: true }));
   cleanups.push(() => started.close());
-  pager = await startAlertmanager(started, 29_203);
-  cleanups.push(() => pager.close());
+  alertmanager = await startAlertmanager(started, 29_203);
+  cleanups.push(() => alertmanager.close());
 }
 
 async function startScraping(at: readonly string[]): Promise<void> {
   prometheus = await startPrometheus(started, {
     port: 29_201,
     intervalSeconds: SCRAPE_INTERVAL_SECONDS,
-    wakes: pager.address,
+    alertmanagerAddress: alertmanager.address,
     rules: RULES,
-    scrapes: at.map((one) => ({
+    scrapeConfigs: at.map((one) => ({
       job_name: one,
       honor_labels: true,
       static_configs: [{ targets: [one] }],
@@ -166,25 +166,25 @@ async function switchOver(): Promise<void> {
 
 interface Cause {
   /** Injects the fault. If that is slow, returns when it took effect, in Unix milliseconds. */
-  readonly begins: () => Promise<number | void>;
+  readonly inject: () => Promise<number | void>;
   /** Removes the fault, and may likewise return the time. */
-  readonly ends: () => Promise<unknown>;
+  readonly revert: () => Promise<unknown>;
   readonly limitMs?: number;
 }
 
 /** Asserts that each alert fires for the cause and resolves once it is removed. */
 async function expectAlerts(
   names: readonly string[],
-  { begins, ends, limitMs = 120_000 }: Cause,
+  { inject, revert, limitMs = 120_000 }: Cause,
 ): Promise<void> {
-  for (const name of names) await pager.waitForResolved(name, limitMs);
+  for (const name of names) await alertmanager.waitForResolved(name, limitMs);
   const from = Date.now();
-  const since = (await begins()) ?? from;
-  const firedAt = await Promise.all(names.map((name) => pager.waitForFiring(name, limitMs)));
+  const since = (await inject()) ?? from;
+  const firedAt = await Promise.all(names.map((name) => alertmanager.waitForFiring(name, limitMs)));
   const tried = Date.now();
-  const ended = await ends();
+  const ended = await revert();
   const fixedAt = typeof ended === "number" ? ended : tried;
-  const resolvedAt = await Promise.all(names.map((name) => pager.waitForResolved(name, limitMs)));
+  const resolvedAt = await Promise.all(names.map((name) => alertmanager.waitForResolved(name, limitMs)));
   const seconds = (ms = NaN): string => (ms / 1_000).toFixed(0);
   names.forEach((name, at) =>
     table.push(
@@ -208,7 +208,7 @@ describe("the shipped alert rules", () => {
     }
     await sleep(90_000);
     expect(await prometheus.queryInstant('max_over_time(ALERTS{alertstate="firing"}[1h])')).toEqual([]);
-    expect(pager.calls).toEqual([]);
+    expect(alertmanager.notifications).toEqual([]);
   });
 });
 
@@ -229,14 +229,14 @@ describe("member alerts", () => {
     await lockHolder?.query("REPLACE INTO app.stock VALUES (1, 1)");
     const blocked: Promise<unknown>[] = [];
     await expectAlerts(["PorpoiseLocksHoldUp"], {
-      async begins() {
+      async inject() {
         await lockHolder?.beginTransaction();
         await lockHolder?.query("UPDATE app.stock SET v = 2 WHERE id = 1");
         blocked.push(
           lockWaiter?.query("UPDATE app.stock SET v = 3 WHERE id = 1").catch(() => undefined) as never,
         );
       },
-      ends: async () => lockHolder?.rollback(),
+      revert: async () => lockHolder?.rollback(),
     });
     await Promise.all(blocked);
     lockHolder?.destroy();
@@ -247,18 +247,18 @@ describe("member alerts", () => {
     const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const crowd: Connection[] = [];
     await expectAlerts(["PorpoiseConnectionsNearlyUsedUp"], {
-      async begins() {
+      async inject() {
         while (crowd.length < 96) crowd.push(await connectAsApplication(primary.host, 10_000));
         return Date.now();
       },
-      ends: async () => crowd.forEach((one) => one.destroy()),
+      revert: async () => crowd.forEach((one) => one.destroy()),
     });
   });
 
   test("PorpoiseCertificateEnds fires for a certificate that was not renewed", async () => {
     await expectAlerts(["PorpoiseCertificateEnds"], {
-      begins: () => certificateFor(3),
-      ends: () => certificateFor(60),
+      inject: () => certificateFor(3),
+      revert: () => certificateFor(60),
     });
   });
 
@@ -266,8 +266,8 @@ describe("member alerts", () => {
     const replica = await pickReplica();
     const reader = await connectAsApplication(replica.host, 10_000);
     await expectAlerts(["PorpoiseReplicaBehind"], {
-      begins: async () => void (await reader.query("LOCK TABLES app.ids READ")),
-      ends: () => reader.query("UNLOCK TABLES"),
+      inject: async () => void (await reader.query("LOCK TABLES app.ids READ")),
+      revert: () => reader.query("UNLOCK TABLES"),
     });
     reader.destroy();
   });
@@ -276,12 +276,12 @@ describe("member alerts", () => {
     const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const replica = await pickReplica();
     await expectAlerts(["PorpoiseReplicationStopped"], {
-      async begins() {
+      async inject() {
         await writeDirectlyToReplica(replica, "CREATE TABLE app.in_the_way (id INT PRIMARY KEY)");
         await primary.sql("CREATE TABLE app.in_the_way (id INT PRIMARY KEY, v INT)");
         return Date.now();
       },
-      ends: () => writeDirectlyToReplica(replica, "DROP TABLE app.in_the_way"),
+      revert: () => writeDirectlyToReplica(replica, "DROP TABLE app.in_the_way"),
       // The agent retries the applier once a minute, and the rule's average then needs another 90 s.
       limitMs: SLOW_MS,
     });
@@ -297,20 +297,20 @@ describe("member alerts", () => {
       execFileSync("fallocate", ["-l", String(missing), join(data, "ballast")]);
     };
     await expectAlerts(["PorpoiseVolumeFullSoon", "PorpoiseVolumeNearlyFull"], {
-      begins: async () => fillTo(0.93),
-      ends: () => rm(join(data, "ballast")),
+      inject: async () => fillTo(0.93),
+      revert: () => rm(join(data, "ballast")),
     });
   });
 
   test("PorpoiseDiverged fires for an errant transaction", async () => {
     const replica = await pickReplica();
     await expectAlerts(["PorpoiseDiverged"], {
-      async begins() {
+      async inject() {
         await writeDirectlyToReplica(replica, "INSERT INTO app.ids VALUES ('by hand')", { isLogged: true });
         // Divergence is detected when the member next starts replication.
         process.kill(await replica.agentPid(), "SIGKILL");
       },
-      async ends() {
+      async revert() {
         await replica.wipe();
         await cluster.putIntent({ initialised: true });
       },
@@ -322,19 +322,19 @@ describe("member alerts", () => {
   test("PorpoiseNoSpareVoter and PorpoiseMemberDown fire when a member is lost", async () => {
     const replica = await pickReplica();
     await expectAlerts(["PorpoiseNoSpareVoter", "PorpoiseMemberDown"], {
-      begins: async () => replica.end(),
-      ends: async () => replica.start(),
+      inject: async () => replica.kill(),
+      revert: async () => replica.start(),
     });
     await cluster.waitForPrimary({ limitMs: SLOW_MS });
   });
 
   test("PorpoiseManyFailovers fires after repeated primary changes", async () => {
     await expectAlerts(["PorpoiseManyFailovers"], {
-      async begins() {
+      async inject() {
         for (let turn = 0; turn < 6; turn += 1) await switchOver();
         return Date.now();
       },
-      ends: async () => undefined,
+      revert: async () => undefined,
       limitMs: 180_000,
     });
   });
@@ -344,8 +344,8 @@ describe("member alerts", () => {
     const lost = listReplicas(primary);
     const since = Date.now();
     await expectAlerts(["PorpoiseNobodyWrites"], {
-      begins: async () => void (await Promise.all(lost.map((each) => each.end()))),
-      async ends() {
+      inject: async () => void (await Promise.all(lost.map((each) => each.kill()))),
+      async revert() {
         await sleep(90_000);
         const from = Date.now();
         await Promise.all(lost.map((each) => each.start()));
@@ -354,8 +354,8 @@ describe("member alerts", () => {
     });
     await cluster.waitForPrimary({ limitMs: SLOW_MS });
     const from = Date.now();
-    const firedAt = await pager.waitForFiring("PorpoiseWritesMissTheirGoal", 60_000);
-    const resolvedAt = await pager.waitForResolved("PorpoiseWritesMissTheirGoal", 420_000);
+    const firedAt = await alertmanager.waitForFiring("PorpoiseWritesMissTheirGoal", 60_000);
+    const resolvedAt = await alertmanager.waitForResolved("PorpoiseWritesMissTheirGoal", 420_000);
     const seconds = (ms: number): string => (ms / 1_000).toFixed(0);
     table.push(
       `| PorpoiseWritesMissTheirGoal | ${seconds(firedAt - since)} | ${seconds(resolvedAt - from)} |`,
@@ -365,7 +365,7 @@ describe("member alerts", () => {
   test("PorpoiseArchiveGap fires when unarchived logs are purged and resolves after a backup", async () => {
     await backups.backUpAndStartArchive();
     await expectAlerts(["PorpoiseArchiveGap"], {
-      async begins() {
+      async inject() {
         await backups.stopArchive();
         const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
         await sleep(1_000);
@@ -378,14 +378,14 @@ describe("member alerts", () => {
         backups.startArchive();
         return Date.now();
       },
-      ends: () => backups.backUp(),
+      revert: () => backups.backUp(),
       limitMs: SLOW_MS,
     });
   });
 
   test("PorpoiseNoMetrics fires when the exporter is frozen", () =>
     expectAlerts(["PorpoiseNoMetrics"], {
-      begins: async () => void pod.program.kill("SIGSTOP"),
-      ends: async () => void pod.program.kill("SIGCONT"),
+      inject: async () => void pod.sidecar.kill("SIGSTOP"),
+      revert: async () => void pod.sidecar.kill("SIGCONT"),
     }));
 });

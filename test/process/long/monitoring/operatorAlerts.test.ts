@@ -12,7 +12,7 @@ import { AlertTestHarness } from "../../../kit/monitoring/alertHarness";
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 
-let trial: AlertTestHarness | undefined;
+let harness: AlertTestHarness | undefined;
 let backups: BackupMetricsHarness;
 /** Stands in for the exporter pod. */
 let exporter: TestMetricsServer;
@@ -29,48 +29,48 @@ beforeAll(async () => {
   });
   up.set({ namespace: "retail", cluster: "shop", instance: "shop-0" }, 1);
   exporter = await startTestMetricsServer([members], { port: 0 });
-  trial = await AlertTestHarness.start(29_191, async () => [backups.address, exporter.address]);
+  harness = await AlertTestHarness.start(29_191, async () => [backups.address, exporter.address]);
 }, SETUP_MS);
 afterAll(async () => {
-  await trial?.close();
+  await harness?.close();
   exporter?.server.close();
   await backups?.close();
 }, SETUP_MS);
 
 const play: AlertTestHarness["expectFiresAndResolves"] = async (name, cause) =>
-  trial?.expectFiresAndResolves(name, cause);
+  harness?.expectFiresAndResolves(name, cause);
 
 test("PorpoiseNeverBackedUp fires when no scheduled backup has succeeded", () =>
   play("PorpoiseNeverBackedUp", {
-    begins: async () => backups.simulateMissingBackup(),
-    ends: async () => backups.recordSuccessfulBackup(new Date()),
+    inject: async () => backups.simulateMissingBackup(),
+    revert: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseBackupOverdue fires when the last backup is three days old", () =>
   play("PorpoiseBackupOverdue", {
-    begins: async () => backups.recordSuccessfulBackup(new Date(Date.now() - 3 * DAY_MS)),
-    ends: async () => backups.recordSuccessfulBackup(new Date()),
+    inject: async () => backups.recordSuccessfulBackup(new Date(Date.now() - 3 * DAY_MS)),
+    revert: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseArchiveBehind fires when archiving has stopped for 15 minutes", () =>
   play("PorpoiseArchiveBehind", {
-    begins: async () => void (backups.aheadMs = 16 * 60_000),
-    ends: async () => void (backups.aheadMs = 0),
+    inject: async () => void (backups.clockSkewMs = 16 * 60_000),
+    revert: async () => void (backups.clockSkewMs = 0),
   }));
 
 test("PorpoiseControllerSilent fires when the controller is down", () =>
   play("PorpoiseControllerSilent", {
-    begins: async () => backups.stopMetricsServer(),
-    ends: () => backups.startMetricsServer(),
+    inject: async () => backups.stopMetricsServer(),
+    revert: () => backups.startMetricsServer(),
   }));
 
 test("PorpoiseNoMetrics fires when the exporter is down", () =>
   play("PorpoiseNoMetrics", {
-    async begins() {
+    async inject() {
       exporter.server.close();
       exporter.server.closeAllConnections();
     },
-    async ends() {
+    async revert() {
       exporter = await startTestMetricsServer([members], { port: Number(exporter.address.split(":")[1]) });
     },
   }));

@@ -22,21 +22,21 @@ const folder = mkdtempSync(join(tmpdir(), "logs-"));
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyMs: 20_000 } })).fromTemplate();
+  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } })).fromTemplate();
   await startFirstTerm(a, [await (await lab.member(2)).fromTemplate()]);
   watch = new QueryLogWatcher(
     {
-      wanted: () => wanted,
-      mysqld: a.mysql.about,
-      often: a.mysql.often,
-      ownUsers: () => a.mysql.listOwnUsers(),
+      getSettings: () => wanted,
+      mysqld: a.mysql.diagnosticsSession,
+      persistentSession: a.mysql.persistentSession,
+      listOwnUsers: () => a.mysql.listOwnUsers(),
       isExcludedLogin: (thread, user) => a.mysql.isExcludedLogin(thread, user),
       print: (line) => void printed.push(line),
-      about: { cluster: "shop", instance: "shop-0" },
-      file: join(folder, "logs.json"),
+      labels: { cluster: "shop", instance: "shop-0" },
+      positionsFile: join(folder, "logs.json"),
       log: silentLog,
     },
-    { everyMs: 50, askMs: 0, fileBytes: 20_000, entries: 100 },
+    { intervalMs: 50, locateIntervalMs: 0, maxFileBytes: 20_000, maxEntries: 100 },
   );
 }, 300_000);
 afterAll(async () => {
@@ -53,8 +53,11 @@ async function run(...statements: string[]): Promise<void> {
   }
 }
 
-async function waitForLogLine(what: string, matches: (line: QueryLogLine) => boolean): Promise<QueryLogLine> {
-  await waitUntil(what, async () => {
+async function waitForLogLine(
+  description: string,
+  matches: (line: QueryLogLine) => boolean,
+): Promise<QueryLogLine> {
+  await waitUntil(description, async () => {
     await watch.poll();
     return printed.some(matches);
   });
@@ -73,7 +76,7 @@ test("prints a slow statement without its values and with MySQL's digest", async
   expect(line.statement).toBe("SELECT `SLEEP` (?) , ?");
   const [row] =
     (
-      await a.mysql.about.runBatch(
+      await a.mysql.diagnosticsSession.runBatch(
         [
           `SELECT DIGEST d FROM performance_schema.events_statements_summary_by_digest WHERE DIGEST = '${line.digest}'`,
         ],
@@ -88,7 +91,7 @@ test("audits logins, rejected logins and changes, but not the agent's activity",
   wanted = { audit: true };
   a.mysql.applyOnlineConfig({ general_log: "ON" });
   await waitUntil("the general log", async () => {
-    const [rows] = await a.mysql.about.runBatch(["SELECT @@global.general_log g"], 5_000);
+    const [rows] = await a.mysql.diagnosticsSession.runBatch(["SELECT @@global.general_log g"], 5_000);
     return Number(rows?.[0]?.["g"]) === 1;
   });
   await watch.poll();
@@ -118,7 +121,7 @@ test("a session that imitates Porpoise's login in a string is still audited unde
 });
 
 test("rotates a log even if it is not printed, and deletes a rotated log after printing it", async () => {
-  const [rows] = await a.mysql.about.runBatch(["SELECT @@global.general_log_file f"], 5_000);
+  const [rows] = await a.mysql.diagnosticsSession.runBatch(["SELECT @@global.general_log_file f"], 5_000);
   const path = String(rows?.[0]?.["f"]);
   wanted = {};
   await run(...Array.from({ length: 300 }, (_, i) => `SELECT ${i}, '${"x".repeat(100)}'`));

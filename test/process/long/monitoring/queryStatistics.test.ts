@@ -11,14 +11,14 @@ let nowMs = Date.parse("2026-11-21T12:00:00Z");
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyMs: 20_000 } })).fromTemplate();
+  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } })).fromTemplate();
   await startFirstTerm(a, [await (await lab.member(2)).fromTemplate()]);
   collector = new StatementCostHistory(a.mysql, () => nowMs);
   await run("CREATE TABLE app.orders (id INT PRIMARY KEY, customer INT, note VARCHAR(20))");
   await run(
     `INSERT INTO app.orders VALUES ${Array.from({ length: 500 }, (_, i) => `(${i}, ${i % 7}, 'geheim')`).join()}`,
   );
-  await collector.now();
+  await collector.topStatements();
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -32,7 +32,7 @@ async function run(...statements: string[]): Promise<void> {
 }
 
 const findStatement = async (part: string) =>
-  (await collector.now()).statements.find(({ text }) => text.includes(part));
+  (await collector.topStatements()).statements.find(({ text }) => text.includes(part));
 
 test("counts statements and errors since the previous poll, without literal values", async () => {
   nowMs += 60_000;
@@ -45,7 +45,7 @@ test("counts statements and errors since the previous poll, without literal valu
   expect(cost).toMatchObject({ database: "app", count: 10, rowsExamined: 5_000, errors: 0 });
   expect(cost?.text).toBe("SELECT `note` FROM `orders` WHERE `customer` = ? AND `note` = ?");
   expect(await findStatement("`nothing`")).toMatchObject({ count: 2, errors: 2 });
-  const { since, statements } = await collector.now();
+  const { since, statements } = await collector.topStatements();
   expect(since).toBe("2026-11-21T12:00:00.000Z");
   expect(JSON.stringify(statements)).not.toMatch(/geheim|performance_schema/);
 });

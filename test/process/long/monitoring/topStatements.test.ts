@@ -8,9 +8,9 @@ import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopback
 
 test("the agents report the application's statements and none of their own", async () => {
   const cluster = await LoopbackCluster.start({
-    net: 14,
+    subnet: 14,
     members: 2,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
   });
   onTestFinished(() => cluster.close());

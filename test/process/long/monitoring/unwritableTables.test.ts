@@ -53,8 +53,8 @@ test("a group's primary reports the tables that return error 3098 in each mode",
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
-    net: 0,
-    template: true,
+    subnet: 0,
+    usesCachedData: true,
     members: 1,
     env: { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: "group" },
     config: { admin_port: String(MYSQL_ADMIN_PORT), show_gipk_in_create_table_and_information_schema: "OFF" },

@@ -40,8 +40,8 @@ beforeAll(async () => {
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     timing,
-    net: 173,
-    template: true,
+    subnet: 173,
+    usesCachedData: true,
     config,
   });
   primary = await cluster.waitForPrimary();
@@ -135,10 +135,10 @@ test("internal accounts cannot log in with their correct passwords", async () =>
 });
 
 test("a login waits while the primary's Service still routes to a replica", async () => {
-  gateway.routeTo = listReplicas()[0]?.host;
+  gateway.primaryHostOverride = listReplicas()[0]?.host;
   const login = logIn("cdc", { connectTimeout: 30_000 });
   await waitUntil("the gateway waits", () => gateway.log.includes("not the primary")).finally(
-    () => delete gateway.routeTo,
+    () => delete gateway.primaryHostOverride,
   );
   const [rows] = await (await login).query("SELECT @@server_uuid");
   expect(rows).toEqual(await primary.sql("SELECT @@server_uuid"));
@@ -170,7 +170,7 @@ test("a client that insists on semi-synchronous replication never reaches the pr
   const client = new BinlogClient({ host: gateway.host, port: 3306, user: "cdc", semiSync: true });
   onTestFinished(() => client.close());
   await waitUntil("error 1236", () => client.hasStopped, 20_000);
-  expect(client.streams.map(({ events }) => events)).toEqual([0]);
+  expect(client.streams.map(({ eventCount }) => eventCount)).toEqual([0]);
   expect((await primary.status()).externalAcknowledgers ?? []).toEqual([]);
 });
 
@@ -191,12 +191,12 @@ test("the three consumers end with the cluster's rows, while a direct one receiv
   };
   const crash: CdcFailover = {
     name: "mysqld killed",
-    discards: false,
+    discardsTransactions: false,
     run: () => failOver(async () => process.kill(await primary.mysqldPid(), "SIGKILL")),
   };
   const loss: CdcFailover = {
     name: "primary lost",
-    discards: true,
+    discardsTransactions: true,
     run: () => failOver(losePrimaryWithTail),
   };
   const connectToPrimary = async () => connectAsApplication((await cluster.endpoint())?.ip ?? primary.host);
@@ -209,7 +209,7 @@ async function losePrimaryWithTail(term: number): Promise<void> {
   const pids = await Promise.all(listReplicas().map((replica) => replica.mysqldPid()));
   for (const pid of pids) await freezeProcess(pid);
   await sleep(1_500); // The duration of the fault.
-  await primary.end();
+  await primary.kill();
   for (const pid of pids) process.kill(pid, "SIGKILL");
   await cluster.waitForPrimary({ above: term, ready: 2, limitMs: 120_000 });
   await primary.start();

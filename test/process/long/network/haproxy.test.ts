@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 /** Measures the write downtime of direct and proxied clients during the same fault. */
-async function compareWriteGaps(what: string, cause: () => Promise<void>): Promise<void> {
+async function compareWriteGaps(description: string, cause: () => Promise<void>): Promise<void> {
   const gaps: { direct: number; proxy: number }[] = [];
   for (let round = 0; round < ROUNDS; round += 1) {
     primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
@@ -66,12 +66,12 @@ async function compareWriteGaps(what: string, cause: () => Promise<void>): Promi
     await Promise.all([direct.waitForCommits(20), proxied.waitForCommits(20)]);
     const [one, other] = await Promise.all([direct.stop(), proxied.stop()]);
     gaps.push({ direct: one.gapMs, proxy: other.gapMs });
-    console.log(what, { direct: one, proxy: other });
-    expect(other.misled).toBe(0);
+    console.log(description, { direct: one, proxy: other });
+    expect(other.misroutedConnections).toBe(0);
   }
   const median = (of: "direct" | "proxy"): number =>
     gaps.map((gap) => gap[of]).sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 0;
-  console.log(`${what}: write gap in ms, median of ${ROUNDS}`, {
+  console.log(`${description}: write gap in ms, median of ${ROUNDS}`, {
     direct: median("direct"),
     proxy: median("proxy"),
   });
@@ -101,9 +101,9 @@ test("HAProxy disconnects clients gradually during shutdown", async () => {
   );
   const gone: number[] = [];
   for (const connection of all) connection.on("error", () => gone.push(performance.now()));
-  const ended = new Promise((resolve) => pod.guide.once("exit", resolve));
+  const ended = new Promise((resolve) => pod.sidecar.once("exit", resolve));
   const answered = fetch(`http://${pod.host}:${PROXY_PORTS.guide}/ended`).then(({ status }) => status);
-  pod.guide.kill("SIGTERM");
+  pod.sidecar.kill("SIGTERM");
   expect(await answered).toBe(200);
   await ended;
   await waitUntil("all are gone", async () => gone.length === all.length);

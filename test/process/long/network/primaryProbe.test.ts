@@ -22,7 +22,7 @@ const connections: Connection[] = [];
 
 beforeAll(async () => {
   const config = { max_connections: String(MAX_CONNECTIONS), log_error_verbosity: "3" };
-  cluster = await LoopbackCluster.start({ net: 85, members: 1, ...RELAXED_FAILOVER_TIMING, config });
+  cluster = await LoopbackCluster.start({ subnet: 85, members: 1, ...RELAXED_FAILOVER_TIMING, config });
   primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: config });
   await createWriterTable(cluster);

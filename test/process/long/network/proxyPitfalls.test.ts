@@ -153,11 +153,11 @@ test("applies a timeout-only proxy configuration and reports an invalid line by 
 });
 
 test("a proxy keeps routing writes while its sidecar cannot poll the members", async () => {
-  pod.guide.kill("SIGSTOP");
+  pod.sidecar.kill("SIGSTOP");
   for (const port of [write, split]) expect(await runStatements(port, WRITE)).toEqual(["done"]);
-  await killProcess(pod.guide);
+  await killProcess(pod.sidecar);
   expect(await runStatements(write, WRITE)).toEqual(["done"]);
-  pod.startGuide();
+  pod.startSidecar();
   await waitForProxyReady(pod);
   await waitForSplitPortWrites();
 });
@@ -235,7 +235,7 @@ test(
     await replica.terminate();
     // HAProxy's own health checks never set the drain state.
     const servers = parseHaproxyServers(await sendHaproxyCommands(pod.folder, ["show servers state"]));
-    expect(servers.filter(({ group, name }) => group === "read" && name === replica.name)).toMatchObject([
+    expect(servers.filter(({ backend, name }) => backend === "read" && name === replica.name)).toMatchObject([
       { state: "drain" },
     ]);
     await replica.start();

@@ -99,9 +99,9 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   });
 
   test("rejects no known account after ProxySQL or its sidecar restarts", async () => {
-    pod.guide.kill("SIGKILL");
+    pod.sidecar.kill("SIGKILL");
     expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
-    pod.startGuide();
+    pod.startSidecar();
     await waitForProxysqlReady(pod);
     pod.proxysql.kill("SIGKILL");
     await waitUntil("ProxySQL to exit", async () => !(await pod.isReady()));
@@ -141,8 +141,8 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
         await pinned.waitForCommits(20);
         const foundPinned = await pinned.stop();
         console.log("switchover through ProxySQL", found, foundPinned);
-        expect(foundPinned).toMatchObject({ misled: 0, errors: {} });
-        expect(found).toMatchObject({ misled: 0, errors: {} });
+        expect(foundPinned).toMatchObject({ misroutedConnections: 0, errors: {} });
+        expect(found).toMatchObject({ misroutedConnections: 0, errors: {} });
       }
     },
     ROUNDS * PROXY_TEST_TIMEOUT_MS,
@@ -161,7 +161,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
         await writers.waitForCommits(20);
         const found = await writers.stop();
         console.log("SIGKILL through ProxySQL", found);
-        expect(found.misled).toBe(0);
+        expect(found.misroutedConnections).toBe(0);
       }
     },
     ROUNDS * PROXY_TEST_TIMEOUT_MS,

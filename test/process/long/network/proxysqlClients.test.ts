@@ -88,8 +88,8 @@ async function selectValue(client: Connection, expression: string): Promise<unkn
   return row?.["value"];
 }
 
-async function queryAdmin({ run }: ProxysqlPod, sql: string): Promise<unknown[]> {
-  const admin = await ProxysqlAdminConnection.connect(run);
+async function queryAdmin({ runDirectory }: ProxysqlPod, sql: string): Promise<unknown[]> {
+  const admin = await ProxysqlAdminConnection.connect(runDirectory);
   const rows = await admin.query(sql).finally(() => admin.close());
   return rows.flatMap((row) => Object.values(row));
 }
@@ -118,7 +118,12 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
     const config = { max_connections: "100" };
-    cluster = await LoopbackCluster.start({ net: NET, template: true, ...RELAXED_FAILOVER_TIMING, config });
+    cluster = await LoopbackCluster.start({
+      subnet: NET,
+      usesCachedData: true,
+      ...RELAXED_FAILOVER_TIMING,
+      config,
+    });
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
     primary = await waitForWritableCluster(cluster);
   }, PROXY_TEST_TIMEOUT_MS);
@@ -258,14 +263,14 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
     const pod = await startPod();
     const client = await connect(pod);
     await client.query("BEGIN");
-    pod.guide.kill("SIGTERM");
+    pod.sidecar.kill("SIGTERM");
     await client.query("SELECT SLEEP(6)");
     // The kubelet stops ProxySQL as soon as the sidecar has finished.
-    expect(pod.guide.exitCode).toBeNull();
+    expect(pod.sidecar.exitCode).toBeNull();
     await (await connect(pod)).end();
     await client.query("COMMIT");
     await client.end();
-    await waitUntil("the sidecar to exit", () => pod.guide.exitCode === 0, WAIT_MS);
+    await waitUntil("the sidecar to exit", () => pod.sidecar.exitCode === 0, WAIT_MS);
   });
 
   test("lets proxy.config replace a default", async () => {
@@ -283,7 +288,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
     const pod = await launchPod({ proxy: { config } });
     await waitUntil(
       "a container to exit",
-      () => (pod.proxysql.exitCode ?? pod.guide.exitCode) !== null,
+      () => (pod.proxysql.exitCode ?? pod.sidecar.exitCode) !== null,
       WAIT_MS,
     );
     const readLog = (name: string) => readFile(join(processes.directory, `${name}-${pod.host}.log`), "utf8");

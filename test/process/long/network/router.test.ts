@@ -151,8 +151,8 @@ test("maxConnections applies separately to ports 3306, 3307 and 3308", async () 
 test("the benchmark's write load runs through port 3308", async () => {
   const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
   const login = { user, password, database, ca: cluster.authority.certificate };
-  const load = { host: pod.host, port: PROXY_PORTS.split, writers: 8, warmMs: 0, ms: 500 };
-  expect((await runWriteLoad({ ...login, ...load })).perSecond).toBeGreaterThan(0);
+  const load = { host: pod.host, port: PROXY_PORTS.split, writers: 8, warmUpMs: 0, durationMs: 500 };
+  expect((await runWriteLoad({ ...login, ...load })).commitsPerSecond).toBeGreaterThan(0);
 });
 
 test("restarting Router or its sidecar does not affect connections on port 3306", async () => {
@@ -162,8 +162,8 @@ test("restarting Router or its sidecar does not affect connections on port 3306"
     shared?.destroy();
     return shared !== undefined;
   };
-  pod.guide.kill("SIGKILL");
-  pod.startGuide();
+  pod.sidecar.kill("SIGKILL");
+  pod.startSidecar();
   await waitForProxyReady(pod);
   await waitUntil("port 3308 to accept logins", canConnect);
   pod.router?.kill("SIGKILL");
@@ -175,7 +175,7 @@ test("restarting Router or its sidecar does not affect connections on port 3306"
 });
 
 /** Writes through both ports during the same fault. */
-async function expectNoMisrouting(what: string, cause: () => Promise<void>): Promise<void> {
+async function expectNoMisrouting(description: string, cause: () => Promise<void>): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
     primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
     const { term } = await primary.status();
@@ -187,9 +187,9 @@ async function expectNoMisrouting(what: string, cause: () => Promise<void>): Pro
     await waitForNextPrimary(cluster, term);
     await Promise.all(writers.map((all) => all.waitForCommits(20)));
     const [direct, shared] = await Promise.all(writers.map((all) => all.stop()));
-    console.log(what, { 3306: direct, 3308: shared });
-    expect(direct?.misled).toBe(0);
-    expect(shared?.misled).toBe(0);
+    console.log(description, { 3306: direct, 3308: shared });
+    expect(direct?.misroutedConnections).toBe(0);
+    expect(shared?.misroutedConnections).toBe(0);
   }
 }
 

@@ -12,7 +12,7 @@ let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 18, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 18, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -55,7 +55,7 @@ test("stopping a cluster ends writes without a failover or data loss, and cancel
   const next = await cluster.waitForPrimary({ above: before.term });
   await waitUntil("writes again", () => acked() > written + 20);
   await Promise.all(writers.map((writer) => writer.stop()));
-  const { lost, divergent } = await checkDataIntegrity(cluster, next, writers);
-  expect(Object.values(lost)).toEqual([0, 0, 0]);
-  expect(divergent).toEqual([]);
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(cluster, next, writers);
+  expect(Object.values(lostByInstance)).toEqual([0, 0, 0]);
+  expect(divergentInstances).toEqual([]);
 });

@@ -23,7 +23,12 @@ let cluster: LoopbackCluster;
 let writers: readonly UniqueIdWriter[] = [];
 let primary: LoopbackInstance;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, net: 215, template: true, members: 2 });
+  cluster = await LoopbackCluster.start({
+    ...RELAXED_FAILOVER_TIMING,
+    subnet: 215,
+    usesCachedData: true,
+    members: 2,
+  });
   primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -65,7 +70,7 @@ async function verifyData(id: string): Promise<DataVerificationReport> {
   const poll = async (): Promise<boolean> => {
     const { status = 0, body } = await primary.requestAgent("POST", "/v1/verify", { id });
     const answer = parseVerificationResponse(status, body);
-    if ("refused" in answer) throw new Error(answer.refused);
+    if ("refusal" in answer) throw new Error(answer.refusal);
     report = answer;
     return answer.done || answer.failure !== undefined;
   };

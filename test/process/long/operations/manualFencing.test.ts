@@ -16,7 +16,7 @@ const FENCE = { by: "alice", since: "2026-11-21T12:00:00Z" };
 let cluster: LoopbackCluster;
 let writers: readonly UniqueIdWriter[] = [];
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, net: 214, template: true });
+  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, subnet: 214, usesCachedData: true });
   await cluster.waitForPrimary({ limitMs: LIMIT_MS });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);

@@ -10,7 +10,7 @@ let b: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { readOnlyMs: 20_000 };
+  const limits = { readOnlyTimeoutMs: 20_000 };
   a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   b = await (await lab.member(2)).fromTemplate();
 }, 300_000);
@@ -39,15 +39,15 @@ test("clearing readOnly takes effect at the next promotion", async () => {
   a.mysql.setReadOnly(false);
   await expect(write(LAB_SECRETS.app)).rejects.toThrow(/read-only/);
   // Quiesce as in a switchover. Otherwise fencing has only 90 ms (I7) and kills mysqld on a busy machine.
-  await a.run(1, { verb: "quiesce" });
-  expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
+  await a.run(1, { name: "quiesce" });
+  expect(await a.run(2, { name: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
   const toFollow = { leader: a.id, leaderUuid: await a.uuid(), clusterId: LAB_CLUSTER_ID };
-  await a.run(2, { verb: "drain" });
-  await a.run(2, { verb: "arm", k: 1 });
-  const electedSet = await a.executed();
-  await b.run(2, { verb: "follow", ...toFollow, electedSet, markers: "", acknowledge: true });
-  await a.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await a.run(2, { verb: "open" });
+  await a.run(2, { name: "drain" });
+  await a.run(2, { name: "arm", requiredAcks: 1 });
+  const electedSet = await a.executedGtids();
+  await b.run(2, { name: "follow", ...toFollow, electedSet, markers: "", acknowledge: true });
+  await a.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await a.run(2, { name: "open" });
   await write(LAB_SECRETS.app);
   await waitUntil("the status", () => a.mysql.snapshot().refusesWrites === false);
 });

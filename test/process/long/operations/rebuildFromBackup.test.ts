@@ -29,7 +29,7 @@ let path: string;
 const writers: UniqueIdWriter[] = [];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 66, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 66, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -71,11 +71,11 @@ async function waitForReplacementVoter(): Promise<LoopbackInstance> {
 
 /** Stops the pod, restores the backup onto a new volume and starts the pod again. */
 async function rebuildFromBackup(): Promise<void> {
-  await member.end();
+  await member.kill();
   const data = join(member.directory, "data");
   await rm(data, { recursive: true });
   const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, joins: true });
-  expect(await startBackupJobProcess(cluster.directory, "restore", config).ended).toMatchObject({ code: 0 });
+  expect(await startBackupJobProcess(cluster.directory, "restore", config).exit).toMatchObject({ code: 0 });
   await member.start();
   await waitUntil(`${member.name} takes the intent`, async () => {
     const answer = await member.requestAgent("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
@@ -87,7 +87,7 @@ test("a member rebuilt from a backup catches up without a clone, with a new iden
   const before = await member.status();
   const config = prepareBackupJobConfig(cluster, member, { store: store(), uid: "11111111" });
   await runUnderWriteLoad(async () => {
-    expect(await startBackupJobProcess(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
+    expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
   });
   ({ path } = config);
   // Change a password after the backup.

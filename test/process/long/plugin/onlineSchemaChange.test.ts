@@ -33,11 +33,11 @@ const findCodeBlock = (text: string): string =>
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 let accounts: LoopbackAccountsController;
-let recipe: ChildProcess | undefined;
+let schemaChange: ChildProcess | undefined;
 
 beforeAll(async () => {
   await TOOLKIT.install();
-  cluster = await LoopbackCluster.start({ net: 163, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 163, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await createWriterTable(cluster);
   accounts = new LoopbackAccountsController(cluster);
@@ -49,7 +49,8 @@ beforeAll(async () => {
   await primary.sql("ANALYZE TABLE app.orders");
 }, 600_000);
 afterAll(async () => {
-  if (recipe?.pid !== undefined && recipe.exitCode === null) process.kill(-recipe.pid, "SIGKILL");
+  if (schemaChange?.pid !== undefined && schemaChange.exitCode === null)
+    process.kill(-schemaChange.pid, "SIGKILL");
   await accounts?.close();
   await cluster?.close();
 });
@@ -108,13 +109,15 @@ test("the documented recipe pauses while a replica lags, and then changes the ta
   await transaction.query("BEGIN");
   await transaction.query("SELECT 1 FROM app.orders LIMIT 1");
   let output = "";
-  recipe = await startInToolbox(findCodeBlock("--execute"));
-  recipe.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
-  const closed = once(recipe, "close");
+  schemaChange = await startInToolbox(findCodeBlock("--execute"));
+  schemaChange.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  const closed = once(schemaChange, "close");
   const waitForOutput = async (pattern: RegExp): Promise<void> => {
-    await waitUntil(String(pattern), () => pattern.test(output) || recipe?.exitCode !== null, LIMIT_MS).catch(
-      () => undefined,
-    );
+    await waitUntil(
+      String(pattern),
+      () => pattern.test(output) || schemaChange?.exitCode !== null,
+      LIMIT_MS,
+    ).catch(() => undefined);
     expect(output).toMatch(pattern);
   };
   await waitForOutput(/Creating triggers/);

@@ -25,7 +25,7 @@ let runCommand: PluginCommandRunner;
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true });
   runCommand = await createPluginCommandRunner({
     kubeconfig: api.kubeconfig,
     kubectl: getSandboxBinaryPath("kubectl"),

@@ -79,7 +79,7 @@ beforeAll(async () => {
   const options = parseInstallOptions(env);
   const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
   const manifests = buildInstallManifests(input);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, manifests, env });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, manifests, env });
   await admin(["create", "-f", "-"], buildCluster("legacy", {}));
   await admin(["label", "namespace", "retail", "porpoise.dev/policy=enforce"]);
   for (const name of ["shop", "leaving"]) await admin(["create", "-f", "-"], buildCluster(name, PRODUCTION));

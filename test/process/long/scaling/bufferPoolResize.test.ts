@@ -14,7 +14,12 @@ const readMemoryMib = async (only: LoopbackInstance): Promise<number> =>
 
 test("mysqld's reported memory usage falls when the buffer pool shrinks", async () => {
   const pool = (mib: number) => ({ innodb_buffer_pool_size: String(mib * MIB) });
-  cluster = await LoopbackCluster.start({ net: 57, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 57,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: pool(512) });
   await waitUntil("a large pool", async () => (await only.status()).options?.pending !== true);

@@ -28,29 +28,29 @@ let app: Connection;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  const limits = { logTransactions: LOG_TRANSACTIONS };
+  const limits = { maxBinlogTransactions: LOG_TRANSACTIONS };
   a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   b = await (await lab.member(2, { limits })).fromTemplate();
   c = await (await lab.member(3)).fromTemplate();
   await Promise.all(
-    [a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
+    [a, b, c].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
   );
-  await a.run(1, { verb: "drain" });
-  await a.run(1, { verb: "arm", k: 1 });
+  await a.run(1, { name: "drain" });
+  await a.run(1, { name: "arm", requiredAcks: 1 });
   await follow(b, true);
   await follow(c, false);
   // Exclusion also works before the barrier, because a lost member must not block promotion.
-  await a.run(1, { verb: "exclude", member: "m-9.00000000", address: "127.0.9.99" });
-  await a.run(1, { verb: "admit", member: "m-9.00000000", address: "127.0.9.99" });
+  await a.run(1, { name: "exclude", member: "m-9.00000000", address: "127.0.9.99" });
+  await a.run(1, { name: "admit", member: "m-9.00000000", address: "127.0.9.99" });
   // A new leader admits the members that an earlier one excluded.
-  await a.run(1, { verb: "exclude", member: "m-8.00000000", address: "127.0.9.98" });
+  await a.run(1, { name: "exclude", member: "m-8.00000000", address: "127.0.9.98" });
   expect(await a.sql(LOCKED)).toEqual([{ host: "127.0.9.98" }]);
-  await a.run(1, { verb: "arm", k: 1 });
+  await a.run(1, { name: "arm", requiredAcks: 1 });
   expect(await a.sql(LOCKED)).toEqual([]);
-  expect(await a.executed()).toBe("");
-  await a.run(1, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await a.mysql.watchdog(true);
-  await a.run(1, { verb: "open" });
+  expect(await a.executedGtids()).toBe("");
+  await a.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await a.mysql.setWatchdogArmed(true);
+  await a.run(1, { name: "open" });
   await waitForBuiltInAccounts(a);
   app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.t (id INT PRIMARY KEY)");
@@ -67,7 +67,7 @@ async function follow(member: LabMember, acknowledge: boolean): Promise<void> {
     clusterId: LAB_CLUSTER_ID,
     markers: "",
   };
-  await member.run(1, { verb: "follow", ...of, acknowledge });
+  await member.run(1, { name: "follow", ...of, acknowledge });
 }
 
 async function status(name: string): Promise<string> {
@@ -95,11 +95,11 @@ test("a replica rotates its binary log after enough transactions, and the primar
 
 let last = 0;
 /** Starts an application commit and tracks whether it has been acknowledged. */
-function commit(): { readonly answered: () => boolean; readonly done: Promise<unknown> } {
+function commit(): { readonly isAcknowledged: () => boolean; readonly done: Promise<unknown> } {
   let answered = false;
   last += 1;
   const done = app.query(`INSERT INTO app.t VALUES (${last})`).then(() => (answered = true));
-  return { answered: () => answered, done };
+  return { isAcknowledged: () => answered, done };
 }
 
 test("I6: only replicas instructed to acknowledge are semi-sync clients", async () => {
@@ -111,22 +111,26 @@ test("I6: only replicas instructed to acknowledge are semi-sync clients", async 
 });
 
 test("changing the required acknowledgement count blocks and releases commits on a writable primary", async () => {
-  expect(await a.run(1, { verb: "setAcks", k: 2 })).toEqual({ type: "acksSet", term: 1, k: 2 });
+  expect(await a.run(1, { name: "setAcks", requiredAcks: 2 })).toEqual({
+    type: "acksSet",
+    term: 1,
+    requiredAcks: 2,
+  });
   const waiting = commit();
   await waitUntil("the commit waits", async () => Number(await status("wait_sessions")) > 0);
   await sleep(200);
-  expect(waiting.answered()).toBe(false); // One acknowledgement of two.
-  await a.run(1, { verb: "setAcks", k: 1 });
+  expect(waiting.isAcknowledged()).toBe(false); // One acknowledgement of two.
+  await a.run(1, { name: "setAcks", requiredAcks: 1 });
   await waiting.done;
 });
 
 test("requiring no acknowledgements disables semi-sync without a fault, and raising the count re-enables it", async () => {
-  await a.run(1, { verb: "setAcks", k: 0 });
-  await Promise.all([b, c].map((member) => member.run(1, { verb: "stopReceiver" })));
+  await a.run(1, { name: "setAcks", requiredAcks: 0 });
+  await Promise.all([b, c].map((member) => member.run(1, { name: "stopReceiver" })));
   await commit().done; // Nobody acknowledges.
   await sleep(300); // Lets the monitor poll several times.
   expect(await status("status")).toBe("OFF");
-  await a.run(1, { verb: "setAcks", k: 1 });
+  await a.run(1, { name: "setAcks", requiredAcks: 1 });
   const waiting = commit();
   await waitUntil("the commit waits", async () => Number(await status("wait_sessions")) > 0);
   await follow(b, true);
@@ -136,11 +140,11 @@ test("requiring no acknowledgements disables semi-sync without a fault, and rais
 
 test("I6: excluding a member disconnects and blocks only that member, is not replicated and can be undone", async () => {
   await follow(c, true);
-  const before = await a.executed();
+  const before = await a.executedGtids();
   const { host } = c;
   const gone = { type: "excluded", term: 1, member: c.id };
   // Exclude by name, as for a member that has reported no address.
-  expect(await a.run(1, { verb: "exclude", member: c.id, address: "" })).toEqual(gone);
+  expect(await a.run(1, { name: "exclude", member: c.id, address: "" })).toEqual(gone);
   expect((await listDumpHosts()).filter((from) => from.startsWith(`${host}:`))).toEqual([]);
   const refused = async (): Promise<boolean> =>
     (await c.sql("SHOW REPLICA STATUS")).some((row) => Number(row["Last_IO_Errno"]) > 0);
@@ -152,7 +156,7 @@ test("I6: excluding a member disconnects and blocks only that member, is not rep
   // The primary logged only the commit and its nudges, not the account change.
   const accounts = "SELECT COUNT(*) n FROM mysql.user WHERE user = 'porpoise_repl'";
   expect([before === "", (await b.sql(accounts))[0]]).toEqual([false, { n: 1 }]);
-  await a.run(1, { verb: "admit", member: c.id, address: host });
+  await a.run(1, { name: "admit", member: c.id, address: host });
   await waitUntil("the receiver is back", async () =>
     (await listDumpHosts()).some((from) => from.startsWith(`${host}:`)),
   );
@@ -161,47 +165,47 @@ test("I6: excluding a member disconnects and blocks only that member, is not rep
 
 test("excluding a member whose host name no longer resolves locks no account", async () => {
   const gone = { type: "excluded", term: 1, member: "m-9.00000000" };
-  expect(await a.run(1, { verb: "exclude", member: gone.member, address: "" })).toEqual(gone);
+  expect(await a.run(1, { name: "exclude", member: gone.member, address: "" })).toEqual(gone);
   const locked = "SELECT 1 FROM mysql.user WHERE account_locked = 'Y' AND user LIKE 'porpoise%'";
   expect(await a.sql(locked)).toEqual([]);
 });
 
 test("a member that reported no address is excluded by its last observed address, without DNS", async () => {
   const member = "m-9.00000000";
-  lab.heardAddresses.set(member, "127.0.9.97");
-  await a.run(1, { verb: "exclude", member, address: "" });
+  lab.observedAddresses.set(member, "127.0.9.97");
+  await a.run(1, { name: "exclude", member, address: "" });
   expect(await a.sql(LOCKED)).toEqual([{ host: "127.0.9.97" }]);
-  await a.run(1, { verb: "admit", member, address: "" });
+  await a.run(1, { name: "admit", member, address: "" });
   expect(await a.sql(LOCKED)).toEqual([]);
-  lab.heardAddresses.set(b.id, "127.0.9.97"); // Another member's pod has taken over the address.
-  onTestFinished(() => void lab.heardAddresses.clear());
-  await a.run(1, { verb: "exclude", member, address: "127.0.9.97" });
+  lab.observedAddresses.set(b.id, "127.0.9.97"); // Another member's pod has taken over the address.
+  onTestFinished(() => void lab.observedAddresses.clear());
+  await a.run(1, { name: "exclude", member, address: "127.0.9.97" });
   expect(await a.sql(LOCKED)).toEqual([]);
 });
 
 test("I6: excluding a former member does not affect its replacement on the same instance", async () => {
   const former = "m-2.ffffffff";
-  lab.detours.set(former, { host: b.host, port: b.port }); // The old member's host name resolves to b.
-  lab.heardAddresses.set(b.id, b.host);
-  onTestFinished(() => (lab.detours.clear(), lab.heardAddresses.clear()));
+  lab.addressOverrides.set(former, { host: b.host, port: b.port }); // The old member's host name resolves to b.
+  lab.observedAddresses.set(b.id, b.host);
+  onTestFinished(() => (lab.addressOverrides.clear(), lab.observedAddresses.clear()));
   const before = await listDumpHosts();
-  await a.run(1, { verb: "exclude", member: former, address: "" });
+  await a.run(1, { name: "exclude", member: former, address: "" });
   expect(await a.sql(LOCKED)).toEqual([]);
   expect(await listDumpHosts()).toEqual(before);
 });
 
 test("I6: behind a proxy, exclusion succeeds only once the member stops receiving, and spares the others", async () => {
   // As in a service mesh, all connections come from one address.
-  const wire = await TruncatingRelay.open({ to: a, from: "127.0.9.60" });
+  const wire = await TruncatingRelay.open({ destination: a, sourceAddress: "127.0.9.60" });
   onTestFinished(() => wire.close());
-  lab.detours.set(a.id, wire.address);
+  lab.addressOverrides.set(a.id, wire.address);
   await follow(b, true);
   await follow(c, true);
-  lab.detours.clear();
+  lab.addressOverrides.clear();
   const isProxied = (from: string): boolean => from.startsWith("127.0.9.60:");
   await waitUntil("their former connections are gone", async () => (await listDumpHosts()).every(isProxied));
   const ofB = await listDumpThreads(b);
-  const verb = { verb: "exclude", member: c.id, address: c.host } as const;
+  const verb = { name: "exclude", member: c.id, address: c.host } as const;
   const end = await a.tryRun(1, verb);
   const receiver = (await c.sql("SHOW REPLICA STATUS"))[0]?.["Replica_IO_Running"];
   // The receiver keeps reconnecting, unless the disconnect stops it permanently (error 13122).
@@ -211,9 +215,9 @@ test("I6: behind a proxy, exclusion succeeds only once the member stops receivin
       reason: expect.stringMatching(/failed to stop .* from replicating from the primary/),
     });
   expect(await listDumpThreads(b)).toEqual(ofB);
-  await c.run(1, { verb: "stopReceiver" });
+  await c.run(1, { name: "stopReceiver" });
   expect(await a.run(1, verb)).toEqual({ type: "excluded", term: 1, member: c.id });
-  await a.run(1, { verb: "admit", member: c.id, address: c.host });
+  await a.run(1, { name: "admit", member: c.id, address: c.host });
   await follow(b, true);
   await follow(c, false);
 });
@@ -232,7 +236,7 @@ test("a delayed replica receives immediately, applies late and catches up when t
   // Unlike under I9, it accepts direct connections, but it is not in a Service and is not a donor.
   const from = c.events.length;
   const is = (event: RaftEvent): event is Observed => event.type === "observed";
-  const { health } = await c.event("a health observation", is, { from });
+  const { health } = await c.waitForEvent("a health observation", is, { from });
   expect(health.serving).toBe(false);
   c.mysql.setDelay(0);
   await waitUntil("c has applied it", async () => (await rows()) === last);
@@ -248,17 +252,17 @@ async function applying(member: LabMember): Promise<string[]> {
 
 test("a promotion does not wait for the rest of a transaction that will never come", async () => {
   // The connection stalls in the middle of a large transaction, then the primary crashes.
-  const wire = await TruncatingRelay.open({ to: a, from: b.host });
+  const wire = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
   onTestFinished(() => wire.close());
-  lab.detours.set(a.id, wire.address);
-  await c.run(1, { verb: "stopReceiver" });
+  lab.addressOverrides.set(a.id, wire.address);
+  await c.run(1, { name: "stopReceiver" });
   await follow(b, true);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v VARCHAR(300))");
   await app.query("SET SESSION cte_max_recursion_depth = 100000");
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20000) SELECT i, REPEAT('x', 300) FROM n",
   );
-  await waitUntil("b to catch up", async () => (await b.executed()) === (await a.executed()));
+  await waitUntil("b to catch up", async () => (await b.executedGtids()) === (await a.executedGtids()));
   const from = a.events.length;
   const pid = await a.pid();
   const relayed = async (): Promise<number> =>
@@ -268,23 +272,23 @@ test("a promotion does not wait for the rest of a transaction that will never co
   const update = app.query("UPDATE app.big SET v = REPEAT('y', 300)").catch(() => undefined);
   await waitUntil("part of the transaction to arrive", async () => (await relayed()) > before + 1_000_000);
   process.kill(pid, "SIGKILL");
-  await Promise.all([a.exited(from), update]);
-  const stopped = await b.run(2, { verb: "stopReceiver" });
+  await Promise.all([a.waitForExit(from), update]);
+  const stopped = await b.run(2, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const received = parseGtidSet(stopped.received);
   const isPart = (gtid: string): boolean => !containsGtidSet(received, parseGtidSet(gtid));
   // The test is only meaningful if a worker has started the incomplete transaction.
   await waitUntil("a worker holds a part of it", async () => (await applying(b)).some(isPart));
   const started = performance.now();
-  await b.run(2, { verb: "drain" });
+  await b.run(2, { name: "drain" });
   const took = Math.round(performance.now() - started);
   console.log(`drain with a half-received transaction: ${took} ms`);
   expect(took).toBeLessThan(30_000); // MySQL's own limit is 60 s.
-  await b.run(2, { verb: "arm", k: 0 });
-  await b.run(2, { verb: "barrier", clusterId: LAB_CLUSTER_ID });
-  await b.mysql.watchdog(true);
-  b.mysql.beat(performance.now() + 600_000);
-  await b.run(2, { verb: "open" });
+  await b.run(2, { name: "arm", requiredAcks: 0 });
+  await b.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await b.mysql.setWatchdogArmed(true);
+  b.mysql.renewLease(performance.now() + 600_000);
+  await b.run(2, { name: "open" });
   const writer = await b.connect(LAB_SECRETS.app);
   await writer.query("UPDATE app.big SET v = 'free' WHERE id = 1"); // No lock is left.
   const [rows] = await writer.query("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'");

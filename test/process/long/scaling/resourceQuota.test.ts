@@ -27,7 +27,7 @@ beforeAll(async () => {
   api = await startApiServer({ controllers: ["statefulset-controller", "resourcequota-controller"] });
   kube = createKubeClientFromFile(api.kubeconfig);
   await installCrds(api.kubeconfig);
-  porpoise = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+  porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
 }, 180_000);
 
 afterAll(async () => {

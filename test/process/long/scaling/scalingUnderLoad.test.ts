@@ -10,7 +10,7 @@ let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 13, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 13, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -135,7 +135,7 @@ test("I1, I10: after scaling, every member has all acknowledged rows and equal c
   await Promise.all(writers.map((writer) => writer.stop()));
   const acks = writers.reduce((sum, writer) => sum + writer.acks.length, 0);
   console.log(`${acks} acknowledged ids; ${(await cluster.events()).join(" | ")}`);
-  const { lost, divergent } = await checkDataIntegrity(cluster, primary, writers);
-  expect(Object.values(lost)).toEqual([0, 0, 0]);
-  expect(divergent).toEqual([]);
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(cluster, primary, writers);
+  expect(Object.values(lostByInstance)).toEqual([0, 0, 0]);
+  expect(divergentInstances).toEqual([]);
 });

@@ -18,7 +18,7 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   files = join(lab.directory, "tls");
   // Disable the write probe, so that any new transaction is caused by the renewal.
-  const limits = { filesMs: 200, probeMs: 600_000 };
+  const limits = { secretPollMs: 200, probeIntervalMs: 600_000 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits })).fromTemplate();
   toFollow = await startFirstTerm(leader, [follower]);
@@ -58,7 +58,7 @@ async function readReplicationState(): Promise<unknown[]> {
 test("both members present a renewed certificate without a write or a replication reconnect", async () => {
   const before = await readReplicationState();
   await changeAndAwaitReload(() =>
-    renewLoopbackCertificate(files, { commonName: "renewed", forMs: 2 * 86_400_000 }),
+    renewLoopbackCertificate(files, { commonName: "renewed", validityMs: 2 * 86_400_000 }),
   );
   expect([leader, follower].map(readPresentedCommonName)).toEqual(["renewed", "renewed"]);
   expect(await readReplicationState()).toEqual(before);
@@ -67,7 +67,7 @@ test("both members present a renewed certificate without a write or a replicatio
 test("invalid certificate files are logged and leave the current certificate in effect", async () => {
   writeFileSync(join(files, "tls.crt"), "torn");
   const findLoadError = (): string | undefined =>
-    leader.logged.find((line) => line.startsWith("failed to load the server certificate"));
+    leader.logLines.find((line) => line.startsWith("failed to load the server certificate"));
   await waitUntil("the load error to be logged", () => findLoadError() !== undefined);
   expect(findLoadError()).toContain("Unable to get certificate");
   expect(readPresentedCommonName(leader)).toBe("renewed");
@@ -77,7 +77,9 @@ test("invalid certificate files are logged and leave the current certificate in 
 
 test("replication fails with an expired certificate and recovers after renewal without a restart", async () => {
   const endsAt = performance.now() + 10_000;
-  await changeAndAwaitReload(() => renewLoopbackCertificate(files, { commonName: "ends", forMs: 10_000 }));
+  await changeAndAwaitReload(() =>
+    renewLoopbackCertificate(files, { commonName: "ends", validityMs: 10_000 }),
+  );
   await sleep(endsAt + 1_000 - performance.now());
   const refused = await follower.tryRun(1, toFollow);
   expect(refused).toMatchObject({ type: "failed", reason: expect.stringMatching(/certificate/) });

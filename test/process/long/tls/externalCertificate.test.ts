@@ -30,7 +30,7 @@ let writer: UniqueIdWriter;
 let company: TestCertificateAuthority;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 21, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 21, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -162,24 +162,24 @@ test("clones a member through the replication port after its certificate is rene
   try {
     const options = {
       userConfig: `admin_port=${MYSQL_ADMIN_PORT}`,
-      limits: { filesMs: 200, probeMs: 600_000 },
+      limits: { secretPollMs: 200, probeIntervalMs: 600_000 },
     };
     const donor = await (await lab.member(1, options)).fromTemplate();
     const copied = await (await lab.member(2, options)).fromTemplate();
-    const { verb: _, ...known } = await startFirstTerm(donor, [copied]);
+    const { name: _, ...known } = await startFirstTerm(donor, [copied]);
     await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === MYSQL_ADMIN_PORT);
     const replicationPort = { host: donor.host, port: MYSQL_ADMIN_PORT };
     const loads = (): number =>
-      donor.logged.filter((line) => /^loaded the replication certificate/.test(line)).length;
+      donor.logLines.filter((line) => /^loaded the replication certificate/.test(line)).length;
     const before = loads();
     await renewLoopbackCertificate(join(lab.directory, "tls"), { commonName: "renewed" });
     await waitUntil("the certificate to be loaded", () => loads() > before, TIMEOUT_MS);
     expect(readPresentedCommonName(replicationPort)).toBe("renewed");
-    lab.detours.set(donor.id, replicationPort);
-    expect(await copied.run(1, { verb: "clone", donor: donor.id, ...known })).toMatchObject({
+    lab.addressOverrides.set(donor.id, replicationPort);
+    expect(await copied.run(1, { name: "clone", donor: donor.id, ...known })).toMatchObject({
       type: "cloned",
     });
-    expect(await copied.run(1, { verb: "follow", ...known })).toEqual({ type: "followed", term: 1 });
+    expect(await copied.run(1, { name: "follow", ...known })).toEqual({ type: "followed", term: 1 });
     expect(copied.mysql.snapshot().sourcePort ?? MYSQL_ADMIN_PORT).toBe(MYSQL_ADMIN_PORT);
   } finally {
     await lab.close();

@@ -19,7 +19,7 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   source = await (await lab.member(1)).fromTemplate();
   replica = await (await lab.member(2)).fromTemplate();
-  for (const member of [source, replica]) await member.run(1, { verb: "startMysqld" });
+  for (const member of [source, replica]) await member.run(1, { name: "startMysqld" });
   await source.sql("SET GLOBAL offline_mode=OFF");
 }, 300_000);
 afterAll(() => lab.close());

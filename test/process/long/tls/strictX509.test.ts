@@ -48,8 +48,8 @@ beforeAll(async () => {
   const renewed = (await addKeyIdentifiersToCa(ca))!;
   next = { ca: renewed, leaf: await issueCertificate(renewed, request) };
   mount(former);
-  member = await (await lab.member(1, { limits: { filesMs: 200 } })).fromTemplate();
-  await member.run(0, { verb: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await (await lab.member(1, { limits: { secretPollMs: 200 } })).fromTemplate();
+  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -74,7 +74,7 @@ function verifyWithOpenssl(ca: string, leaf: string, ...strict: readonly string[
     return "OK";
   } catch (error) {
     const output = String((error as { stderr?: Buffer }).stderr);
-    return [...output.matchAll(/error \d+.*?: (.*)/g)].map(([, why]) => why).join("; ");
+    return [...output.matchAll(/error \d+.*?: (.*)/g)].map(([, reason]) => reason).join("; ");
   }
 }
 
@@ -144,7 +144,7 @@ test("strict clients can connect after certificate renewal, without a restart or
   const connected = await connect(former.ca.certificate);
   const pid = await member.pid();
   const loads = (): number =>
-    member.logged.filter((line) => line.startsWith("loaded the server certificate")).length;
+    member.logLines.filter((line) => line.startsWith("loaded the server certificate")).length;
   await waitUntil("the first certificate to be loaded", () => loads() > 0);
   const before = loads();
   mount(next);

@@ -35,9 +35,9 @@ beforeAll(async () => {
   const config = { admin_port: String(MYSQL_ADMIN_PORT) };
   cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
-    net: NET,
+    subnet: NET,
     members: 1,
-    template: true,
+    usesCachedData: true,
     config,
   });
   primary = await waitForWritableCluster(cluster);

@@ -22,11 +22,11 @@ let bundle: string;
 const computeSha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 12, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 12, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
-  bundle = await readFile(path.join(primary.bin, "agent.js"), "utf8");
+  bundle = await readFile(path.join(primary.binDirectory, "agent.js"), "utf8");
 });
 afterAll(() => cluster.close());
 
@@ -71,7 +71,7 @@ test("upgrades a replica's agent and installs the bundle without restarting mysq
   await waitForBundle(instance, computeSha256(next), agent);
   const status = await instance.status();
   expect([status.pid?.mysqld, status.term]).toEqual([mysqld, term]);
-  const proven = path.join(instance.bin, "agent.js");
+  const proven = path.join(instance.binDirectory, "agent.js");
   await waitUntil(
     "the bundle to be installed",
     async () => computeSha256(await readFile(proven, "utf8")) === computeSha256(next),
@@ -137,9 +137,9 @@ test("rolls back an accepted bundle that keeps exiting, and reports why", async 
 
 test("upgrades a single instance's agent and resumes writes without restarting mysqld", async () => {
   const alone = await LoopbackCluster.start({
-    net: 16,
+    subnet: 16,
     members: 1,
-    template: true,
+    usesCachedData: true,
     ...RELAXED_FAILOVER_TIMING,
   });
   try {

@@ -41,7 +41,7 @@ async function runStatements(instance: LoopbackInstance, statements: readonly st
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 44, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({ subnet: 44, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
   const primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);

@@ -51,7 +51,7 @@ async function isolateUntilReplaced(cluster: LoopbackCluster, roles: ClusterRole
   const [outcome] = await Promise.all([
     readAfterFailover(),
     waitUntil("the primary to disconnect its clients", () => {
-      wasSuspended ||= isProcessStopped(roles.mysqld);
+      wasSuspended ||= isProcessStopped(roles.mysqldPid);
       return isDisconnected;
     }),
   ]);

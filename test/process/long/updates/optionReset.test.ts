@@ -48,7 +48,12 @@ const settled = (): Promise<void> =>
   waitUntil("its options", async () => (await only.status()).options?.pending !== true);
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ net: 52, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 52,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await settled();

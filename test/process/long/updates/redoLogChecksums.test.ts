@@ -39,13 +39,18 @@ const countRows = (only: LoopbackInstance, table: string) =>
   only.sql(`SELECT COUNT(*) n FROM porpoise.${table}`);
 
 test("an upgraded agent enables redo log checksums without a restart, and later crashes lose no commit", async () => {
-  cluster = await LoopbackCluster.start({ net: 48, members: 1, template: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await LoopbackCluster.start({
+    subnet: 48,
+    members: 1,
+    usesCachedData: true,
+    ...RELAXED_FAILOVER_TIMING,
+  });
   const only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await waitUntil("its options", async () => (await only.status()).options?.pending !== true);
   await writeWithoutChecksums(only, "before");
   const { term, pid } = await only.status();
-  const bundle = `${await readFile(join(only.bin, "agent.js"), "utf8")}\n// renewed\n`;
+  const bundle = `${await readFile(join(only.binDirectory, "agent.js"), "utf8")}\n// renewed\n`;
   await only.uploadAgent(bundle, createHash("sha256").update(bundle).digest("hex"));
   await cluster.waitForPrimary({ above: term });
   await waitUntil("checksums", () => areChecksumsEnabled(only));
@@ -62,9 +67,9 @@ test("an upgraded agent enables redo log checksums without a restart, and later 
 test("a crash just after removing innodb_log_checksums=OFF loses no commit", async () => {
   const config = { innodb_log_checksums: "OFF" };
   cluster = await LoopbackCluster.start({
-    net: 48,
+    subnet: 48,
     members: 1,
-    template: true,
+    usesCachedData: true,
     config,
     ...RELAXED_FAILOVER_TIMING,
   });

@@ -61,7 +61,7 @@ async function runCheck(series: string, binary = series): Promise<unknown> {
       ca: mysql.ca,
     },
   };
-  return (await startBackupJobProcess(data, "upgrade-check", config).ended).result;
+  return (await startBackupJobProcess(data, "upgrade-check", config).exit).result;
 }
 
 const matchResult = (problems: readonly RegExp[]): SchemaCheckResult => ({

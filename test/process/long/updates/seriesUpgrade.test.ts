@@ -30,7 +30,7 @@ const UPGRADE_MS = 500_000;
 let cluster: LoopbackCluster;
 beforeAll(async () => {
   if (!isEnabled) return;
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, template: true });
+  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, usesCachedData: true });
 });
 afterAll(() => (isEnabled ? cluster.close() : undefined));
 
@@ -46,7 +46,7 @@ async function restartOn(instance: LoopbackInstance, series: string): Promise<vo
   );
   await chmod(script, 0o755);
   await instance.terminate();
-  instance.mysqld = script;
+  instance.mysqldCommand = script;
   await instance.start();
   await cluster.putIntent({}, [instance]);
 }
@@ -60,11 +60,11 @@ test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped
   await createWriterTable(cluster);
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
-  const { outage, writers } = await runFaultUnderWrites(cluster, "sigkill", async () => {
+  const { outageMs, writers } = await runFaultUnderWrites(cluster, "sigkill", async () => {
     process.kill(pid, "SIGKILL");
     await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
   });
-  console.log(`8.0, mysqld SIGKILL: last OK -> first OK ${outage} ms`);
+  console.log(`8.0, mysqld SIGKILL: last OK -> first OK ${outageMs} ms`);
   const next = await cluster.waitForPrimary({ above: term });
   expect(await checkDataIntegrity(cluster, next, writers)).toEqual(NO_DATA_LOSS);
   // Purging the binary logs forces a clone.
@@ -91,12 +91,12 @@ test.runIf(isEnabled)("an 8.0 backup restores on 8.4, and 9.7 rejects it with th
     store,
     uid: "11111111",
   });
-  expect(await startBackupJobProcess(cluster.directory, "backup", made).ended).toMatchObject({ code: 0 });
+  expect(await startBackupJobProcess(cluster.directory, "backup", made).exit).toMatchObject({ code: 0 });
   const restoreOn = (series: string): Promise<BackupJobExit> => {
     const directory = join(cluster.directory, `restore-${series}`);
     const what = { store, path: made.path, data: join(directory, "volume") };
-    const config = prepareRestoreJobConfig({ directory, install: prepareMysqlPackage(series) }, what);
-    return startBackupJobProcess(directory, "restore", config).ended;
+    const config = prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage(series) }, what);
+    return startBackupJobProcess(directory, "restore", config).exit;
   };
   expect(await restoreOn(SKIPPING)).toEqual({
     code: 1,

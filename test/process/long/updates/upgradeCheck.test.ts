@@ -58,7 +58,7 @@ async function checkMigration(series: string, databases?: string[]): Promise<rea
   const server = await ExternalServerSession.connectToAny(outside);
   return (
     await runMigrationPreflight(server, { outside, destination, isOnce: true }).finally(() => server.close())
-  ).obstacles;
+  ).blockers;
 }
 
 afterAll(async () => {

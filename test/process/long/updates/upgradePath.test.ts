@@ -54,7 +54,7 @@ async function backUp(series: string): Promise<void> {
     uid: String(backups.size).repeat(8),
     mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage(series))],
   });
-  const { code, result } = await startBackupJobProcess(directory, "backup", config).ended;
+  const { code, result } = await startBackupJobProcess(directory, "backup", config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   backups.set(series, config.path);
 }
@@ -63,10 +63,10 @@ async function backUp(series: string): Promise<void> {
 async function restore(series: string, request: Pick<RestoreJobConfig, "path" | "to">): Promise<unknown[]> {
   const directory = mkdtempSync(join(driver.cluster.directory, "job-"));
   const config = prepareRestoreJobConfig(
-    { directory, install: prepareMysqlPackage(series) },
+    { directory, mysqlPackage: prepareMysqlPackage(series) },
     { ...request, store: getStore(), data: join(directory, "volume") },
   );
-  const { code, result } = await startBackupJobProcess(directory, "restore", config).ended;
+  const { code, result } = await startBackupJobProcess(directory, "restore", config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   const program = buildJobMysqldConfig(config, new AbortController().signal);
   const server = await JobMysqld.start(program, join(config.data, "mysql"), COPIED_DATA_MYSQLD_OPTIONS);
@@ -75,7 +75,7 @@ async function restore(series: string, request: Pick<RestoreJobConfig, "path" | 
 }
 
 const requestUpgrade = (name: string, version: string): void =>
-  driver.world.createOperation(name, { type: "upgrade", timeout: "1h", upgrade: { version } });
+  driver.harness.createOperation(name, { type: "upgrade", timeout: "1h", upgrade: { version } });
 
 describe.runIf(TESTED_MYSQL_SERIES === "8.0")("from 8.0 to 8.4 to 9.7", () => {
   beforeAll(async () => {
@@ -84,7 +84,7 @@ describe.runIf(TESTED_MYSQL_SERIES === "8.0")("from 8.0 to 8.4 to 9.7", () => {
     const { directory, intent } = driver.cluster;
     archiver = ArchiverProcess.start({
       directory: join(directory, "archiver"),
-      home: directory,
+      storeParentDirectory: directory,
       clusterId: intent.clusterId,
       port: (primaryService.address() as AddressInfo).port,
       password: TEST_MYSQL_ACCOUNTS.system.password,
@@ -99,24 +99,24 @@ describe.runIf(TESTED_MYSQL_SERIES === "8.0")("from 8.0 to 8.4 to 9.7", () => {
   });
 
   test("a routine created after the check stops 8.4, and the rollback leaves all instances on 8.0", async () => {
-    const { world, cluster } = driver;
+    const { harness, cluster } = driver;
     requestUpgrade("fails", "8.4");
-    await driver.reconcileUntil("the check", () => /Succeeded|Failed/.test(world.steps("fails")[0] ?? ""));
-    expect(world.status("fails").result).toBeUndefined();
+    await driver.reconcileUntil("the check", () => /Succeeded|Failed/.test(harness.steps("fails")[0] ?? ""));
+    expect(harness.status("fails").result).toBeUndefined();
     await driver.runOnPrimary("CREATE PROCEDURE app.late() SELECT 1 AS qualify");
     for (const one of cluster.instances)
       await waitUntil("the routine", () => one.sql("SHOW CREATE PROCEDURE app.late").then(() => true));
     await driver.reconcileUntil("the failed start", async () => {
       const members = await Promise.all(cluster.instances.map((one) => one.status().catch(() => undefined)));
-      return members.some((one) => one?.cause !== undefined) || world.status("fails").result !== undefined;
+      return members.some((one) => one?.cause !== undefined) || harness.status("fails").result !== undefined;
     });
     // Skips the minute for which the operation tolerates a failing start.
-    driver.aheadMs += 60_000;
+    driver.clockSkewMs += 60_000;
     expect(await driver.finish("fails")).toMatchObject({
       phase: "Failed",
       result: expect.stringMatching(/failed to start: .*late.* Reverted spec\.version to 8\.0\./s),
     });
-    await driver.reconcileUntil("the rollback", () => world.cluster().status?.phase === "Ready");
+    await driver.reconcileUntil("the rollback", () => harness.cluster().status?.phase === "Ready");
     await driver.runOnPrimary("DROP PROCEDURE app.late");
     expect(await driver.readInstances()).toEqual(Array(3).fill({ version: "8.0.33", n: 1 }));
   });
