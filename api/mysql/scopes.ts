@@ -1,5 +1,6 @@
 /** Converts privilege scopes from the spec's notation to MySQL's, and compares them. Pure. */
 import { matchesLikePattern, likePatternIncludes } from "./like";
+import { quoteIdentifier, quoteQualifiedName } from "./quote";
 
 export const GLOBAL_SCOPE = "*.*";
 
@@ -12,7 +13,7 @@ export interface GrantScope {
   readonly text: string;
 }
 
-export const quoteIdentifier = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+export { quoteIdentifier };
 
 /**
  * MySQL treats the name in a database-level grant as a pattern. A user who writes shop_eu.* means exactly
@@ -23,8 +24,7 @@ export function parseGrantScope(declared: string, literal = false): GrantScope {
   if (declared === GLOBAL_SCOPE) return { level: "server", text: GLOBAL_SCOPE };
   const dot = declared.indexOf(".");
   const [database, table] = [declared.slice(0, dot), declared.slice(dot + 1)];
-  if (table !== "*")
-    return { level: "table", text: `${quoteIdentifier(database)}.${quoteIdentifier(table)}` };
+  if (table !== "*") return { level: "table", text: quoteQualifiedName(database, table) };
   const pattern = literal
     ? database.replace(/\\([_%])/g, "$1")
     : database.replace(/\\[_%]|_/g, (found) => (found === "_" ? "\\_" : found));

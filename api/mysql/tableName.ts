@@ -1,4 +1,5 @@
 /** Parses and prints qualified table names, such as shop.orders or `sales.2026`.orders. Pure. */
+import { quoteIdentifier } from "./quote";
 
 export interface TableName {
   readonly database: string;
@@ -21,4 +22,4 @@ const unquote = (part: string): string =>
 
 /** Returns text that `parseTableName` accepts. It is not quoted sufficiently for SQL or for a shell. */
 export const formatTableName = ({ database, name }: TableName): string =>
-  [database, name].map((part) => (/[.`]/.test(part) ? `\`${part.replaceAll("`", "``")}\`` : part)).join(".");
+  [database, name].map((part) => (/[.`]/.test(part) ? quoteIdentifier(part) : part)).join(".");

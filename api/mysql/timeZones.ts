@@ -7,9 +7,7 @@
  * (https://momentjs.com/timezone/docs/#/data-formats/packed-format/). Pure.
  */
 import data from "../generated/time-zones.json";
-
-/** Zone names contain no quotes or backslashes. */
-const quoted = (name: string): string => `'${name}'`;
+import { quoteString } from "./quote";
 
 /** mysqld reads statements of at most 44 kB from a file, and some users set lower limits. */
 const MAX_ROWS_PER_INSERT = 1_000;
@@ -41,7 +39,7 @@ export function buildTimeZoneStatements(): string[] {
       zones.flatMap(({ types }, at) =>
         types.map(
           ({ offsetSeconds, abbreviation }, type) =>
-            `${at + 1},${type},${offsetSeconds},0,${quoted(abbreviation)}`,
+            `${at + 1},${type},${offsetSeconds},0,${quoteString(abbreviation)}`,
         ),
       ),
     ),
@@ -51,7 +49,7 @@ export function buildTimeZoneStatements(): string[] {
     ),
     ...insert(
       "time_zone_name (name, time_zone_id)",
-      [...idByName.keys(), ...zoneByLink.keys()].map((name) => `${quoted(name)},${resolveId(name)}`),
+      [...idByName.keys(), ...zoneByLink.keys()].map((name) => `${quoteString(name)},${resolveId(name)}`),
     ),
   ];
 }
