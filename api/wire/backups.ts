@@ -179,6 +179,9 @@ export function buildBackupPath(
 
 // Job configuration, passed as a JSON file
 
+/** The commands of `backup.js` whose names do not say what they do. */
+export const JOB_COMMAND = { swapDatabases: "exchange", migrate: "move-in" } as const;
+
 /** Locates the user's key, which encrypts the master keys. */
 export type KeyringKeySource =
   | {
@@ -330,18 +333,22 @@ export interface DatabaseRestoreConfig extends RestoreJobConfig, PrimaryAccessCo
   readonly room?: { readonly instance: string; readonly freeBytes: number };
 }
 
-/**
- * The configuration of the `exchange` command. The steps are:
- * - `take`: swap the restored databases in.
- * - `revert`: swap the previous databases back and drop the restored ones.
- * - `accept`: drop the previous databases.
- * - `giveUp`: drop restored databases that were never swapped in.
- */
+/** The serialised values of `DatabaseSwapConfig.step`. */
+export const SWAP_STEP = {
+  swapIn: "take",
+  /** Swaps the previous databases back and drops the restored ones. */
+  revert: "revert",
+  /** Drops the previous databases. */
+  accept: "accept",
+  /** Drops restored databases that were never swapped in. */
+  abandon: "giveUp",
+} as const;
+
+/** The configuration of `JOB_COMMAND.swapDatabases`. */
 export interface DatabaseSwapConfig extends PrimaryAccessConfig {
-  readonly step: "take" | "revert" | "accept" | "giveUp";
+  readonly step: (typeof SWAP_STEP)[keyof typeof SWAP_STEP];
 }
 
-/** The result of the `exchange` command. */
 export type DatabaseSwapResult =
   | {
       /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
@@ -418,6 +425,9 @@ export type BackupJobResult =
   | { readonly error: string };
 
 // Files for the agent of a restored cluster
+
+/** Takes the place of a backup's path for data that was copied from an external server. */
+export const EXTERNAL_SOURCE_PATH = "outside";
 
 /**
  * `restored.json` on the data volume (api/wire/paths.ts), written once mysqld has opened the restored data.

@@ -20,8 +20,10 @@ import type { InferMessage } from "./schema";
 
 const LAST_GROUP = objectSchema({ term: countSchema, view: countSchema, members: listSchema(nameSchema) });
 
+export const GROUP_REPORT_TYPE = "groupAccount";
+
 export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
-  type: literal("groupAccount"),
+  type: literal(GROUP_REPORT_TYPE),
   clusterId: stringSchema,
   from: nameSchema,
   /** The highest term that the member has seen. */

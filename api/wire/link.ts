@@ -62,17 +62,29 @@ export const LINK_PORT = 3306;
 /** The leader's agent queries the link with this keyword followed by JSON. The result is a single value. */
 export const LINK_QUERY_PREFIX = "ASK ";
 
+/** The serialised values of `LinkQuery.about`. */
+export const LINK_SUBJECT = {
+  externalState: "outside",
+  rows: "rows",
+  feed: "feed",
+  remotePrimary: "far",
+} as const;
+
 export const LINK_QUERY_SCHEMA = variant("about", [
   /** Returns the external server's state. With `check`, it also runs the migration checks. */
-  objectSchema({ about: literal("outside"), check: booleanSchema, acceptSourceWrites: maybe(booleanSchema) }),
+  objectSchema({
+    about: literal(LINK_SUBJECT.externalState),
+    check: booleanSchema,
+    acceptSourceWrites: maybe(booleanSchema),
+  }),
   /**
    * Runs statements on the external server, in a session that lasts as long as the connection to the link.
    */
-  objectSchema({ about: literal("rows"), statements: listSchema(stringSchema) }),
+  objectSchema({ about: literal(LINK_SUBJECT.rows), statements: listSchema(stringSchema) }),
   /** Returns the feed's status. */
-  objectSchema({ about: literal("feed"), withSource: maybe(booleanSchema) }),
+  objectSchema({ about: literal(LINK_SUBJECT.feed), withSource: maybe(booleanSchema) }),
   /** Returns the remote primary's state once it has executed `gtids`, or after `forMs`. */
-  objectSchema({ about: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
+  objectSchema({ about: literal(LINK_SUBJECT.remotePrimary), gtids: gtidSetSchema, forMs: countSchema }),
 ]);
 export type LinkQuery = InferMessage<typeof LINK_QUERY_SCHEMA>;
 

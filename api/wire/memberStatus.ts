@@ -101,16 +101,23 @@ const PEER_STATUS = objectSchema({
 });
 export type PeerStatus = InferMessage<typeof PEER_STATUS>;
 
+/** The serialised values of `ZoneDurabilityStatus.is`. */
+export const ZONE_DURABILITY = {
+  /** Every commit is stored in two zones. */
+  enforced: "kept",
+  /** Enforcement is starting, and `members` can still acknowledge. */
+  starting: "begins",
+  /** Writes are waiting for one of `members`. */
+  waiting: "waits",
+  /** Writes continue without `members`. */
+  suspended: "suspended",
+  /** No voter is known to be in another zone. */
+  impossible: "impossible",
+} as const;
+
 /** Whether the primary currently satisfies `spec.failover.zones`. */
 const ZONE_DURABILITY_STATUS = objectSchema({
-  /**
-   * - kept: every commit is stored in two zones.
-   * - begins: enforcement is starting, and `members` can still acknowledge.
-   * - waits: writes are waiting for one of `members`.
-   * - suspended: writes continue without `members`.
-   * - impossible: no voter is known to be in another zone.
-   */
-  is: openEnumSchema<"kept" | "begins" | "waits" | "suspended" | "impossible">(),
+  is: openEnumSchema<(typeof ZONE_DURABILITY)[keyof typeof ZONE_DURABILITY]>(),
   /** Instance names. */
   members: listSchema(stringSchema),
 });

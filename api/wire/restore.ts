@@ -17,11 +17,10 @@ import {
   type InferMessage,
 } from "./schema";
 
-/**
- * `prepared` is the data that a Job restored. `former` is the previous data, kept so that the restore can be
- * reverted.
- */
-const inactiveData = enumSchema("prepared", "former");
+/** The data that a Job restored, and the data that it replaced, which is kept so that it can be swapped back. */
+export const INACTIVE_DATA = { restored: "prepared", previous: "former" } as const;
+export type InactiveData = (typeof INACTIVE_DATA)[keyof typeof INACTIVE_DATA];
+const inactiveData = enumSchema(INACTIVE_DATA.restored, INACTIVE_DATA.previous);
 
 /**
  * Swaps the data directory with an inactive one. The member then starts as the only member of cluster
@@ -29,6 +28,7 @@ const inactiveData = enumSchema("prepared", "former");
  */
 const RESTORE_SWAP = objectSchema({
   step: literal("swap"),
+  /** The data that becomes the data directory. */
   take: inactiveData,
   /** The data comes from this cluster's replication source, and keeps the source's accounts. */
   follows: maybe(booleanSchema),
@@ -36,7 +36,7 @@ const RESTORE_SWAP = objectSchema({
 });
 export type RestoreSwapRequest = InferMessage<typeof RESTORE_SWAP>;
 
-/** Deletes an inactive data directory. */
+/** Deletes the inactive data directory that `what` names. */
 const RESTORE_DISCARD = objectSchema({ step: literal("discard"), what: inactiveData });
 
 export const IN_PLACE_RESTORE_REQUEST_SCHEMA = variant(

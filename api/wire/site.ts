@@ -105,45 +105,69 @@ const TRANSACTION_SKIP_REPORT_SCHEMA = objectSchema({
 });
 export type TransactionSkipReport = InferMessage<typeof TRANSACTION_SKIP_REPORT_SCHEMA>;
 
+/** The serialised values of `WriterRoleRequest.do`. The schema below describes each action. */
+export const WRITER_ACTION = {
+  pauseWrites: "close",
+  resumeWrites: "reopen",
+  transferWriterRole: "give",
+  awaitGtids: "await",
+  forcePromotion: "take",
+  markExecuted: "note",
+  rejoin: "return",
+  queryExternal: "ask",
+  cutOver: "cutOver",
+  requestWriterRole: "want",
+  awaitRemote: "far",
+} as const;
+
 export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
   /** Pauses writes for `forMs` and returns the committed transactions. */
-  objectSchema({ do: literal("close"), forMs: countSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.pauseWrites), forMs: countSchema }),
   /**
    * Resumes writes immediately. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
    * site row still has that epoch.
    */
-  objectSchema({ do: literal("reopen"), confirmedEpoch: maybe(countSchema) }),
+  objectSchema({ do: literal(WRITER_ACTION.resumeWrites), confirmedEpoch: maybe(countSchema) }),
   /**
    * Records the other cluster as the writer. This cluster accepts no writes until it is named the writer
    * again. `own` holds the internal transactions that the other cluster's agents wrote while it was a
    * replica.
    */
-  objectSchema({ do: literal("give"), to: uuid, own: maybe(gtidSetSchema) }),
+  objectSchema({ do: literal(WRITER_ACTION.transferWriterRole), to: uuid, own: maybe(gtidSetSchema) }),
   /** Waits until `gtids` are executed, and reports whether that made this cluster the writer. */
-  objectSchema({ do: literal("await"), gtids: gtidSetSchema, forMs: countSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.awaitGtids), gtids: gtidSetSchema, forMs: countSchema }),
   /**
    * Applies what has been received, then becomes the writer in this epoch without the other cluster's
    * consent.
    */
-  objectSchema({ do: literal("take"), epoch: countSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.forcePromotion), epoch: countSchema }),
   /** Marks `gtids` as executed with empty transactions, as many as fit into `forMs`. */
-  objectSchema({ do: literal("note"), gtids: gtidSetSchema, forMs: countSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.markExecuted), gtids: gtidSetSchema, forMs: countSchema }),
   /**
    * Sends the new writer's GTID sets to a forcibly demoted cluster, which discards its extra transactions and
    * replicates.
    */
-  objectSchema({ do: literal("return"), gtids: gtidSetSchema, purged: gtidSetSchema, base: gtidSetSchema }),
+  objectSchema({
+    do: literal(WRITER_ACTION.rejoin),
+    gtids: gtidSetSchema,
+    purged: gtidSetSchema,
+    base: gtidSetSchema,
+  }),
   /** Queries the external source's state. With `check`, it also runs the migration checks. */
-  objectSchema({ do: literal("ask"), check: booleanSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.queryExternal), check: booleanSchema }),
   /**
    * For `forMs`, becomes the writer as soon as the external source is read-only and fully replicated. 0
    * cancels.
    */
-  objectSchema({ do: literal("cutOver"), forMs: countSchema, acceptSourceWrites: maybe(booleanSchema) }),
+  objectSchema({
+    do: literal(WRITER_ACTION.cutOver),
+    forMs: countSchema,
+    acceptSourceWrites: maybe(booleanSchema),
+  }),
   /** For `forMs`, requests the writer role from a remote cluster. 0 cancels. */
-  objectSchema({ do: literal("want"), forMs: countSchema }),
-  /** Returns the remote cluster's equivalent of the response to `await`. */
-  objectSchema({ do: literal("far"), gtids: gtidSetSchema, forMs: countSchema }),
+  objectSchema({ do: literal(WRITER_ACTION.requestWriterRole), forMs: countSchema }),
+  /** Returns the remote cluster's equivalent of the response to `awaitGtids`. */
+  objectSchema({ do: literal(WRITER_ACTION.awaitRemote), gtids: gtidSetSchema, forMs: countSchema }),
 ]);
 export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA> | TransactionSkipRequest;
 
@@ -151,16 +175,23 @@ export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA> 
 export const getSiteRequestPath = (request: WriterRoleRequest): string =>
   request.do === "skip" ? "/v1/skip" : "/v1/site";
 
+/** The serialised values of `SiteReplicationStatus.phase`. */
+export const SITE_PHASE = {
+  writer: "writes",
+  /** Writes are paused for a switchover. */
+  paused: "closed",
+  /** The cluster is recording the other cluster as the writer. */
+  transferring: "gives",
+  replica: "follows",
+  /** The cluster was forcibly demoted and has not yet replicated the row that records this. */
+  rejoining: "returns",
+  /** The cluster's data names it as the writer but may be outdated, so it is read-only. */
+  unconfirmed: "unconfirmed",
+} as const;
+
 /** The leader's report on replication between the clusters. */
 export const SITE_STATUS_SCHEMA = objectSchema({
-  /**
-   * - `writes`: this cluster is the writer.
-   * - `closed`: writes are paused for a switchover.
-   * - `gives`: it is recording the other cluster as the writer.
-   * - `follows`: it is a replica cluster.
-   * - `returns`: it was forcibly demoted and has not yet replicated the row that records this.
-   * - `unconfirmed`: its data names it as the writer but may be outdated, so it is read-only.
-   */
+  /** A value of `SITE_PHASE`, or one that a later release adds. */
   phase: stringSchema,
   /** The epoch of the last change of writer, or 0 if there was none. */
   epoch: countSchema,
@@ -221,7 +252,7 @@ export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   status: SITE_STATUS_SCHEMA,
   /** All committed transactions. */
   gtids: gtidSetSchema,
-  /** For `await`, `take` and `note`: the number of transactions still missing. */
+  /** For `awaitGtids`, `forcePromotion` and `markExecuted`: the number of transactions still missing. */
   missing: countSchema,
   /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
   clusterUuids: maybe(listSchema(stringSchema)),
@@ -230,19 +261,22 @@ export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   /** The transactions that the cluster had at its last forced promotion. */
   base: maybe(gtidSetSchema),
   /**
-   * For `return`: the sets that the writer must mark as executed, in order, before this cluster can
+   * For `rejoin`: the sets that the writer must mark as executed, in order, before this cluster can
    * replicate.
    */
   toNote: maybe(listSchema(gtidSetSchema)),
-  /** For `return`: the cluster's extra transactions cannot be undone, so it must be cloned. */
+  /** For `rejoin`: the cluster's extra transactions cannot be undone, so it must be cloned. */
   needsCopy: maybe(booleanSchema),
-  /** For `ask` and `cutOver`: the external server's state. `missing` is then relative to that server. */
+  /** For `queryExternal` and `cutOver`: the external server's state. `missing` is then relative to that server. */
   outside: maybe(EXTERNAL_SERVER_STATE_SCHEMA),
   skip: maybe(TRANSACTION_SKIP_REPORT_SCHEMA),
-  /** For `far`: the remote cluster is requesting the writer role. */
+  /** For `awaitRemote`: the remote cluster is requesting the writer role. */
   asks: maybe(booleanSchema),
 });
 export type WriterRoleResponse = InferMessage<typeof WRITER_ROLE_RESPONSE_SCHEMA>;
+
+/** The stored values of the column `how` in `porpoise.site`. */
+export const WRITER_CHANGE = { switchover: "given", forcedPromotion: "taken", rejoin: "undone" } as const;
 
 /**
  * A row of `porpoise.site`. The cluster that gives up the writer role writes it. A new replica cluster writes
@@ -253,16 +287,10 @@ export interface WriterHistoryRow {
   readonly writer: string;
   /** The previous writer, or the cluster that started as a replica. */
   readonly former: string;
-  /**
-   * Absent for a switchover. The new writer records `taken` after a forced promotion, and the former writer
-   * records `undone` when it rejoins.
-   */
-  readonly how?: "taken" | "undone";
-  /**
-   * For `taken`: the transactions that the new writer had. For `undone`: those that only the former writer
-   * had.
-   */
+  /** Absent for a switchover. The new writer records a forced promotion, and the former writer its rejoin. */
+  readonly how?: typeof WRITER_CHANGE.forcedPromotion | typeof WRITER_CHANGE.rejoin;
+  /** For a forced promotion: the new writer's transactions. For a rejoin: those that only the former had. */
   readonly gtids?: string;
-  /** For `undone`: a description for users. */
+  /** For a rejoin: a description for users. */
   readonly note?: string;
 }
