@@ -30,7 +30,10 @@ const CLAIM = { pvc: { claimName: "backups" } };
 describe("the plan of maintenance.hours", () => {
   const buildScheduledCluster = (state: string): MySQLCluster => {
     const cluster = buildShopCluster({ maintenance: { hours: WEEKDAYS }, stopped: state !== "running" });
-    return { ...cluster, metadata: { ...cluster.metadata, annotations: { [ANNOTATION.hours]: state } } };
+    return {
+      ...cluster,
+      metadata: { ...cluster.metadata, annotations: { [ANNOTATION.scheduledState]: state } },
+    };
   };
 
   test.each<[string, MySQLClusterSpec, string | undefined, string | undefined]>([

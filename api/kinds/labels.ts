@@ -80,6 +80,7 @@ export const ANNOTATION = {
    * 3339).
    */
   certificate: "porpoise.dev/certificate",
+  certificateExpiry: "porpoise.dev/certificate-ends",
   certificateEnds: "porpoise.dev/certificate-ends",
   /** On `<c>-tls`: when the certificate or its CA bundle last changed (RFC 3339). */
   changed: "porpoise.dev/changed",
@@ -103,6 +104,7 @@ export const ANNOTATION = {
    * On a StatefulSet: the MySQLBackup from which its volume is being restored. It has no pod until that
    * finishes.
    */
+  populateFrom: "porpoise.dev/fill-from",
   fillFrom: "porpoise.dev/fill-from",
   /**
    * On a data volume's claim: the file system size in bytes when expansion was last requested. No further
@@ -114,12 +116,14 @@ export const ANNOTATION = {
   /** On a data volume's claim: the size that the spec last requested (capabilities/scaling/storage/shrink.ts). */
   specSize: "porpoise.dev/spec-size",
   /** On a pod: the volumes that the node still has to expand, with their target sizes. */
+  pendingExpansion: "porpoise.dev/grows",
   grows: "porpoise.dev/grows",
   /** On a MySQLCluster: the fenced instances and who fenced them (fences.ts). */
   fenced: "porpoise.dev/fenced",
   /** On a MySQLCluster that was replaced by a forced promotion, until it has rejoined (deposed.ts). */
   deposed: "porpoise.dev/deposed",
   /** On a MySQLCluster promoted by force: the ID of the cluster that it replaced, and the epoch. */
+  forcedPromotion: "porpoise.dev/took-over",
   tookOver: "porpoise.dev/took-over",
   /** On a MySQLCluster with replicaOf: the lowest epoch in which it may be the writer, or "unknown". */
   writerEpoch: "porpoise.dev/writer-epoch",
@@ -135,12 +139,15 @@ export const ANNOTATION = {
   /** On a StatefulSet, or the pod of a recreated one: a change of ephemeral storage restarts the pod. */
   ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
+  scheduledState: "porpoise.dev/hours",
   hours: "porpoise.dev/hours",
   /**
    * On a MySQLCluster: its MySQL image repository, if neither the spec nor the installation specifies one.
    */
+  mysqlRepository: "porpoise.dev/mysql-image",
   engine: "porpoise.dev/mysql-image",
   /** On a MySQLCluster: the image that it has adopted from a catalog or a release (api/mysql/catalog.ts). */
+  adoptedImage: "porpoise.dev/taken-image",
   takenImage: "porpoise.dev/taken-image",
   /** On a MySQLCluster: the MySQL series for which the upgrade check has passed, or is waived. */
   upgradeChecked: "porpoise.dev/upgrade-checked",

@@ -26,7 +26,7 @@ export const formatForcedTakeover = ({ formerWriterId, epoch }: ForcedTakeover):
   `${formerWriterId} ${epoch}`;
 
 export function readForcedTakeover({ metadata }: Annotated): ForcedTakeover | undefined {
-  const text = metadata.annotations?.[ANNOTATION.tookOver] ?? "";
+  const text = metadata.annotations?.[ANNOTATION.forcedPromotion] ?? "";
   const [, formerWriterId, epoch] = /^([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
   return formerWriterId === undefined ? undefined : { formerWriterId, epoch: Number(epoch) };
 }

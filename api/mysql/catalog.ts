@@ -56,7 +56,7 @@ type Annotated = { readonly metadata: Pick<PorpoiseResource["metadata"], "annota
 export function readAdoptedImage({ metadata }: Annotated): AdoptedImage | undefined {
   try {
     const adopted = JSON.parse(
-      metadata.annotations?.[ANNOTATION.takenImage] ?? "",
+      metadata.annotations?.[ANNOTATION.adoptedImage] ?? "",
     ) as Partial<AdoptedImage> | null;
     const { source, image, at } = adopted ?? {};
     return typeof source === "string" && typeof image === "string" && typeof at === "string"

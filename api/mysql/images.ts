@@ -102,7 +102,7 @@ export const readPinnedMysqlRepository = ({
   metadata,
 }: {
   readonly metadata: Pick<PorpoiseResource["metadata"], "annotations">;
-}) => metadata.annotations?.[ANNOTATION.engine];
+}) => metadata.annotations?.[ANNOTATION.mysqlRepository];
 
 export function readImageOverrides(environment: Environment): ImageChartValues {
   const entries = ROWS.map(

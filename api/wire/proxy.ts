@@ -14,10 +14,12 @@ export const PROXY_PORTS = {
   /** As `write`; each connection begins with the PROXY protocol. */
   announced: 3309,
   /** The routing sidecar's HTTP port. */
+  sidecar: 8404,
   guide: 8404,
   /** The proxy's own /metrics and /healthz. */
   metrics: 8405,
   /** The loopback port on which the sidecar answers MySQL Router's metadata queries. */
+  routerMetadata: 8406,
   asked: 8406,
   /** As `write` and `read`, on loopback. MySQL Router uses these, so it takes no connections from clients. */
   routerWrite: 8407,
@@ -51,12 +53,13 @@ export const PLACEHOLDER_SERVER_SOCKETS = { entrance: "entrance.sock", inside: "
 export const PROXY_BACKENDS = ["write", "read"] as const;
 export type ProxyBackendName = (typeof PROXY_BACKENDS)[number];
 
-/**
- * Addresses in the pod, as "host:port": the metadata server (`asked`), and the two backends that it reports.
- */
+/** Addresses in the pod, as "host:port". The keys are part of the pod template, so they cannot change. */
 export interface RouterMetadataConfig {
+  /** The metadata server. */
   readonly asked: string;
+  /** The backend that the metadata reports as the primary. */
   readonly write: string;
+  /** The backend that the metadata reports as the replica. */
   readonly read: string;
 }
 

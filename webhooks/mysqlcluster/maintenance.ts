@@ -53,7 +53,7 @@ function describeWindows({ spec }: MySQLCluster, now: Date): ValidationProblem[]
 
 function describeHours({ next, previous }: ClusterAdmissionChange, now: Date): ValidationProblem[] {
   const { metadata, spec } = next;
-  const hoursState = previous?.metadata.annotations?.[ANNOTATION.hours];
+  const hoursState = previous?.metadata.annotations?.[ANNOTATION.scheduledState];
   const outage = predictOutage(
     spec.maintenance?.hours ?? [],
     { hoursState, isStopped: spec.stopped === true },

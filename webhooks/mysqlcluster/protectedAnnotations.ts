@@ -15,7 +15,7 @@ import type { AdmissionReader, UserInfo } from "../common/reader";
 import { findAllowedMemoryLimit } from "./memoryLimit";
 
 /** These decide which of two clusters may write. */
-const SITE_ROLE = [ANNOTATION.deposed, ANNOTATION.tookOver, ANNOTATION.writerEpoch];
+const SITE_ROLE = [ANNOTATION.deposed, ANNOTATION.forcedPromotion, ANNOTATION.writerEpoch];
 
 /** A new object may carry them: a deposed cluster that is restored from a backup of its object stays deposed. */
 export function validateWriterRoleAnnotations(
