@@ -71,7 +71,7 @@ export class BinlogEventReader {
   private statusByte: number | undefined;
   private event: { readonly header: Buffer; readonly type: number; bytesLeft: number } | undefined;
 
-  /** With `aboutFiles`, the reader also returns complete control events. */
+  /** With `includeControlEvents`, the reader also returns complete control events. */
   constructor(private readonly options: { readonly includeControlEvents?: boolean } = {}) {}
 
   /** @throws BinlogStreamError for an error packet, or Error for any other unexpected packet */

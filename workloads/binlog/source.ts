@@ -10,11 +10,12 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
-import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import { createConnection, type RowDataPacket } from "mysql2/promise";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { extractPatchVersion } from "../../api/mysql/versions";
+import { detachSocket, getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { encodeBinlogDumpGtidCommand } from "./encode";
 import { BinlogEventReader, type BinlogEventChunk } from "./events";
 import { readReplicationCredentials } from "../job/credentials";
@@ -71,7 +72,7 @@ export async function readPrimaryGtidSnapshot(endpoint: BinlogSourceEndpoint): P
 }
 
 /**
- * Reads what any member has executed. On a read-only member (`isClosed`), this may include uncommitted
+ * Reads what any member has executed. On a read-only member (`isReadOnly`), this may include uncommitted
  * transactions.
  */
 export async function readServerGtidSnapshot(
@@ -199,12 +200,7 @@ function wrapReadError(host: string, cause: unknown): Error {
   return new Error(`cannot read from ${host}: ${reason}`, { cause });
 }
 
-/**
- * Returns the socket, which mysql2's types omit. mysql2's own `destroy` only half-closes the connection, so
- * the server would keep sending.
- */
-export const getConnectionSocket = (connection: Connection): Duplex =>
-  (connection as unknown as { readonly connection: { readonly stream: Duplex } }).connection.stream;
+export { getConnectionSocket };
 
 /**
  * A binary log stream. mysql2 buffers each packet in memory and an event can be a gigabyte long, so this
@@ -237,15 +233,14 @@ export class BinlogStream {
   static async fromConnection(
     { queryRow, socket }: Pick<BinlogSourceConnection, "queryRow" | "socket">,
     command: Buffer,
-    { identity = "@@server_uuid", aboutFiles: includeControlEvents = false } = {},
+    { identity = "@@server_uuid", includeControlEvents = false } = {},
   ): Promise<BinlogStream> {
     try {
       const { uuid } = await queryRow(`SELECT ${identity} uuid`);
       await queryRow(
         `SET @source_binlog_checksum = 'CRC32', @source_heartbeat_period = ${HEARTBEAT_MS * 1e6}, @replica_uuid = '${randomUUID()}', SESSION net_write_timeout = ${NET_WRITE_TIMEOUT_SECONDS}`,
       );
-      socket.pause();
-      socket.removeAllListeners("data");
+      detachSocket(socket);
       const head = Buffer.alloc(4);
       head.writeUIntLE(command.length, 0, 3);
       socket.write(Buffer.concat([head, command]));
@@ -257,7 +252,7 @@ export class BinlogStream {
   }
 
   /**
-   * Returns the next chunks, or an empty list if none arrives within `withinMs`.
+   * Returns the next chunks, or an empty list if none arrives within `timeoutMs`.
    * @throws BinlogStreamError if the server sends an error, or Error if the connection is lost
    */
   async read(timeoutMs: number): Promise<readonly BinlogEventChunk[]> {

@@ -5,7 +5,7 @@
 import type { Duplex } from "node:stream";
 import { createConnection } from "mysql2/promise";
 import { ByteReader } from "../binlog/byteReader";
-import { getConnectionSocket } from "../binlog/source";
+import { getConnectionSocket, detachSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { SQL_LOADER_ACCOUNT } from "./createDatadir";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
 
@@ -25,8 +25,7 @@ export class InsertSession {
   private readonly responses: ByteReader;
 
   private constructor(private readonly socket: Duplex) {
-    socket.pause().removeAllListeners("data");
-    this.responses = new ByteReader(socket);
+    this.responses = new ByteReader(detachSocket(socket));
   }
 
   static async open(socketPath: string): Promise<InsertSession> {

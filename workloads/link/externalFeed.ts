@@ -16,11 +16,12 @@ import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalLinkSource } from "../../api/wire/link";
 import { BINLOG_CONTROL_EVENT_TYPES, type BinlogEventChunk } from "../binlog/events";
 import { encodeBinlogDumpGtidCommand, encodeBinlogDumpCommand } from "../binlog/encode";
-import { BinlogStream, getConnectionSocket } from "../binlog/source";
+import { BinlogStream } from "../binlog/source";
 import { formatMariadbGtid, findMariadbResumePosition } from "../migration/mariadb";
 import { findLastBinlogAnchor, type ExternalBinlogPosition } from "../migration/positions";
 import { ExternalServerSession } from "../migration/server";
 import { readSystemTimeZone } from "../migration/settings";
+import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import type { LiveBinlogFeedOptions } from "./liveFeed";
 import { MariadbBinlogTranslator, type TranslatedEvent } from "./mariadb";
 import { MigrationEventFilter } from "./migrationFilter";
@@ -107,7 +108,7 @@ export class ExternalBinlogFeed {
       QUERY_TIMEOUT_MS,
     );
     const queryRow = (sql: string) => server.queryRow(settings).then(() => server.queryRow(sql));
-    const streamOptions = { identity: sourceServer.identitySql, aboutFiles: true };
+    const streamOptions = { identity: sourceServer.identitySql, includeControlEvents: true };
     const dump = await BinlogStream.fromConnection(
       { queryRow, socket: getConnectionSocket(server.connection) },
       command,

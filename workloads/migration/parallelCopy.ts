@@ -5,10 +5,11 @@
 import { createConnection, type Connection } from "mysql2/promise";
 import type { GtidSet } from "../../api/mysql/gtid";
 import { formatCount } from "../../utils/formatCount";
-import { getConnectionSocket, getWrappedMysqlErrno } from "../binlog/source";
+import { getWrappedMysqlErrno } from "../binlog/source";
 import { SQL_LOADER_ACCOUNT } from "../dump/createDatadir";
 import { InsertSession, LOAD_SESSION_SETTINGS } from "../dump/insertSession";
 import { chooseLoadSessionCount, SessionPool } from "../dump/sessionPool";
+import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { planTableCopies, type TableCopyPlan } from "./keyRanges";
 import { buildRowCopySessionSql, buildRowLayout, type CopiedTable } from "./rows";
 import type { ExternalServerSession } from "./server";

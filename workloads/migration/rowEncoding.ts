@@ -2,14 +2,8 @@
  * Turns rows of MySQL's text protocol into batches to load and checksums. This code sees every byte of a
  * migration, so it works on the received buffers and allocates nothing for each row.
  */
+import type { RowPacket } from "../../lib/mysqlProtocol/mysql2Client";
 import { formatCount } from "../../utils/formatCount";
-
-/** The bytes from `offset` to `end` hold each field as a length-encoded string, or as a NULL marker. */
-export interface RowPacket {
-  readonly buffer: Buffer;
-  readonly offset: number;
-  readonly end: number;
-}
 
 /**
  * `number`: valid SQL as it is. `bytes`: needs quoting. `literal`: SQL that the server has formatted, which

@@ -1,9 +1,9 @@
 /** Reads a table's rows in a form that reloads bit for bit, and that is the same on the source and the copy. */
 import { Readable } from "node:stream";
-import { escapeId, type Connection as CallbackConnection, type RowDataPacket } from "mysql2";
+import { escapeId } from "mysql2";
 import type { Connection } from "mysql2/promise";
-import { getConnectionSocket } from "../binlog/source";
 import { buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
+import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import {
   buildInsertSyntax,
   LOAD_DATA_SYNTAX,
@@ -11,7 +11,6 @@ import {
   type RowBatch,
   type RowSyntax,
   type FieldFormat,
-  type RowPacket,
   type TableChecksum,
 } from "./rowEncoding";
 import { quoteQualifiedName, type ExternalTableDefinition } from "./schema";
@@ -29,7 +28,7 @@ export const buildRowCopySessionSql = ({ isMariadb }: { readonly isMariadb: bool
 export const isExactNumberType = (type: string): boolean =>
   /^((tiny|small|medium|big)?int|decimal)$/.test(type);
 
-/** Whether a value's usual text may not identify it (dump/literals.ts). */
+/** Whether a value's usual text may not identify it (lib/sqlDump/literals.ts). */
 function needsLiteral({ type, fullType, charset = "" }: DumpedColumn): boolean {
   if (type !== "enum" && type !== "set") return type === "json";
   return !/^(utf8|latin1|ascii)/.test(charset) || /[(,]''[,)]/.test(fullType);
@@ -68,7 +67,7 @@ export interface RowLayout {
   readonly uncheckedFields: number;
 }
 
-/** @param isOld whether the source is MySQL 5.7 or MariaDB, which print JSON documents differently */
+/** @param isLegacySource whether the source is MySQL 5.7 or MariaDB, which print JSON documents differently */
 export function buildRowLayout(table: CopiedTable, isLegacySource: boolean): RowLayout {
   const unchecked = table.columns.filter(({ type }) => isLegacySource && type === "json");
   const columns = [...new Set([...unchecked, ...table.columns])];
@@ -87,34 +86,6 @@ export function buildRowLayout(table: CopiedTable, isLegacySource: boolean): Row
     formats: fields.map(({ format }) => format),
     uncheckedFields: unchecked.length,
   };
-}
-
-/** A state of a mysql2 query, which handles one packet and returns the next state. */
-type QueryState = (packet: RowPacket & { isEOF(): boolean }, connection: unknown) => QueryState | null;
-
-/**
- * Passes each row to `visit` without decoding it, by replacing the query's private `row` state. A packet is
- * valid only during the call. If `visit` throws, mysql2 closes the connection and reports that error.
- */
-export function visitRows(
-  connection: Connection,
-  sql: string,
-  visit: (row: RowPacket) => void,
-): Promise<void> {
-  const { connection: core } = connection as unknown as { readonly connection: CallbackConnection };
-  return new Promise((resolve, reject) => {
-    const query = core.query<RowDataPacket[]>({ sql, rowsAsArray: true }, (error, decoded) => {
-      if (error) reject(error);
-      else if (decoded.length > 0) reject(new Error("this version of mysql2 does not expose row packets"));
-      else resolve();
-    }) as unknown as { row: QueryState };
-    const finish = query.row.bind(query);
-    query.row = (packet, owner) => {
-      if (packet.isEOF()) return finish(packet, owner);
-      visit(packet);
-      return query.row;
-    };
-  });
 }
 
 /**

@@ -5,8 +5,8 @@ import { createConnection, type Connection, type RowDataPacket } from "mysql2/pr
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalServerConfig } from "../../api/wire/externalServer";
-import { getConnectionSocket } from "../binlog/source";
 import type { SqlResultRow } from "../job/mysqld";
+import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { parseMariadbPosition } from "./mariadb";
 import { parseBinlogFileName, hashServerUuid, type ExternalBinlogPosition } from "./positions";
 import { buildSourceTlsOptions, explainSourceTlsError } from "./sourceTls";

@@ -6,9 +6,10 @@ import { formatCount } from "../../utils/formatCount";
 import type { InsertSession } from "../dump/insertSession";
 import type { SessionPool } from "../dump/sessionPool";
 import type { JobProgressTracker } from "../job/progress";
+import { visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import { buildRangeClauses, findRangeEnd, type KeyBoundary, type TableCopyPlan } from "./keyRanges";
 import { TableChecksum, type RowBatch } from "./rowEncoding";
-import { streamRowBatches, visitRows, type RowLayout } from "./rows";
+import { streamRowBatches, type RowLayout } from "./rows";
 import { quoteQualifiedName } from "./schema";
 import { RELEASE_METADATA_LOCKS } from "./snapshot";
 

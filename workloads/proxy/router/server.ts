@@ -1,6 +1,6 @@
 /** Serves the answers in metadata.ts to MySQL Router on a loopback port. */
 import type { RouterMetadataConfig } from "../../../api/wire/proxy";
-import { startMysqlProtocolServer, type MysqlProtocolServer } from "../mysqlServer";
+import { startMysqlProtocolServer, type MysqlProtocolServer } from "../../../lib/mysqlProtocol/mysql2Server";
 import { answerRouterMetadataQuery, EMULATED_SERVER_VERSION, MEMBER_ROLES_QUERY } from "./metadata";
 
 export function startRouterMetadataServer(
