@@ -1,5 +1,6 @@
 /** A minimal server that needs no password and returns text results. It uses private parts of mysql2. */
 import { createServer, type Connection } from "mysql2";
+import { combineCapabilities } from "./packets";
 
 /** A result set, or undefined for success without one. */
 export type TextResultSet =
@@ -29,8 +30,14 @@ const COLUMN = {
   flags: 0,
   decimals: 0,
 };
-/** LONG_PASSWORD, CONNECT_WITH_DB, PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION, PLUGIN_AUTH. */
-const CAPABILITIES = 0x1 | 0x8 | 0x200 | 0x2000 | 0x8000 | 0x80000;
+const CAPABILITIES = combineCapabilities(
+  "longPassword",
+  "connectWithDatabase",
+  "protocol41",
+  "transactions",
+  "secureConnection",
+  "pluginAuth",
+);
 
 export interface MysqlProtocolServer {
   /** Also closes all connections. */

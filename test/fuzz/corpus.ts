@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Buffer } from "node:buffer";
 import { sampleHeartbeat, sampleHeartbeatReply, RAFT_CLUSTER_ID } from "../samples/raft";
 import { buildSampleBinlog } from "../samples/binlog";
+import { buildPacketHeader, RESPONSE } from "../../lib/mysqlProtocol/packets";
 
 const ROOT = join(__dirname, "../..");
 const file = (path: string): Buffer => readFileSync(join(ROOT, path));
@@ -47,9 +48,7 @@ export const BINLOG_STREAM_CORPUS = BINLOG_CORPUS.map((log) => {
   for (let at = 4; at + 19 <= log.length;) {
     const length = log.readUInt32LE(at + 9);
     const event = log.subarray(at, at + length);
-    const head = Buffer.alloc(5);
-    head.writeUIntLE(event.length + 1, 0, 3);
-    packets.push(head, event);
+    packets.push(buildPacketHeader(event.length + 1, 0), Buffer.of(RESPONSE.ok), event);
     at += length;
   }
   return Buffer.concat(packets);

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PassThrough, Readable } from "node:stream";
 import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
 import { scanBinlogFile } from "../../agent/binlog/scan";
 import { parseDiskCounters } from "../../agent/member/health/diskIo";
@@ -53,6 +54,8 @@ import {
   sampleLeaderRole,
   sampleRaftState,
 } from "../samples/raft";
+import { PacketConnection } from "../../lib/mysqlProtocol/connection";
+import { framePackets } from "../../lib/mysqlProtocol/packets";
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import { checkCorruptionLine, CORRUPTION_LINE_CORPUS } from "./corruptionMessages";
@@ -181,6 +184,22 @@ async function checkForwardedDump(sent: Buffer): Promise<void> {
       passed += bytes.length;
     }
     return [found, passed];
+  });
+}
+
+async function checkPackets(sent: Buffer): Promise<void> {
+  await assertChunkSizeIndependent(async (size) => {
+    const socket = Readable.from(splitIntoChunks(sent, size)).pipe(new PassThrough());
+    const connection = new PacketConnection(socket);
+    for (let offset = 0; offset < sent.length;) {
+      const payload = await connection.read();
+      const packet = framePackets(connection.sequenceId - 1, [payload]);
+      assert(
+        packet.equals(sent.subarray(offset, offset + packet.length)),
+        "a packet changed in a round trip",
+      );
+      offset += packet.length;
+    }
   });
 }
 
@@ -324,6 +343,7 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
     parse: checkForwardedDump,
   },
+  { name: "packets", generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS), parse: checkPackets },
   {
     name: "encrypted-logs",
     generateInput: createByteMutator(samples.ENCRYPTED_BINLOG_CORPUS),

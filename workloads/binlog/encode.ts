@@ -2,6 +2,7 @@
 import { crc32 } from "node:zlib";
 import { BINLOG_EVENT, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
+import { MYSQL_COMMAND } from "../../lib/mysqlProtocol/packets";
 
 const CHECKSUM_BYTES = 4;
 const CRC32 = 1;
@@ -36,18 +37,15 @@ export function encodeGtidSet(set: GtidSet): Buffer {
   return Buffer.concat([head, ...sources]);
 }
 
-const BINLOG_DUMP = 0x12;
-
 /** Encodes a request to stream the binary log indefinitely from a file position. */
 export function encodeBinlogDumpCommand(file: string, position: number, serverId: number): Buffer {
   const head = Buffer.alloc(11);
-  head.writeUInt8(BINLOG_DUMP, 0);
+  head.writeUInt8(MYSQL_COMMAND.dumpByPosition, 0);
   head.writeUInt32LE(position, 1);
   head.writeUInt32LE(serverId, 7);
   return Buffer.concat([head, Buffer.from(file)]);
 }
 
-const BINLOG_DUMP_GTID = 0x1e;
 /** Selects transactions by GTID set instead of by position. */
 const THROUGH_GTID = 4;
 
@@ -55,7 +53,7 @@ const THROUGH_GTID = 4;
 export function encodeBinlogDumpGtidCommand(known: GtidSet, serverId: number): Buffer {
   const set = encodeGtidSet(known);
   const head = Buffer.alloc(23);
-  head.writeUInt8(BINLOG_DUMP_GTID, 0);
+  head.writeUInt8(MYSQL_COMMAND.dumpGtid, 0);
   head.writeUInt16LE(THROUGH_GTID, 1);
   head.writeUInt32LE(serverId, 3);
   // The file name is empty, and the position is 4, just after the magic number.

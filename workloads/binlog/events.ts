@@ -3,6 +3,13 @@
  * large row or a compressed transaction), so it is forwarded in chunks as they arrive.
  */
 import { BINLOG_EVENT, parseBinlogEventHeader, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
+import { parseErrorPacket } from "../../lib/mysqlProtocol/messages";
+import {
+  MAX_PACKET_BYTES,
+  PACKET_HEADER_BYTES,
+  readPayloadLength,
+  RESPONSE,
+} from "../../lib/mysqlProtocol/packets";
 
 export type BinlogEventChunk =
   /** A complete metadata event, with header, body and checksum. */
@@ -38,15 +45,11 @@ const BUFFERED_EVENT_TYPES: ReadonlySet<number> = new Set([
 const isStreamed = (type: number): boolean =>
   !BINLOG_CONTROL_EVENT_TYPES.has(type) && !BUFFERED_EVENT_TYPES.has(type);
 
-/** A longer payload continues in the next packet. */
-const MAX_PACKET_BYTES = 0xffffff;
-const [OK, ERROR] = [0x00, 0xff];
-
 class ByteAccumulator {
   private parts: Buffer[] = [];
   private bufferedBytes = 0;
 
-  /** Accumulates bytes up to a total of `wanted`. @returns them in `all` once the total is reached */
+  /** Accumulates bytes up to `totalBytes`. @returns them in `complete` once the total is reached */
   take(from: Buffer, totalBytes: number): { readonly complete?: Buffer; readonly rest: Buffer } {
     const taken = from.subarray(0, totalBytes - this.bufferedBytes);
     this.parts.push(taken);
@@ -79,8 +82,8 @@ export class BinlogEventReader {
     const chunks: BinlogEventChunk[] = [];
     for (let rest = chunk; rest.length > 0;) {
       if (this.packetBytesLeft === 0) {
-        const { complete, rest: after } = this.packetHeader.take(rest, 4);
-        if (complete) this.beginPacket(complete.readUIntLE(0, 3));
+        const { complete, rest: after } = this.packetHeader.take(rest, PACKET_HEADER_BYTES);
+        if (complete) this.beginPacket(readPayloadLength(complete));
         rest = after;
         continue;
       }
@@ -107,8 +110,9 @@ export class BinlogEventReader {
       this.statusByte = rest.readUInt8(0);
       rest = rest.subarray(1);
     }
-    if (this.statusByte === ERROR) return this.readError(rest);
-    if (this.statusByte !== OK) throw new Error("the server ended the binary log stream unexpectedly");
+    if (this.statusByte === RESPONSE.error) return this.readError(payload);
+    if (this.statusByte !== RESPONSE.ok)
+      throw new Error("the server ended the binary log stream unexpectedly");
     while (rest.length > 0)
       rest = this.event ? this.readBody(this.event, rest, chunks) : this.readHeader(rest, chunks);
   }
@@ -141,10 +145,10 @@ export class BinlogEventReader {
     return bytes.subarray(body.length);
   }
 
-  /** An error packet holds the error number, `#`, a five-character SQLSTATE and the message. */
   private readError(bytes: Buffer): void {
-    const { complete } = this.partialData.take(bytes, this.payloadBytes - 1);
-    if (complete)
-      throw new BinlogStreamError(complete.readUInt16LE(0), complete.subarray(8).toString("utf8"));
+    const { complete } = this.partialData.take(bytes, this.payloadBytes);
+    if (complete === undefined) return;
+    const { errno, message } = parseErrorPacket(complete);
+    throw new BinlogStreamError(errno, message);
   }
 }

@@ -16,6 +16,7 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { extractPatchVersion } from "../../api/mysql/versions";
 import { detachSocket, getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
+import { framePackets } from "../../lib/mysqlProtocol/packets";
 import { encodeBinlogDumpGtidCommand } from "./encode";
 import { BinlogEventReader, type BinlogEventChunk } from "./events";
 import { readReplicationCredentials } from "../job/credentials";
@@ -240,10 +241,7 @@ export class BinlogStream {
       await queryRow(
         `SET @source_binlog_checksum = 'CRC32', @source_heartbeat_period = ${HEARTBEAT_MS * 1e6}, @replica_uuid = '${randomUUID()}', SESSION net_write_timeout = ${NET_WRITE_TIMEOUT_SECONDS}`,
       );
-      detachSocket(socket);
-      const head = Buffer.alloc(4);
-      head.writeUIntLE(command.length, 0, 3);
-      socket.write(Buffer.concat([head, command]));
+      detachSocket(socket).write(framePackets(0, [command]));
       return new BinlogStream(socket, String(uuid), new BinlogEventReader({ includeControlEvents }));
     } catch (error) {
       socket.destroy();

@@ -2,9 +2,10 @@
 import { randomUUID } from "node:crypto";
 import type { Socket } from "node:net";
 import { addAbortSignal } from "node:stream";
-import { buildErrorPacket, framePackets, MYSQL_COMMAND } from "../link/packets";
-import { readSocketBytes } from "../../utils/readSocketBytes";
-import { GATEWAY_ERRNO, GatewayRefusal, RESPONSE } from "./protocol";
+import { buildErrorPacket, parseErrorPacket } from "../../lib/mysqlProtocol/messages";
+import { MYSQL_COMMAND, RESPONSE } from "../../lib/mysqlProtocol/packets";
+import { PacketConnection } from "../../lib/mysqlProtocol/connection";
+import { GATEWAY_ERRNO, GatewayRefusal } from "./protocol";
 
 /** Results and binary log events are streamed, so this limits only logins and commands. */
 const MAX_BUFFERED_PACKET_BYTES = 1024 * 1024;
@@ -13,14 +14,18 @@ const KEEP_ALIVE_MS = 10_000;
 /** The column count, the column definition, an optional EOF packet and the row. */
 const PACKETS_UNTIL_ROW = 4;
 
-export class PacketChannel {
-  private sequence = 0;
+function checkLength(length: number): void {
+  if (length > MAX_BUFFERED_PACKET_BYTES)
+    throw new GatewayRefusal("packetTooLarge", "The binlog Service accepts statements of up to 1 MiB.");
+}
 
+export class PacketChannel extends PacketConnection {
   /** The signal destroys the socket. */
   constructor(
-    public socket: Socket,
+    socket: Socket,
     private readonly signal: AbortSignal,
   ) {
+    super(socket, { checkLength });
     this.useSocket(socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS));
   }
 
@@ -28,15 +33,6 @@ export class PacketChannel {
   useSocket(socket: Socket): void {
     this.socket = addAbortSignal(this.signal, socket);
     socket.on("error", () => undefined); // The next read or write fails.
-  }
-
-  async read(): Promise<Buffer> {
-    const header = await readSocketBytes(this.socket, 4);
-    this.sequence = header.readUInt8(3) + 1;
-    const length = header.readUIntLE(0, 3);
-    if (length > MAX_BUFFERED_PACKET_BYTES)
-      throw new GatewayRefusal("packetTooLarge", "The binlog Service accepts statements of up to 1 MiB.");
-    return readSocketBytes(this.socket, length);
   }
 
   /** Resolves when the kernel has taken the bytes, so a peer that does not read stops the sender. */
@@ -47,19 +43,18 @@ export class PacketChannel {
   }
 
   write(payload: Buffer): Promise<void> {
-    this.sequence += 1;
-    return this.writeBytes(framePackets(this.sequence - 1, [payload]));
+    return this.writeBytes(this.frame(payload));
   }
 
   writeCommand(payload: Buffer): Promise<void> {
-    this.sequence = 0;
+    this.sequenceId = 0;
     return this.write(payload);
   }
 
   writeRefusal({ reason, message }: GatewayRefusal): Promise<void> {
     const packet = buildErrorPacket(GATEWAY_ERRNO[reason], message);
     // An error that replaces the greeting has no SQLSTATE.
-    const isGreeting = this.sequence === 0;
+    const isGreeting = this.sequenceId === 0;
     return this.write(isGreeting ? Buffer.concat([packet.subarray(0, 3), Buffer.from(message)]) : packet);
   }
 
@@ -74,8 +69,7 @@ export class PacketChannel {
     await this.writeCommand(Buffer.concat([Buffer.of(MYSQL_COMMAND.query), Buffer.from(query)]));
     for (let count = 0; count < PACKETS_UNTIL_ROW; count += 1) {
       const packet = await this.read();
-      // The message follows the error number and the SQLSTATE.
-      if (packet[0] === RESPONSE.error) throw new Error(packet.toString("utf8", 9));
+      if (packet[0] === RESPONSE.error) throw new Error(parseErrorPacket(packet).message);
       const [, row] = packet.toString("latin1").split(`${marker} `);
       if (row === undefined) continue;
       await this.read(); // The end of the result.

@@ -5,7 +5,7 @@ import { parseGtidSet } from "../../api/mysql/gtid";
 import { createTestCa } from "../../test/kit/certificates";
 import { encodeBinlogDumpGtidCommand } from "../binlog/encode";
 import { buildBinlogEvent } from "../link/events";
-import { framePackets, MAX_PACKET_BYTES } from "../link/packets";
+import { MAX_PACKET_BYTES, framePackets } from "../../lib/mysqlProtocol/packets";
 import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";
 import { copyDump } from "./dump";
 import { classifyCommand } from "./protocol";

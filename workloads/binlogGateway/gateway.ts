@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer, Socket } from "node:net";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { ConnectionClosedError } from "../../utils/readSocketBytes";
+import { ConnectionClosedError } from "../../lib/mysqlProtocol/connection";
 import { PacketChannel } from "./channel";
 import { forwardDump } from "./dump";
 import { forwardLogin, type GatewaySession } from "./login";

@@ -1,11 +1,12 @@
 /** Forwards a client's login to the primary. MySQL checks the password, and the gateway the client's address. */
 import { splitAccountName } from "../../api/mysql/accountName";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
-import { isTlsRequest, parseLoginUsername } from "../link/packets";
+import { parseLoginUsername, isTlsRequest } from "../../lib/mysqlProtocol/messages";
+import { RESPONSE } from "../../lib/mysqlProtocol/packets";
 import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";
 import type { PacketChannel } from "./channel";
 import type { HostRestrictions } from "./primary";
-import { GatewayRefusal, RESPONSE, restrictClientHandshake, restrictServerGreeting } from "./protocol";
+import { GatewayRefusal, restrictClientHandshake, restrictServerGreeting } from "./protocol";
 import { acceptClientTls, readServerTlsFiles, startPrimaryTls } from "./tls";
 
 export interface GatewaySession {

@@ -1,5 +1,5 @@
 /** What the gateway understands of a MySQL session, and which requests it lets through. Pure. */
-import { MYSQL_COMMAND } from "../link/packets";
+import { MYSQL_COMMAND, CAPABILITY, combineCapabilities } from "../../lib/mysqlProtocol/packets";
 
 export const GATEWAY_ERRNO = {
   badHandshake: 1043,
@@ -24,19 +24,8 @@ export class GatewayRefusal extends Error {
   }
 }
 
-/** The first byte of a server's packet. */
-export const RESPONSE = { ok: 0x00, error: 0xff } as const;
-
-const CAPABILITY = {
-  zlib: 1 << 5,
-  localFiles: 1 << 7,
-  protocol41: 1 << 9,
-  zstd: 1 << 26,
-  queryAttributes: 1 << 27,
-} as const;
-
 /** Without these, every packet is readable, every client packet is a command, and a query is plain text. */
-const WITHHELD = CAPABILITY.zlib | CAPABILITY.zstd | CAPABILITY.localFiles | CAPABILITY.queryAttributes;
+const WITHHELD = combineCapabilities("zlib", "zstd", "localFiles", "queryAttributes");
 
 /** The capabilities come in two halves, at fixed distances from the end of the version string. */
 export function restrictServerGreeting(greeting: Buffer): Buffer {
@@ -57,8 +46,6 @@ export function restrictClientHandshake(handshake: Buffer): Buffer {
   restricted.writeInt32LE(handshake.readInt32LE(0) & ~WITHHELD, 0);
   return restricted;
 }
-
-const DUMP_BY_POSITION = 0x12;
 
 /** COM_CHANGE_USER is absent because it would bypass the login checks. */
 const FORWARDED_COMMANDS: ReadonlySet<number> = new Set(
@@ -88,7 +75,7 @@ const SEMI_SYNC_PROBE = /^SELECT @@global\.rpl_semi_sync_(source|master)_enabled
 export function classifyCommand(payload: Buffer): "forward" | "dump" | GatewayRefusal {
   const [command = 0] = payload;
   if (command === MYSQL_COMMAND.dumpGtid && !namesBinlogFile(payload)) return "dump";
-  if (command === MYSQL_COMMAND.dumpGtid || command === DUMP_BY_POSITION)
+  if (command === MYSQL_COMMAND.dumpGtid || command === MYSQL_COMMAND.dumpByPosition)
     return new GatewayRefusal(
       "cannotSendBinlog",
       "Binary log files and positions change with every failover. Use GTID auto-positioning with the binlog Service.",

@@ -6,10 +6,13 @@ import {
   GTID_EVENT_TYPES,
   parseGtidEvent,
 } from "../../api/mysql/binlog";
-import { MAX_PACKET_BYTES } from "../link/packets";
-import { RESPONSE } from "./protocol";
+import {
+  MAX_PACKET_BYTES,
+  RESPONSE,
+  PACKET_HEADER_BYTES,
+  readPayloadLength,
+} from "../../lib/mysqlProtocol/packets";
 
-const PACKET_HEADER_BYTES = 4;
 /** A status byte precedes each event. */
 const EVENT_BODY_OFFSET = 1 + EVENT_HEADER_BYTES;
 const EVENT_TYPE_OFFSET = 1 + 4;
@@ -34,7 +37,7 @@ export class DumpScanner {
     const transactionStarts = [];
     let offset = this.bytesLeftInPacket;
     while (offset + PACKET_HEADER_BYTES <= bytes.length) {
-      const length = bytes.readUIntLE(offset, 3);
+      const length = readPayloadLength(bytes, offset);
       const payloadAt = offset + PACKET_HEADER_BYTES;
       const inspectedEnd = payloadAt + Math.min(length, INSPECTED_BYTES);
       if (inspectedEnd > bytes.length) break;

@@ -8,8 +8,8 @@ import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createTestCa, writeCertificates } from "../../test/kit/certificates";
 import { waitUntil } from "../../test/kit/waits";
+import { buildPacketHeader } from "../../lib/mysqlProtocol/packets";
 import { runReplicationLink } from "./link";
-import { buildPacketHeader } from "./packets";
 
 const listen = { host: "127.0.0.1", port: 29_583 };
 const LIMIT_MS = 10_000;

@@ -20,9 +20,9 @@ import {
 import { createSeededRandom } from "../../test/kit/random";
 import { createTestCa, writeCertificates } from "../../test/kit/certificates";
 import { BinlogEventReader } from "../binlog/events";
+import { MAX_PACKET_BYTES } from "../../lib/mysqlProtocol/packets";
 import { buildHeartbeatEvent, buildRotateEvent, buildQueryEvent } from "./events";
 import { emptyIfClusterLocal } from "./localTransactions";
-import { MAX_PACKET_BYTES } from "./packets";
 import { acceptReplicaConnection } from "./receiver";
 import { BinlogPacketWriter } from "./writer";
 

@@ -10,19 +10,17 @@ import type { ReplicationLinkConfig } from "../../api/wire/link";
 import { getMysqlErrno } from "../migration/server";
 import {
   FULL_AUTHENTICATION_REQUEST,
-  MYSQL_COMMAND,
   SERVER_LOST_ERRNO,
   buildServerGreeting,
   OK_PACKET,
   buildSingleValueResult,
-  MAX_PACKET_BYTES,
-  framePackets,
   parseLoginPassword,
   buildErrorPacket,
   parseLoginUsername,
   isTlsRequest,
-} from "./packets";
-import { readSocketBytes } from "../../utils/readSocketBytes";
+} from "../../lib/mysqlProtocol/messages";
+import { MAX_PACKET_BYTES, MYSQL_COMMAND, framePackets } from "../../lib/mysqlProtocol/packets";
+import { PacketConnection } from "../../lib/mysqlProtocol/connection";
 import { answerHandshakeQuery, type EmulatedMysqlServer } from "./statements";
 import { readReplicationCredentials } from "../job/credentials";
 
@@ -32,11 +30,6 @@ const ACCESS_DENIED = 1045;
 const MAX_FIRST_PACKET_BYTES = 4_096;
 /** The timeout for each read until the replica requests the log. */
 const READ_TIMEOUT_MS = 60_000;
-
-interface Packet {
-  readonly sequenceId: number;
-  readonly payload: Buffer;
-}
 
 export interface BinlogDumpRequest {
   readonly socket: TLSSocket;
@@ -54,20 +47,18 @@ export async function acceptReplicaConnection(
   server: EmulatedMysqlServer,
   onAuthenticated?: () => void,
 ): Promise<BinlogDumpRequest | undefined> {
-  socket.write(framePackets(0, [buildServerGreeting("9.7.4-link")]));
-  const first = await readPacket(socket, MAX_FIRST_PACKET_BYTES);
-  if (!isTlsRequest(first.payload)) {
-    socket.end(
-      framePackets(first.sequenceId + 1, [
-        buildErrorPacket(ACCESS_DENIED, "the replication link requires TLS"),
-      ]),
-    );
+  const plain = createPacketConnection(socket, MAX_FIRST_PACKET_BYTES);
+  socket.write(plain.frame(buildServerGreeting("9.7.4-link")));
+  if (!isTlsRequest(await plain.read())) {
+    socket.end(plain.frame(buildErrorPacket(ACCESS_DENIED, "the replication link requires TLS")));
     throw new Error("rejected a client that connected without TLS");
   }
   const secured = await upgradeToTls(socket, own.tls);
-  await logIn(secured, own.account);
+  // A packet of MAX_PACKET_BYTES continues in the next one, and no replica sends that much.
+  const connection = createPacketConnection(secured, MAX_PACKET_BYTES - 1);
+  await logIn(connection, own.account);
   onAuthenticated?.();
-  const replicaGtids = await answerUntilDump(secured, server);
+  const replicaGtids = await answerUntilDump(connection, server);
   return replicaGtids && { socket: secured, replicaGtids };
 }
 
@@ -93,50 +84,40 @@ async function upgradeToTls(socket: Socket, folder: string): Promise<TLSSocket> 
   });
 }
 
-async function logIn(socket: TLSSocket, folder: string): Promise<void> {
-  const { payload, sequenceId } = await readPacket(socket);
-  socket.write(framePackets(sequenceId + 1, [FULL_AUTHENTICATION_REQUEST]));
-  const answer = await readPacket(socket);
+async function logIn(connection: PacketConnection, folder: string): Promise<void> {
+  const { socket } = connection;
+  const login = await connection.read();
+  socket.write(connection.frame(FULL_AUTHENTICATION_REQUEST));
+  const response = await connection.read();
   const { username, password } = await readReplicationCredentials(folder);
-  if (parseLoginUsername(payload) !== username || parseLoginPassword(answer.payload) !== password) {
-    socket.end(
-      framePackets(answer.sequenceId + 1, [
-        buildErrorPacket(ACCESS_DENIED, "access denied: use this cluster's replication account"),
-      ]),
-    );
-    throw new Error(`access denied for user ${parseLoginUsername(payload)}`);
+  if (parseLoginUsername(login) !== username || parseLoginPassword(response) !== password) {
+    const error = buildErrorPacket(ACCESS_DENIED, "access denied: use this cluster's replication account");
+    socket.end(connection.frame(error));
+    throw new Error(`access denied for user ${parseLoginUsername(login)}`);
   }
-  socket.write(framePackets(answer.sequenceId + 1, [OK_PACKET]));
+  socket.write(connection.frame(OK_PACKET));
 }
 
-async function answerUntilDump(socket: TLSSocket, server: EmulatedMysqlServer): Promise<GtidSet | undefined> {
+async function answerUntilDump(
+  connection: PacketConnection,
+  server: EmulatedMysqlServer,
+): Promise<GtidSet | undefined> {
   for (;;) {
-    const { payload } = await readPacket(socket);
-    const command = payload.readUInt8(0);
-    if (command === MYSQL_COMMAND.dumpGtid) return parseDumpGtidSet(payload);
-    if (command === MYSQL_COMMAND.quit) return undefined;
-    const response =
-      command === MYSQL_COMMAND.query ? server.answerAgentQuery?.(payload.toString("utf8", 1)) : undefined;
-    if (response !== undefined) {
-      socket.write(
-        framePackets(
-          1,
-          await response.then((text) => buildSingleValueResult("answer", text), buildErrorResponse),
-        ),
-      );
-      continue;
-    }
-    const nowSeconds = Math.floor(Date.now() / 1_000);
-    const answer =
-      command === MYSQL_COMMAND.query
-        ? answerHandshakeQuery(payload.toString("utf8", 1), { ...server, nowSeconds })
-        : [
-            command === MYSQL_COMMAND.ping || command === MYSQL_COMMAND.registerReplica
-              ? OK_PACKET
-              : buildErrorPacket(1047, "unknown command"),
-          ];
-    socket.write(framePackets(1, answer));
+    const payload = await connection.read();
+    if (payload[0] === MYSQL_COMMAND.dumpGtid) return parseDumpGtidSet(payload);
+    if (payload[0] === MYSQL_COMMAND.quit) return undefined;
+    connection.socket.write(framePackets(1, await answerCommand(payload, server)));
   }
+}
+
+async function answerCommand(payload: Buffer, server: EmulatedMysqlServer): Promise<readonly Buffer[]> {
+  const [command] = payload;
+  if (command === MYSQL_COMMAND.ping || command === MYSQL_COMMAND.registerReplica) return [OK_PACKET];
+  if (command !== MYSQL_COMMAND.query) return [buildErrorPacket(1047, "unknown command")];
+  const statement = payload.toString("utf8", 1);
+  const response = server.answerAgentQuery?.(statement);
+  if (response) return response.then((text) => buildSingleValueResult("answer", text), buildErrorResponse);
+  return answerHandshakeQuery(statement, { ...server, nowSeconds: Math.floor(Date.now() / 1_000) });
 }
 
 /** Preserves the source's error number, because the agent acts on it. */
@@ -153,11 +134,10 @@ function parseDumpGtidSet(payload: Buffer): GtidSet {
   return parsePreviousGtidsEvent(payload.subarray(at + 4, at + 4 + payload.readUInt32LE(at)));
 }
 
-/** A packet of MAX_PACKET_BYTES continues in the next one, and no replica sends that much. */
-async function readPacket(socket: Socket, maxBytes = MAX_PACKET_BYTES - 1): Promise<Packet> {
-  const head = await readSocketBytes(socket, 4, READ_TIMEOUT_MS);
-  const length = head.readUIntLE(0, 3);
-  if (length === 0 || length > maxBytes)
-    throw new Error("the client sent a MySQL packet with an invalid length");
-  return { sequenceId: head.readUInt8(3), payload: await readSocketBytes(socket, length, READ_TIMEOUT_MS) };
+function createPacketConnection(socket: Socket, maxBytes: number): PacketConnection {
+  const checkLength = (length: number): void => {
+    if (length === 0 || length > maxBytes)
+      throw new Error("the client sent a MySQL packet with an invalid length");
+  };
+  return new PacketConnection(socket, { checkLength, idleTimeoutMs: READ_TIMEOUT_MS });
 }

@@ -1,5 +1,5 @@
 /** Answers the queries that a replica sends before it requests the binary log. Pure. */
-import { buildSingleValueResult, OK_PACKET, buildErrorPacket } from "./packets";
+import { OK_PACKET, buildSingleValueResult, buildErrorPacket } from "../../lib/mysqlProtocol/messages";
 
 export interface EmulatedMysqlServer {
   readonly uuid: string;

@@ -5,9 +5,9 @@
 import { once } from "node:events";
 import type { Writable } from "node:stream";
 import { parseBinlogEventHeader, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
-import { buildPacketHeader, MAX_PACKET_BYTES } from "./packets";
+import { MAX_PACKET_BYTES, buildPacketHeader, RESPONSE } from "../../lib/mysqlProtocol/packets";
 
-const OK = Buffer.of(0);
+const OK = Buffer.of(RESPONSE.ok);
 
 export class BinlogPacketWriter {
   private sequenceId = 1;
@@ -16,6 +16,7 @@ export class BinlogPacketWriter {
   /** The bytes remaining in the current event and in its current packet. */
   private eventBytesLeft = 0;
   private packetBytesLeft = 0;
+  private isPacketFull = false;
 
   constructor(private readonly output: Writable) {}
 
@@ -67,8 +68,6 @@ export class BinlogPacketWriter {
     this.sequenceId = (this.sequenceId + 1) & 0xff;
     this.isPacketFull = this.packetBytesLeft === MAX_PACKET_BYTES;
   }
-
-  private isPacketFull = false;
 
   /** A full packet is never the last: an empty one may follow. */
   private endPacket(out: Buffer[]): void {
