@@ -19,7 +19,7 @@ export type CommandPrefix = readonly [command: string, ...leading: string[]];
 export class DebianPackageSet {
   private readonly root: string;
 
-  /** `name` is the directory in the cache. `further` lists additional library directories. */
+  /** `name` is the directory in the cache. */
   constructor(
     name: string,
     private readonly packages: readonly string[],

@@ -72,7 +72,7 @@ export class FluxRelease implements Release {
 
   constructor(private readonly namespace: string) {}
 
-  /** Uses the health rules of the example Kustomization, unless `hasRules` is false. */
+  /** Uses the health rules of the example Kustomization, unless `usesHealthRules` is false. */
   async deploy(
     objects: readonly KubeObject[],
     {

@@ -15,7 +15,7 @@ interface Pods {
   }[];
 }
 
-/** A cluster's pods, container restart counts and Raft term at the time `at` (epoch ms). */
+/** A cluster's pods, container restart counts and Raft term at the time `takenAtMs` (epoch ms). */
 export interface ClusterPodSnapshot {
   readonly takenAtMs: number;
   readonly pods: readonly object[];

@@ -66,7 +66,7 @@ export async function switchSitesByManifest(to: ClusterRef, from: ClusterRef): P
 let plugin: Promise<PluginCommandRunner> | undefined;
 
 /**
- * Runs `kubectl porpoise COMMAND CLUSTER …` and returns stdout, all output (`said`) and whether it succeeded.
+ * Runs `kubectl porpoise COMMAND CLUSTER …` and returns stdout, all output and whether it succeeded.
  */
 export async function tryPluginCommand(
   { namespace, name }: ClusterRef,

@@ -123,7 +123,7 @@ export async function expectFailover(row: string, incident: FaultImpact): Promis
   await expectNoSpuriousElections(unexplainedElections, SHOP_CLUSTER, Date.now() - healthyAfterMs - 1_000);
 }
 
-/** Waits until the cluster is healthy in a later term than `before`, or in any term if `sameTerm` is set. */
+/** Waits until the cluster is healthy in a later term than `before`, or in any term with `allowSameTerm`. */
 export async function waitForClusterRecovery(
   before: ClusterStateSnapshot,
   { allowSameTerm }: { allowSameTerm: boolean },

@@ -1,5 +1,4 @@
 /** Creates and deletes clusters for tests and measurements. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatCount } from "../../../utils/formatCount";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
@@ -31,10 +30,6 @@ export async function applyExampleCluster(namespace: string, extraSpec: object =
   const name = ["mysqlclusters.porpoise.dev", EXAMPLE_NAME];
   await kubectl(["-n", namespace, "patch", ...name, "--type=merge", "-p", JSON.stringify(update)]);
 }
-
-/** The example's text, for tests that change it. */
-export const readExampleClusterYaml = (): string =>
-  readFileSync(join(CHECKOUT_ROOT, EXAMPLE_CLUSTER_PATH), "utf8");
 
 export async function applyCluster({ namespace, name }: ClusterRef, spec: object): Promise<void> {
   await ensureNamespace(namespace);

@@ -117,7 +117,7 @@ describe("findClusterHealthProblem reports", () => {
     },
     { expectedMessage: "the status names term 2, not 3", snapshot: { cluster: cluster({ term: 2 }) } },
   ];
-  test.each(cases)("$says", ({ expectedMessage, snapshot }) =>
+  test.each(cases)("$expectedMessage", ({ expectedMessage, snapshot }) =>
     expect(findClusterHealthProblem({ ...healthy, ...snapshot }, 3)).toBe(expectedMessage),
   );
 });

@@ -141,7 +141,7 @@ export class LabMember {
   mysql!: RaftMysqld;
   store!: AgentStateStore;
   supervisor!: ChildProcess;
-  private options!: ManagedMysqldOptions;
+  options!: ManagedMysqldOptions;
 
   private constructor(
     lab: MysqldLab,

@@ -29,7 +29,7 @@ export const createTestControllerMetrics = (overrides: Partial<ControllerMetricS
 /** The server allows every admission request. */
 const ALLOWED_RESPONSE = JSON.stringify({ response: { uid: "", allowed: true } });
 
-/** Port 0 selects a free port. `before` is called before each response. */
+/** Port 0 selects a free port. `beforeResponse` is called before each response. */
 export async function startTestMetricsServer(
   registries: readonly Registry[],
   { port, beforeResponse }: { readonly port: number; readonly beforeResponse?: () => void },

@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 export interface ConnectionResetPlan {
   /** Whether to interrupt the request or the response. */
   readonly direction: "request" | "response";
-  /** The number of bytes to let through, counted from the point where `request` matched. */
+  /** The number of bytes to let through, counted from the point where `requestPattern` matched. */
   readonly afterBytes: number;
   /** Affects only connections with a matching request. Defaults to all connections. */
   readonly requestPattern?: RegExp;

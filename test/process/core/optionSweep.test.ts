@@ -23,9 +23,9 @@ test.each(sampleVariants(groups, groups.length))(
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);
     const { clusterFailure, clientFailure } = await runOptionTrial("start", settings);
-    expect({ stopped: clusterFailure, unusable: clientFailure }).toEqual({
-      stopped: undefined,
-      unusable: undefined,
+    expect({ clusterFailure, clientFailure }).toEqual({
+      clusterFailure: undefined,
+      clientFailure: undefined,
     });
   },
 );

@@ -10,7 +10,7 @@ export async function listCommandLines(root: string): Promise<string[]> {
   const { KUBECTL_PLUGIN_PROGRAM } = await import(join(root, "cli/plugin/framework/program.ts"));
   const { PLUGIN_COMMANDS } = await import(join(root, "cli/plugin/commands.ts"));
   const { INSTALLER_PROGRAM, buildInstallerCommands } = await import(join(root, "cli/porpoise/commands.ts"));
-  const product = { version: "", manifestsFor: () => [] };
+  const product = { version: "", buildManifests: () => [] };
   return [
     ...listProgram(KUBECTL_PLUGIN_PROGRAM, PLUGIN_COMMANDS),
     ...listProgram(INSTALLER_PROGRAM, buildInstallerCommands(product)),

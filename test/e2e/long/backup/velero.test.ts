@@ -31,7 +31,7 @@ const SPEC = {
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/velero.md"), "utf8").replace(/\\\n\s*/g, "");
 const COMMANDS = PAGE.match(/(?<=^ *)(velero|kubectl) .*/gm) ?? [];
 
-/** Runs the page's first command that contains `words`, with the changes that the reader would make. */
+/** Runs the page's first command that contains `subcommand`, with the changes that the reader would make. */
 function runFromPage(
   subcommand: string,
   namespace: string,

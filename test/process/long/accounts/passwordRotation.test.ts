@@ -143,7 +143,7 @@ test.each<{ trigger: string; rotatePassword: () => void | Promise<void> }>([
     trigger: "by an edit of the Secret",
     rotatePassword: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),
   },
-])("no login is rejected when the password is rotated $way", async ({ rotatePassword }) => {
+])("no login is rejected when the password is rotated $trigger", async ({ rotatePassword }) => {
   const before = changedAt();
   await rotatePassword();
   const from = Date.now();

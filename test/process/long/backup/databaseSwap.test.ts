@@ -168,7 +168,7 @@ test("a RENAME lock timeout loses no triggers", async () => {
   expect(await readContents()).toEqual(former);
 });
 
-/** Destroys the connection just before or after the modifying statement number `at`. */
+/** Destroys the connection just before or after the modifying statement number `statementNumber`. */
 const disconnectAtChange =
   (
     execute: SqlQueryFunction,

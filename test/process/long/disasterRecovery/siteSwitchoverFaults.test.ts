@@ -105,7 +105,7 @@ const incidents = Array.from({ length: N }, () => ({
 }));
 
 test.each(incidents)(
-  `a site switchover loses no commit (seed ${SEED}): $fault on the $of at fault point $moment for $awayMs ms`,
+  `a site switchover loses no commit (seed ${SEED}): $fault on the $victim at fault point $faultPoint for $outageMs ms`,
   async ({ fault, victim, faultPoint, outageMs }) => {
     const from = await settled();
     const to = getOtherSite(from);

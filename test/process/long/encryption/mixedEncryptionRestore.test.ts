@@ -21,6 +21,7 @@ import {
   LoopbackCluster,
   LOOPBACK_PORTS,
   type LoopbackInstance,
+  type LoopbackClusterOptions,
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
@@ -40,7 +41,7 @@ let service: LoopbackService;
 let login = "";
 let clients: DumpJobConfig["clients"];
 
-async function open(subnet: number, more: object): Promise<LoopbackCluster> {
+async function open(subnet: number, more: LoopbackClusterOptions): Promise<LoopbackCluster> {
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     subnet,
@@ -128,12 +129,12 @@ async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: s
 /** Starts a cluster on the restored data with the encryption settings of `to`. */
 async function withRestoredCluster<T>(
   to: LoopbackCluster,
-  restored: string,
+  restoredVolume: string,
   check: (first: LoopbackInstance) => Promise<T>,
 ): Promise<T> {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000216";
   const key = to === encrypted ? { encryptionKey: KEY } : {};
-  const cluster = await open(216, { restored, clusterId, ...key });
+  const cluster = await open(216, { restoredVolume, clusterId, ...key });
   try {
     return await check(await cluster.waitForPrimary());
   } finally {

@@ -101,7 +101,7 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
     );
   }
 
-  /** `onTarget` changes the empty tables before the copy. */
+  /** `targetStatements` changes the empty tables before the copy. */
   async function copy(
     db: string,
     {

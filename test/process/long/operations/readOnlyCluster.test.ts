@@ -16,7 +16,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-async function write(account: (typeof LAB_SECRETS)["app"], byRoot = false): Promise<unknown> {
+async function write(account: (typeof LAB_SECRETS)["root"], byRoot = false): Promise<unknown> {
   const client = await a.connect(account, byRoot);
   try {
     await client.query("SELECT 1");
