@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { loadAll } from "js-yaml";
 import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { deleteCluster, deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
@@ -93,9 +93,7 @@ beforeAll(async () => {
   const example = readFileSync(join(CHECKOUT_ROOT, "examples/encryption/vault.yaml"), "utf8")
     .replace("https://vault.example.com:8200", vault.address)
     .replace(/hashicorp\/vault:\S+/, VAULT_IMAGE);
-  const [account, config, cluster] = parseAllDocuments(example).map(
-    (document) => document.toJS() as { metadata: object; spec: { backup: object } },
-  );
+  const [account, config, cluster] = loadAll(example) as { metadata: object; spec: { backup: object } }[];
   const claim = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
