@@ -164,7 +164,7 @@ describe("a forced promotion", () => {
     expect(seen).toEqual([
       [
         { do: "take", epoch: 3 },
-        { epoch: 3, writer, by: "retail/shop" },
+        { epoch: 3, writer, writerName: "retail/shop" },
       ],
     ]);
     expect(harness.getProgressMessage("act")).toBe(

@@ -48,7 +48,7 @@ test("key rotation records the request time and plans a restart of every member 
 
 test("key rotation annotates the cluster, and restarts no pod until every agent has received the request", () => {
   expect(rotateProcedure.decideNext(buildSituation({}, {}, {}))).toMatchObject({
-    effect: { do: "renewKeys", asked: REQUESTED_AT },
+    effect: { action: "renewKeys", requestedAt: REQUESTED_AT },
   });
   const partlyNotified = rotateProcedure.decideNext(
     buildSituation({ annotation: REQUESTED_AT }, { asked: REQUESTED_AT }, {}),

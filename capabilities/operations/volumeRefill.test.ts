@@ -180,7 +180,7 @@ describe("chooseRebuildBackup", () => {
       () => [backup("a", { path: "7d3c/base/a" })],
       "",
       {
-        refused:
+        refusal:
           "shop has no successful physical backup in its namespace. Take a new backup, or set rebuild.from: clone.",
       },
     ],
@@ -194,7 +194,7 @@ describe("chooseRebuildBackup", () => {
       "skips a backup with a malformed GTID set",
       () => [backup("a", { gtid: "all" })],
       "",
-      { refused: expect.stringMatching(/^The newest backup, a, is too old/) as string },
+      { refusal: expect.stringMatching(/^The newest backup, a, is too old/) as string },
     ],
     [
       "accepts a backup when an older agent does not report purged GTIDs",

@@ -88,7 +88,7 @@ test("gives the backup pod a ServiceAccount that may patch only that pod and is 
     harness.kube.find(`${kind} retail/${expectedJobName(1)}`),
   );
   expect(own[1]).toMatchObject({
-    validator: [{ resources: ["pods"], resourceNames: [`${expectedJobName(1)}-x7k2p`], verbs: ["patch"] }],
+    rules: [{ resources: ["pods"], resourceNames: [`${expectedJobName(1)}-x7k2p`], verbs: ["patch"] }],
   });
   await harness.kube.delete({
     apiVersion: "batch/v1",

@@ -20,37 +20,37 @@ describe("evaluateVolumeSnapshot", () => {
   const taken = { creationTime: old };
   const inUse = { message: "rpc error: code = FailedPrecondition desc = volume pvc-1 is in use" };
   const cases: readonly [string, string, VolumeSnapshot["status"], object][] = [
-    ["waits for a new snapshot", young, undefined, { is: "inProgress" }],
-    ["waits for a snapshot that is taken but not ready", old, taken, { is: "inProgress" }],
+    ["waits for a new snapshot", young, undefined, { kind: "inProgress" }],
+    ["waits for a snapshot that is taken but not ready", old, taken, { kind: "inProgress" }],
     [
       "returns the size of a ready snapshot",
       old,
       { ...taken, readyToUse: true, restoreSize: "10Gi" },
-      { is: "ready", snapshot: { size: "10Gi" } },
+      { kind: "ready", snapshot: { size: "10Gi" } },
     ],
     [
       "gives up immediately when the volume is in use",
       young,
       { error: inUse },
-      { is: "refused", affectsStorageClass: true },
+      { kind: "refused", affectsStorageClass: true },
     ],
     [
       "waits after an error that may be transient",
       young,
       { error: { message: "throttled" } },
-      { is: "inProgress" },
+      { kind: "inProgress" },
     ],
     [
       "gives up when an error has persisted for 20 minutes",
       old,
       { error: { message: "throttled" } },
-      { is: "refused", affectsStorageClass: false },
+      { kind: "refused", affectsStorageClass: false },
     ],
     [
       "gives up when the driver never takes the snapshot",
       old,
       {},
-      { is: "refused", affectsStorageClass: false },
+      { kind: "refused", affectsStorageClass: false },
     ],
   ];
   test.each(cases)("%s", (_, creationTimestamp, status, expected) => {

@@ -88,7 +88,7 @@ describe.each([
       { backup: "nightly" },
       { cluster, backupNamespace: "retail" },
     );
-    expect(source.resolvedStore.resolvedStore).toEqual({ s3, httpsProxy: expected });
+    expect(source.resolvedStore.location).toEqual({ s3, httpsProxy: expected });
   });
 
   test("for its deletion", async () => {

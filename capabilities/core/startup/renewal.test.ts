@@ -126,7 +126,7 @@ test("renews by trusting both CAs, storing the leaf, and dropping the old CA a d
   expect(installed.leafCertificates.size).toBe(2);
   expect(certificateEvents.at(-1)).toMatchObject({
     renewed: true,
-    ends: new Date(Math.floor((installed.nowMs + 90 * DAY_MS) / 1_000) * 1_000),
+    expiresAt: new Date(Math.floor((installed.nowMs + 90 * DAY_MS) / 1_000) * 1_000),
   });
   expect(await certificates.check()).toBe(true);
   expect(new Set(installed.bundles().map((bundle) => bundle.split("BEGIN").length - 1))).toEqual(

@@ -22,18 +22,22 @@ const primary = (change: Partial<DiskProbeStatus>) => ({
 const candidates = (...probes: (DiskProbeStatus | undefined)[]) => ({
   candidates: probes.map((diskProbe, index) => ({ name: "bc"[index] ?? "", diskProbe })),
 });
-const stay = (text: string, more = {}) => ({ do: "stay", reason: expect.stringContaining(text), ...more });
+const stay = (text: string, more = {}) => ({
+  action: "stay",
+  reason: expect.stringContaining(text),
+  ...more,
+});
 const record = (to: string) => ({
-  do: "record",
+  action: "record",
   to,
   record: expect.objectContaining({ instance: "a", term: 4 }),
 });
 
 test.each<[what: string, input: Partial<SlowDiskInput>, step: object]>([
   ["records the attempt before it switches over", {}, record("b")],
-  ["switches over once the attempt is recorded", attempt("a", 4, 1), { do: "switchover", to: "b" }],
-  ["does nothing while the disk is not slow", primary({ slowForMs: undefined }), { do: "nothing" }],
-  ["does nothing with an old agent", { primary: { name: "a", term: 4 } }, { do: "nothing" }],
+  ["switches over once the attempt is recorded", attempt("a", 4, 1), { action: "switchover", to: "b" }],
+  ["does nothing while the disk is not slow", primary({ slowForMs: undefined }), { action: "nothing" }],
+  ["does nothing with an old agent", { primary: { name: "a", term: 4 } }, { action: "nothing" }],
   ["rides out a short episode", primary({ slowForMs: 10_000 }), stay("less than 30 s")],
   ["stays if the load cannot be measured", primary({ load: undefined }), stay("not on a block device")],
   ["stays if all disks are slow", candidates(SLOW, { ...FAST, fsyncMs: 90 }), stay("clearly faster")],

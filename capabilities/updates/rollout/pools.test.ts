@@ -21,7 +21,7 @@ const STATES = {
   terminating: { ...OUTDATED_REVISION, pod: { ...LONG_READY, terminating: true } },
   absent: { pod: "none", status: "silent" },
   starting: { pod: { createdAt: NOW }, status: { ready: false } },
-  failingActions: { status: FAILED_STARTUP_STATUS },
+  failing: { status: FAILED_STARTUP_STATUS },
   unschedulable: { pod: { problem: { reason: "Unschedulable", message: "no node" } }, status: "silent" },
   justReady: { pod: { createdAt: NOW, readySince: NOW } },
   updated: { pod: LONG_READY },

@@ -72,7 +72,7 @@ test("the table in docs/changes.md lists exactly the kinds of plan line that adm
     .join("\n")
     .replace(/^import .*$|\/\*[\s\S]*?\*\/|\/\/.*$/gm, "")
     .matchAll(
-      /["`]([a-z]+(?: [a-z]+)*): |head: (?:\w+ \? )?"([a-z ]+)"(?: : "([a-z ]+)")?|members, "([a-z]+)",/g,
+      /["`]([a-z]+(?: [a-z]+)*): |label: (?:\w+ \? )?"([a-z ]+)"(?: : "([a-z ]+)")?|members, "([a-z]+)",/g,
     );
   const found = [...heads].flatMap(([, ...groups]) => groups.filter((group) => group !== undefined));
   expect(new Set([...found, "nothing changes"])).toEqual(new Set(rows));

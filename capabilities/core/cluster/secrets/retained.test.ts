@@ -295,6 +295,6 @@ test.each([
   { description: "no intent", held: { generation: 0 }, behind: true },
   { description: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
   { description: "the current intent without an epoch", held: { generation: 3 }, behind: false },
-])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
+])("hasOutdatedIntent is $behind for a member with $description", ({ held, behind }) => {
   expect(hasOutdatedIntent(held, { epoch: 2, generation: 3 })).toBe(behind);
 });
