@@ -303,7 +303,7 @@ function createClientRouting(
     hasLongTransactions: () => mysql.findLongTransactions().then(Boolean, () => false),
     needsInsertHolds: () => mayStoredObjectsReadInsertIds(mysql.diagnosticsSession),
     maxLagMs: () => intent()?.maxLagMs ?? Infinity,
-    onChange: () => publications.onMemberChange(),
+    onChange: () => topologyPublisher.onMemberChange(),
     now,
     log,
   });
@@ -333,8 +333,8 @@ function createClientRouting(
     },
     plansSwitchover: () => switchover.preparesProxies(),
   });
-  const publications = withProxyNotifications(publisher, proxies);
-  return { publisher, proxies, publications, clientDrain: { replica, switchover } };
+  const topologyPublisher = withProxyNotifications(publisher, proxies);
+  return { publisher, proxies, topologyPublisher, clientDrain: { replica, switchover } };
 }
 
 /** Creates what a terminating primary needs to decide how long it keeps serving. */
@@ -363,12 +363,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   } = parts;
   const { now } = systemClock;
   const { instance } = env;
-  const {
-    publisher,
-    proxies,
-    publications: topologyPublisher,
-    clientDrain,
-  } = createClientRouting(parts, {
+  const { publisher, proxies, topologyPublisher, clientDrain } = createClientRouting(parts, {
     member: () => topology.member(),
     canCommit: () => topology.canCommit(),
     readers: () => topology.readers(),

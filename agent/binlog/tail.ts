@@ -33,8 +33,8 @@ export async function readBinlogIndex(index: string): Promise<string[]> {
 }
 
 /**
- * Finds logged transactions that are not in `keep`. It reads only the last file, whose PREVIOUS_GTIDS covers
- * the others.
+ * Finds logged transactions that are not in `gtidsToKeep`. It reads only the last file, whose PREVIOUS_GTIDS
+ * covers the others.
  */
 export async function findErrantTail(
   index: string,

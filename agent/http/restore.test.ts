@@ -40,7 +40,7 @@ describe("rejects a data swap", () => {
   const cases: {
     state?: Partial<RaftState>;
     take?: "former";
-    directories?: object;
+    directories?: Partial<typeof preparedOnly>;
     expectedMessage: string;
   }[] = [
     { state: { dataless: true }, expectedMessage: "shop-0 is a witness and has no data" },
@@ -51,9 +51,9 @@ describe("rejects a data swap", () => {
     },
     { state: { writable: true }, expectedMessage: "shop-0 has not closed to clients yet" },
     { state: { fencing: true }, expectedMessage: "shop-0 has not closed to clients yet" },
-    { directories: { prepared: false }, expectedMessage: "shop-0 has no restored data to swap in" },
+    { directories: { hasPrepared: false }, expectedMessage: "shop-0 has no restored data to swap in" },
     {
-      directories: { former: true },
+      directories: { hasFormer: true },
       expectedMessage: "shop-0 still has the pre-restore data of an earlier restore",
     },
     { take: "former", expectedMessage: "shop-0 has no pre-restore data to roll back to" },

@@ -12,7 +12,7 @@ const CAUGHT_UP_MS = 1_000;
  */
 const STEADY_STATE = { afterMs: 60_000, lagMs: 10_000 } as const;
 
-/** A received set that is not fully executed yet. `at` uses only this member's clock. */
+/** A received set that is not fully executed yet. `sampledAt` uses only this member's clock. */
 interface ReceivedGtidsSample {
   readonly sampledAt: number;
   readonly received: GtidSet;

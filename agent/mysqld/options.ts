@@ -109,7 +109,7 @@ export interface ManagedMysqldOptions {
   readonly rootHosts: readonly string[];
   /** Returns the DNS name and port of a member's mysqld. */
   resolveHostname(member: MemberId): Host;
-  /** Like `resolve`, but returns the IP address if it is known, to avoid depending on DNS. */
+  /** Like `resolveHostname`, but returns the IP address if it is known, to avoid depending on DNS. */
   resolveAddress(member: MemberId): Host;
   /** Returns the last address of this exact member, ignoring other members of the same instance. */
   getLastAddress(member: MemberId): string | undefined;
@@ -163,7 +163,7 @@ export interface MysqldLimits {
   readonly probeIntervalMs: number;
   /** If commits or the probe wait this long, the primary is reported as `stalled` and steps down. */
   readonly stallTimeoutMs: number;
-  /** Replaces `stalledMs` while the volume is full. */
+  /** Replaces `stallTimeoutMs` while the volume is full. */
   readonly diskFullTimeoutMs: number;
   /** The number of transactions after which a replica rotates its binary log (rotation.ts). */
   readonly maxBinlogTransactions: number;

@@ -31,8 +31,8 @@ export async function readCertificates(directory: string): Promise<AgentCertific
 }
 
 /**
- * Rereads the certificates in `directory` every `everyMs`. If they cannot be read, the previous ones stay in
- * use.
+ * Rereads the certificates in `directory` every `intervalMs`. If they cannot be read, the previous ones stay
+ * in use.
  */
 export async function watchCertificates(
   directory: string,

@@ -8,7 +8,8 @@ import { findPendingSiteDemotion, findLatestSiteRow, isWriterCluster, type Write
 export type SiteRolePhase =
   | { readonly kind: "writes" }
   /**
-   * Writes are paused while the other cluster catches up. Without another command, they resume at `until`.
+   * Writes are paused while the other cluster catches up. Without another command, they resume at
+   * `resumesAt`.
    */
   | { readonly kind: "closed"; readonly resumesAt: number }
   /**
@@ -16,7 +17,9 @@ export type SiteRolePhase =
    */
   | { readonly kind: "gives" }
   | { readonly kind: "follows" }
-  /** The rows name this cluster but may be outdated. It is read-only until the controller confirms its role. */
+  /**
+   * The rows name this cluster but may be outdated. It is read-only until the controller confirms its role.
+   */
   | { readonly kind: "unconfirmed" }
   /**
    * The other cluster was promoted by force. This one rolls back its unreplicated transactions and then

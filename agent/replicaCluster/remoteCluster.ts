@@ -29,7 +29,7 @@ const CREATE_REQUEST_TABLE_SQL =
   "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
 
 export interface SitePairClusterIds {
-  /** The IDs of this cluster. `other` is the remote cluster's ID according to the spec. */
+  /** The IDs of this cluster. `remoteId` is the remote cluster's ID according to the spec. */
   readonly localIds: readonly string[];
   readonly remoteId: string;
 }

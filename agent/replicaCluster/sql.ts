@@ -112,8 +112,8 @@ type ExternalSourceFilter = Pick<SourceClusterIntent, "databases" | "excludedTab
 export type ReplicationLinkEndpoint = Required<Pick<SourceClusterIntent, "host" | "port" | "delayMs">>;
 
 /**
- * `tls` is the directory with the members' certificate and CA, which the link shares. `workers` is the normal
- * replica_parallel_workers value. `outside` is set if the source is an external server.
+ * `tlsDirectory` is the directory with the members' certificate and CA, which the link shares. `workers` is
+ * the normal replica_parallel_workers value. `externalFilter` is set if the source is an external server.
  */
 export function buildStartSiteChannelSql(
   { host, port, delayMs }: ReplicationLinkEndpoint,

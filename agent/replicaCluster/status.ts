@@ -13,7 +13,7 @@ import {
 } from "./writer";
 
 interface Clock {
-  /** `now` is in monotonic milliseconds and `wall` in Unix milliseconds. */
+  /** `now` is in monotonic milliseconds and `wallClockMs` in Unix milliseconds. */
   readonly now: number;
   readonly wallClockMs: number;
 }

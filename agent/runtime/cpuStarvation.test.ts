@@ -6,7 +6,7 @@ test.each([
   { description: "a long wait before the first sample", waitsMs: [5_000, 10], starved: false },
   { description: "a recent second with long waits", waitsMs: [10, 400, 10, 10], starved: true },
   { description: "ten calm seconds", waitsMs: [10, 400, ...Array(10).fill(10)], starved: false },
-])("CPU starvation is $starved after $what", ({ waitsMs, starved }) => {
+])("CPU starvation is $starved after $description", ({ waitsMs, starved }) => {
   let queuedMs = 0;
   const isStarved = createCpuStarvationDetector(() => queuedMs);
   const results = waitsMs.map((waitMs, second) => {

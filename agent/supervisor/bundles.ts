@@ -1,8 +1,9 @@
 /**
  * Chooses the bundle that the agent runs from.
  *
- * A new bundle (`trial`) is a canary: it replaces the stable one (`proven`) only after it has connected and
- * run for a while. If it exits too often before that, or never connects, the stable bundle is used again.
+ * A new bundle (`canaryPath`) is a canary: it replaces the stable one (`stablePath`) only after it has
+ * connected and run for a while. If it exits too often before that, or never connects, the stable bundle is
+ * used again.
  */
 export interface AgentBundleState {
   readonly stablePath: string;

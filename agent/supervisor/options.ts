@@ -1,4 +1,4 @@
-/** The agent's command line: `words`, followed by the bundle if it runs from one. */
+/** The agent's command line: `args`, followed by the bundle if it runs from one. */
 export interface AgentCommand {
   readonly args: readonly string[];
   readonly bundle?: string;

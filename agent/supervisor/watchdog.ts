@@ -9,7 +9,7 @@ export interface LeaseWatchdog {
   readonly armed: boolean;
   /** When the lease expires. It has no effect while the watchdog is disarmed. */
   readonly expiresAt: number;
-  /** How long after `until` mysqld may stay suspended before it is killed. Defaults to 0. */
+  /** How long after `expiresAt` mysqld may stay suspended before it is killed. Defaults to 0. */
   readonly maxSuspendMs?: number;
 }
 

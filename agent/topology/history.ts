@@ -56,7 +56,7 @@ interface LastPrimary {
   readonly cause?: FailoverReason;
   /** A leader has been elected since, so a later cause describes that leader instead. */
   readonly isReplaced?: boolean;
-  /** Writes may have stopped before `seenAt`. */
+  /** Writes may have stopped before `lastOpenAt`. */
   readonly isStartUncertain?: boolean;
 }
 
@@ -68,7 +68,7 @@ export interface MemberHistory {
   readonly lastFailover?: FailoverRecord;
   readonly lastPrimary?: LastPrimary;
   readonly lastWritable?: LastWritable;
-  /** The time from `lastPrimary.seenAt` until this member opened. */
+  /** The time from `lastPrimary.lastOpenAt` until this member opened. */
   readonly outageMs?: number;
   readonly electionsStarted: number;
   readonly electionsWon: number;

@@ -24,7 +24,9 @@ export interface DataSwapReadiness {
 export interface SurvivorState {
   /** Why this member cannot be the survivor, regardless of which other members respond. */
   readonly blocker?: { readonly reason: string; readonly code?: RecoveryRejectionCode };
-  /** The only blocker is that mysqld is waiting for the other members, which `begin` resolves. */
+  /**
+   * The only blocker is that mysqld is waiting for the other members, which `startDeferredMysqld` resolves.
+   */
   readonly waitsForOthers: boolean;
   /**
    * Even a responsive majority would not end the wait, because the unavailable members may have more
@@ -82,8 +84,9 @@ export interface ReplicationTopology {
   /** Selects the member that can take over without a long interruption: `to`, or by default the best one. */
   selectSwitchoverTarget(to?: string): SwitchoverTargetResult;
   /**
-   * Starts a switchover once the Services can be updated without delay. `member()` shows the progress. Clients
-   * are drained first, except in a request without a target, which comes from an agent that is about to exit.
+   * Starts a switchover once the Services can be updated without delay. `member()` shows the progress.
+   * Clients are drained first, except in a request without a target, which comes from an agent that is about
+   * to exit.
    */
   startSwitchover(request: { readonly to?: string; readonly reason: string }): void;
   getSwapReadiness(): DataSwapReadiness;

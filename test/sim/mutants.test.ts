@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { RAFT_MUTANTS, detectMutant, runSimulationScenario, SEEDS_PER_SCENARIO } from "./mutants";
 
 test.each(RAFT_MUTANTS)(
-  "the simulation detects the mutant $name ($breaks)",
+  "the simulation detects the mutant $name ($expectedViolation)",
   { timeout: 60_000 },
   (mutant) => {
     expect(detectMutant(mutant), "the mutant was not detected").toBeDefined();

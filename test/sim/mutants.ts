@@ -28,7 +28,7 @@ export interface RaftMutant {
   readonly expectedViolation: string;
   /**
    * Triggers a bug that random schedules rarely reach. The failure must start with the first word of
-   * `breaks`.
+   * `expectedViolation`.
    */
   readonly scenario?: SimulationScenario;
   readonly options: Pick<ClusterSimulationOptions, "core" | "bugs" | "adjustTuning">;

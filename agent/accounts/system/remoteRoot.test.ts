@@ -17,26 +17,39 @@ const found = (user: string, isManaged: boolean, isLocked = false) => ({
 });
 
 test.each([
-  { name: "the account does not exist", accounts: [], place: "free", surplus: [] },
-  { name: "the managed account exists", accounts: [found("root", true)], place: "managed", surplus: [] },
+  { name: "the account does not exist", accounts: [], accountState: "free", obsoleteUsers: [] },
+  {
+    name: "the managed account exists",
+    accounts: [found("root", true)],
+    accountState: "managed",
+    obsoleteUsers: [],
+  },
   {
     name: "the managed account is locked",
     accounts: [found("root", true, true)],
-    place: "locked",
-    surplus: [],
+    accountState: "locked",
+    obsoleteUsers: [],
   },
-  { name: "an unmanaged account exists", accounts: [found("root", false)], place: "taken", surplus: [] },
+  {
+    name: "an unmanaged account exists",
+    accounts: [found("root", false)],
+    accountState: "taken",
+    obsoleteUsers: [],
+  },
   {
     name: "the Secret names another root",
     accounts: [found("admin", true)],
-    place: "free",
-    surplus: ["admin"],
+    accountState: "free",
+    obsoleteUsers: ["admin"],
   },
-])("with remote root access, the name is $place when $name", ({ accounts, place, surplus }) => {
-  const decided = decideRemoteRoot(root, accounts);
-  expect(decided.accountState).toBe(place);
-  expect(decided.obsoleteAccounts.map(({ user }) => user)).toEqual(surplus);
-});
+])(
+  "with remote root access, the name is $accountState when $name",
+  ({ accounts, accountState, obsoleteUsers }) => {
+    const decided = decideRemoteRoot(root, accounts);
+    expect(decided.accountState).toBe(accountState);
+    expect(decided.obsoleteAccounts.map(({ user }) => user)).toEqual(obsoleteUsers);
+  },
+);
 
 test("local root access removes managed accounts and keeps unmanaged ones", () => {
   const { obsoleteAccounts } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);
@@ -51,8 +64,10 @@ test("the remote root account requires TLS, uses a password hash and never repla
   expect(made).toMatch(/ REQUIRE SSL .* ACCOUNT UNLOCK ATTRIBUTE '{\\"porpoise\\":\\"rootAccess\\"}'$/);
   expect([made, ...more].join()).not.toContain("p\\'w");
   expect(more.join()).not.toMatch(/SUPER|CONNECTION_ADMIN ON|SYSTEM_VARIABLES_ADMIN/);
-  for (const place of ["managed", "locked"] as const)
-    expect(buildRemoteRootStatements(root, place)[0]).toMatch(/^ALTER USER 'root'@'%' .* ACCOUNT UNLOCK/);
+  for (const accountState of ["managed", "locked"] as const)
+    expect(buildRemoteRootStatements(root, accountState)[0]).toMatch(
+      /^ALTER USER 'root'@'%' .* ACCOUNT UNLOCK/,
+    );
 });
 
 test.each([

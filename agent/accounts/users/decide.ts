@@ -8,7 +8,9 @@ import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } f
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { isOwnedBy } from "./ownership";
 
-/** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
+/**
+ * The plan for one resource. If it has neither `changes` nor `problem`, MySQL already matches the resource.
+ */
 export interface DeclaredResourcePlan {
   readonly owner: string;
   /** The statements to run, in order. */
@@ -125,7 +127,7 @@ function planAbsentUser(
   };
 }
 
-/** Returns undefined if the account belongs to `declared`. `isFree` means that it can be adopted. */
+/** Returns undefined if the account belongs to `declared`. `isAdoptable` means that it can be adopted. */
 function findOwnershipConflict(
   { user, host, owner: other }: ExistingMysqlAccount,
   declared: DesiredUser,

@@ -4,8 +4,8 @@ import type { DesiredAccounts } from "../../../api/wire/users";
 import type { DeclaredResourcePlan } from "./decide";
 
 /**
- * `failed` describes a statement that MySQL rejected. Returns undefined while the resource is still being
- * applied.
+ * `errorMessage` describes a statement that MySQL rejected. Returns undefined while the resource is still
+ * being applied.
  */
 export function buildDeclaredResourceState(
   { owner, changes, problem, shouldBeAbsent, hosts, hasPasswords }: DeclaredResourcePlan,

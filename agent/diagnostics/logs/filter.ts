@@ -35,7 +35,7 @@ export function selectOutputLog(
 }
 
 /**
- * Prints the entries of one poll: up to `most` slow log or general log entries, followed by the number
+ * Prints the entries of one poll: up to `maxEntries` slow log or general log entries, followed by the number
  * omitted. Audit entries are never omitted. @throws the server's error
  */
 export async function printQueryLogEntries(

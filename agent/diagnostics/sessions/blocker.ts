@@ -59,7 +59,7 @@ function describeActivity({ isProtected, command, waitsFor }: Session): string {
 export interface RootBlockerMonitorDependencies {
   readonly persistentSession: SqlBatchRunner;
   readonly sessions: Pick<SessionManager, "list">;
-  /** On a replica, a lock that matters blocks the applier, which replication/lagCause.ts reports. */
+  /** On a replica, a lock that matters blocks the applier, which member/lagCause.ts reports. */
   readonly isWritable: () => boolean;
   readonly log: Pick<AgentLogger, "info">;
 }

@@ -22,7 +22,7 @@ const SWITCHOVER_WINDOW_MS = 15_000;
 export class GroupActionExecutor {
   private runningStep: Promise<void> | undefined;
   /** The last step that failed, its number of consecutive failures, and the earliest time for a retry. */
-  private lastFailure = { doing: "", times: 0, until: -Infinity };
+  private lastFailure = { step: "", count: 0, retryAt: -Infinity };
   /** Why this member bootstrapped its current group. */
   private bootstrapCause: "bootstrap" | "restart" | undefined;
   /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
@@ -35,10 +35,10 @@ export class GroupActionExecutor {
   }
 
   /** Starts the step unless it is backing off after a failure. The backoff does not delay other steps. */
-  private attempt(doing: string, work: () => Promise<void>): void {
+  private attempt(step: string, work: () => Promise<void>): void {
     const { lastFailure } = this;
-    if (lastFailure.doing !== doing || this.store.ports.clock.now() >= lastFailure.until)
-      this.startStep(doing, work);
+    if (lastFailure.step !== step || this.store.ports.clock.now() >= lastFailure.retryAt)
+      this.startStep(step, work);
   }
 
   /** Resolves when no step is in progress. */
@@ -59,13 +59,13 @@ export class GroupActionExecutor {
     };
     this.runningStep = work().then(
       () => {
-        this.lastFailure = { ...this.lastFailure, times: 0 };
+        this.lastFailure = { ...this.lastFailure, count: 0 };
         ended();
       },
       (error: unknown) => {
-        const times = this.lastFailure.doing === runningStep ? this.lastFailure.times : 0;
-        const pauseMs = computeBackoffMs(RETRY_BACKOFF, times);
-        this.lastFailure = { doing: runningStep, times: times + 1, until: clock.now() + pauseMs };
+        const count = this.lastFailure.step === runningStep ? this.lastFailure.count : 0;
+        const pauseMs = computeBackoffMs(RETRY_BACKOFF, count);
+        this.lastFailure = { step: runningStep, count: count + 1, retryAt: clock.now() + pauseMs };
         log.warn(
           { doing: runningStep, error: getErrorMessage(error), pauseMs },
           "a Group Replication step failed",

@@ -31,8 +31,8 @@ export interface GroupMysqldPort extends MemberMysqld {
   /** Returns whether a mysqld is already running. If so, it is adopted unchanged. */
   inspect(): Promise<boolean>;
   /**
-   * Starts mysqld closed to clients. With `isGivenUp`, it starts empty if it cannot start on its data.
-   * `copied` means that it started on a completed clone.
+   * Starts mysqld closed to clients. With `mayStartEmpty`, it starts empty if it cannot start on its data.
+   * `wasCloned` means that it started on a completed clone.
    * @throws Error if the member's data is unexpectedly missing.
    */
   start(data: { readonly mayStartEmpty: boolean }): Promise<{ readonly wasCloned: boolean }>;
@@ -54,7 +54,8 @@ export interface GroupMysqldPort extends MemberMysqld {
   leave(): Promise<void>;
   /**
    * Writes the next epoch to the leader row after the group has elected this member. Only the primary of a
-   * majority can do so. `above` is the highest known epoch. If `seen` is given, the row must still match it.
+   * majority can do so. `above` is the highest known epoch. If `expectedRow` is given, the row must still
+   * match it.
    */
   claimLeadership(
     self: MemberId,

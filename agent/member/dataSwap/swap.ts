@@ -21,7 +21,9 @@ export interface DataSwapRequest extends Pick<RestoreSwapRequest, "take" | "clus
 export interface RestorePaths {
   readonly datadir: string;
   readonly agentState: string;
-  /** The data that a restore has prepared. `preparedNote` is the marker file that shows it to be complete. */
+  /**
+   * The data that a restore has prepared. `preparedMarker` is the marker file that shows it to be complete.
+   */
   readonly preparedDatadir: string;
   readonly preparedMarker: string;
   /** Data from before the restore. */

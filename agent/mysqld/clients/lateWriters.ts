@@ -9,17 +9,18 @@
 import type { PrimaryServicePort, PrimaryServiceState } from "../options";
 
 /**
- * A node's proxy that is not overloaded applies a Service change within this time (agent/routing/publish/kubeTarget.ts).
+ * A node's proxy that is not overloaded applies a Service change within this time
+ * (agent/routing/publish/kubeTarget.ts).
  */
 const QUIET_MS = 1_500;
 
 export interface LateWriterGateDependencies {
-  /** Without it, only `ledUntil` counts. */
+  /** Without it, only `writableUntil` counts. */
   readonly service?: PrimaryServicePort;
   /** When clients could last write here, in monotonic milliseconds. */
   readonly writableUntil: () => number;
   readonly isCorrupt?: () => boolean;
-  /** See `MysqldLimits.lateMs`. */
+  /** See `MysqldLimits.routingDelayMs`. */
   readonly routingDelayMs: number;
   /** Returns the number of logins that mysqld has rejected. @throws if mysqld does not respond */
   readonly countRejectedLogins: () => Promise<number>;
@@ -74,7 +75,9 @@ export class LateWriterGate {
     if (now() - this.rejections.since >= QUIET_MS) this.quietAfter = until;
   }
 
-  /** When this member was last the primary or in its Service. Infinity while it may still be in the Service. */
+  /**
+   * When this member was last the primary or in its Service. Infinity while it may still be in the Service.
+   */
   private routedUntil(): number {
     const service = this.readService();
     if (service.routes === "here") return Infinity;

@@ -13,7 +13,10 @@ const session = (Id: number, Command: string, Time: number, more: object = {}) =
 });
 const transaction = (id: number, changed: number, seconds: number) => ({ id, changed, seconds });
 const found = (transactions: object[], list: object[], locks: object[] = []) =>
-  summariseLongTransactions({ transactions, list, locks } as never, ["porpoise", "porpoise_repl"]);
+  summariseLongTransactions({ transactions, processlist: list, locks } as never, [
+    "porpoise",
+    "porpoise_repl",
+  ]);
 const describeWork = (...sessions: Parameters<typeof found>) => found(...sessions)?.description;
 
 test.each([

@@ -40,8 +40,8 @@ export interface SessionActivityRows {
 }
 
 /**
- * Describes the longest one, or returns undefined if nothing is worth waiting for. `own` lists the agents'
- * accounts.
+ * Describes the longest one, or returns undefined if nothing is worth waiting for. `agentUsers` lists the
+ * agents' accounts.
  */
 export function summariseLongTransactions(
   { transactions, locks, processlist }: SessionActivityRows,

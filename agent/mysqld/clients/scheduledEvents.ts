@@ -44,7 +44,7 @@ export interface SavedEventState extends EventName {
 
 export const EVENT_BEING_ENABLED = 0;
 
-/** The states to save (`note`), the states to delete (`forget`) and the events to alter, in that order. */
+/** The caller saves states, deletes states and alters events, in that order. */
 export interface ScheduledEventChanges {
   readonly statesToSave: readonly SavedEventState[];
   readonly statesToDelete: readonly SavedEventState[];

@@ -7,7 +7,7 @@ class FakeMysqld {
   readonly preparedStatements: string[] = [];
   constructor(private readonly currentValue = "") {}
 
-  query = async (): Promise<readonly SqlRow[]> => [{ currentValue: this.currentValue }];
+  query = async (): Promise<readonly SqlRow[]> => [{ present: this.currentValue }];
   batch = async (statements: readonly string[]) => {
     const [hex = ""] = /(?<=0x)\w+/.exec(statements[0] ?? "") ?? [];
     const text = Buffer.from(hex, "hex").toString();

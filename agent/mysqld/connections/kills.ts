@@ -46,7 +46,7 @@ export class MysqlConnectionKiller {
     this.firstOwnId = Math.min(this.firstOwnId, id);
   }
 
-  /** Kills a connection in the background. `settled` resolves when it is gone. */
+  /** Kills a connection in the background. `waitUntilSettled` resolves when it is gone. */
   kill(id: number): void {
     void this.retryUntilDone((pid) => this.killAndConfirm(id, pid));
   }

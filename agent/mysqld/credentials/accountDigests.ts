@@ -56,7 +56,7 @@ async function matchesDigest(row: SqlRow, content: string): Promise<boolean> {
   return own.length === digest.length && timingSafeEqual(Buffer.from(own), Buffer.from(digest));
 }
 
-/** Set `slow` to use scrypt, once every agent that can become primary reads it. */
+/** Set `useScrypt` to use scrypt, once every agent that can become primary reads it. */
 export async function buildWriteAccountDigestSql(
   { name, content }: ProvisionedAccountOrProcedure,
   { useScrypt }: { readonly useScrypt: boolean },

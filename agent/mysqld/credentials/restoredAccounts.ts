@@ -24,7 +24,7 @@ export const SOURCE_CLUSTER_ACCOUNTS_QUERY = `SELECT user user, host host, ${IS_
 /**
  * Sets the passwords from the current Secrets and discards secondary passwords. Administrators that only the
  * source cluster had are locked, not dropped, because they may be the definer of views and procedures.
- * `former` is the result of SOURCE_CLUSTER_ACCOUNTS_QUERY.
+ * `sourceAccounts` is the result of SOURCE_CLUSTER_ACCOUNTS_QUERY.
  */
 export function buildResetRestoredAccountsSql(
   secrets: AccountSecrets,

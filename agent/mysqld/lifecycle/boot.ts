@@ -124,8 +124,8 @@ async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
 
 /**
  * Opens the sessions that a fence needs on a running mysqld, so that reading Secrets and logging in do not
- * count against the fence's deadline. Never rejects, and waits at most `readOnlyMs`, because an unreachable
- * mysqld must still be fenced.
+ * count against the fence's deadline. Never rejects, and waits at most `readOnlyTimeoutMs`, because an
+ * unreachable mysqld must still be fenced.
  */
 export async function openFenceSessions(server: MysqldServer): Promise<void> {
   const { readOnlyTimeoutMs } = server.limits;

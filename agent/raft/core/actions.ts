@@ -60,8 +60,8 @@ export type MysqldActionEvent =
     }
   /**
    * A progress event, not a result: `clone` is about to remove transactions that no leader has. `gtids` is ""
-   * if they cannot be determined. The event repeats if the clone is retried. `kept` tells users where a copy
-   * was saved, or why none was.
+   * if they cannot be determined. The event repeats if the clone is retried. `savedCopyMessage` tells users
+   * where a copy was saved, or why none was.
    */
   | {
       readonly type: "discarded";
@@ -70,14 +70,15 @@ export type MysqldActionEvent =
       readonly savedCopyMessage: string;
     }
   /**
-   * mysqld is running on the donor's data with a new server UUID (`mysqldReady` also arrives). `complete`
-   * means that the data includes everything the member had received, except transactions that no leader has.
+   * mysqld is running on the donor's data with a new server UUID (`mysqldReady` also arrives).
+   * `hasAllReceived` means that the data includes everything the member had received, except transactions
+   * that no leader has.
    */
   | { readonly type: "cloned"; readonly term: RaftTerm; readonly hasAllReceived: boolean }
   /**
    * The clone failed before it removed anything, and mysqld is running on the member's own data
-   * (`mysqldReady` also arrives). `busy` means that the donor, which serves one clone at a time, is serving
-   * another member.
+   * (`mysqldReady` also arrives). `isDonorBusy` means that the donor, which serves one clone at a time, is
+   * serving another member.
    */
   | {
       readonly type: "cloneAborted";
@@ -180,7 +181,10 @@ export type RaftEvent =
    * dead connection.
    */
   | { readonly type: "stalled"; readonly term: RaftTerm }
-  /** All of the leader's writers are waiting for one that is making progress. `by` describes it for users. */
+  /**
+   * All of the leader's writers are waiting for one that is making progress. `blocker` describes it for
+   * users.
+   */
   | { readonly type: "blocked"; readonly term: RaftTerm; readonly blocker: string }
   /**
    * A follower's receiver stopped unexpectedly. With `purged`, which can also be the result of `follow`, it
@@ -226,7 +230,7 @@ export type MysqldAction =
    * an agent restart, it is adopted unchanged. The result is `mysqldReady`.
    */
   | { readonly name: "startMysqld" }
-  /** The transactions in `awaits`, which may be in transit, get a short time to arrive first. */
+  /** The transactions in `awaitedGtids`, which may be in transit, get a short time to arrive first. */
   | { readonly name: "stopReceiver"; readonly awaitedGtids?: GtidText }
   | { readonly name: "readReceived" }
   /**
@@ -254,9 +258,12 @@ export type MysqldAction =
   | { readonly name: "quiesce" }
   /**
    * Points the receiver to the leader.
-   * - `replay`: an empty member replays all history, however long. Otherwise the result may be `purged`.
-   * - `unhurried`: others can acknowledge meanwhile, so the previous primary first rejects its late clients.
-   * - `via`: the receiver points to this member instead, once it has executed all local transactions.
+   * - `replaysAllHistory`: an empty member replays all history, however long. Otherwise the result may be
+   *   `purged`.
+   * - `waitsForRerouting`: others can acknowledge meanwhile, so the previous primary first rejects its late
+   *   clients.
+   * - `repointTarget`: the receiver points to this member instead, once it has executed all local
+   *   transactions.
    * - `isConnected`: a receiver that is already connected to the leader is left running.
    */
   | (ElectedLeaderInfo & {
@@ -276,7 +283,7 @@ export type MysqldAction =
   | (ElectedLeaderInfo & { readonly name: "recoverData" })
   /**
    * Reports (`discarded`) and saves the transactions that the leader does not have, then replaces the data
-   * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
+   * with the donor's. With `onlyIfSaved`, nothing changes unless they were saved completely (`cloneAborted`).
    * `urgent` means that no client can write in the meantime. With `avoidsLeader`, the leader is not used as
    * the donor, because its data is corrupt.
    */
@@ -360,8 +367,8 @@ export type RaftAnnouncement =
     }
   | { readonly type: "Fenced"; readonly term: RaftTerm; readonly reason: string }
   /**
-   * Transactions were truncated, or a clone is about to remove them. `kept` says where a copy is, or why
-   * there is none.
+   * Transactions were truncated, or a clone is about to remove them. `savedCopyMessage` says where a copy is,
+   * or why there is none.
    */
   | {
       readonly type: "Rewound" | "TransactionsDiscarded";
@@ -388,6 +395,6 @@ export type RaftAnnouncement =
     }
   /** A switchover was accepted, but was no longer possible when it was due to start. */
   | { readonly type: "SwitchoverDropped"; readonly reason: string }
-  /** `by` describes what the writes are waiting for. */
+  /** `blocker` describes what the writes are waiting for. */
   | { readonly type: "WritesBlocked"; readonly blocker: string }
   | { readonly type: "VerbFailed"; readonly verb: MysqldActionName; readonly reason: string };

@@ -84,7 +84,7 @@ describe("adding a voter", () => {
       sampleHeartbeatReply(MEMBER_B),
     );
     expect(asLeader(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
-    expect(getMysqldActions(first)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(first)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
     const caughtUp = sampleHeartbeatReply(d, {
       received: `${RAFT_CLUSTER_ID}:1-7,${M1}`,
       acknowledging: false,
@@ -94,13 +94,13 @@ describe("adding a voter", () => {
     expect(getMysqldActions(applyEvents(begun, caughtUp)[1])).toEqual([]);
     const marked = { type: "marked", term: 7, marker: M1, to: MEMBER_A } as const;
     const [raising, second] = applyEvents(begun, caughtUp, marked);
-    expect(getMysqldActions(second)).toEqual([{ mysqldAction: "setAcks", k: 2 }]);
+    expect(getMysqldActions(second)).toEqual([{ name: "setAcks", requiredAcks: 2 }]);
     const [holding, third] = applyEvents(
       raising,
       { type: "acksSet", term: 7, requiredAcks: 2 },
       sampleHeartbeatReply(MEMBER_B),
     );
-    expect(getMysqldActions(third)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M2 }]);
+    expect(getMysqldActions(third)).toEqual([{ name: "mark", to: MEMBER_A, marker: M2 }]);
     const has = (from: string) =>
       sampleHeartbeatReply(from, { received: `${RAFT_CLUSTER_ID}:1-7,${M1},${M2}` });
     const [waits] = applyEvents(holding, has(MEMBER_B), has(MEMBER_C));
@@ -191,7 +191,7 @@ describe("adding a voter", () => {
       },
       [{ ...holding, role: fresh }, []],
     );
-    expect(getMysqldActions(actions)).toEqual([{ mysqldAction: "setAcks", k: 1 }]);
+    expect(getMysqldActions(actions)).toEqual([{ name: "setAcks", requiredAcks: 1 }]);
   });
 
   test("a new voter follows again with acknowledgements, and a removed voter immediately stops acknowledging", () => {
@@ -204,15 +204,15 @@ describe("adding a voter", () => {
       { type: "message", message: sampleHeartbeat({ config: { ...THREE_VOTER_CONFIG, version: 2 } }) },
       RAFT_STEP_INPUT,
     );
-    expect(getMysqldActions(joined[1])).toMatchObject([{ mysqldAction: "follow", acknowledge: true }]);
+    expect(getMysqldActions(joined[1])).toMatchObject([{ name: "follow", acknowledge: true }]);
     const voter = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
     const message = sampleHeartbeat({
       config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C] },
     });
     const [left, actions] = step(voter, { type: "message", message }, RAFT_STEP_INPUT);
     expect(getMysqldActions(actions)).toMatchObject([
-      { mysqldAction: "stopReceiver" },
-      { mysqldAction: "follow", acknowledge: false },
+      { name: "stopReceiver" },
+      { name: "follow", acknowledge: false },
     ]);
     const [, silent] = step(left, { type: "receiverStopped", term: 7, received: "" }, RAFT_STEP_INPUT);
     expect(listSentMessages(silent)).toMatchObject([
@@ -264,11 +264,11 @@ describe("removing a voter", () => {
     expect(getMysqldActions(second)).toEqual([]);
     const [marking, third] = applyEvents(waits, on(d, { acknowledging: false }), on(MEMBER_B), on(MEMBER_C));
     expect(marking.durable.left).toEqual([]);
-    expect(getMysqldActions(third)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(third)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
     const [lowering] = applyEvents(marking, on(MEMBER_B, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }));
     expect(lowering.durable.config).toMatchObject({ version: 3, k: 1 });
     const [, last] = applyEvents(lowering, sampleHeartbeatReply(MEMBER_C, { configVersion: 3 }));
-    expect(getMysqldActions(last)).toEqual([{ mysqldAction: "setAcks", k: 1 }]);
+    expect(getMysqldActions(last)).toEqual([{ name: "setAcks", requiredAcks: 1 }]);
   });
 
   test("an unresponsive voter is excluded, and unlocked once it reports that it no longer acknowledges", () => {
@@ -286,11 +286,11 @@ describe("removing a voter", () => {
       },
     };
     const [shut, actions] = applyEvents(gone, sampleHeartbeatReply(MEMBER_B), on(MEMBER_B), on(MEMBER_C));
-    expect(getMysqldActions(actions)).toEqual([{ mysqldAction: "exclude", member: d, address: "10.0.0.4" }]);
+    expect(getMysqldActions(actions)).toEqual([{ name: "exclude", member: d, address: "10.0.0.4" }]);
     const [marking, more] = applyEvents(shut, { type: "excluded", term: 7, member: d }, on(MEMBER_B));
-    expect(getMysqldActions(more)).toEqual([{ mysqldAction: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(more)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
     const [, back] = applyEvents(marking, on(d, { acknowledging: false }));
-    expect(getMysqldActions(back)).toEqual([{ mysqldAction: "admit", member: d, address: "10.0.0.4" }]);
+    expect(getMysqldActions(back)).toEqual([{ name: "admit", member: d, address: "10.0.0.4" }]);
   });
 
   test("waits for a pending addition, because the remaining voters may be fewer than they appear", () => {
@@ -375,7 +375,7 @@ describe("losing a data voter in a cluster with a witness", () => {
       expect(removed.durable.config).toMatchObject({ version: 2, voters: [MEMBER_A, w], k: 0 });
       expect(getMysqldActions(first)).toEqual([]);
       const [off, second] = applyEvents(removed, sampleHeartbeatReply(w, { configVersion: 2 }));
-      expect(getMysqldActions(second)).toContainEqual({ mysqldAction: "setAcks", k: 0 });
+      expect(getMysqldActions(second)).toContainEqual({ name: "setAcks", requiredAcks: 0 });
       expect(summariseRaftActions(second)).not.toContain("verb barrier");
       if (phase === "open") return;
       const all: RaftEvent[] = [

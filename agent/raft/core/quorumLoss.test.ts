@@ -155,7 +155,7 @@ describe("a lost member that returns after quorum loss recovery", () => {
     });
     const [, actions] = step(closed, { type: "message", message }, RAFT_STEP_INPUT);
     const mysqldAction = expect.objectContaining({
-      mysqldAction: "clone",
+      name: "clone",
       clusterId: NEW,
       electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
     });

@@ -485,11 +485,11 @@ describe("stopping the cluster", () => {
 });
 
 test.each([
-  { voters: [MEMBER_A, MEMBER_B, MEMBER_C], unhurried: true },
-  { voters: [MEMBER_A, MEMBER_B], unhurried: undefined },
+  { voters: [MEMBER_A, MEMBER_B, MEMBER_C], waitsForRerouting: true },
+  { voters: [MEMBER_A, MEMBER_B], waitsForRerouting: undefined },
 ])(
   "with $voters.length voters, a previous primary delays following only if others can acknowledge",
-  ({ voters, unhurried }) => {
+  ({ voters, waitsForRerouting }) => {
     const former = sampleRaftState({ durable: { tail: true, config: { ...THREE_VOTER_CONFIG, voters } } });
     const [, actions] = step(
       former,
@@ -499,6 +499,6 @@ test.each([
     const [follow] = actions.flatMap((action) =>
       action.do === "mysqld" && action.mysqldAction.name === "follow" ? [action.mysqldAction] : [],
     );
-    expect([follow?.acknowledge, follow?.waitsForRerouting]).toEqual([true, unhurried]);
+    expect([follow?.acknowledge, follow?.waitsForRerouting]).toEqual([true, waitsForRerouting]);
   },
 );

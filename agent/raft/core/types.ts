@@ -10,7 +10,7 @@
  *  1. Actions are executed in the order given. A `persist` is flushed to disk before any later `send` of the
  *     same or a later step (I3, I4), and before the next event is handled. During the write, the caller
  *     polls `stepWhileSaving` and executes its actions immediately.
- *  2. A mysqld action (`verb`) is started in order but not awaited. Its result returns as the corresponding
+ *  2. A mysqld action is started in order but not awaited. Its result returns as the corresponding
  *     event, with the `term` that it was started with. Each action has exactly one result, which may be
  *     `failed`. `clone` also emits `discarded` before it removes data that no leader has. `stopReceiver` and
  *     `follow` control the same receiver, so the port runs them sequentially, in the order given.
@@ -58,7 +58,7 @@ export interface FollowerRole {
   /** When this member last replied to its leader, or -Infinity if it has not in this term. */
   readonly lastReplyAt: number;
   /**
-   * The promise: for this long after `answeredAt`, the member votes for no other. The lease depends on it
+   * The promise: for this long after `lastReplyAt`, the member votes for no other. The lease depends on it
    * (I7).
    */
   readonly votePromiseMs: number;
@@ -68,7 +68,7 @@ export interface FollowerRole {
   readonly firstHeartbeatAt?: number;
   /** What is known about the leader since its heartbeats stopped (leaderStall.ts). */
   readonly leaderState?: "probed" | "gone";
-  /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
+  /** Whether a `follow` action is running ("requested") or has succeeded ("done"). */
   readonly followStatus: "no" | "requested" | "done";
   /** The `acknowledge` argument of that action. */
   readonly acknowledge?: boolean;
@@ -98,8 +98,8 @@ export interface CandidateRole {
   readonly cause: ElectionCause;
   readonly startedAt: number;
   /**
-   * The vote that came with TimeoutNow. It counts only if the candidate has the GTIDs in `holds`. `turned`
-   * lists the re-pointed voters, which would have to stop their receivers to vote.
+   * The vote that came with TimeoutNow. It counts only if the candidate has the GTIDs in `requiredGtids`.
+   * `repointedVoters` lists the re-pointed voters, which would have to stop their receivers to vote.
    */
   readonly transferVote?: {
     readonly voter: MemberId;
@@ -118,7 +118,7 @@ export type LeaderPhase =
   | "quiescing";
 export interface PeerProgress {
   readonly id: MemberId;
-  /** The highest round that the member replied to. `answeredAt` is when that round was sent. */
+  /** The highest round that the member replied to. `lastReplyAt` is when that round was sent. */
   readonly round: number;
   readonly lastReplyAt: number;
   /** When the member's promise expires, minus the time for fencing. */
@@ -246,8 +246,8 @@ export interface HeartbeatHistory {
   readonly term: RaftTerm;
   readonly lastHeartbeatAt: number;
   /**
-   * The number of heartbeats that were nearly too late in the last minute. `waitFactor` is the timeout
-   * multiplier that the worst of them requires, and `until` is when they stop counting.
+   * The number of heartbeats that were nearly too late in the last minute. `timeoutMultiplier` is the timeout
+   * multiplier that the worst of them requires, and `expiresAt` is when they stop counting.
    */
   readonly lateHeartbeats: number;
   readonly timeoutMultiplier: number;

@@ -40,21 +40,29 @@ function simulateHeartbeats(...gaps: number[]): { history: HeartbeatHistory; now
 
 describe("the election timeout multiplier", () => {
   test.each([
-    { description: "on time", silences: [0.25, 0.25, 0.25], pace: 1 },
-    { description: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
-    { description: "late twice", silences: [0.7, 0.25, 0.7], pace: 2 },
-    { description: "late twice, once beyond the minimum timeout", silences: [0.7, 1.1, 0.25], pace: 4 },
-    { description: "absent for longer than any promise", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
+    { description: "on time", silences: [0.25, 0.25, 0.25], timeoutMultiplier: 1 },
+    { description: "late once", silences: [0.25, 0.7, 0.25], timeoutMultiplier: 1 },
+    { description: "late twice", silences: [0.7, 0.25, 0.7], timeoutMultiplier: 2 },
+    {
+      description: "late twice, once beyond the minimum timeout",
+      silences: [0.7, 1.1, 0.25],
+      timeoutMultiplier: 4,
+    },
+    {
+      description: "absent for longer than any promise",
+      silences: [0.7, 4.1, 0.25, 9],
+      timeoutMultiplier: 1,
+    },
     {
       description: "on time again for a minute",
       silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)],
-      pace: 1,
+      timeoutMultiplier: 1,
     },
-  ])("is $pace when heartbeats are $what", ({ silences, pace }) => {
+  ])("is $timeoutMultiplier when heartbeats are $description", ({ silences, timeoutMultiplier }) => {
     const { history, now } = simulateHeartbeats(...silences);
     expect(
       getElectionTimeoutMultiplier({ heartbeats: history, role: sampleFollowerRole(MEMBER_B) }, now),
-    ).toBe(pace);
+    ).toBe(timeoutMultiplier);
   });
 
   test("ignores the gap before a new leader's first heartbeat", () => {

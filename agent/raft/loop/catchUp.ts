@@ -32,8 +32,8 @@ export interface CatchUpThrottleState {
 export const NO_CATCH_UP_THROTTLE: CatchUpThrottleState = { receivingSince: {} };
 
 /**
- * `askedMs` is `spec.failover.catchUpDelay`. A voter whose applier has stopped is ignored, because throttling
- * would not help it.
+ * `configuredDelayMs` is `spec.failover.catchUpDelay`. A voter whose applier has stopped is ignored, because
+ * throttling would not help it.
  */
 export function updateCatchUpThrottle(
   before: CatchUpThrottleState,

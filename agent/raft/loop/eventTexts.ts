@@ -55,7 +55,9 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   WritesBlocked: ({ blocker }, instance) => `Writes on ${instance} are waiting for ${blocker}`,
 };
 
-/** Returns undefined for announcements that are only logged. `election` is the last one that this member won. */
+/**
+ * Returns undefined for announcements that are only logged. `election` is the last one that this member won.
+ */
 export function buildAnnouncementEvent(
   announcement: RaftAnnouncement,
   instance: string,
@@ -95,7 +97,7 @@ function applyRecordedReason(
 const formatTakeover = (instance: string, term: number, reason: string): string =>
   `${instance} took over as primary in term ${term} (${reason})`;
 
-/** `kept` says where a copy is on the member's volume, or why there is none. */
+/** `savedCopyMessage` says where a copy is on the member's volume, or why there is none. */
 const formatSavedCopy = (kept: string): string => (kept === "" ? "" : `; ${kept}`);
 
 function truncateGtids(gtids: string): string {

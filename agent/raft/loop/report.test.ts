@@ -454,7 +454,9 @@ test.each([
   "a stopped member with %o reports closed: %s, so that a data swap is not requested early",
   (change, closed) => {
     const state = voter({ intent: { ...intent, stopped: true }, ...change });
-    expect(buildRaftStatusReport({ state, now: 0, wall: 0, snapshot: {} } as never).closed).toBe(closed);
+    expect(buildRaftStatusReport({ state, now: 0, wallClockMs: 0, snapshot: {} } as never).closed).toBe(
+      closed,
+    );
   },
 );
 

@@ -20,8 +20,8 @@ const BLOCK_BYTES = 4_096;
 
 /**
  * Returns the limit in bytes, or undefined if the last one is close enough. A replica writes a transaction
- * four times: to the relay log, its tables, a temporary file and its binary log. `free` is Infinity if there
- * are no replicas, and `asked` is the user's own limit.
+ * four times: to the relay log, its tables, a temporary file and its binary log. `freeBytes` is Infinity if
+ * there are no replicas, and `userLimitBytes` is the user's own limit.
  */
 export function computeCommitSizeLimit(
   freeBytes: number,

@@ -25,7 +25,7 @@ export interface MysqldActionPort extends MysqldProcessControl {
   }>;
   /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock, and resumes mysqld. */
   renewLease(untilMs: number): void;
-  /** Suspends mysqld until the next `beat`. Call this only if `inspect` has reported `canSuspend`. */
+  /** Suspends mysqld until the next `renewLease`. Call this only if `inspect` has reported `canSuspend`. */
   suspend(): void;
   /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
   setLeaderGtids(term: RaftTerm, gtids: GtidText): void;

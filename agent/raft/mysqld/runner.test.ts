@@ -70,10 +70,10 @@ test("does not cancel a completed action, which would close its session", async 
 });
 
 test.each([
-  { verb: "startMysqld", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
-  { verb: "rewind", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
-  { verb: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
-])("classifies a failed $verb as $reason by the error's type", async ({ verb: name, error, reason }) => {
+  { name: "startMysqld", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
+  { name: "rewind", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
+  { name: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
+])("classifies a failed $name as $reason by the error's type", async ({ name, error, reason }) => {
   const fail = (): Promise<never> => Promise.reject(error);
   const server = Object.assign(createFakeServer(undefined), {
     readProcessState: () => Promise.resolve({}),

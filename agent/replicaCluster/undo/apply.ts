@@ -32,7 +32,7 @@ const buildBinlogStatement = (...events: readonly Buffer[]): string =>
   `BINLOG '${Buffer.concat(events).toString("base64")}'`;
 
 /**
- * `first` is a statement to commit in the same transaction.
+ * `initialStatement` is a statement to commit in the same transaction.
  * @throws RollbackImpossibleError or the server's error, in which case nothing is committed.
  */
 export async function rollBackRowChanges(

@@ -2,7 +2,8 @@
  * Waits until a replica could take over from a terminating primary without blocking writes for long.
  *
  * Reported lag is not enough, because a replica that has just begun a long transaction shows almost none.
- * The primary therefore notes what it has executed, and measures how long a replica takes to execute the same.
+ * The primary therefore notes what it has executed, and measures how long a replica takes to execute the
+ * same.
  */
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -48,8 +49,8 @@ export interface SuccessorWaitDependencies {
   readonly listCandidates: () => readonly SuccessorCandidate[];
   readonly gtidsReader: ExecutedGtidsReader;
   /**
-   * The replica to choose if several have caught up. It is given longer than the others to report that, because
-   * its readers have already left.
+   * The replica to choose if several have caught up. It is given longer than the others to report that,
+   * because its readers have already left.
    */
   readonly preferredInstance?: string;
   /** A replica that needs longer than this to execute the primary's transactions has not caught up. */
@@ -86,7 +87,10 @@ function listAwaited({ listCandidates, shouldContinue }: SuccessorWaitDependenci
     .sort((a, b) => a.lagMs - b.lagMs);
 }
 
-/** Returns the first replicas to execute `goal` with little lag, or none if there is nothing to wait for. */
+/**
+ * Returns the first replicas to execute `targetGtids` with little lag, or none if there is nothing to wait
+ * for.
+ */
 async function waitUntilExecuted(
   targetGtids: GtidText,
   dependencies: SuccessorWaitDependencies,

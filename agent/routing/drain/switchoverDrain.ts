@@ -84,8 +84,8 @@ export class SwitchoverDrain {
   }
 
   /**
-   * `closing` is the target, if its promotion disconnects its readers. Returns false if the leadership ended in
-   * the meantime. Never rejects, because a failed drain must not prevent the switchover.
+   * `targetToDrain` is the target, if its promotion disconnects its readers. Returns false if the leadership
+   * ended in the meantime. Never rejects, because a failed drain must not prevent the switchover.
    */
   run(targetToDrain?: string): Promise<boolean> {
     if (!this.isRunning()) this.currentDrain = this.drain(targetToDrain);

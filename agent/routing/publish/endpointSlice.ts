@@ -52,7 +52,7 @@ function getServiceName(cluster: string, service: PublishedServiceName): string 
     : resourceNames.poolService(cluster, service);
 }
 
-/** `version` is the resourceVersion to replace, or undefined for a new slice. */
+/** `resourceVersion` is the resourceVersion to replace, or undefined for a new slice. */
 export function buildEndpointSlice(
   request: PublishEndpointsRequest,
   context: EndpointSliceContext,

@@ -69,7 +69,7 @@ export class ProxyRouteNotifier {
   }
 
   /**
-   * Resolves as soon as the route's tag differs from `after`, or after `holdMs` to show that the agent is
+   * Resolves as soon as the route's tag differs from `after`, or after `longPollMs` to show that the agent is
    * alive.
    */
   async poll(
@@ -155,17 +155,17 @@ export class ProxyRouteNotifier {
   }
 }
 
-/** Wraps `publications` so that proxies are notified before the slices are updated. */
+/** Wraps `publisher` so that proxies are notified before the slices are updated. */
 export const withProxyNotifications = (
-  publications: TopologyPublisher,
+  publisher: TopologyPublisher,
   proxies: ProxyRouteNotifier,
 ): TopologyPublisher => ({
-  publishPrimary: (epoch) => publications.publishPrimary(epoch),
-  publishBeforeSwitchover: (epoch) => publications.publishBeforeSwitchover(epoch),
-  announce: (event) => publications.announce(event),
-  getProxyDelayMs: () => publications.getProxyDelayMs(),
+  publishPrimary: (epoch) => publisher.publishPrimary(epoch),
+  publishBeforeSwitchover: (epoch) => publisher.publishBeforeSwitchover(epoch),
+  announce: (event) => publisher.announce(event),
+  getProxyDelayMs: () => publisher.getProxyDelayMs(),
   onMemberChange() {
     proxies.onMemberChange();
-    publications.onMemberChange();
+    publisher.onMemberChange();
   },
 });

@@ -96,7 +96,7 @@ function chooseTransport(
   const possible = transports.flatMap(([transport, matches]) => {
     const matching = namesakes.filter(matches);
     const isSafe = matching.every(({ hashes }) => hashes.join() === account.hashes.join());
-    return matching.includes(account) && isSafe ? [{ way: transport, others: matching.length }] : [];
+    return matching.includes(account) && isSafe ? [{ transport, matchCount: matching.length }] : [];
   });
-  return possible.sort((a, b) => a.others - b.others)[0]?.way;
+  return possible.sort((a, b) => a.matchCount - b.matchCount)[0]?.transport;
 }

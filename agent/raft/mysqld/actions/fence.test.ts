@@ -4,7 +4,7 @@ import { fenceMysqld } from "./fence";
 
 interface Case {
   readonly quiesced: boolean;
-  readonly armedWith: number;
+  readonly requiredAcks: number;
   readonly othersMs: number;
 }
 
@@ -27,7 +27,7 @@ const options = {
 };
 
 /** Fakes a read-only mysqld whose agent's other actions take `othersMs` to stop. */
-function context({ quiesced, armedWith, othersMs }: Case): {
+function context({ quiesced, requiredAcks, othersMs }: Case): {
   context: MysqldActionContext;
   killed: () => boolean;
 } {
@@ -35,43 +35,43 @@ function context({ quiesced, armedWith, othersMs }: Case): {
   const server = {
     runningPid: 7,
     quiesced,
-    armedWith,
+    requiredAcks,
     limits: { readOnlyTimeoutMs: 5_000 },
     options,
     session: () => ({ open: () => Promise.resolve(), row: () => Promise.resolve({ ro: 1, semi: 0 }) }),
     processlist: () => Promise.resolve([]),
     kill: () => Promise.resolve(void (killed = true)),
   };
-  const othersEnded = () => new Promise<void>((done) => setTimeout(done, othersMs));
-  return { context: createContext(server, othersEnded), killed: () => killed };
+  const waitForOthers = () => new Promise<void>((done) => setTimeout(done, othersMs));
+  return { context: createContext(server, waitForOthers), killed: () => killed };
 }
 
 test.each([
   {
     name: "does not kill mysqld if the fence completes in time",
     quiesced: false,
-    armedWith: 1,
+    requiredAcks: 1,
     othersMs: 0,
     killed: false,
   },
   {
     name: "kills a possibly writable mysqld if the fence is late",
     quiesced: false,
-    armedWith: 1,
+    requiredAcks: 1,
     othersMs: 400,
     killed: true,
   },
   {
     name: "tolerates a late fence after a quiesce, because no client can get an OK",
     quiesced: true,
-    armedWith: 1,
+    requiredAcks: 1,
     othersMs: 400,
     killed: false,
   },
   {
     name: "tolerates a late fence if this agent never armed mysqld and so holds no lease",
     quiesced: false,
-    armedWith: -1,
+    requiredAcks: -1,
     othersMs: 400,
     killed: false,
   },
@@ -98,7 +98,7 @@ async function fenceSlowMysqld(
   const server = {
     runningPid: 7,
     quiesced: false,
-    armedWith: 1,
+    requiredAcks: 1,
     limits: { readOnlyTimeoutMs: 1_000 },
     options,
     session: () => ({
@@ -142,7 +142,7 @@ async function fenceAfterQuiesce({
   const server = {
     runningPid: 7,
     quiesced: true,
-    armedWith: 1,
+    requiredAcks: 1,
     limits: { readOnlyTimeoutMs: 1_000 },
     options,
     session: (purpose: string) => ({

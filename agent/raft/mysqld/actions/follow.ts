@@ -279,7 +279,7 @@ async function recordRelaxedDurability({ server, throwIfSuperseded }: MysqldActi
 /**
  * Returns the channel's status once the receiver is connected, or undefined if the source has purged binary
  * logs that it needs.
- * @throws Error after `followMs`, having stopped the receiver
+ * @throws Error after `receiverTimeoutMs`, having stopped the receiver
  */
 async function waitForReceiver(
   context: MysqldActionContext,

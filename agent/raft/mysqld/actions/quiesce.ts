@@ -31,7 +31,9 @@ const POLL_MS = 10;
 const MAX_ROLLBACK_WAIT_MS = 2_000;
 /** The time that running statements and transactions get to finish. */
 const DRAIN_TIMEOUT_MS = 300;
-/** Clients whose connections have closed are already waiting, so one that is never idle gets only this long. */
+/**
+ * Clients whose connections have closed are already waiting, so one that is never idle gets only this long.
+ */
 const DRAIN_STALL_MS = 50;
 
 export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) => {
@@ -55,7 +57,10 @@ export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) =>
   }
 };
 
-/** Pauses the proxies, and closes connections while they are idle. @throws only the error of `check` */
+/**
+ * Pauses the proxies, and closes connections while they are idle. @throws only the error of
+ * `throwIfSuperseded`
+ */
 export async function drainPrimary({
   server,
   throwIfSuperseded,

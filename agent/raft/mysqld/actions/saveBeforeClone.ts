@@ -43,7 +43,7 @@ export async function readGtidsFromLogFiles({ options, keyring }: MysqldServer):
 
 /**
  * The logs must not be written to meanwhile. A failure to save does not stop the clone, except with
- * `onlyIfKept`; nothing is then reported, because nothing will be discarded.
+ * `onlyIfSaved`; nothing is then reported, because nothing will be discarded.
  * @returns why the saved copy is incomplete, or undefined if it is complete or there is nothing to save
  */
 export async function saveErrantTransactionsBeforeClone(

@@ -15,7 +15,7 @@ export interface LoggedTransaction {
 }
 
 export type HistoryVerdict =
-  /** `unrecorded` are the statements that have run although InnoDB does not have their GTIDs. */
+  /** `unrecordedGtids` are the statements that have run although InnoDB does not have their GTIDs. */
   | { readonly isSound: true; readonly unrecordedGtids: GtidText }
   | { readonly isSound: false; readonly reason: string };
 
