@@ -84,7 +84,7 @@ describe("adding a voter", () => {
       sampleHeartbeatReply(MEMBER_B),
     );
     expect(asLeader(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
-    expect(getMysqldActions(first)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(first)).toEqual([{ name: "mark", forMember: MEMBER_A, marker: M1 }]);
     const caughtUp = sampleHeartbeatReply(d, {
       received: `${RAFT_CLUSTER_ID}:1-7,${M1}`,
       acknowledging: false,
@@ -100,7 +100,7 @@ describe("adding a voter", () => {
       { type: "acksSet", term: 7, requiredAcks: 2 },
       sampleHeartbeatReply(MEMBER_B),
     );
-    expect(getMysqldActions(third)).toEqual([{ name: "mark", to: MEMBER_A, marker: M2 }]);
+    expect(getMysqldActions(third)).toEqual([{ name: "mark", forMember: MEMBER_A, marker: M2 }]);
     const has = (from: string) =>
       sampleHeartbeatReply(from, { received: `${RAFT_CLUSTER_ID}:1-7,${M1},${M2}` });
     const [waits] = applyEvents(holding, has(MEMBER_B), has(MEMBER_C));
@@ -264,7 +264,7 @@ describe("removing a voter", () => {
     expect(getMysqldActions(second)).toEqual([]);
     const [marking, third] = applyEvents(waits, on(d, { acknowledging: false }), on(MEMBER_B), on(MEMBER_C));
     expect(marking.durable.left).toEqual([]);
-    expect(getMysqldActions(third)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(third)).toEqual([{ name: "mark", forMember: MEMBER_A, marker: M1 }]);
     const [lowering] = applyEvents(marking, on(MEMBER_B, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }));
     expect(lowering.durable.config).toMatchObject({ version: 3, k: 1 });
     const [, last] = applyEvents(lowering, sampleHeartbeatReply(MEMBER_C, { configVersion: 3 }));
@@ -288,7 +288,7 @@ describe("removing a voter", () => {
     const [shut, actions] = applyEvents(gone, sampleHeartbeatReply(MEMBER_B), on(MEMBER_B), on(MEMBER_C));
     expect(getMysqldActions(actions)).toEqual([{ name: "exclude", member: d, address: "10.0.0.4" }]);
     const [marking, more] = applyEvents(shut, { type: "excluded", term: 7, member: d }, on(MEMBER_B));
-    expect(getMysqldActions(more)).toEqual([{ name: "mark", to: MEMBER_A, marker: M1 }]);
+    expect(getMysqldActions(more)).toEqual([{ name: "mark", forMember: MEMBER_A, marker: M1 }]);
     const [, back] = applyEvents(marking, on(d, { acknowledging: false }));
     expect(getMysqldActions(back)).toEqual([{ name: "admit", member: d, address: "10.0.0.4" }]);
   });
