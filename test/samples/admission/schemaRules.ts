@@ -1,7 +1,7 @@
 /** Lists every CEL rule in the CRD schemas, with a pattern that matches its message. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { load } from "js-yaml";
 
 const CRDS = join(__dirname, "../../../crds");
 
@@ -27,7 +27,7 @@ interface Crd {
 /** Rules with the same message are listed once. */
 export function listSchemaRules(): readonly SchemaRule[] {
   return readdirSync(CRDS).flatMap((file) => {
-    const { spec } = parse(readFileSync(join(CRDS, file), "utf8")) as Crd;
+    const { spec } = load(readFileSync(join(CRDS, file), "utf8")) as Crd;
     const rules = spec.versions.flatMap(({ schema }) => collectRules(schema.openAPIV3Schema));
     const texts = new Map(rules.map((rule) => [rule.message ?? rule.messageExpression ?? "", rule]));
     return [...texts].map(([text, rule]) => ({
