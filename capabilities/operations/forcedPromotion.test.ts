@@ -127,7 +127,7 @@ describe("a forced promotion", () => {
     [
       "the record of its promotion",
       true,
-      () => annotate("north", ANNOTATION.tookOver, `${EAST_CLUSTER_ID} 3`),
+      () => annotate("north", ANNOTATION.forcedPromotion, `${EAST_CLUSTER_ID} 3`),
     ],
   ])("is refused when %s names a third writer (source deleted: %s)", async (_, isDeleted, arrange) => {
     addRemoteCluster(harness, "north", NORTH);
@@ -144,12 +144,12 @@ describe("a forced promotion", () => {
 
   test("records the takeover of a deleted source, whatever an unrelated namespace claims", async () => {
     addRemoteCluster(harness, "stranger", NORTH);
-    await annotate("stranger", ANNOTATION.tookOver, `${EAST_CLUSTER_ID} 3`);
+    await annotate("stranger", ANNOTATION.forcedPromotion, `${EAST_CLUSTER_ID} 3`);
     await harness.kube.delete(buildRemoteClusterRef("east"));
     harness.createOperation("act", FORCED);
     await reconcileTimes(2);
     expect(harness.agents.requests).toContain("take shop-0");
-    expect(harness.cluster().metadata.annotations?.[ANNOTATION.tookOver]).toBe(`${EAST_CLUSTER_ID} 3`);
+    expect(harness.cluster().metadata.annotations?.[ANNOTATION.forcedPromotion]).toBe(`${EAST_CLUSTER_ID} 3`);
   });
 
   test("deposes the source before opening for writes, and survives a controller restart", async () => {

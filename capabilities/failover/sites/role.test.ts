@@ -121,7 +121,7 @@ test.each([
   ["is ignored without the re-created cluster's consent", { allowedNamespaces: ["east"] }, undefined],
 ])("the record of a forced promotion %s", async (_, spec, expected) => {
   await harness.kube.patch(buildRemoteClusterRef("east"), {
-    metadata: { annotations: { [ANNOTATION.tookOver]: `${id} 1` } },
+    metadata: { annotations: { [ANNOTATION.forcedPromotion]: `${id} 1` } },
   });
   await recreate(spec);
   expect(parseDemotionLine(myCnf())).toEqual(expected);

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { buildServerGreeting, framePackets } from "../../../workloads/link/packets";
+import { buildServerGreeting } from "../../../lib/mysqlProtocol/messages";
+import { framePackets } from "../../../lib/mysqlProtocol/packets";
 import { probeMysql, type MysqlProbeResult } from "./mysqlProbe";
 
 const GREETING = framePackets(0, [buildServerGreeting("9.7.4")]);

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
+import { load } from "js-yaml";
 import { UNLISTED_SCHEMA_CASES } from "../../samples/admission/unlistedSchemaCases";
 import { SCHEMA_REJECTION_CASES } from "../../samples/admission/schemaCases";
 import { listSchemaRules } from "../../samples/admission/schemaRules";
@@ -23,6 +23,12 @@ test("every rule of the schemas has a case", () => {
 });
 
 const CRDS = join(__dirname, "../../../crds");
+function readSchema(file: string) {
+  type Version = { schema: { openAPIV3Schema: { properties: { spec: object } } } };
+  const crd = load(readFileSync(join(CRDS, file), "utf8")) as { spec: { versions: [Version] } };
+  return crd.spec.versions[0].schema.openAPIV3Schema;
+}
+
 const SCHEMA_KEYWORDS =
   /^(type|format|description|default|enum|pattern|properties|additionalProperties|items|required|anyOf|x-kubernetes-[a-z-]+|(min|max)(imum|Length|Items|Properties))$/;
 
@@ -43,9 +49,7 @@ function findUnknownKeywords(schema: unknown, at: string): string[] {
 }
 
 test.each(readdirSync(CRDS))("%s uses only valid schema keywords", (file) => {
-  const crd = parse(readFileSync(join(CRDS, file), "utf8"), { merge: true });
-  const [{ schema }] = crd.spec.versions;
-  expect(findUnknownKeywords(schema.openAPIV3Schema, "")).toEqual([]);
+  expect(findUnknownKeywords(readSchema(file), "")).toEqual([]);
 });
 
 /** Paths of defaults in items of lists. */
@@ -65,8 +69,6 @@ function defaultsBelowLists(schema: unknown, at: string, isBelow = false): strin
 test.each(readdirSync(CRDS))(
   "%s has no default inside a list, which would cause a permanent diff",
   (file) => {
-    const crd = parse(readFileSync(join(CRDS, file), "utf8"), { merge: true });
-    const [{ schema }] = crd.spec.versions;
-    expect(defaultsBelowLists(schema.openAPIV3Schema.properties.spec, "spec")).toEqual([]);
+    expect(defaultsBelowLists(readSchema(file).properties.spec, "spec")).toEqual([]);
   },
 );

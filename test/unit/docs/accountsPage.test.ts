@@ -1,7 +1,7 @@
 /** Checks the examples of docs/accounts.md when they are applied in order. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
+import { loadAll } from "js-yaml";
 import { expect, test } from "vitest";
 import type { PorpoiseResource, ClusterRef } from "../../../api/kinds/object";
 import {
@@ -14,9 +14,7 @@ import { userAdmission } from "../../../webhooks/mysqluser/admission";
 
 const page = readFileSync(join(__dirname, "../../../docs/accounts.md"), "utf8");
 const blocks = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text = ""]) => text);
-const written = blocks.flatMap((text) =>
-  parseAllDocuments(text).map((one) => one.toJS() as Partial<PorpoiseResource>),
-);
+const written = blocks.flatMap((text) => loadAll(text) as Partial<PorpoiseResource>[]);
 /** A block with only a spec refers to the first example's user, unless it sets the cluster's `passwords`. */
 const users = written
   .filter(
