@@ -53,7 +53,7 @@ export interface OperationDecision<Effect = unknown> {
  * shared by all types (reconcile.ts, suspendedOperations.ts).
  *
  * `Facts` is the additional state that the type reads, and `Effect` describes its side effects. All methods
- * except `read` and `act` are pure.
+ * except `readFacts` and `applyEffect` are pure.
  */
 export interface OperationProcedure<Facts extends object = object, Effect = unknown> {
   /** The operation also runs on a stopped cluster. Other operations fail when their cluster is stopped. */
@@ -64,17 +64,17 @@ export interface OperationProcedure<Facts extends object = object, Effect = unkn
   begin(situation: OperationSituation & Facts): OperationStartDecision;
   /** Decides the next step. Called in every reconciliation. */
   decideNext(situation: OperationSituation & Facts): OperationDecision<Effect>;
-  /** Replaces `next` once the operation is cancelled. Finishes any partly completed step before it ends. */
+  /** Replaces `decideNext` once the operation is cancelled. Finishes any partly completed step first. */
   cancel(situation: OperationSituation & Facts): OperationDecision<Effect>;
   /**
    * Whether the stored status shows no partly completed step. Used to end an operation while its cluster is
    * not being reconciled.
    */
-  canEndImmediately(record: OperationStatus): boolean;
-  /** Cleans up after a timeout. `end` is the default outcome. */
+  canEndImmediately(status: OperationStatus): boolean;
+  /** Cleans up after a timeout. `outcome` applies unless the result replaces it. */
   onTimeout?(
     situation: OperationSituation & Facts,
-    end: OperationOutcome,
+    outcome: OperationOutcome,
   ): Partial<OperationDecision<Effect>>;
   /**
    * Executes an effect. Effects must be idempotent, because a restarted controller cannot know whether they

@@ -32,8 +32,8 @@ import type { KubeClient } from "../../lib/kube/port";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 
 export const createUnfinishedOperationIndex = (
-  isNamespaceAllowed?: (cluster: string, namespace: string) => boolean,
-): OpenRecordIndex<MySQLOperation> => new OpenRecordIndex(OPERATION_RECORD_KIND, isNamespaceAllowed);
+  allowsNamespace?: (cluster: string, namespace: string) => boolean,
+): OpenRecordIndex<MySQLOperation> => new OpenRecordIndex(OPERATION_RECORD_KIND, allowsNamespace);
 
 /** Runs after the members reconciler and before the reconcilers that disrupt pods. */
 export const createOperationReconciler = (dependencies: OperationDependencies): Reconciler => ({
@@ -41,17 +41,17 @@ export const createOperationReconciler = (dependencies: OperationDependencies): 
   permissions: OPERATION_PERMISSIONS,
   reconcile: (context) => reconcileOperations(context, dependencies),
   requeueAfterMs: (_, observed) => (observed.operation ? REQUEUE_BUSY_MS : undefined),
-  onSuspended: (held, ports) => handleSuspendedCluster(dependencies, held, ports),
+  onSuspended: (suspended, controller) => handleSuspendedCluster(dependencies, suspended, controller),
 });
 
 async function handleSuspendedCluster(
   { openRecords, procedures }: OperationDependencies,
-  held: SuspendedCluster,
-  ports: SuspendedClusterDependencies,
+  suspended: SuspendedCluster,
+  controller: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, openRecords, held);
+  const store = getRecordStore(controller, openRecords, suspended);
   if (!store) return undefined;
-  const { cluster, waitsFor } = held;
+  const { cluster, waitsFor } = suspended;
   if (waitsFor === undefined) {
     await failUnfinishedOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is being deleted.`);
     return undefined;

@@ -50,7 +50,9 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
   decideNext: poll,
   cancel: poll,
   canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
-  onTimeout: (_, end) => ({ finalOutcome: { ...end, result: `${end.result} ${UNKNOWN_OUTCOME}` } }),
+  onTimeout: (_, outcome) => ({
+    finalOutcome: { ...outcome, result: `${outcome.result} ${UNKNOWN_OUTCOME}` },
+  }),
   async applyEffect(context, situation) {
     const { metadata, spec } = situation.operation;
     const { leader } = situation.members;

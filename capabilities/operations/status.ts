@@ -57,7 +57,7 @@ export const isTimedByProgress = ({ spec, status }: DefaultedOperation): boolean
 /**
  * The timeout counts from creation, so that an operation cannot run unexpectedly hours after it was
  * requested. With `at: window` it counts from the start instead, because the windows decide when the
- * operation may run. `limit` follows "Timed out after".
+ * operation may run. `timeoutText` follows "Timed out after".
  */
 export function computeOperationDeadline(operation: DefaultedOperation): {
   readonly atMs: number;

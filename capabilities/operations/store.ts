@@ -99,12 +99,12 @@ export async function markOperationQueued(
 export async function finishOperation(
   store: OperationStore,
   operation: DefaultedOperation,
-  end: OperationOutcome,
+  outcome: OperationOutcome,
 ): Promise<void> {
-  const status = buildFinishedOperationStatus(operation.status ?? {}, end, store.now);
+  const status = buildFinishedOperationStatus(operation.status ?? {}, outcome, store.now);
   await writeRecordStatus(store, operation, { ...status, observedGeneration: operation.metadata.generation });
-  const reason = end.phase === "Succeeded" ? "Succeeded" : "Failed";
-  await emitRecordEvent(store, operation, reason, end.result);
+  const reason = outcome.phase === "Succeeded" ? "Succeeded" : "Failed";
+  await emitRecordEvent(store, operation, reason, outcome.result);
   const { namespace, name } = operation.metadata;
   store.open.forget(store.cluster, { namespace, name });
 }

@@ -86,12 +86,12 @@ export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
     if (decision.finalOutcome || decision.effect?.finalOutcome) return decision;
     return rollBack(situation, decision.steps, buildCancelledOutcome("Cancelled."));
   },
-  onTimeout(situation, end) {
+  onTimeout(situation, outcome) {
     const pending = decideNext(situation);
-    const decision = pending.effect?.finalOutcome ? pending : rollBack(situation, pending.steps, end);
+    const decision = pending.effect?.finalOutcome ? pending : rollBack(situation, pending.steps, outcome);
     if (decision.waitsFor === undefined) return decision;
-    const result = `${end.result} No primary is running and the data may be converted, so the spec stays at ${getUpgradeRequest(situation).version}.`;
-    return { finalOutcome: { ...end, result } };
+    const result = `${outcome.result} No primary is running and the data may be converted, so the spec stays at ${getUpgradeRequest(situation).version}.`;
+    return { finalOutcome: { ...outcome, result } };
   },
   applyEffect: writeVersion,
 };

@@ -30,8 +30,8 @@ export type CertificateChangeStep =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly untilMs: number }
   /**
-   * "tell" publishes the new CA, "show" serves the new certificate and "forget" removes the old CA. `clients`
-   * lists the CAs to publish, the active one first.
+   * The steps publish the new CA, serve the new certificate and forget the old CA, in that order.
+   * `publishedCas` lists the active CA first.
    */
   | { readonly do: "publishCa" | "serve" | "forget"; readonly publishedCas: readonly string[] };
 

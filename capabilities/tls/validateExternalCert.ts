@@ -150,7 +150,7 @@ function checkValidityPeriod(certificate: X509Certificate, now: Date): ProblemWi
     : [`${formatSubject(certificate)} expired at ${end.toISOString()}`, "Renew it."];
 }
 
-/** Follows the issuers up to a root. `unknown` is the certificate whose issuer could not be found. */
+/** Follows the issuers up to a root. `withoutIssuer` is the certificate at which the chain breaks. */
 function buildChain(
   leaf: X509Certificate,
   others: readonly X509Certificate[],

@@ -43,7 +43,7 @@ export function updateJdbcUrlLogin(jdbc: string, login: ApplicationLogin): strin
   return url.href === before ? jdbc : `${JDBC_PREFIX}${url.href}`;
 }
 
-/** Sets the host and port of a URI or JDBC URL, but only if it points to one of the cluster's `own` hosts. */
+/** Sets the host and port of a URI or JDBC URL, but only if it points to one of `clusterHosts`. */
 export function updateUrlHost(
   address: string,
   {

@@ -193,18 +193,18 @@ export class AccountController {
     const access = this.clusterRegistry.get(key);
     if (objects.length === 0 && !this.needsSettingsSync(key, access)) return undefined;
     const [namespace = "", name = ""] = key.split("/");
-    const { dependencies: ports } = this;
-    const cluster = await ports.readCluster(namespace, name);
+    const { dependencies } = this;
+    const cluster = await dependencies.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
     const isReplicated =
       this.clusterRegistry.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
-    const snapshot = { objects, cluster, access, isReplicated, now: ports.now() };
+    const snapshot = { objects, cluster, access, isReplicated, now: dependencies.now() };
     const reconcileDependencies: AccountReconcileDependencies = {
-      kube: ports.kube,
-      agents: ports.agents,
-      validators: ports.validators,
-      ...(ports.log && { log: ports.log }),
-      readCluster: (namespace, name) => ports.readCluster(namespace, name),
+      kube: dependencies.kube,
+      agents: dependencies.agents,
+      validators: dependencies.validators,
+      ...(dependencies.log && { log: dependencies.log }),
+      readCluster: (namespace, name) => dependencies.readCluster(namespace, name),
       getLoginKey: (source) => this.clusterRegistry.get(source)?.loginKey,
       prepareSecrets: (user, access, replicatedLogin) =>
         this.prepareSecrets({ user, access, cluster, replicatedLogin }),

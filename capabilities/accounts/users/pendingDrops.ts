@@ -132,7 +132,7 @@ const buildDropRequest = ({ owner, name }: PendingAccountDrop): DesiredUser => (
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 });
 
-/** Finds the accounts that have been `dropped`, or `taken` over by a recreated MySQLUser. */
+/** Finds the accounts that have been dropped, or adopted by a recreated MySQLUser. */
 export function findResolvedAccountDrops(
   pendingDrops: readonly PendingAccountDrop[],
   objects: readonly AccountResource[],

@@ -101,7 +101,7 @@ const AGENT_RETRY_MS = 5_000;
 const REPLICATION_POLL_MS = 5_000;
 
 export async function reconcileClusterAccounts(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   snapshot: ClusterAccountsSnapshot,
 ): Promise<ReconcileResult | undefined> {
   const { objects, cluster, access, isReplicated, now } = snapshot;
@@ -113,39 +113,43 @@ export async function reconcileClusterAccounts(
   } = classifyAccountResources(
     objects.filter((one) => !leftToSource.has(one)),
     cluster,
-    ports.validators,
+    dependencies.validators,
   );
   const runner = new AccountBatchRunner(
-    (object, failure) => reportFailure(ports, object, { failure, now }),
-    ports.log,
+    (object, failure) => reportFailure(dependencies, object, { failure, now }),
+    dependencies.log,
   );
-  await runner.runEach([...leftToSource], (object) => releaseResource(ports, object));
+  await runner.runEach([...leftToSource], (object) => releaseResource(dependencies, object));
   const left = toRelease.filter(needsDeferredAccountDrop);
-  const unrecorded = recordPendingAccountDrops(ports.kube, left);
+  const unrecorded = recordPendingAccountDrops(dependencies.kube, left);
   await runner.runEach(toRelease, async (object) => {
     if (needsDeferredAccountDrop(object) && (await unrecorded).includes(object))
-      await warnAccountNotDropped(ports, object);
-    await releaseResource(ports, object);
+      await warnAccountNotDropped(dependencies, object);
+    await releaseResource(dependencies, object);
   });
   const request = { objects, access, cluster, isReplicated };
-  if (access?.source === undefined) await removeFirst(ports, found, request);
+  if (access?.source === undefined) await removeFirst(dependencies, found, request);
   const outcomes = new Map(blocked);
   await runner.runEach([...outcomes.keys()], async (object) => {
     const outcome = outcomes.get(object);
-    if (outcome) await updateStatus(ports, object, { outcome, now });
+    if (outcome) await updateStatus(dependencies, object, { outcome, now });
   });
   if (found.length === 0 && objects.length > 0 && !hasClusterAccountSettings(access)) return runner.finish();
-  const toSync = await runner.runEach(found, (object) => ensureFinalizer(ports, object));
-  const replicated = await observeReplicatedAccounts(ports, snapshot, toSync);
-  const secretsResults = await prepareAll(ports, runner, { toSync, access }, replicated);
+  const toSync = await runner.runEach(found, (object) => ensureFinalizer(dependencies, object));
+  const replicated = await observeReplicatedAccounts(dependencies, snapshot, toSync);
+  const secretsResults = await prepareAll(dependencies, runner, { toSync, access }, replicated);
   const accounts = toSync
     .filter(isUserResource)
     .map((user) => ({ user, login: secretsResults.get(getAccountResourceKey(user)) }));
-  if (access) await ports.distributeLogins(access, accounts);
-  const polling = await reportReplicated(ports, runner, { toSync, secretsResults, now }, replicated);
+  if (access) await dependencies.distributeLogins(access, accounts);
+  const polling = await reportReplicated(dependencies, runner, { toSync, secretsResults, now }, replicated);
   if (access?.source !== undefined) return runner.finish() ?? polling;
   const local = toSync.filter((one) => !replicated.has(getAccountResourceKey(one)));
-  const result = await applyResources(ports, runner, snapshot, { ...request, toSync: local, secretsResults });
+  const result = await applyResources(dependencies, runner, snapshot, {
+    ...request,
+    toSync: local,
+    secretsResults,
+  });
   return polling ?? result;
 }
 
@@ -158,7 +162,7 @@ const isDeletedOnReplica = (
   (access?.source !== undefined || (!access?.leader && status?.replicatedFrom !== undefined));
 
 async function reportReplicated(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   runner: AccountBatchRunner,
   {
     toSync,
@@ -182,13 +186,13 @@ async function reportReplicated(
       requeueAfterMs = Math.min(requeueAfterMs, REPLICATION_POLL_MS);
     // A failover within the replica cluster does not affect its accounts.
     if (observed.waitsFor !== undefined && !observed.isPromoted && isUpToDate(object)) return;
-    await updateStatus(ports, object, { outcome, now, login });
+    await updateStatus(dependencies, object, { outcome, now, login });
   });
   return requeueAfterMs < Infinity ? { requeueAfterMs } : undefined;
 }
 
 async function applyResources(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   runner: AccountBatchRunner,
   snapshot: ClusterAccountsSnapshot,
   request: AccountSyncRequest,
@@ -196,8 +200,8 @@ async function applyResources(
   const { cluster, objects, now } = snapshot;
   const { toSync, secretsResults } = request;
   const handover = cluster && planAccountHandover(cluster, objects);
-  const syncResult = await syncAccountsWithAgent(ports, { ...request, handover });
-  if ("report" in syncResult) await handleReport(ports, snapshot, syncResult.report);
+  const syncResult = await syncAccountsWithAgent(dependencies, { ...request, handover });
+  if ("report" in syncResult) await handleReport(dependencies, snapshot, syncResult.report);
   const states =
     "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
   await runner.runEach(toSync, async (object) => {
@@ -206,28 +210,28 @@ async function applyResources(
       states.get(getAccountResourceKey(object)),
     ];
     const outcome = decideOutcome(syncResult, object, { login, state });
-    if (outcome) await applyResult(ports, object, { outcome, now, login, state });
+    if (outcome) await applyResult(dependencies, object, { outcome, now, login, state });
   });
   const failed = runner.finish();
   return decideRequeue(syncResult, secretsResults) ?? failed;
 }
 
 async function handleReport(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   snapshot: ClusterAccountsSnapshot,
   report: AccountsReport,
 ): Promise<void> {
-  ports.onReport(report);
+  dependencies.onReport(report);
   const { cluster, objects, access, now } = snapshot;
   const { dropped, adopted } = findResolvedAccountDrops(access?.pendingDrops ?? [], objects, report);
   if (!cluster || dropped.length + adopted.length === 0) return;
   const { namespace = "", name } = cluster.metadata;
   const forgotten = await clearPendingAccountDrops(
-    ports.kube,
+    dependencies.kube,
     [namespace, name],
     [...dropped, ...adopted],
   ).catch((error: unknown) => {
-    ports.log?.warn(
+    dependencies.log?.warn(
       { cluster: name, error: getErrorMessage(error) },
       "failed to clear completed account drops from the system Secret",
     );
@@ -237,12 +241,12 @@ async function handleReport(
   if (completed.length === 0) return;
   const accountNames = completed.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
   const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${accountNames}.`;
-  await recordKubeEvents(ports, cluster, [{ reason: "Dropped", message }], now);
+  await recordKubeEvents(dependencies, cluster, [{ reason: "Dropped", message }], now);
 }
 
 /** Drops accounts without waiting for the Secrets of other users. */
 async function removeFirst(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   found: readonly AccountResource[],
   request: Omit<AccountSyncRequest, "toSync" | "secretsResults">,
 ): Promise<void> {
@@ -250,13 +254,13 @@ async function removeFirst(
   const users = found.filter(isUserResource);
   const leaving = users.filter((one) => !shouldExistInMysql(one) && !isUpToDate(one));
   const allPrepared =
-    !access || users.every((one) => !shouldExistInMysql(one) || ports.areSecretsCurrent(one, access));
+    !access || users.every((one) => !shouldExistInMysql(one) || dependencies.areSecretsCurrent(one, access));
   if (leaving.length > 0 && !allPrepared)
-    await sendAccountRemovals(ports, { ...request, toSync: leaving, secretsResults: new Map() });
+    await sendAccountRemovals(dependencies, { ...request, toSync: leaving, secretsResults: new Map() });
 }
 
 async function prepareAll(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   runner: AccountBatchRunner,
   { toSync, access }: Pick<AccountSyncRequest, "toSync" | "access">,
   replicated: ReadonlyMap<string, ReplicatedResource>,
@@ -268,7 +272,7 @@ async function prepareAll(
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   await runner.runEach(users, async (user) => {
     const key = getAccountResourceKey(user);
-    prepared.set(key, await ports.prepareSecrets(user, access, replicated.get(key)?.login));
+    prepared.set(key, await dependencies.prepareSecrets(user, access, replicated.get(key)?.login));
   });
   return prepared;
 }
@@ -291,12 +295,12 @@ const isIgnorable = (failure: AccountApiFailure, object: AccountResource): boole
   failure.isTransient === true && isUpToDate(object);
 
 async function reportFailure(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
   { failure, now }: { readonly failure: AccountApiFailure; readonly now: Date },
 ): Promise<void> {
   if (!isIgnorable(failure, object))
-    await updateStatus(ports, object, { outcome: buildApiFailureOutcome(object, failure), now });
+    await updateStatus(dependencies, object, { outcome: buildApiFailureOutcome(object, failure), now });
 }
 
 function decideRequeue(
@@ -319,14 +323,14 @@ const isUpToDate = ({ metadata, status }: AccountResource): boolean =>
 
 /** Must run before anything is created. A resource admitted while the webhooks were down has no finalizer. */
 async function ensureFinalizer(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
 ): Promise<AccountResource> {
   const { finalizers = [], resourceVersion, deletionTimestamp } = object.metadata;
   if (deletionTimestamp !== undefined || finalizers.includes(CLEANUP_FINALIZER)) return object;
   const change = { metadata: { resourceVersion, finalizers: [...finalizers, CLEANUP_FINALIZER] } };
-  const stored = await ports.kube.patch<AccountResource>(toObjectRef(object), change);
-  ports.onStored(stored, resourceVersion);
+  const stored = await dependencies.kube.patch<AccountResource>(toObjectRef(object), change);
+  dependencies.onStored(stored, resourceVersion);
   return stored;
 }
 
@@ -364,59 +368,64 @@ interface ResourceResult {
 
 /** Updates the status, or removes the finalizer of a deleted resource that has been dropped. */
 async function applyResult(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
   result: ResourceResult,
 ): Promise<void> {
   const { state, login } = result;
   if (isUserResource(object) && hasPasswords(state) && login && "record" in login)
-    ports.onHashesApplied(object, login.record.hashes);
+    dependencies.onHashesApplied(object, login.record.hashes);
   const { corrected } = state ?? {};
-  if (corrected && ports.isNewCorrection(object, corrected.at))
+  if (corrected && dependencies.isNewCorrection(object, corrected.at))
     await emitEvent(
-      ports,
+      dependencies,
       object,
       "Reverted",
       `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`,
     );
   const isGone = object.metadata.deletionTimestamp !== undefined && state?.state === "absent";
-  await (isGone ? finishDeletion(ports, object, state.why) : updateStatus(ports, object, result));
+  await (isGone
+    ? finishDeletion(dependencies, object, state.why)
+    : updateStatus(dependencies, object, result));
 }
 
 const hasPasswords = (state: DeclaredObjectState | undefined): boolean =>
   state?.state === "applied" || state?.hasPasswords === true;
 
-const warnAccountNotDropped = (ports: AccountReconcileDependencies, user: UserResource): Promise<void> => {
+const warnAccountNotDropped = (
+  dependencies: AccountReconcileDependencies,
+  user: UserResource,
+): Promise<void> => {
   const { cluster } = user.spec;
   const message = `Account ${getAccountName(user)} remains on the retained volumes of cluster ${cluster}. Its deletion cannot be recorded because Secret ${resourceNames.systemSecret(cluster)} is not managed by Porpoise. Drop the account manually after recreating the cluster.`;
-  return emitEvent(ports, user, "Refused", message);
+  return emitEvent(dependencies, user, "Refused", message);
 };
 
 async function finishDeletion(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
   reason = "",
 ): Promise<void> {
-  await releaseResource(ports, object);
+  await releaseResource(dependencies, object);
   const message = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
-  await emitEvent(ports, object, "Dropped", `${message} ${reason}`.trim());
+  await emitEvent(dependencies, object, "Dropped", `${message} ${reason}`.trim());
 }
 
 const emitEvent = (
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
   reason: EventReason,
   message: string,
 ): Promise<void> =>
   emitRecordEvent(
-    { kube: ports.kube, now: new Date(), ...(ports.log && { log: ports.log }) },
+    { kube: dependencies.kube, now: new Date(), ...(dependencies.log && { log: dependencies.log }) },
     object,
     reason,
     message,
   );
 
 async function updateStatus(
-  ports: AccountReconcileDependencies,
+  dependencies: AccountReconcileDependencies,
   object: AccountResource,
   { outcome, now, login }: ResourceResult,
 ): Promise<void> {
@@ -424,10 +433,10 @@ async function updateStatus(
   const patch = computeMergePatch(object.status, status);
   if (!patch) return;
   const { resourceVersion } = object.metadata;
-  const stored = await ports.kube
+  const stored = await dependencies.kube
     .patchStatus(toObjectRef(object), patch, resourceVersion)
     .catch(ignoreStaleWrite);
-  if (stored) ports.onStored(stored as AccountResource, resourceVersion);
+  if (stored) dependencies.onStored(stored as AccountResource, resourceVersion);
 }
 
 /**

@@ -64,7 +64,7 @@ const COUNTERPART_WAIT_MS = 300_000;
 
 /** Returns an entry, by resource key, for each of the `open` resources that must not be applied yet. */
 export async function observeReplicatedAccounts(
-  ports: ReplicatedAccountDependencies,
+  dependencies: ReplicatedAccountDependencies,
   { cluster, objects, access, now }: ReplicaSnapshot,
   open: readonly AccountResource[],
 ): Promise<ReadonlyMap<string, ReplicatedResource>> {
@@ -74,13 +74,13 @@ export async function observeReplicatedAccounts(
     (one) => getSourceName(one) !== undefined && one.metadata.deletionTimestamp === undefined,
   );
   if (!cluster || !access || following.length === 0) return replicated;
-  const inspection = await inspectResources(ports, access, following);
+  const inspection = await inspectResources(dependencies, access, following);
   const declaredKeys = new Set(objects.map(getAccountResourceKey));
   const handover = planAccountHandover(cluster, objects);
   const sources = new Map<string, AccountSource>();
   for (const object of following) {
     const name = getSourceName(object) ?? "";
-    const source = sources.get(name) ?? (await resolveAccountSource(ports, cluster, name));
+    const source = sources.get(name) ?? (await resolveAccountSource(dependencies, cluster, name));
     sources.set(name, source);
     const { login, ...observed } = interpretInspection(object, inspection, {
       cluster,
@@ -153,15 +153,15 @@ async function inspectResources(
 }
 
 async function resolveAccountSource(
-  ports: ReplicatedAccountDependencies,
+  dependencies: ReplicatedAccountDependencies,
   replica: MySQLCluster,
   name: string,
 ): Promise<AccountSource> {
   const sourceRef = parseNamespacedClusterName(name);
-  if (!sourceRef) return { loginKey: await readRemoteLoginKey(ports.kube, replica) };
-  const cluster = await unlessForbidden(ports.readCluster(sourceRef.namespace, sourceRef.name));
+  if (!sourceRef) return { loginKey: await readRemoteLoginKey(dependencies.kube, replica) };
+  const cluster = await unlessForbidden(dependencies.readCluster(sourceRef.namespace, sourceRef.name));
   return cluster && !findAccessDenial(replica, "replicate", cluster)
-    ? { namespace: sourceRef.namespace, cluster, loginKey: ports.getLoginKey(name) }
+    ? { namespace: sourceRef.namespace, cluster, loginKey: dependencies.getLoginKey(name) }
     : { namespace: sourceRef.namespace };
 }
 

@@ -34,7 +34,7 @@ export interface AccountSyncDependencies {
 
 export type AccountSyncResult =
   | { readonly report: AccountsReport }
-  /** `isBrief` is set if the request failed for a probably transient reason, such as a failover. */
+  /** `retriesSoon` is set if the request failed for a probably transient reason, such as a failover. */
   | {
       readonly buildPendingOutcome: (object: AccountResource) => AccountReconcileOutcome;
       readonly retriesSoon?: true;
@@ -54,7 +54,7 @@ export interface AccountSyncRequest {
 }
 
 export async function syncAccountsWithAgent(
-  ports: AccountSyncDependencies,
+  dependencies: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<AccountSyncResult> {
   const { toSync, access, handover, cluster } = request;
@@ -66,7 +66,7 @@ export async function syncAccountsWithAgent(
   const { policy, logins, behindRouter, pendingDrops = [] } = access;
   const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(pendingDrops, request.objects)];
   const databases = buildDesiredDatabases(request);
-  return sendDocument(ports, leader, {
+  return sendDocument(dependencies, leader, {
     users,
     databases,
     ...(handover && { handover }),
@@ -81,12 +81,12 @@ export async function syncAccountsWithAgent(
  * accounts that the document omits unchanged.
  */
 export async function sendAccountRemovals(
-  ports: AccountSyncDependencies,
+  dependencies: AccountSyncDependencies,
   request: AccountSyncRequest,
 ): Promise<void> {
   const leader = request.access?.leader;
   const users = buildDesiredUsers(request).filter(({ present }) => !present);
-  if (leader && users.length > 0) await sendDocument(ports, leader, { users });
+  if (leader && users.length > 0) await sendDocument(dependencies, leader, { users });
 }
 
 type DocumentContent = Parameters<typeof buildAccountsDocument>[1];

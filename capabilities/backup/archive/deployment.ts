@@ -63,24 +63,24 @@ function buildSource({
   hasExternalCert,
   closedSource,
 }: ArchiverDeploymentInput): ArchiverConfig["source"] {
-  const { name: c, namespace } = cluster.metadata;
-  const members = `${resourceNames.instancesService(c)}.${namespace}.svc`;
+  const { name: clusterName, namespace } = cluster.metadata;
+  const members = `${resourceNames.instancesService(clusterName)}.${namespace}.svc`;
   if (closedSource !== undefined)
     return {
-      host: buildInstanceHostname(c, closedSource, namespace),
+      host: buildInstanceHostname(clusterName, closedSource, namespace),
       port: hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT,
       isClosed: true,
     };
   if (hasExternalCert) return { host: members, port: MYSQL_ADMIN_PORT, isEveryone: true };
   return {
-    host: `${resourceNames.primaryService(c)}.${namespace}.svc`,
+    host: `${resourceNames.primaryService(clusterName)}.${namespace}.svc`,
     port: getServiceMysqlPort(cluster.spec.services.primary),
   };
 }
 
 export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupCommandInput {
   const { cluster, clusterId, archiveSettings, resolvedStore, hasExternalCert } = input;
-  const { name: c, namespace } = cluster.metadata;
+  const { name: clusterName, namespace } = cluster.metadata;
   const config: ArchiverConfig = {
     store: buildStoreConfig(resolvedStore.location),
     ...locateBackupEncryptionKey(cluster),
@@ -88,7 +88,7 @@ export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupComm
     source: buildSource(input),
     members: [
       {
-        host: `${resourceNames.instancesService(c)}.${namespace}.svc`,
+        host: `${resourceNames.instancesService(clusterName)}.${namespace}.svc`,
         port: hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT,
       },
     ],
@@ -98,7 +98,7 @@ export function buildArchiverCommand(input: ArchiverDeploymentInput): BackupComm
     intervalMs: archiveSettings.intervalMs,
     keepMs: archiveSettings.keepMs,
   };
-  const labels = buildClusterLabels(c, ARCHIVER_COMPONENT);
+  const labels = buildClusterLabels(clusterName, ARCHIVER_COMPONENT);
   const { serviceAccountName } = selectArchiverKeyProvider(cluster) ?? {};
   const name = getArchiverAccountName(cluster);
   return { name, labels, command: "archive", config, store: resolvedStore, serviceAccountName };
@@ -112,18 +112,18 @@ export function buildArchiverDeployment(
   settings: ControllerSettings,
 ): Deployment {
   const { cluster, resolvedStore } = input;
-  const { name: c, namespace } = cluster.metadata;
-  const program = buildArchiverCommand(input);
-  const secrets = [...mountReplicationCredentials(c), ...mountBackupEncryptionKey(cluster)];
-  const { labels, annotations } = buildBackupPodMetadata(program);
+  const { name: clusterName, namespace } = cluster.metadata;
+  const command = buildArchiverCommand(input);
+  const secrets = [...mountReplicationCredentials(clusterName), ...mountBackupEncryptionKey(cluster)];
+  const { labels, annotations } = buildBackupPodMetadata(command);
   const { tolerations = [] } = cluster.spec.pod;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: {
-      name: resourceNames.archive(c),
+      name: resourceNames.archive(clusterName),
       namespace,
-      labels: program.labels,
+      labels: command.labels,
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {
@@ -131,7 +131,7 @@ export function buildArchiverDeployment(
       revisionHistoryLimit: 0,
       // Two archivers would interfere with each other, and the store's volume may attach to only one node.
       strategy: { type: "Recreate" },
-      selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: ARCHIVER_COMPONENT } },
+      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: ARCHIVER_COMPONENT } },
       template: buildPodTemplate({
         settings,
         metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
@@ -141,9 +141,9 @@ export function buildArchiverDeployment(
             { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
             selectArchiverKeyProvider(cluster),
           ),
-          serviceAccount: { serviceAccountName: getJobServiceAccountName(program) },
+          serviceAccount: { serviceAccountName: getJobServiceAccountName(command) },
           graceSeconds: GRACE_SECONDS,
-          container: buildStoreOnlyContainer(program, {
+          container: buildStoreOnlyContainer(command, {
             secrets,
             folders: { scratch: BACKUP_POD_PATHS.scratch },
           }),
@@ -160,16 +160,16 @@ export function buildArchiverRbac(
   owner: Deployment,
   pods: readonly string[],
 ): KubeObject[] {
-  const program = buildArchiverCommand(input);
+  const command = buildArchiverCommand(input);
   const { name, uid = "", namespace } = owner.metadata;
   const metadata = {
-    name: program.name,
+    name: command.name,
     namespace,
-    labels: program.labels,
+    labels: command.labels,
     ownerReferences: [{ apiVersion: owner.apiVersion, kind: owner.kind, name, uid }],
   };
   const group = "rbac.authorization.k8s.io";
-  const usesOwnAccount = getJobServiceAccountName(program) === program.name;
+  const usesOwnAccount = getJobServiceAccountName(command) === command.name;
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata };
   const role = {
     apiVersion: `${group}/v1`,
@@ -181,8 +181,8 @@ export function buildArchiverRbac(
     apiVersion: `${group}/v1`,
     kind: "RoleBinding",
     metadata,
-    roleRef: { apiGroup: group, kind: "Role", name: program.name },
-    subjects: [{ kind: "ServiceAccount", name: getJobServiceAccountName(program), namespace }],
+    roleRef: { apiGroup: group, kind: "Role", name: command.name },
+    subjects: [{ kind: "ServiceAccount", name: getJobServiceAccountName(command), namespace }],
   };
   // A Role with empty resourceNames would apply to every pod.
   return [...(usesOwnAccount ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];

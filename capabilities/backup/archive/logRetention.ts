@@ -18,7 +18,7 @@ export interface BinlogRetentionInput {
   readonly expireMs: number;
   /** The members on which purging is currently suspended. */
   readonly suspendedMembers: readonly string[];
-  /** `free` is the free fraction of the member's volume, if known. */
+  /** `freeFraction` is that of the member's volume, if known. */
   readonly members: readonly { readonly name: string; readonly freeFraction?: number }[];
 }
 

@@ -185,7 +185,7 @@ function describeArchiverProblem(
   podEvents: readonly StoredKubeEvent[],
 ): string | undefined {
   const refused = deployment.status?.conditions?.find(
-    ({ type, status: is }) => type === "ReplicaFailure" && is === "True",
+    ({ type, status: conditionStatus }) => type === "ReplicaFailure" && conditionStatus === "True",
   );
   if (!pod)
     return refused?.message === undefined

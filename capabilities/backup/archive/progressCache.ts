@@ -91,10 +91,12 @@ export class ArchiveProgressCache {
   }
 
   collectMetrics(now: Date): readonly ArchiveMetrics[] {
-    return [...this.entries].map(([cluster, { fromMs, toMs, archivedUntilMs: reached, lagLimitMs }]) => ({
+    return [...this.entries].map(([cluster, { fromMs, toMs, archivedUntilMs, lagLimitMs }]) => ({
       cluster,
       lagLimitSeconds: lagLimitMs / 1_000,
-      ...(reached !== undefined && { lagSeconds: Math.max(0, now.getTime() - reached) / 1_000 }),
+      ...(archivedUntilMs !== undefined && {
+        lagSeconds: Math.max(0, now.getTime() - archivedUntilMs) / 1_000,
+      }),
       ...(fromMs !== undefined && { windowStartSeconds: fromMs / 1_000 }),
       ...(toMs !== undefined && { windowEndSeconds: toMs / 1_000 }),
     }));

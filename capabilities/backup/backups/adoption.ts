@@ -47,7 +47,7 @@ function planAdoption(backup: MySQLBackup, { metadata, spec }: MySQLCluster) {
 
 /** `all` must be every MySQLBackup. Makes no request unless there is a backup to adopt. */
 export async function adoptRecreatedBackups(
-  ports: ObjectControllerDependencies,
+  dependencies: ObjectControllerDependencies,
   all: readonly MySQLBackup[],
   getCluster: BackupReconcilerDependencies["getCluster"],
 ): Promise<void> {
@@ -57,8 +57,8 @@ export async function adoptRecreatedBackups(
     const plan = cluster && planAdoption(backup, cluster);
     if (!plan || ownedPaths.has(plan.path) || backup.metadata.deletionTimestamp !== undefined) continue;
     ownedPaths.add(plan.path);
-    await adopt(ports, backup, plan).catch((error: unknown) =>
-      ports.log?.warn(
+    await adopt(dependencies, backup, plan).catch((error: unknown) =>
+      dependencies.log?.warn(
         { backup: backup.metadata.name, error: getErrorMessage(error) },
         "failed to adopt the backup; retrying at the next resync",
       ),
@@ -67,11 +67,11 @@ export async function adoptRecreatedBackups(
 }
 
 async function adopt(
-  ports: ObjectControllerDependencies,
+  dependencies: ObjectControllerDependencies,
   backup: MySQLBackup,
   plan: NonNullable<ReturnType<typeof planAdoption>>,
 ): Promise<void> {
-  const { kube, now } = ports;
+  const { kube, now } = dependencies;
   const { namespace, resourceVersion } = backup.metadata;
   const store = await resolveBackupStore(kube, plan.store, namespace);
   if ("waitsFor" in store) return;
@@ -88,5 +88,5 @@ async function adopt(
     resourceVersion,
   );
   const message = `Adopted the data at ${location}. Retention and spec.deletionPolicy now apply to it.`;
-  await recordKubeEvents(ports, backup, [{ reason: "Succeeded", message }], now());
+  await recordKubeEvents(dependencies, backup, [{ reason: "Succeeded", message }], now());
 }

@@ -67,23 +67,23 @@ interface FinalBackupDependencies {
 
 /** Returns what the deletion is waiting for, or undefined if it can proceed. */
 export async function reconcileFinalBackup(
-  ports: FinalBackupDependencies,
+  dependencies: FinalBackupDependencies,
   cluster: DefaultedCluster,
 ): Promise<FinalBackupWait | undefined> {
   if (!isAwaitingFinalBackup(cluster)) return undefined;
-  const { kube, now } = ports;
+  const { kube, now } = dependencies;
   const { namespace, uid = "" } = cluster.metadata;
   const labels = { [LABEL.final]: uid };
   const query = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, labels };
   const attempts = (await kube.list<Backup>(query)).filter((one) => isFinal(one, cluster));
   const step = decideFinalBackupStep(attempts, now);
   if (step.action === "wait") return step;
-  if (step.action === "allowDeletion") return allowDeletion(ports, cluster, step.backup);
+  if (step.action === "allowDeletion") return allowDeletion(dependencies, cluster, step.backup);
   const finalBackup = buildFinalBackup(cluster, now);
   try {
     await kube.create(finalBackup);
   } catch (error) {
-    if (isNamespaceTerminatingError(error)) return allowDeletion(ports, cluster, undefined);
+    if (isNamespaceTerminatingError(error)) return allowDeletion(dependencies, cluster, undefined);
     if (!isDefinitiveApiRejection(error)) throw error;
     return {
       message: `Failed to create the MySQLBackup: ${ensureFullStop(getErrorMessage(error))}`,

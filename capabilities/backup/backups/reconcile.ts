@@ -59,7 +59,7 @@ async function processQueue(work: QueueContext): Promise<string | undefined> {
   for (const backup of first && progress?.kind === "notStarted" ? [first, ...rest] : rest) {
     if (isBackupAwaitingRetry(backup, context.now)) continue;
     // A backup that cannot start does not block the others.
-    const outcome: Outcome = ahead ? { waitsFor: ahead.end } : await tryToStart(work, backup);
+    const outcome: Outcome = ahead ? { waitsFor: ahead.waitsFor } : await tryToStart(work, backup);
     if (outcome === "started") ahead = describeActiveBackup(backup);
     else if (outcome !== "refused")
       await recordBackupWait(monitorContext, outcome.backup ?? backup, outcome.waitsFor);
@@ -94,7 +94,7 @@ function describeActiveBackup(
 ) {
   if (progress.kind !== "inProgress") return undefined;
   const waitNote = progress.waitsFor === undefined ? "" : `. That backup is waiting for ${progress.waitsFor}`;
-  return { name, end: `MySQLBackup ${name} to finish${waitNote}` };
+  return { name, waitsFor: `MySQLBackup ${name} to finish${waitNote}` };
 }
 
 type Outcome = Exclude<BackupStartResult, { readonly refusal: string }> | "refused";

@@ -23,8 +23,8 @@ import { buildRecoverableCondition } from "./recoverable";
 import { recordBackupWait, reconcileBackups } from "./reconcile";
 
 export const createOpenBackupIndex = (
-  isAdmitted?: (cluster: string, namespace: string) => boolean,
-): OpenRecordIndex<MySQLBackup> => new OpenRecordIndex(BACKUP_RECORD_KIND, isAdmitted);
+  allowsNamespace?: (cluster: string, namespace: string) => boolean,
+): OpenRecordIndex<MySQLBackup> => new OpenRecordIndex(BACKUP_RECORD_KIND, allowsNamespace);
 
 const READ_CLAIM_PERMISSION: RbacPermission = {
   apiVersion: "v1",
@@ -62,9 +62,10 @@ export const createBackupReconciler = (dependencies: BackupReconcilerDependencie
     found?.runningBackup === undefined && found?.finalBackupWait === undefined
       ? undefined
       : PROGRESS_INTERVAL_MS,
-  onSuspended: async (held, ports) => {
-    if (held.cluster) await reconcileFinalBackup({ ...ports, now: held.now }, held.cluster);
-    return reconcileWhileHeld(dependencies, held, ports);
+  onSuspended: async (suspended, controller) => {
+    if (suspended.cluster)
+      await reconcileFinalBackup({ ...controller, now: suspended.now }, suspended.cluster);
+    return handleSuspendedCluster(dependencies, suspended, controller);
   },
 });
 
@@ -72,15 +73,15 @@ export const createBackupReconciler = (dependencies: BackupReconcilerDependencie
  * While the cluster is not being reconciled, running backups are still monitored and queued ones report the
  * wait.
  */
-async function reconcileWhileHeld(
+async function handleSuspendedCluster(
   { openRecords, historyCache }: BackupReconcilerDependencies,
-  held: SuspendedCluster,
-  ports: SuspendedClusterDependencies,
+  suspended: SuspendedCluster,
+  controller: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, openRecords, held);
+  const store = getRecordStore(controller, openRecords, suspended);
   if (!store) return undefined;
-  const { key, cluster, waitsFor } = held;
-  const { kube, settings } = ports;
+  const { key, cluster, waitsFor } = suspended;
+  const { kube, settings } = controller;
   const [namespace = "", name = ""] = key.split("/");
   for (const backup of await readOpenRecords(store)) {
     const isGone = waitsFor === undefined || (cluster === undefined && isBackupInProgress(backup));

@@ -46,14 +46,14 @@ const MIN_RETRY_DELAY_MS = 60_000;
 const MAX_RETRY_DELAY_MS = 6 * 3_600_000;
 
 export const defineBackupRemovalLoop = (
-  ports: ObjectControllerDependencies,
+  dependencies: ObjectControllerDependencies,
   settings: ControllerSettings,
 ): ObjectControllerDefinition<Backup> => ({
   kind: MYSQLBACKUP_KIND,
   trim: (object) => BACKUP_RECORD_KIND.trim(object) as KubeObject,
   isDue: isAwaitingFinalizer,
   run: async (backup, now) =>
-    isAwaitingFinalizer(backup) ? new BackupRemoval(ports, settings, now).run(backup) : undefined,
+    isAwaitingFinalizer(backup) ? new BackupRemoval(dependencies, settings, now).run(backup) : undefined,
 });
 
 function isAwaitingFinalizer({ metadata }: Backup): boolean {

@@ -88,7 +88,7 @@ export function decideBackupSchedule(
   const dueTime = findDueRun(schedule, cron, now);
   const run = dueTime ? decideRun(schedule, backups, { dueTime, now }) : {};
   const extra = run.toCreate ? undefined : decideNewHistoryRun(schedule, backups, newHistory, now);
-  const toCreate = run.toCreate ?? extra?.make;
+  const toCreate = run.toCreate ?? extra?.toCreate;
   const nextRun = schedule.spec.suspend === true ? undefined : cron.nextRun(now);
   const status = buildScheduleStatus(schedule, {
     backups,
@@ -122,12 +122,12 @@ function decideNewHistoryRun(
   now: Date,
 ) {
   if (history === undefined || !mayBackUpNewHistory(schedule, history, now)) return undefined;
-  const make = buildScheduledBackup(schedule, now);
-  const { name } = make.metadata;
+  const toCreate = buildScheduledBackup(schedule, now);
+  const { name } = toCreate.metadata;
   if (backups.some((one) => !isBackupFinished(one) || one.metadata.name === name)) return undefined;
   const message = `Creating backup ${name} ahead of the schedule, because cluster ${schedule.spec.cluster} has started a new history that has no such backup.`;
   const event: ClusterEvent = { reason: "Started", message };
-  return { make, event, status: { newHistory: { history, backupTime: formatRfc3339(now) } } };
+  return { toCreate, event, status: { newHistory: { history, backupTime: formatRfc3339(now) } } };
 }
 
 /** Returns only the latest due run, so that a long outage does not cause a burst of backups. */
@@ -205,7 +205,7 @@ export function selectBackupsToPrune(
   schedule: MySQLBackupSchedule,
   backups: readonly MySQLBackup[],
   now: Date,
-  isNeeded: RequiredBackupCheck = () => false,
+  isBackupRequired: RequiredBackupCheck = () => false,
 ): readonly MySQLBackup[] {
   const present = backups.filter(
     (one) =>
@@ -225,7 +225,7 @@ export function selectBackupsToPrune(
     .filter((one) => one.status?.phase === "Failed" && !isBackupPinned(one) && !isBaseMissing(one))
     .sort((a, b) => getStartTimeMs(b) - getStartTimeMs(a))
     .slice(MAX_FAILED_BACKUPS);
-  return [...good.filter((one) => expired.has(one.metadata.name) && !isNeeded(one)), ...failed];
+  return [...good.filter((one) => expired.has(one.metadata.name) && !isBackupRequired(one)), ...failed];
 }
 
 const getStartTimeMs = ({ status, metadata }: MySQLBackup): number =>

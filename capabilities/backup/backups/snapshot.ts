@@ -26,7 +26,7 @@ import { getProvisioner } from "../../core/cluster/volumes/volumeProvisioning";
 export type VolumeSnapshotState =
   | { readonly kind: "ready"; readonly snapshot: ReadyVolumeSnapshot }
   | { readonly kind: "inProgress"; readonly waitsFor: string }
-  /** `ofClass` means that the StorageClass can never snapshot a volume in use. */
+  /** `affectsStorageClass` means that the StorageClass can never snapshot a volume in use. */
   | { readonly kind: "refused"; readonly reason: string; readonly affectsStorageClass: boolean };
 
 /** Limits the wait for the snapshot to be taken. Becoming ready after that may take hours. */

@@ -114,7 +114,7 @@ export type BackupStartResult =
   | { readonly waitsFor: string; readonly backup?: MySQLBackup }
   | { readonly refusal: string };
 
-/** Calls `remember` on finding that the storage cannot snapshot a volume in use. */
+/** Calls `recordLimitation` on finding that the storage cannot snapshot a volume in use. */
 export async function startBackup(
   context: ReconcileContext,
   store: BackupRecordStore,

@@ -161,7 +161,7 @@ export function buildSucceededBackupStatus(
   result: SuccessfulJobResult,
   now: Date,
 ): MySQLBackupStatus {
-  const { progress: _over, ...status } = withReportedType(backup.status ?? {}, result);
+  const { progress: _progress, ...status } = withReportedType(backup.status ?? {}, result);
   const { gtids, version, storedBytes, dataBytes } = result;
   const times = decideBackupTimes(backup, result, now);
   const size = formatQuantity(storedBytes);
@@ -225,7 +225,7 @@ export function buildFailedBackupStatus(
   { reason, message }: { readonly reason: BackupFailureReason; readonly message: string },
   now: Date,
 ): MySQLBackupStatus {
-  const { progress: _over, ...status } = backup.status ?? {};
+  const { progress: _progress, ...status } = backup.status ?? {};
   return {
     ...status,
     phase: "Failed",

@@ -48,14 +48,14 @@ const POLL_INTERVAL_MS = 3_000;
 const DEADLINE_SECONDS = 900;
 
 export const defineStoreHealthCheckLoop = (
-  ports: ObjectControllerDependencies,
+  dependencies: ObjectControllerDependencies,
   settings: ControllerSettings,
 ): ObjectControllerDefinition<Store> => ({
   kind: MYSQLBACKUPSTORE_KIND,
   trim: withoutThirdPartyMetadata,
   isDue: isStoreCheckDue,
   run: async (store, now) =>
-    isStoreCheckDue(store, now) ? checkStore(ports, settings, store, now) : undefined,
+    isStoreCheckDue(store, now) ? checkStore(dependencies, settings, store, now) : undefined,
 });
 
 /** A check is due when the store has changed or the last check is too old. */

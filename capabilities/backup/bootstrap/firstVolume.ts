@@ -75,7 +75,7 @@ export const buildPeriodicRetryPolicy = ({
   retriesPeriodically: true,
 });
 
-/** `purpose` names and labels the Job. `find` is called only until the volume is filled. */
+/** `component` names and labels the Job. `find` is called only until the volume is filled. */
 export async function bootstrapFirstVolume(
   context: ReconcileContext,
   component: string,

@@ -52,7 +52,7 @@ export interface VolumeFillSource {
   readonly activity: string;
   /** The annotation value that identifies the contents of the filled volume. */
   readonly contentsId: string;
-  /** Describes the result. `message` becomes an event, and `note` is stored on the claim. */
+  /** Describes the result. `message` becomes an event, and `claimAnnotation` is stored on the claim. */
   readonly describeOutcome?: (result: SuccessfulJobResult) => {
     readonly message: string;
     readonly claimAnnotation: string;
@@ -66,8 +66,8 @@ export interface VolumeFillTarget {
   readonly cluster: DefaultedCluster;
   /** The volume may be bound to the Job's node, so the Job must run where the instance can. */
   readonly affinity?: V1Affinity;
-  /** `job` is the prefix of the Job's name, and `purpose` is its component label. */
   readonly jobNamePrefix: string;
+  /** The Job's component label. */
   readonly component: string;
   /** Stored in an annotation on the Job. */
   readonly inputsVersion: string;
@@ -80,9 +80,9 @@ export interface VolumeFillTarget {
 
 export type VolumeFillProgress =
   | { readonly kind: "filled" }
-  /** `isHindered` means that the pod is blocked by something that may not resolve automatically. */
+  /** `isBlocked` means that the pod is blocked by something that may not resolve automatically. */
   | { readonly kind: "inProgress"; readonly message: string; readonly isBlocked?: true }
-  /** `version` is the target's version when the Job was created. */
+  /** `inputsVersion` is that of the target when the Job was created. */
   | {
       readonly kind: "failed";
       readonly cause: string;

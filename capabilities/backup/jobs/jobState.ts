@@ -12,7 +12,7 @@ import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { Job } from "./jobs";
 
 export type BackupJobState<Result> =
-  /** `why` is a `waitsFor` phrase. `isHindered` means that the blocker may not resolve automatically. */
+  /** `cause` is a `waitsFor` phrase. `isBlocked` means that the blocker may not resolve automatically. */
   | { readonly kind: "waiting"; readonly cause: string; readonly pod?: string; readonly isBlocked?: true }
   | { readonly kind: "running"; readonly pod: string; readonly progress?: JobProgress }
   | { readonly kind: "done"; readonly result: Result }
@@ -64,7 +64,9 @@ const TIMED_OUT = {
 } as const;
 
 const findFailedCondition = ({ status }: Job) =>
-  status?.conditions?.find(({ type, status: is }) => type === "Failed" && is === "True");
+  status?.conditions?.find(
+    ({ type, status: conditionStatus }) => type === "Failed" && conditionStatus === "True",
+  );
 
 const hasTimedOut = (job: Job): boolean => findFailedCondition(job)?.reason === "DeadlineExceeded";
 

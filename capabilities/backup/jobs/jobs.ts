@@ -125,7 +125,7 @@ export function buildStoreOnlyJob(
 ): Job {
   const { affinity, pod = {} }: JobPlacement = cluster ? buildBackupPodOptions(cluster) : {};
   // Containers and hooks that were written for a backup may need MySQL's programs or a backup's data.
-  const { initContainers: _first, sidecars: _beside, lifecycle: _hooks, ...inherited } = pod;
+  const { initContainers: _initContainers, sidecars: _sidecars, lifecycle: _lifecycle, ...inherited } = pod;
   const serviceAccountName = input.store.location.serviceAccountName ?? pod.serviceAccountName;
   const container = buildStoreOnlyContainer(input);
   return buildJob(input, settings, {

@@ -68,8 +68,8 @@ export async function ensureJob(kube: JobClient, job: Job, input: LaunchInput): 
       `Job ${input.namespace}/${input.name} disappeared immediately after it was created; retrying`,
     );
   for (const one of companions) {
-    const { ownerReferences: now } = ownedBy(stored, one).metadata;
-    await kube.patch(toObjectRef(one), { metadata: { ownerReferences: now } });
+    const { ownerReferences: owners } = ownedBy(stored, one).metadata;
+    await kube.patch(toObjectRef(one), { metadata: { ownerReferences: owners } });
   }
   return stored;
 }

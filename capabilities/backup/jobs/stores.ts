@@ -48,7 +48,7 @@ export async function resolveBackupStore(
   return "waitsFor" in found ? found : addStoreNodeConstraint(kube, found, namespace);
 }
 
-/** Sets `oneNode` if the store is on a claim that is not ReadWriteMany. */
+/** Sets `singleNodeClaim` if the store is on a claim that is not ReadWriteMany. */
 export async function addStoreNodeConstraint(
   kube: Pick<KubeClient, "get">,
   found: ResolvedBackupStore,

@@ -18,7 +18,7 @@ import { getRestoreJobOwner, catchJobRejection } from "../jobs/restoreJob";
 
 type Step = DatabaseSwapConfig["step"];
 
-/** `why` and `waitsFor` are for display only. */
+/** `cause` and `waitsFor` are for display only. */
 export type DatabaseSwapProgress =
   | { readonly kind: "inProgress"; readonly waitsFor: string }
   | { readonly kind: "done"; readonly failedObjects: readonly string[] }

@@ -32,8 +32,8 @@ import { reconcileRestores } from "./reconcile";
 import { isClosedForDataSwap, isDataSwapRequested } from "./swap";
 
 export const createOpenRestoreIndex = (
-  isAdmitted?: (cluster: string, namespace: string) => boolean,
-): OpenRecordIndex<MySQLRestore> => new OpenRecordIndex(RESTORE_RECORD_KIND, isAdmitted);
+  allowsNamespace?: (cluster: string, namespace: string) => boolean,
+): OpenRecordIndex<MySQLRestore> => new OpenRecordIndex(RESTORE_RECORD_KIND, allowsNamespace);
 
 /** Runs before the members reconciler, which passes the result to the agents. */
 export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependencies): Reconciler => ({
@@ -70,20 +70,21 @@ export const createRestoreReconciler = (dependencies: RestoreReconcilerDependenc
   name: "restores",
   permissions: [...RESTORE_PERMISSIONS, ...BACKUP_JOB_PERMISSIONS],
   reconcile: (context) => reconcileRestores(context, dependencies),
-  requeueAfterMs: (_, { inPlaceRestore: now }) => (now?.isSwapping === true ? REQUEUE_BUSY_MS : undefined),
-  onSuspended: (held, ports) => reconcileWhileHeld(dependencies, held, ports),
+  requeueAfterMs: (_, { inPlaceRestore }) =>
+    inPlaceRestore?.isSwapping === true ? REQUEUE_BUSY_MS : undefined,
+  onSuspended: (suspended, controller) => handleSuspendedCluster(dependencies, suspended, controller),
 });
 
 /** While the cluster is not being reconciled, started restores pause and deleted ones are released. */
-async function reconcileWhileHeld(
+async function handleSuspendedCluster(
   { openRecords }: RestoreReconcilerDependencies,
-  held: SuspendedCluster,
-  ports: SuspendedClusterDependencies,
+  suspended: SuspendedCluster,
+  controller: SuspendedClusterDependencies,
 ): Promise<number | undefined> {
-  const store = getRecordStore(ports, openRecords, held);
+  const store = getRecordStore(controller, openRecords, suspended);
   if (!store) return undefined;
-  const { key, cluster, waitsFor } = held;
-  const { kube } = ports;
+  const { key, cluster, waitsFor } = suspended;
+  const { kube } = controller;
   const [namespace = "", name = ""] = key.split("/");
   const message = `Cluster ${name} was deleted.`;
   const isGone = (restore: MySQLRestore): boolean =>

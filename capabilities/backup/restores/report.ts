@@ -46,10 +46,10 @@ export async function recordRestoreProgress(
 export async function finishRestore(
   store: RestoreRecordStore,
   restore: MySQLRestore,
-  end: RestoreOutcome,
+  outcome: RestoreOutcome,
 ): Promise<void> {
-  await writeRecordStatus(store, restore, buildFinishedRestoreStatus(restore, end, store.now));
-  await emitRecordEvent(store, restore, end.phase, end.message);
+  await writeRecordStatus(store, restore, buildFinishedRestoreStatus(restore, outcome, store.now));
+  await emitRecordEvent(store, restore, outcome.phase, outcome.message);
   const { namespace, name } = restore.metadata;
   store.open.forget(store.cluster, { namespace, name });
 }

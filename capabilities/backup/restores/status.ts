@@ -34,7 +34,7 @@ const withCondition = (
 });
 
 /**
- * Builds the status of an unfinished restore. With `isHeldUp`, the Failed condition repeats the message
+ * Builds the status of an unfinished restore. With `isBlocked`, the Failed condition repeats the message
  * instead of reporting no errors.
  */
 export function buildInProgressRestoreStatus(

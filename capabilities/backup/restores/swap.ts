@@ -21,7 +21,7 @@ export interface DataSwapInput {
   readonly now: Date;
 }
 
-/** `why` is a complete clause without a full stop. */
+/** `reason` is a complete clause without a full stop. */
 export type DataSwapStep =
   | { readonly action: "wait"; readonly waitsFor: string }
   /** Switch over to the restoring member, so that the data it sets aside contains every commit. */

@@ -37,7 +37,7 @@ export type SourceClusterLookup =
 
 type LookupContext = Pick<ReconcileContext, "kube" | "cluster">;
 
-/** Where `access` is mounted in the pods that read from the source. */
+/** Where `credentials` are mounted in the pods that read from the source. */
 export const SOURCE_CREDENTIALS_PATH = "/etc/porpoise/other";
 
 export const buildSourceCredentialsSecret = (

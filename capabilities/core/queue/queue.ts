@@ -25,7 +25,7 @@ export interface ReconcileResult {
 export interface WorkQueueOptions {
   /** The maximum number of concurrent runs. */
   readonly maxConcurrent: number;
-  /** The maximum number of concurrent runs per namespace. Defaults to `parallel`. */
+  /** The maximum number of concurrent runs per namespace. Defaults to `maxConcurrent`. */
   readonly maxPerNamespace?: number;
   /** The delay after the first failure. It doubles with each further failure. */
   readonly baseBackoffMs: number;

@@ -1,7 +1,7 @@
 /** Tracks the periodic resyncs, so that the probes can tell a stuck controller from an API server outage. */
 import { isApiServerUnavailable, isForbiddenError } from "../../../lib/kube/errors";
 
-/** "away" means that the API server was unavailable, "refused" is a 403, and "failed" is any other error. */
+/** "unavailable" means that the API server was down, "refused" is a 403, and "failed" is any other error. */
 export type ResyncOutcome = "done" | "unavailable" | "refused" | "failed";
 
 export interface ResyncHealth {

@@ -4,7 +4,7 @@
  * each rely on the member that the other removes, leaving one voter of three.
  *
  * The clients therefore reject a second disruption, whichever reconciler requests it. A reconciler can check
- * `taken` first in order to report a wait instead of failing, but safety does not depend on that.
+ * `inProgress` first in order to report a wait instead of failing, but safety does not depend on that.
  */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { AgentClient } from "../../../lib/agentClient/client";
@@ -134,17 +134,17 @@ function classifyClusterPatch({ metadata, spec }: Patch): string | undefined {
 
 function guardedAgents(agents: AgentClient, guard: DisruptionGuard): AgentClient {
   return overrideMethods(agents, {
-    transfer: (address, credentials, wanted) =>
+    transfer: (address, credentials, request) =>
       guard.runDisruption(`the switchover from ${parseInstanceName(address.host)}`, async () => {
-        const response = await agents.transfer(address, credentials, wanted);
+        const response = await agents.transfer(address, credentials, request);
         guard.isSwitchingOver ||= response.accepted;
         return response;
       }),
-    restore: (address, credentials, wanted) =>
-      wanted.step === "discard"
-        ? agents.restore(address, credentials, wanted)
+    restore: (address, credentials, request) =>
+      request.step === "discard"
+        ? agents.restore(address, credentials, request)
         : guard.runDisruption(`the data swap on ${parseInstanceName(address.host)}`, () =>
-            agents.restore(address, credentials, wanted),
+            agents.restore(address, credentials, request),
           ),
     recover: (address, credentials, token) =>
       guard.runDisruption(`the quorum recovery on ${parseInstanceName(address.host)}`, () =>

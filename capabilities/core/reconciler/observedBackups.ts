@@ -1,4 +1,4 @@
-/** The parts of `Observed` that describe backups and the binary log archive. */
+/** The parts of `ObservedClusterState` that describe backups and the binary log archive. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 

@@ -64,7 +64,7 @@ export interface ClusterStatusChange {
   readonly observed: Partial<ObservedClusterState>;
 }
 
-/** The dependencies of `Reconciler.hold`. */
+/** The dependencies of `Reconciler.onSuspended`. */
 export interface SuspendedClusterDependencies {
   readonly kube: KubeClient;
   readonly settings: ControllerSettings;

@@ -6,7 +6,7 @@ export interface ReconcilerDependencies<Name extends string = string> {
   readonly after?: readonly Name[];
   /** The fields that `reconcile` reads. Using `context.members` counts as reading `instances`. */
   readonly reads?: readonly (keyof ObservedClusterState)[];
-  /** The fields that `reconcile` returns. Any reconciler may add to `foreign` without declaring it. */
+  /** The fields that `reconcile` returns. Any reconciler may add to `foreignObjects` undeclared. */
   readonly writes?: readonly (keyof ObservedClusterState)[];
 }
 

@@ -30,7 +30,7 @@ export class OpenRecordIndex<R extends ClusterRecordResource> {
   /** Keyed by the cluster's "namespace/name", then by the record's namespace and name. */
   private readonly byCluster = new Map<string, Map<string, Map<string, IndexEntry>>>();
 
-  /** `isAdmitted` checks whether a cluster is known to allow another namespace. */
+  /** `allowsNamespace` checks whether a cluster is known to allow another namespace. */
   constructor(
     readonly kind: RecordKindDefinition<R>,
     private readonly allowsNamespace: (cluster: string, namespace: string) => boolean = () => false,

@@ -13,35 +13,35 @@ export interface RollingRestartPlan {
 
 /** Returns the actual and desired state of the pods, as input for the plan. */
 export const buildPodPlanStates = (
-  wanted: readonly ObservedInstance[],
+  instances: readonly ObservedInstance[],
 ): Readonly<Record<"observed" | "desired", PlanClusterState>> => ({
-  observed: { members: wanted.map(toActualState) },
-  desired: { members: wanted.map(toDesiredState) },
+  observed: { members: instances.map(toActualState) },
+  desired: { members: instances.map(toDesiredState) },
 });
 
 export function planRollingRestart(
-  wanted: readonly ObservedInstance[],
+  instances: readonly ObservedInstance[],
   primary?: string,
 ): RollingRestartPlan {
-  const step = findPlanStep(computeChangePlan({ ...buildPodPlanStates(wanted), primary }), "restart");
+  const step = findPlanStep(computeChangePlan({ ...buildPodPlanStates(instances), primary }), "restart");
   const { outdatedMembers = [], steps = [] } = step ?? {};
   return {
     outdated: new Map(
       outdatedMembers.flatMap((one) =>
-        selectInstancesByName([one.name], wanted).map((instance) => [
+        selectInstancesByName([one.name], instances).map((instance) => [
           instance,
           describeRestartReason(one, instance),
         ]),
       ),
     ),
-    steps: steps.flatMap(({ action: act, name }) =>
-      selectInstancesByName([name], wanted).map((instance) => ({ do: act, instance })),
+    steps: steps.flatMap(({ action, name }) =>
+      selectInstancesByName([name], instances).map((instance) => ({ do: action, instance })),
     ),
   };
 }
 
 /**
- * A placeholder for the rest of a resizable pod, in which only CPU and memory differ (cluster/podResize.ts).
+ * A placeholder for the rest of a resizable pod, in which only CPU and memory differ (podResize.ts).
  */
 const UNCHANGED_TEMPLATE = "as it was made";
 

@@ -27,7 +27,7 @@ export interface WebhookCertificateState {
 
 export type WebhookCertificateStep =
   | { readonly action: "nothing" }
-  /** `trusted` holds the PEM CAs to keep alongside the new one. */
+  /** `trustedCas` holds the PEM CAs to keep alongside the new one. */
   | { readonly action: "renew"; readonly reason: string; readonly trustedCas: readonly string[] }
   /** Sets this PEM bundle as the caBundle of every webhook. */
   | { readonly action: "trust"; readonly caBundle: string };

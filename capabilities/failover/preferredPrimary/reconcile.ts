@@ -37,19 +37,19 @@ export async function reconcilePreferredPrimary(
     nowMs: now.getTime(),
   });
   if (step.action === "nothing") return {};
-  const { target: to } = step;
+  const { target } = step;
   if (step.action === "wait") return { preferredPrimary: toObservation(step) };
   // A user's switchover holds until the next failover. This check needs an API request, so it comes last.
   const manualSwitchover = await findManualSwitchover(context, leader);
   if (manualSwitchover !== undefined) return {};
-  const target = members.statuses.find(({ name }) => name === to) ?? { name: to };
-  const wait = findSlowDiskFailbackWait(target, context.cluster.status?.slowDisks ?? [], now.getTime());
+  const candidate = members.statuses.find(({ name }) => name === target) ?? { name: target };
+  const wait = findSlowDiskFailbackWait(candidate, context.cluster.status?.slowDisks ?? [], now.getTime());
   if (wait) {
     await requestDiskTest(context, wait.diskTestInstance);
-    return { preferredPrimary: { target: to, waitsFor: wait.waitsFor } };
+    return { preferredPrimary: { target, waitsFor: wait.waitsFor } };
   }
-  const refusal = await requestSwitchover(context, to, `${to} is preferred`);
-  return { preferredPrimary: { target: to, ...(refusal !== undefined && { waitsFor: refusal }) } };
+  const refusal = await requestSwitchover(context, target, `${target} is preferred`);
+  return { preferredPrimary: { target, ...(refusal !== undefined && { waitsFor: refusal }) } };
 }
 
 /** Returns undefined if the primary's disk is not slow. */
@@ -168,14 +168,14 @@ async function findManualSwitchover(
 /** Returns a `waitsFor` phrase if the switchover did not start. */
 async function requestSwitchover(
   context: ReconcileContext,
-  to: string,
+  target: string,
   reason: string,
 ): Promise<string | undefined> {
   const { credentials, instances = [] } = context.observed;
   const from = instances.find(({ name }) => name === context.members.leader?.name);
   const address = from && getAgentAddress(context, from);
   if (!credentials || !address) return "the primary to become reachable";
-  const request = { to, reason, spare: true };
+  const request = { to: target, reason, spare: true };
   const answer = await context.agents.transfer(address, credentials, request).catch(getErrorMessage);
   if (typeof answer === "string") return `the primary to respond (${answer})`;
   return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;

@@ -164,7 +164,7 @@ async function applyLinkObjects(context: ReconcileContext, { source, secrets = [
   return foreign;
 }
 
-/** `place` is undefined for a source in another Kubernetes cluster. */
+/** `peerRef` is undefined for a source in another Kubernetes cluster. */
 async function resolveClusterSource(
   context: ReconcileContext,
   peerRef: NamespacedClusterName | undefined,

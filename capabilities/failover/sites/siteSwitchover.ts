@@ -11,7 +11,7 @@ import { findSiteDivergence } from "./divergence";
 
 export type SiteSwitchoverResult =
   | { readonly kind: "done" }
-  /** The target lags too much, so writes were not paused. `nearer` means that it is catching up. */
+  /** The target lags too much, so writes were not paused. */
   | { readonly kind: "behind"; readonly missingTransactions: number; readonly isCatchingUp: boolean }
   /** The switchover was aborted, and the old writer accepts writes. `reason` is a complete clause. */
   | { readonly kind: "aborted"; readonly reason: string }

@@ -15,19 +15,19 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
         {
           title: "Clusters",
           kind: "stat",
-          queries: { clusters: `count(count ${by} (porpoise_agent_up{$of}))` },
+          queries: { clusters: `count(count ${by} (porpoise_agent_up{$matchers}))` },
         },
         {
           title: "Writable clusters",
           kind: "stat",
-          queries: { clusters: `count(sum ${by} (porpoise_primary{$of}) > 0)` },
+          queries: { clusters: `count(sum ${by} (porpoise_primary{$matchers}) > 0)` },
         },
         {
           title: "Not fault tolerant",
           description: "Clusters that would stop accepting writes if they lost one more voting member.",
           kind: "stat",
           queries: {
-            clusters: `count(max ${by} (porpoise_voters_alive{$of}) <= max ${by} (porpoise_voters_needed{$of})) or vector(0)`,
+            clusters: `count(max ${by} (porpoise_voters_alive{$matchers}) <= max ${by} (porpoise_voters_needed{$matchers})) or vector(0)`,
           },
         },
         {
@@ -35,7 +35,7 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
           kind: "stat",
           unit: "ops",
           queries: {
-            statements: `sum(rate(mysql_global_status_commands_total{$of,command=~"(insert|replace)(_select)?|(update|delete)(_multi)?|load",role="primary"}[5m]))`,
+            statements: `sum(rate(mysql_global_status_commands_total{$matchers,command=~"(insert|replace)(_select)?|(update|delete)(_multi)?|load",role="primary"}[5m]))`,
           },
         },
         {
@@ -43,14 +43,16 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
           kind: "stat",
           unit: "s",
           queries: {
-            age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0))`,
+            age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$matchers} > 0))`,
           },
         },
         {
           title: "Lowest free space",
           kind: "stat",
           unit: "percentunit",
-          queries: { free: `min(porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of})` },
+          queries: {
+            free: `min(porpoise_volume_free_bytes{$matchers} / porpoise_volume_size_bytes{$matchers})`,
+          },
         },
       ],
     },
@@ -61,40 +63,42 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
           title: "Write availability (1h)",
           kind: "timeseries",
           unit: "percentunit",
-          queries: { "{{namespace}}/{{cluster}}": `porpoise:writable:ratio_1h{$of}` },
+          queries: { "{{namespace}}/{{cluster}}": `porpoise:writable:ratio_1h{$matchers}` },
         },
         {
           title: "Queries per second",
           kind: "timeseries",
           unit: "ops",
-          queries: { "{{namespace}}/{{cluster}}": `sum ${by} (rate(mysql_global_status_queries{$of}[5m]))` },
+          queries: {
+            "{{namespace}}/{{cluster}}": `sum ${by} (rate(mysql_global_status_queries{$matchers}[5m]))`,
+          },
         },
         {
           title: "Connections in use",
           kind: "timeseries",
           unit: "percentunit",
           queries: {
-            "{{namespace}}/{{cluster}}": `max ${by} (mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of})`,
+            "{{namespace}}/{{cluster}}": `max ${by} (mysql_global_status_threads_connected{$matchers} / mysql_global_variables_max_connections{$matchers})`,
           },
         },
         {
           title: "Replication lag",
           kind: "timeseries",
           unit: "s",
-          queries: { "{{namespace}}/{{cluster}}": `max ${by} (porpoise_replication_lag_seconds{$of})` },
+          queries: { "{{namespace}}/{{cluster}}": `max ${by} (porpoise_replication_lag_seconds{$matchers})` },
         },
         {
           title: "Primary changes per day",
           kind: "timeseries",
           queries: {
-            "{{namespace}}/{{cluster}}": `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1d]))`,
+            "{{namespace}}/{{cluster}}": `sum ${by} (increase(porpoise_elections_total{$matchers,result="won"}[1d]))`,
           },
         },
         {
           title: "Data volume size",
           kind: "timeseries",
           unit: "bytes",
-          queries: { "{{namespace}}/{{cluster}}": `sum ${by} (porpoise_volume_size_bytes{$of})` },
+          queries: { "{{namespace}}/{{cluster}}": `sum ${by} (porpoise_volume_size_bytes{$matchers})` },
         },
       ],
     },

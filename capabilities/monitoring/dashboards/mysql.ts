@@ -5,10 +5,10 @@ import type { DashboardDefinition, DashboardPanel } from "./panel";
 const STATUS = "mysql_global_status_";
 const VARIABLES = "mysql_global_variables_";
 
-const statusRate = (name: string): string => `rate(${STATUS}${name}{$of}[5m])`;
+const statusRate = (name: string): string => `rate(${STATUS}${name}{$matchers}[5m])`;
 /** Sums by instance, so that a line continues when a failover changes the `role` label. */
 const rateByInstance = (name: string): string => `sum by (instance) (${statusRate(name)})`;
-const gaugeByInstance = (metric: string): string => `max by (instance) (${metric}{$of})`;
+const gaugeByInstance = (metric: string): string => `max by (instance) (${metric}{$matchers})`;
 const lineChart = (
   title: string,
   queries: DashboardPanel["queries"],
@@ -48,7 +48,7 @@ export const MYSQL_DASHBOARD: DashboardDefinition = {
           kind: "stat",
           unit: "none",
           showsSeriesName: true,
-          queries: { "{{version}}": `count by (version) (mysql_version_info{$of})` },
+          queries: { "{{version}}": `count by (version) (mysql_version_info{$matchers})` },
         },
         {
           title: "Buffer pool size",
@@ -83,7 +83,7 @@ export const MYSQL_DASHBOARD: DashboardDefinition = {
         ),
         lineChart("Slow queries", { "{{instance}}": rateByInstance("slow_queries") }, "ops"),
         lineChart("Sessions by state", {
-          "{{command}} {{state}}": `topk(10, sum by (command, state) (mysql_info_schema_processlist_threads{$of}))`,
+          "{{command}} {{state}}": `topk(10, sum by (command, state) (mysql_info_schema_processlist_threads{$matchers}))`,
         }),
         lineChart(
           "Select types",
@@ -121,7 +121,9 @@ export const MYSQL_DASHBOARD: DashboardDefinition = {
     {
       title: "InnoDB",
       panels: [
-        lineChart("Buffer pool pages", { "{{state}}": `sum by (state) (${STATUS}buffer_pool_pages{$of})` }),
+        lineChart("Buffer pool pages", {
+          "{{state}}": `sum by (state) (${STATUS}buffer_pool_pages{$matchers})`,
+        }),
         lineChart(
           "Buffer pool hit ratio",
           {

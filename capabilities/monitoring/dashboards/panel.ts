@@ -19,7 +19,7 @@ export interface DashboardPanel {
   readonly unit?: GrafanaUnit;
   /** Makes a stat panel show the series name instead of its value. */
   readonly showsSeriesName?: true;
-  /** Queries by legend. `$of` is a placeholder for the dashboard's label matchers. */
+  /** Queries by legend. `$matchers` is a placeholder for the dashboard's label matchers. */
   readonly queries: Readonly<Record<string, string>>;
 }
 
@@ -41,7 +41,7 @@ export interface DashboardDefinition {
   readonly uid: string;
   readonly title: string;
   readonly variables: readonly DashboardVariable[];
-  /** The label matchers that replace `$of` in each query. */
+  /** The label matchers that replace `$matchers` in each query. */
   readonly labelMatchers: string;
   readonly rows: readonly DashboardRow[];
 }
@@ -49,6 +49,8 @@ export interface DashboardDefinition {
 export const listDashboardPanels = ({ rows }: Pick<DashboardDefinition, "rows">): readonly DashboardPanel[] =>
   rows.flatMap(({ panels }) => panels);
 
-/** Replaces `$of` with the label matchers. Grafana substitutes its own variables later. */
+/** Replaces `$matchers` with the label matchers. Grafana substitutes its own variables later. */
 export const expandPanelQuery = (text: string, matchers: string): string =>
-  matchers === "" ? text.replaceAll("{$of}", "").replaceAll("$of,", "") : text.replaceAll("$of", matchers);
+  matchers === ""
+    ? text.replaceAll("{$matchers}", "").replaceAll("$matchers,", "")
+    : text.replaceAll("$matchers", matchers);

@@ -8,7 +8,7 @@ export interface AlertDefinition {
   /** The name in Alertmanager. It must never change. */
   readonly name: string;
   readonly severity: "critical" | "warning";
-  /** `$of` is a placeholder for the label matchers that select clusters, as in `porpoise_primary{$of}`. */
+  /** `$matchers` is a placeholder for the label matchers that select clusters, as in `porpoise_primary{$matchers}`. */
   readonly expr: string;
   /** How long the expression must be true before the alert fires. */
   readonly for: string;
@@ -33,11 +33,13 @@ export interface PrometheusRuleScope {
   readonly cluster?: string;
 }
 
-/** Replaces `$of` with the scope's label matchers. */
+/** Replaces `$matchers` with the scope's label matchers. */
 export function applyRuleScope(expr: string, { namespace, cluster }: PrometheusRuleScope = {}): string {
   const labels = Object.entries({ namespace, cluster }).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}="${value}"`],
   );
   const text = labels.join(",");
-  return text === "" ? expr.replaceAll("{$of}", "").replaceAll("$of,", "") : expr.replaceAll("$of", text);
+  return text === ""
+    ? expr.replaceAll("{$matchers}", "").replaceAll("$matchers,", "")
+    : expr.replaceAll("$matchers", text);
 }

@@ -11,12 +11,12 @@ import {
 import { DEGRADATION_ALERTS } from "./degradation";
 
 const BY_SCHEDULE = "by (namespace, cluster, schedule)";
-const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$of}");
+const HAS_PRIMARY = buildHasPrimaryExpr("porpoise_primary{$matchers}");
 /** A delayed read replica receives the exporter's password late, so a read replica's own agent is believed. */
-const MYSQL_UNREACHABLE = `(mysql_up{$of} == 0 unless (mysql_up{$of,role="learner"} and on (namespace, cluster, instance) porpoise_ready{$of} == 1))`;
-const LAST_BACKUP = `max ${BY_CLUSTER} (porpoise_last_good_backup_timestamp_seconds{$of})`;
-const BACKUP_EXPECTED_SINCE = `max ${BY_CLUSTER} (porpoise_backup_expected_since_timestamp_seconds{$of})`;
-const RESTORE_TEST_FAILED = `max ${BY_SCHEDULE} (porpoise_restore_test_failed{$of}) == 1`;
+const MYSQL_UNREACHABLE = `(mysql_up{$matchers} == 0 unless (mysql_up{$matchers,role="learner"} and on (namespace, cluster, instance) porpoise_ready{$matchers} == 1))`;
+const LAST_BACKUP = `max ${BY_CLUSTER} (porpoise_last_good_backup_timestamp_seconds{$matchers})`;
+const BACKUP_EXPECTED_SINCE = `max ${BY_CLUSTER} (porpoise_backup_expected_since_timestamp_seconds{$matchers})`;
+const RESTORE_TEST_FAILED = `max ${BY_SCHEDULE} (porpoise_restore_test_failed{$matchers}) == 1`;
 
 /** Causes go into the text, because a label that changes during an incident would restart the alert. */
 const REPORTED_CAUSES = `{{ range printf "max by (condition, reason) (porpoise_cluster_trouble{namespace='%s',cluster='%s',condition=~'Available|Stalled|StorageHealthy'})" $labels.namespace $labels.cluster | query | sortByLabel "condition" }} {{ .Labels.condition }}: {{ .Labels.reason }}.{{ end }}`;
@@ -28,13 +28,13 @@ const REPORTED_CAUSES = `{{ range printf "max by (condition, reason) (porpoise_c
  */
 const WRITABLE: RecordingRule = {
   record: "porpoise:writable",
-  expr: whileActive(buildHasPrimaryExpr("max_over_time(porpoise_primary{$of}[1m])")),
+  expr: whileActive(buildHasPrimaryExpr("max_over_time(porpoise_primary{$matchers}[1m])")),
 };
 
 /** Write availability over a window: the lower of what Prometheus observed and what the agents measured. */
 function buildAvailabilityRule(window: string): RecordingRule {
-  const counted = `1 - sum ${BY_CLUSTER} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${parseWindowSeconds(window)}`;
-  const observed = `avg_over_time(porpoise:writable{$of}[${window}])`;
+  const counted = `1 - sum ${BY_CLUSTER} (increase(porpoise_outage_seconds_total{$matchers}[${window}])) / ${parseWindowSeconds(window)}`;
+  const observed = `avg_over_time(porpoise:writable{$matchers}[${window}])`;
   return {
     record: `porpoise:writable:ratio_${window}`,
     expr: `(${observed} < (${counted})) or (${counted}) or ${observed}`,
@@ -59,8 +59,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseNoMetrics",
     severity: "warning",
-    expr: whileActive(`${MONITORED_CLUSTERS} unless ${ON_CLUSTER} porpoise_agent_up{$of}`),
-    singleClusterExpr: whileActive(`absent(porpoise_agent_up{$of})`),
+    expr: whileActive(`${MONITORED_CLUSTERS} unless ${ON_CLUSTER} porpoise_agent_up{$matchers}`),
+    singleClusterExpr: whileActive(`absent(porpoise_agent_up{$matchers})`),
     for: "10m",
     summary: `Metrics for MySQL cluster ${CLUSTER} are missing, so alerts that depend on them cannot fire.`,
     remedy:
@@ -83,7 +83,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     severity: "critical",
     // If the replicas receive nothing at all, the primary steps down after ten seconds and
     // PorpoiseNobodyWrites fires instead.
-    expr: `max ${BY_CLUSTER} (porpoise_commits_waiting{$of}) > 0 and sum ${BY_CLUSTER} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
+    expr: `max ${BY_CLUSTER} (porpoise_commits_waiting{$matchers}) > 0 and sum ${BY_CLUSTER} (rate(porpoise_acknowledgement_waits_total{$matchers}[2m])) == 0`,
     for: "1m",
     summary: `All commits in MySQL cluster ${CLUSTER} are blocked by a transaction that the replicas have not yet received.${REPORTED_CAUSES}`,
     remedy:
@@ -94,7 +94,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseNoSpareVoter",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_CLUSTER} (porpoise_voters_alive{$of}) <= max ${BY_CLUSTER} (porpoise_voters_needed{$of}) and max ${BY_CLUSTER} (porpoise_voters_alive{$of}) < max ${BY_CLUSTER} (porpoise_voters{$of})`,
+      `max ${BY_CLUSTER} (porpoise_voters_alive{$matchers}) <= max ${BY_CLUSTER} (porpoise_voters_needed{$matchers}) and max ${BY_CLUSTER} (porpoise_voters_alive{$matchers}) < max ${BY_CLUSTER} (porpoise_voters{$matchers})`,
     ),
     for: "5m",
     summary: `MySQL cluster ${CLUSTER} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
@@ -106,7 +106,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseMemberDown",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_MEMBER} (${MYSQL_UNREACHABLE} or porpoise_agent_up{$of} == 0 or (porpoise_mysqld_up{$of} == 0 unless on (namespace, cluster, instance) porpoise_role{$of,role="witness"}))`,
+      `max ${BY_MEMBER} (${MYSQL_UNREACHABLE} or porpoise_agent_up{$matchers} == 0 or (porpoise_mysqld_up{$matchers} == 0 unless on (namespace, cluster, instance) porpoise_role{$matchers,role="witness"}))`,
     ),
     for: "5m",
     summary: `Member ${MEMBER} is not responding.`,
@@ -118,7 +118,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     severity: "warning",
     // mysqld usually restarts between two scrapes, so that only the controller's record shows the crash.
     expr: whileActive(
-      `max ${BY_MEMBER} (changes(porpoise_mysqld_last_exit_timestamp_seconds{$of}[30m]) > 3 or resets(porpoise_agent_up{$of}[30m]) > 3 or resets(porpoise_mysqld_up{$of}[30m]) > 3)`,
+      `max ${BY_MEMBER} (changes(porpoise_mysqld_last_exit_timestamp_seconds{$matchers}[30m]) > 3 or resets(porpoise_agent_up{$matchers}[30m]) > 3 or resets(porpoise_mysqld_up{$matchers}[30m]) > 3)`,
     ),
     for: "0m",
     summary: `Member ${MEMBER} has gone down {{ $value }} times in 30 minutes.`,
@@ -128,7 +128,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseClusterStalled",
     severity: "warning",
-    expr: `max by (namespace, cluster, reason) (porpoise_cluster_trouble{$of,condition="Stalled"})`,
+    expr: `max by (namespace, cluster, reason) (porpoise_cluster_trouble{$matchers,condition="Stalled"})`,
     for: "5m",
     summary: `MySQL cluster ${CLUSTER} needs manual intervention: {{ $labels.reason }}.`,
     remedy: "The cluster's Stalled condition gives the cause and the remedy.",
@@ -137,7 +137,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseReplicaBehind",
     severity: "warning",
-    expr: `porpoise_replication_lag_seconds{$of} > 30 and on (namespace, cluster, instance) porpoise_role{$of,role="replica"}`,
+    expr: `porpoise_replication_lag_seconds{$matchers} > 30 and on (namespace, cluster, instance) porpoise_role{$matchers,role="replica"}`,
     for: "5m",
     summary: `Replica ${MEMBER} has a replication lag of {{ $value | humanizeDuration }}.`,
     remedy:
@@ -147,7 +147,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseReplicationStopped",
     severity: "warning",
-    expr: `min ${BY_MEMBER} (avg_over_time(mysql_slave_status_replica_sql_running{$of,role=~"replica|learner"}[3m])) < 0.5`,
+    expr: `min ${BY_MEMBER} (avg_over_time(mysql_slave_status_replica_sql_running{$matchers,role=~"replica|learner"}[3m])) < 0.5`,
     // The average bridges retries and missed scrapes. This delay exceeds its window, so one sample cannot fire.
     for: "4m",
     summary: `The replication SQL thread has stopped on replica ${MEMBER}.`,
@@ -157,7 +157,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseReplicaClusterStalled",
     severity: "warning",
-    expr: whileActive(`max ${BY_CLUSTER} (porpoise_site_stalled{$of}) == 1`),
+    expr: whileActive(`max ${BY_CLUSTER} (porpoise_site_stalled{$matchers}) == 1`),
     for: "5m",
     summary: `Replica cluster ${CLUSTER} is not replicating from its source.`,
     remedy: "Check status.replicaOf.message of the MySQLCluster for the cause.",
@@ -167,7 +167,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseReplicaClusterBehind",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_CLUSTER} (porpoise_site_lag_seconds{$of}) - max ${BY_CLUSTER} (porpoise_site_delay_seconds{$of}) > 300`,
+      `max ${BY_CLUSTER} (porpoise_site_lag_seconds{$matchers}) - max ${BY_CLUSTER} (porpoise_site_delay_seconds{$matchers}) > 300`,
     ),
     for: "5m",
     summary: `Replica cluster ${CLUSTER} lags {{ $value | humanizeDuration }} more than its configured delay.`,
@@ -177,7 +177,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseTransactionsDiscarded",
     severity: "warning",
-    expr: `max ${BY_CLUSTER} (porpoise_site_discarded{$of}) == 1 and min ${BY_CLUSTER} (min_over_time(porpoise_site_discarded{$of}[1d])) == 0`,
+    expr: `max ${BY_CLUSTER} (porpoise_site_discarded{$matchers}) == 1 and min ${BY_CLUSTER} (min_over_time(porpoise_site_discarded{$matchers}[1d])) == 0`,
     for: "0m",
     summary: `MySQL cluster ${CLUSTER} discarded transactions when it rejoined after a forced promotion.`,
     remedy: "Review the file named in status.replicaOf.givenUp, and reapply the changes that you need.",
@@ -186,7 +186,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseDiverged",
     severity: "warning",
-    expr: `max ${BY_MEMBER} (porpoise_diverged{$of}) == 1`,
+    expr: `max ${BY_MEMBER} (porpoise_diverged{$matchers}) == 1`,
     for: "1m",
     summary: `Replica ${MEMBER} has errant transactions that did not come from a primary.`,
     remedy:
@@ -196,7 +196,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseExternalAcknowledger",
     severity: "critical",
-    expr: `max by (namespace, cluster, account, address) (porpoise_external_acknowledger{$of}) == 1`,
+    expr: `max by (namespace, cluster, account, address) (porpoise_external_acknowledger{$matchers}) == 1`,
     for: "0m",
     summary: `Account {{ $labels.account }} connected to ${CLUSTER} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.`,
     remedy: "Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.",
@@ -205,7 +205,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseAgentLacksSafetyFix",
     severity: "warning",
-    expr: `porpoise_cluster_trouble{$of,condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1`,
+    expr: `porpoise_cluster_trouble{$matchers,condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1`,
     for: "15m",
     summary: `Agents of ${CLUSTER} lack a data-safety fix of the installed Porpoise release.`,
     remedy: "Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.",
@@ -214,7 +214,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseAccountFailed",
     severity: "warning",
-    expr: `max by (namespace, cluster, kind) (porpoise_accounts_failed{$of}) > 0`,
+    expr: `max by (namespace, cluster, kind) (porpoise_accounts_failed{$matchers}) > 0`,
     for: "10m",
     summary: `MySQL cluster ${CLUSTER} has {{ $labels.kind }} objects in phase Failed (count: {{ $value }}).`,
     remedy: "Run kubectl get mysqlusers,mysqldatabases, and read the conditions of the failed objects.",
@@ -223,7 +223,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseBackupFailed",
     severity: "warning",
-    expr: whileActive(`max ${BY_CLUSTER} (porpoise_backup_failed{$of}) == 1`),
+    expr: whileActive(`max ${BY_CLUSTER} (porpoise_backup_failed{$matchers}) == 1`),
     for: "5m",
     summary: `The most recent backup of MySQL cluster ${CLUSTER} to one of its stores failed.`,
     remedy: "Check the status of the failed MySQLBackup for the cause.",
@@ -260,7 +260,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseRestoreTestOverdue",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_SCHEDULE} (porpoise_restore_test_last_success_timestamp_seconds{$of} < porpoise_restore_test_expected_since_timestamp_seconds{$of}) unless ${RESTORE_TEST_FAILED}`,
+      `max ${BY_SCHEDULE} (porpoise_restore_test_last_success_timestamp_seconds{$matchers} < porpoise_restore_test_expected_since_timestamp_seconds{$matchers}) unless ${RESTORE_TEST_FAILED}`,
     ),
     for: "10m",
     summary: `Two restore tests of MySQL cluster ${CLUSTER} were due, and neither has finished (schedule {{ $labels.schedule }}).`,
@@ -272,7 +272,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseArchiveBehind",
     severity: "warning",
     expr: whileActive(
-      `max ${BY_CLUSTER} (porpoise_archive_lag_seconds{$of} > porpoise_archive_lag_limit_seconds{$of})`,
+      `max ${BY_CLUSTER} (porpoise_archive_lag_seconds{$matchers} > porpoise_archive_lag_limit_seconds{$matchers})`,
     ),
     for: "5m",
     summary: `Binary log archiving for MySQL cluster ${CLUSTER} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
@@ -283,7 +283,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseArchiveGap",
     severity: "warning",
-    expr: `porpoise_cluster_trouble{$of,condition="Recoverable",reason="ArchiveGap"} == 1`,
+    expr: `porpoise_cluster_trouble{$matchers,condition="Recoverable",reason="ArchiveGap"} == 1`,
     for: "5m",
     summary: `The binary log archive of MySQL cluster ${CLUSTER} has a gap, so some points in time cannot be restored.`,
     remedy: "Take a backup now. Point-in-time recovery is available again from that backup onwards.",
@@ -292,7 +292,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseVolumeFullSoon",
     severity: "warning",
-    expr: `predict_linear(porpoise_volume_free_bytes{$of}[6h], 86400) < 0 and porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.4`,
+    expr: `predict_linear(porpoise_volume_free_bytes{$matchers}[6h], 86400) < 0 and porpoise_volume_free_bytes{$matchers} / porpoise_volume_size_bytes{$matchers} < 0.4`,
     for: "30m",
     summary: `The data volume of member ${MEMBER} is predicted to fill up within a day.`,
     remedy: "Increase spec.storage.size, or enable spec.storage.autoGrow.",
@@ -302,7 +302,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseVolumeNearlyFull",
     severity: "critical",
     // A full disk keeps restarting the agent. Its last report counts meanwhile, or the delay would never elapse.
-    expr: `porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.1 or last_over_time(porpoise_volume_free_bytes{$of}[1h]) / last_over_time(porpoise_volume_size_bytes{$of}[1h]) < 0.1 and porpoise_agent_up{$of} == 0`,
+    expr: `porpoise_volume_free_bytes{$matchers} / porpoise_volume_size_bytes{$matchers} < 0.1 or last_over_time(porpoise_volume_free_bytes{$matchers}[1h]) / last_over_time(porpoise_volume_size_bytes{$matchers}[1h]) < 0.1 and porpoise_agent_up{$matchers} == 0`,
     for: "5m",
     summary: `The data volume of member ${MEMBER} has only {{ $value | humanizePercentage }} free space.`,
     remedy: "Increase spec.storage.size now. MySQL stops when the volume is full.",
@@ -311,7 +311,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseCertificateEnds",
     severity: "warning",
-    expr: `min ${BY_MEMBER} (porpoise_certificate_expiration_timestamp_seconds{$of} or mysql_global_status_ssl_server_not_after{$of}) - time() < 7 * 86400`,
+    expr: `min ${BY_MEMBER} (porpoise_certificate_expiration_timestamp_seconds{$matchers} or mysql_global_status_ssl_server_not_after{$matchers}) - time() < 7 * 86400`,
     for: "1h",
     summary: `The TLS certificate of member ${MEMBER} expires in {{ $value | humanizeDuration }}.`,
     remedy:
@@ -321,7 +321,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseConnectionsNearlyUsedUp",
     severity: "warning",
-    expr: `max ${BY_MEMBER} (mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of} > 0.8 or porpoise_connections_used_up{$of} == 1)`,
+    expr: `max ${BY_MEMBER} (mysql_global_status_threads_connected{$matchers} / mysql_global_variables_max_connections{$matchers} > 0.8 or porpoise_connections_used_up{$matchers} == 1)`,
     for: "5m",
     summary: `Member ${MEMBER} is at or near its connection limit.`,
     remedy:
@@ -331,7 +331,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseLocksHoldUp",
     severity: "warning",
-    expr: `max ${BY_MEMBER} (max_over_time(porpoise_oldest_lock_wait_seconds{$of}[1m])) > 10`,
+    expr: `max ${BY_MEMBER} (max_over_time(porpoise_oldest_lock_wait_seconds{$matchers}[1m])) > 10`,
     for: "2m",
     summary: `Statements on member ${MEMBER} have been waiting for locks for up to {{ $value | humanizeDuration }}.`,
     remedy: "Run kubectl porpoise sessions to find the blocking session.",
@@ -342,7 +342,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseManyFailovers",
     severity: "warning",
     // A single instance wins an election after every restart, although its cluster cannot fail over.
-    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4 unless count ${BY_CLUSTER} (porpoise_agent_up{$of}) == 1`,
+    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$matchers,result="won"}[1h])) > 4 unless count ${BY_CLUSTER} (porpoise_agent_up{$matchers}) == 1`,
     for: "0m",
     summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:
@@ -353,7 +353,7 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     name: "PorpoiseWritesMissTheirGoal",
     severity: "warning",
     expr: whileActive(
-      `porpoise:writable:ratio_1h{$of} < ${MIN_AVAILABILITY} and porpoise:writable:ratio_5m{$of} < ${MIN_AVAILABILITY}`,
+      `porpoise:writable:ratio_1h{$matchers} < ${MIN_AVAILABILITY} and porpoise:writable:ratio_5m{$matchers} < ${MIN_AVAILABILITY}`,
     ),
     for: "2m",
     summary: `MySQL cluster ${CLUSTER} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,

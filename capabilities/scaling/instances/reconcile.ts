@@ -159,10 +159,7 @@ function buildStatefulSets(
   return { built, pending };
 }
 
-/**
- * Finds the members to add (`fresh`) and remove (`left`), using the plan that admission prints
- * (api/plan/plan.ts).
- */
+/** Finds the members to add and remove, using the plan that admission prints (api/plan/plan.ts). */
 function diffMembers(
   present: readonly DeclaredMember[],
   wanted: readonly DeclaredMember[],
@@ -174,7 +171,7 @@ function diffMembers(
 }
 
 /**
- * Returns an apply error instead of throwing it, so that the instances can be observed first. `foreign`
+ * Returns an apply error instead of throwing it, so that the instances can be observed first. The result
  * includes the name conflicts found by earlier reconcilers.
  */
 async function applyAll(

@@ -9,10 +9,10 @@ export class ReadPoolCache {
   readonly kind = { kind: MYSQLREADPOOL_KIND, trim: (object: KubeObject): KubeObject => object };
   private readonly pools = new Map<string, ReadPoolObject>();
 
-  /** `wake` is called with the cluster's key when a pool's size changes. */
+  /** `enqueue` is called with the cluster's key when a pool's size changes. */
   constructor(private readonly enqueue: (cluster: string) => void = () => undefined) {}
 
-  /** Stores an object from a watch or a list. A status-only change does not wake the cluster. */
+  /** Stores an object from a watch or a list. A status-only change does not enqueue the cluster. */
   update(object: KubeObject): void {
     const pool = object as ReadPoolObject;
     const key = getPoolKey(pool);

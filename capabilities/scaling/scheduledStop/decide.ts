@@ -13,7 +13,7 @@ export type OperatingHoursState = "running" | "resting" | "manual";
 
 export type OperatingHoursAction =
   | { readonly do: "nothing" }
-  /** Only records the state. `why` is the event message if the stop was skipped. */
+  /** Only records the state. `skipReason` is the event message if the stop was skipped. */
   | {
       readonly do: "recordState";
       readonly state: OperatingHoursState | undefined;

@@ -32,7 +32,7 @@ export interface VolumeSizePlan {
   readonly desiredBytes: number;
   /** The volume is full or nearly full, so it takes priority. */
   readonly isUrgent: boolean;
-  /** The claim should request `wantedBytes` now. */
+  /** The claim should request `desiredBytes` now. */
   readonly isDue: boolean;
   /** What the volume is waiting for. Absent if it has its desired size. */
   readonly waitsFor?: string;
@@ -40,7 +40,7 @@ export interface VolumeSizePlan {
   readonly isStuck?: true;
   /** The volume will be replaced by one of this StorageClass. */
   readonly targetStorageClass?: string;
-  /** The spec requests another class. Unlike `movesTo`, this is known before the move is recorded. */
+  /** The spec requests another class. Unlike `targetStorageClass`, this is known before the move is recorded. */
   readonly changesClass?: boolean;
   /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;

@@ -17,7 +17,7 @@ export interface ObservedVolume {
   /** The volume's name in `spec.storage.extra`. Absent for the data volume. */
   readonly extraVolumeName?: string;
   readonly storageClass?: string;
-  /** `askedBytes` is the claim's request, and `hasBytes` is its capacity. */
+  /** `requestedBytes` is the claim's request, and `capacityBytes` is its capacity. */
   readonly requestedBytes: number;
   readonly capacityBytes: number;
   /** The driver's message if it has permanently rejected the expansion. */

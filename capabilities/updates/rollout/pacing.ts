@@ -34,7 +34,7 @@ export const NO_ROLLOUT_PACING: RolloutPacing = {
   now: 0,
 };
 
-/** Why the next step is delayed. `byPerson` means that only user action ends the delay. */
+/** Why the next step is delayed. `needsApproval` means that only user action ends the delay. */
 export interface RolloutDelay {
   readonly waitsFor: string;
   readonly needsApproval?: true;

@@ -33,7 +33,7 @@ export interface ClusterIdentitySources {
   readonly instancesWithVolumes?: readonly string[];
 }
 
-/** "known": recorded on the MySQLCluster. "kept": adopted from retained volumes. "new": not assigned yet. */
+/** "known": recorded on the MySQLCluster. "retained": adopted from old volumes. "new": not assigned yet. */
 export type ClusterIdentityOrigin = "known" | "retained" | "new";
 
 /** False for a newly created object without the annotation, because the status in a manifest is ignored. */
@@ -76,11 +76,13 @@ function readRecordedIdentity(
     annotations[ANNOTATION.initialised],
     clusterId === stored ? secretAnnotations[ANNOTATION.initialised] : "",
   ];
-  const former = annotations[ANNOTATION.formerClusterIds] ?? secretAnnotations[ANNOTATION.formerClusterIds];
+  const formerClusterIds =
+    annotations[ANNOTATION.formerClusterIds] ?? secretAnnotations[ANNOTATION.formerClusterIds];
   return {
     clusterId,
     initialised: initialisedValues.includes("true") || (status?.term ?? 0) >= 1,
-    formerClusterIds: former === undefined ? (status?.formerClusterIds ?? []) : parseClusterIds(former),
+    formerClusterIds:
+      formerClusterIds === undefined ? (status?.formerClusterIds ?? []) : parseClusterIds(formerClusterIds),
   };
 }
 
@@ -120,7 +122,7 @@ export function findRecoveredIdentity(
   members: readonly MemberStatus[],
 ): ClusterIdentity | undefined {
   const leader = listWritablePrimaries(members).find(
-    ({ clusterId, formerClusterIds: former = [] }) => clusterId !== currentId && former.includes(currentId),
+    ({ clusterId, formerClusterIds = [] }) => clusterId !== currentId && formerClusterIds.includes(currentId),
   );
   if (leader?.clusterId === undefined) return undefined;
   const all = [...formerClusterIds, currentId, ...(leader.formerClusterIds ?? [])];

@@ -19,7 +19,7 @@ import { CONTAINER_SECURITY_CONTEXT } from "./security";
 import { mountReadOnly, type PodVolumes } from "./volumes";
 
 export interface BundleInvocation {
-  /** The file to run, such as `supervisor.js`. `words` are its arguments. */
+  /** The file to run, such as `supervisor.js`. */
   readonly bundle: string;
   readonly nodeOptions?: readonly string[];
   readonly args?: readonly string[];
@@ -46,8 +46,8 @@ interface BundleDelivery {
   readonly bundleVolumes: readonly PodVolumes[];
 }
 
-export function planBundleDelivery(program: BundleInvocation, host: BundleHost): BundleDelivery {
-  const { bundle, nodeOptions = [], args = [], isUpdatedInPlace } = program;
+export function planBundleDelivery(invocation: BundleInvocation, host: BundleHost): BundleDelivery {
+  const { bundle, nodeOptions = [], args = [], isUpdatedInPlace } = invocation;
   const { packages, imageComponent, images } = host;
   const usesPorpoiseImage = imageComponent === "porpoise";
   // The stock Node.js image needs no copy of Node.js.
@@ -62,7 +62,7 @@ export function planBundleDelivery(program: BundleInvocation, host: BundleHost):
     mounts: [{ name: "bin", mountPath: directory, ...(!isUpdatedInPlace && { readOnly: true }) }],
   };
   if (!packages)
-    return { command, initContainers: [buildImageInstaller(program, host)], bundleVolumes: [folder] };
+    return { command, initContainers: [buildImageInstaller(invocation, host)], bundleVolumes: [folder] };
   const own = packages.filter(({ name }) => name === PACKAGE_BY_BUNDLE[bundle]);
   const packed = mountReadOnly(buildBundleVolume(own), BUNDLE_CHUNKS_FOLDER);
   const unpack = buildUnpackCommand(UNPACKED_BUNDLES_FOLDER, own, { withNode: !usesPorpoiseImage });

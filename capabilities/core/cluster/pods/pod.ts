@@ -186,13 +186,13 @@ function buildContainersAndVolumes(
         ? resolveThirdPartyRuntime(one)
         : resolveBundleRuntime(one, definition.cluster, settings),
   }));
-  const installers = all.flatMap(({ running }) => running.initContainers);
+  const initContainers = all.flatMap(({ running }) => running.initContainers);
   const volumes = [
     ...all.flatMap(({ running }) => running.bundleVolumes),
     ...all.flatMap((one) => one.recipe.volumes),
   ];
   return {
-    ...(installers.length > 0 && { initContainers: installers }),
+    ...(initContainers.length > 0 && { initContainers }),
     containers: all.map((one) => buildContainer(one.recipe, one.running)),
     volumes: volumes.flatMap((one) => one.volumes),
   };

@@ -32,7 +32,7 @@ export interface PodResizeRecord {
   readonly done?: true;
 }
 
-/** A resize from `has` to `to` that is due or in progress. */
+/** A resize that is due or in progress. */
 export interface PendingPodResize {
   readonly actual: ContainerResources;
   readonly desired: V1ResourceRequirements;

@@ -48,7 +48,7 @@ export async function checkReplacement(
   return checkStatefulSet(context, instance, { set, replacedClaims });
 }
 
-/** Returns what an instance with a `pendingSet` waits for. Without a hold, the template has just been applied. */
+/** Returns what a `pendingUpdate` waits for. Without a hold, the template has just been applied. */
 export const getTemplateHold = ({ observed }: ReconcileContext, { name }: ObservedInstance): PreflightHold =>
   observed.templateHolds?.get(name) ?? { waitsFor: `Kubernetes to observe the new pod template of ${name}` };
 
