@@ -3,7 +3,7 @@
  * FLOAT with six digits, and loses the sign of zero, the types inside JSON documents, and the difference
  * between characters that map to the same Unicode code point.
  */
-import { quoteIdentifier } from "../../api/mysql/scopes";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { buildJsonLiteralExpression } from "./jsonLiteral";
 import { buildQuoteExpression } from "./quoted";
 

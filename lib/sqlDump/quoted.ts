@@ -6,9 +6,3 @@
  */
 export const buildQuoteExpression = (bytes: string): string =>
   `REPLACE(REPLACE(QUOTE(${bytes}),0x0A,0x5C6E),0x0D,0x5C72)`;
-
-const ESCAPES: Readonly<Record<string, string>> = { "\0": "0", "\n": "n", "\r": "r", "\x1a": "Z" };
-
-/** The session must not have the SQL mode NO_BACKSLASH_ESCAPES. */
-export const quoteSqlString = (text: string): string =>
-  `'${text.replace(/[\0\n\r\x1a'\\]/g, (character) => `\\${ESCAPES[character] ?? character}`)}'`;

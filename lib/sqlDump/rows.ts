@@ -2,7 +2,7 @@
  * Turns table rows into INSERT statements. The server formats the rows (literals.ts), and this module only
  * groups them.
  */
-import { quoteIdentifier } from "../../api/mysql/scopes";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
 

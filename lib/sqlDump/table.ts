@@ -1,8 +1,7 @@
 /** Reads a table definition from which another server can create an identical table. */
-import { quoteIdentifier } from "../../api/mysql/scopes";
+import { quoteDumpString, quoteIdentifier } from "../../api/mysql/quote";
 import type { DumpedColumn } from "./literals";
 import { stripServerSpecificClauses } from "./portable";
-import { quoteSqlString } from "./quoted";
 
 export interface DumpedTable {
   /** The CREATE TABLE statement. */
@@ -19,7 +18,7 @@ const SESSION =
 
 const buildColumnsQuery = (db: string, name: string): string =>
   `SELECT column_name name, data_type type, column_type full, character_set_name charset FROM information_schema.columns
-   WHERE table_schema = ${quoteSqlString(db)} AND table_name = ${quoteSqlString(name)} AND generation_expression = '' ORDER BY ordinal_position`;
+   WHERE table_schema = ${quoteDumpString(db)} AND table_name = ${quoteDumpString(name)} AND generation_expression = '' ORDER BY ordinal_position`;
 
 /** Needs a dedicated session. @throws Error if the server does not report the table accurately */
 export async function readTableDefinition(
@@ -50,7 +49,7 @@ export async function readTableDefinition(
       table,
       temporaryTable: `${database}.porpoise_members`,
     });
-    const list = members.map((member) => quoteSqlString(member)).join(",");
+    const list = members.map((member) => quoteDumpString(member)).join(",");
     definition = definition.replace(
       before,
       () => `  ${quoteIdentifier(column.name)} ${column.type}(${list})`,

@@ -2,7 +2,7 @@
 import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../api/mysql/quote";
 import type { BackupJobConfig } from "../../api/wire/backups";
 import { CLONE_MIB_PER_S } from "../../api/mysql/clone";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -67,7 +67,7 @@ async function cloneOnce(
     await JobMysqld.initialise(mysqld, recipientDatadir, options);
     server = await JobMysqld.start(mysqld, recipientDatadir, { ...options, plugin_load_add: plugins });
     for (const [name, value] of Object.entries(buildCloneSettings(config)))
-      await server.query(`SET GLOBAL ${name}=${typeof value === "number" ? value : escape(value)}`);
+      await server.query(`SET GLOBAL ${name}=${typeof value === "number" ? value : quoteString(value)}`);
     const ended = new AbortController();
     const copying = server.query(buildCloneStatement(target, input));
     copying.catch(() => undefined);
@@ -107,8 +107,8 @@ function buildCloneSettings({
 
 function buildCloneStatement(target: string, { account, config }: RemoteCloneRequest): string {
   const { host, port } = config.source;
-  const from = `${escape(account.username)}@${escape(host)}:${port} IDENTIFIED BY ${escape(account.password)}`;
-  return `CLONE INSTANCE FROM ${from} DATA DIRECTORY = ${escape(target)} REQUIRE SSL`;
+  const from = `${quoteAccount(account.username, host)}:${port} IDENTIFIED BY ${quoteString(account.password)}`;
+  return `CLONE INSTANCE FROM ${from} DATA DIRECTORY = ${quoteString(target)} REQUIRE SSL`;
 }
 
 /** Reports progress, and rejects if the clone stalls. */

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../job/mysqld";
 import type { CopiedDataDirectory } from "./verify";
 
@@ -19,7 +19,7 @@ export const generateAccount = (user: string): TemporaryAccount => ({
 });
 
 export const buildCreateUser = ({ user, password }: TemporaryAccount): string =>
-  `CREATE USER ${user}@localhost IDENTIFIED BY ${escape(password)}`;
+  `CREATE USER ${user}@localhost IDENTIFIED BY ${quoteString(password)}`;
 
 /** The Job knows none of the copy's passwords, so an init file creates its own administrator. */
 export async function startWithGrantTables({

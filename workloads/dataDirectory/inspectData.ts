@@ -2,7 +2,7 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { escapeId } from "mysql2";
+import { quoteQualifiedName } from "../../api/mysql/quote";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { isIncludedInBackup } from "../repository/backups/tar";
 import { listRestoredUserAccounts } from "./restoredAccounts";
@@ -97,7 +97,7 @@ export async function startMysqldOnCopy(
 
 /** @throws Error if the rows of the table were not copied */
 function buildFirstRowQuery({ db, name, engine }: SqlResultRow): string {
-  const table = `${escapeId(String(db), true)}.${escapeId(String(name), true)}`;
+  const table = quoteQualifiedName(String(db), String(name));
   if (ENGINES_NOT_CLONED.has(String(engine)))
     throw new Error(
       `table ${table} uses the ${String(engine)} engine, whose rows cannot be cloned. Convert it with: ALTER TABLE ${table} ENGINE=InnoDB`,

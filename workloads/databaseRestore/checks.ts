@@ -1,10 +1,10 @@
 /** Checks that the databases or tables can be swapped on their own, before anything is changed. */
+import { quoteStringList } from "../../api/mysql/quote";
 import type { DatabaseRestoreConfig } from "../../api/wire/backups";
 import { formatQuantity } from "../../api/kinds/quantity";
 import type { SqlQueryFunction } from "./primary";
 import { buildTableCondition } from "./foreignKeys";
 import type { RestoreScope } from "./record";
-import { formatSqlStringList } from "./storedObjects";
 import { assertNamesUnused, assertTablesReplaceable } from "./tableChecks";
 
 /** @throws Error if the live data cannot make way for the restored data */
@@ -23,7 +23,7 @@ export async function assertNoExternalForeignKeys(
   databases: readonly string[],
 ): Promise<void> {
   const [own, other] = ["constraint_schema", "unique_constraint_schema"].map(
-    (column) => `(${column} IN (${formatSqlStringList(databases)}))`,
+    (column) => `(${column} IN (${quoteStringList(databases)}))`,
   );
   const keys = await query(
     `SELECT constraint_schema db, table_name name, constraint_name fk, unique_constraint_schema other_db, referenced_table_name other
@@ -42,7 +42,7 @@ export async function assertNoExternalForeignKeys(
 /** @throws Error listing the read-only databases */
 async function assertDatabasesWritable(query: SqlQueryFunction, databases: readonly string[]): Promise<void> {
   const rows = await query(
-    `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${formatSqlStringList(databases)})`,
+    `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${quoteStringList(databases)})`,
   );
   if (rows.length === 0) return;
   const names = rows.map(({ name }) => String(name)).join(", ");
@@ -74,7 +74,7 @@ async function assertNoSystemUserDefiners(
     : DEFINED_OBJECTS_QUERY;
   const [found] = await query(
     `SELECT p.db db, p.name name, p.definer definer FROM (${objects}) p JOIN mysql.global_grants g
-     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${formatSqlStringList(names)}) LIMIT 1`,
+     ON g.priv = 'SYSTEM_USER' AND p.definer = CONCAT(g.user, '@', g.host) WHERE p.db IN (${quoteStringList(names)}) LIMIT 1`,
   );
   if (found)
     throw new Error(

@@ -2,11 +2,11 @@
  * Reads foreign keys as statements. A foreign key follows its table to another database, so a table that is set
  * aside would still restrict the live tables. A restore of tables therefore drops and recreates their keys.
  */
-import { escape } from "mysql2";
+import { quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
 import type { SqlResultRow } from "../job/mysqld";
 import type { SqlQueryFunction } from "./primary";
-import { quoteSqlIdentifier, quoteTableName, type StoredObjectDefinition } from "./storedObjects";
+import { quoteTableName, type StoredObjectDefinition } from "./storedObjects";
 
 export interface ForeignKeyDefinition extends StoredObjectDefinition {
   readonly kind: "FOREIGN KEY";
@@ -19,7 +19,7 @@ export const isForeignKey = (object: StoredObjectDefinition): object is ForeignK
 
 /** @param columns the two columns that hold a database name and a table name */
 export const buildTableCondition = (columns: string, tables: readonly TableName[]): string =>
-  `(${columns}) IN (${tables.map(({ database, name }) => `(${escape(database)}, ${escape(name)})`).join(", ")})`;
+  `(${columns}) IN (${tables.map(({ database, name }) => `(${quoteString(database)}, ${quoteString(name)})`).join(", ")})`;
 
 /** Returns the foreign keys that these tables have. */
 export const readForeignKeysFrom = (
@@ -45,8 +45,8 @@ async function readForeignKeys(query: SqlQueryFunction, condition: string): Prom
   for (const key of keys) {
     const columns = await query(
       `SELECT column_name own, referenced_column_name other FROM information_schema.key_column_usage
-       WHERE table_schema = ${escape(String(key["db"]))} AND table_name = ${escape(String(key["child"]))}
-         AND constraint_name = ${escape(String(key["name"]))} AND referenced_table_name IS NOT NULL ORDER BY ordinal_position`,
+       WHERE table_schema = ${quoteString(String(key["db"]))} AND table_name = ${quoteString(String(key["child"]))}
+         AND constraint_name = ${quoteString(String(key["name"]))} AND referenced_table_name IS NOT NULL ORDER BY ordinal_position`,
     );
     definitions.push(buildDefinition(key, columns));
   }
@@ -58,9 +58,9 @@ function buildDefinition(key: SqlResultRow, columns: readonly SqlResultRow[]): F
   const table = { database: db, name: String(key["child"]) };
   const parent = { database: String(key["parent_db"]), name: String(key["parent"]) };
   const list = (side: "own" | "other"): string =>
-    columns.map((column) => quoteSqlIdentifier(String(column[side]))).join(", ");
+    columns.map((column) => quoteIdentifier(String(column[side]))).join(", ");
   const sql =
-    `ALTER TABLE ${quoteTableName(table)} ADD CONSTRAINT ${quoteSqlIdentifier(name)} FOREIGN KEY (${list("own")}) ` +
+    `ALTER TABLE ${quoteTableName(table)} ADD CONSTRAINT ${quoteIdentifier(name)} FOREIGN KEY (${list("own")}) ` +
     `REFERENCES ${quoteTableName(parent)} (${list("other")}) ON DELETE ${String(key["on_delete"])} ON UPDATE ${String(key["on_update"])}`;
   return { kind: "FOREIGN KEY", db, name, table, parent, sql, settings: { sql_mode: "" } };
 }
@@ -75,12 +75,12 @@ export async function dropForeignKey(
 ): Promise<void> {
   const indexes = await query(
     `SELECT DISTINCT index_name name FROM information_schema.statistics
-     WHERE table_schema = ${escape(table.database)} AND table_name = ${escape(table.name)} AND non_unique = 1 AND index_type = 'BTREE'`,
+     WHERE table_schema = ${quoteString(table.database)} AND table_name = ${quoteString(table.name)} AND non_unique = 1 AND index_type = 'BTREE'`,
   );
   const renames = indexes
-    .map((index) => quoteSqlIdentifier(String(index["name"])))
+    .map((index) => quoteIdentifier(String(index["name"])))
     .map((index) => `, RENAME INDEX ${index} TO ${index}`);
   await query(
-    `ALTER TABLE ${quoteTableName(table)} DROP FOREIGN KEY ${quoteSqlIdentifier(name)}${renames.join("")}`,
+    `ALTER TABLE ${quoteTableName(table)} DROP FOREIGN KEY ${quoteIdentifier(name)}${renames.join("")}`,
   );
 }

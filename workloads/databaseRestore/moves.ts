@@ -1,9 +1,9 @@
 /** Pure functions that plan the table renames of a database swap. */
+import { quoteQualifiedName, quoteStringList } from "../../api/mysql/quote";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
 import type { SqlResultRow } from "../job/mysqld";
 import { buildTableCondition } from "./foreignKeys";
 import type { RestoreScope } from "./record";
-import { formatSqlStringList, quoteSqlIdentifier } from "./storedObjects";
 
 export interface DatabaseSwapRequest {
   readonly id: string;
@@ -22,9 +22,9 @@ export function buildSwapTablesQuery(
   const staged = names.map((name) => buildStagingDatabaseName(id, newLiveSet, name));
   const live = tables
     ? buildTableCondition("table_schema, table_name", tables)
-    : `table_schema IN (${formatSqlStringList(names)})`;
+    : `table_schema IN (${quoteStringList(names)})`;
   return `SELECT table_schema db, table_name name, table_type type FROM information_schema.tables
-   WHERE ${live} OR table_schema IN (${formatSqlStringList(staged)}) ORDER BY 1, 2`;
+   WHERE ${live} OR table_schema IN (${quoteStringList(staged)}) ORDER BY 1, 2`;
 }
 
 export interface TableRenamePlan {
@@ -39,8 +39,6 @@ export function planTableRenames(
   { id, newLiveSet }: DatabaseSwapRequest,
   databases: readonly string[],
 ): TableRenamePlan {
-  const qualify = (db: string, name: string): string =>
-    `${quoteSqlIdentifier(db)}.${quoteSqlIdentifier(name)}`;
   const tables = rows.map(({ db, name, type }) => ({
     db: String(db),
     name: String(name),
@@ -54,15 +52,21 @@ export function planTableRenames(
     // MySQL cannot move a view to another database, so a view whose name a table needs is only renamed.
     const leaving = own.map(({ name, isView }, n) =>
       isView
-        ? { from: qualify(db, name), to: qualify(db, `porpoise_${id}_${n}`) }
+        ? { from: quoteQualifiedName(db, name), to: quoteQualifiedName(db, `porpoise_${id}_${n}`) }
         : {
-            from: qualify(db, name),
-            to: qualify(buildStagingDatabaseName(id, getOppositeDatabaseSet(newLiveSet), db), name),
+            from: quoteQualifiedName(db, name),
+            to: quoteQualifiedName(
+              buildStagingDatabaseName(id, getOppositeDatabaseSet(newLiveSet), db),
+              name,
+            ),
           },
     );
     return {
       leaving,
-      entering: [...incoming].map((name) => ({ from: qualify(source, name), to: qualify(db, name) })),
+      entering: [...incoming].map((name) => ({
+        from: quoteQualifiedName(source, name),
+        to: quoteQualifiedName(db, name),
+      })),
     };
   });
   const all = [...pairs.flatMap(({ leaving }) => leaving), ...pairs.flatMap(({ entering }) => entering)];

@@ -3,7 +3,7 @@
  * table's name shows which data is live, and the table is renamed in the same statement as the data
  * (swap.ts).
  */
-import { escape, escapeId } from "mysql2";
+import { quoteIdentifier, quoteString, quoteStringList } from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
 import type { RestoredDataMarker } from "../../api/wire/backups";
 import type { StoredObjectDefinition } from "./storedObjects";
@@ -58,7 +58,7 @@ export interface DatabaseRestoreState {
 
 /** The table is in the `porpoise` database, which users do not write to. */
 export const getRestoreRecordTable = (id: string, state: DatabaseSwapState): string =>
-  `porpoise.${escapeId(`restore_${id}_${state}`, true)}`;
+  `porpoise.${quoteIdentifier(`restore_${id}_${state}`)}`;
 
 /** @returns undefined if no databases have been staged yet */
 export async function readDatabaseRestoreRecord(
@@ -67,7 +67,7 @@ export async function readDatabaseRestoreRecord(
 ): Promise<DatabaseRestoreState | undefined> {
   const names = (["ready", "served"] as const).map((state) => `restore_${id}_${state}`);
   const rows = await query(
-    `SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name IN (${names.map((name) => escape(name)).join(", ")})`,
+    `SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name IN (${quoteStringList(names)})`,
   );
   const name = rows.map((row) => String(row["name"]))[0];
   if (name === undefined) return undefined;
@@ -83,7 +83,7 @@ export async function writeDatabaseRestoreRecord(
   { swapState: state, record }: DatabaseRestoreState,
 ): Promise<void> {
   const table = getRestoreRecordTable(id, state);
-  await query(`REPLACE INTO ${table} (id, text) VALUES (1, ${escape(JSON.stringify(record))})`);
+  await query(`REPLACE INTO ${table} (id, text) VALUES (1, ${quoteString(JSON.stringify(record))})`);
 }
 
 /** Writes the first record, which marks the staged databases as complete. */

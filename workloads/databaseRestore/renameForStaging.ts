@@ -1,10 +1,11 @@
 /** Gives the databases on the scratch server the names under which they will be staged in the cluster. */
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
 import { restoreEventStatuses } from "../dump/events";
 import { assertNoExternalForeignKeys } from "./checks";
 import { planTableRenames, buildSwapTablesQuery } from "./moves";
 import type { SqlQueryFunction } from "./primary";
-import { quoteSqlIdentifier, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
+import { SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import type { DatabaseRestoreRecord } from "./record";
 import { dropAttachedObjects, listStoredObjects, readSchemaObjects } from "./schemaObjects";
 
@@ -27,7 +28,7 @@ export async function renameDatabasesForStaging(
   await dropAttachedObjects(query, restored.programs);
   for (const { name, charset, collation } of restored.databases)
     await query(
-      `CREATE DATABASE ${quoteSqlIdentifier(buildStagingDatabaseName(id, "restored", name))} CHARACTER SET ${charset} COLLATE ${collation}`,
+      `CREATE DATABASE ${quoteIdentifier(buildStagingDatabaseName(id, "restored", name))} CHARACTER SET ${charset} COLLATE ${collation}`,
     );
   // The renames are those of a revert, which moves the live tables to the "restored" names.
   const request = { id, newLiveSet: "former" } as const;
@@ -38,5 +39,5 @@ export async function renameDatabasesForStaging(
 
 /** A database may have been read-only at the recovery target, which would prevent its tables from moving. */
 export async function clearReadOnlyOption(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
-  for (const name of names) await query(`ALTER DATABASE ${quoteSqlIdentifier(name)} READ ONLY = 0`);
+  for (const name of names) await query(`ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = 0`);
 }

@@ -1,10 +1,10 @@
 /** Reads the stored objects, routine privileges and options of the databases or tables of a restore. */
+import { quoteStringList } from "../../api/mysql/quote";
 import type { SqlResultRow } from "../job/mysqld";
 import { buildTableCondition, dropForeignKey, isForeignKey, readForeignKeysFrom } from "./foreignKeys";
 import type { SqlQueryFunction } from "./primary";
 import {
   buildRoutineGrantStatement,
-  formatSqlStringList,
   readStoredObjectDefinitions,
   buildRoutineGrantsQuery,
   buildDropObjectStatement,
@@ -14,7 +14,7 @@ import {
 import type { DatabaseCharsetOptions, RestoreScope, SchemaObjects } from "./record";
 
 const buildOptionsQuery = (databases: readonly string[]): string =>
-  `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${formatSqlStringList(databases)}) ORDER BY 1`;
+  `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${quoteStringList(databases)}) ORDER BY 1`;
 
 /** Unlike the definitions of stored programs and views, this list can be read under LOCK TABLES. */
 export interface StoredObjectList {

@@ -1,4 +1,5 @@
 /** Finds the requested tables on the scratch server, and gives them their staging names. */
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { findClosestSpelling } from "../../api/mysql/suggestion";
 import { formatTableName, type TableName } from "../../api/mysql/tableName";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -13,7 +14,7 @@ import {
   listStoredObjects,
   readSchemaObjects,
 } from "./schemaObjects";
-import { quoteSqlIdentifier, quoteTableName, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
+import { quoteTableName, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import { includesTable } from "./tableChecks";
 
 /** Spells the names as a server with `lower_case_table_names=1` stores them, and removes duplicates. */
@@ -107,7 +108,7 @@ export async function renameTablesForStaging(
     buildStagingDatabaseName(id, "restored", into ?? database);
   for (const options of restored.databases)
     await query(
-      `CREATE DATABASE ${quoteSqlIdentifier(getStagingName(options.name))}${formatCharsetClause(options)}`,
+      `CREATE DATABASE ${quoteIdentifier(getStagingName(options.name))}${formatCharsetClause(options)}`,
     );
   const renames = tables.map(
     (table) =>

@@ -2,7 +2,13 @@
  * Reads and recreates stored objects: triggers, routines, views and events. MySQL cannot move a view, or a
  * table with triggers, to another database, so they are saved as statements and recreated after the move.
  */
-import { escape, escapeId } from "mysql2";
+import {
+  quoteAccount,
+  quoteIdentifier,
+  quoteQualifiedName,
+  quoteString,
+  quoteStringList,
+} from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { SqlResultRow } from "../job/mysqld";
@@ -19,19 +25,15 @@ export interface StoredObjectDefinition {
   readonly settings: Readonly<Record<string, string>>;
 }
 
-export const quoteSqlIdentifier = (name: string): string => escapeId(name, true);
-export const quoteTableName = ({ database, name }: TableName): string =>
-  `${quoteSqlIdentifier(database)}.${quoteSqlIdentifier(name)}`;
-export const formatSqlStringList = (names: readonly string[]): string =>
-  names.map((name) => escape(name)).join(", ");
+export const quoteTableName = ({ database, name }: TableName): string => quoteQualifiedName(database, name);
 
 /** Builds a query that lists stored objects in creation order. `altered` changes whenever an object does. */
 export const buildStoredObjectsQuery = (databases: readonly string[]): string =>
   [
-    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${formatSqlStringList(databases)})`,
-    `SELECT routine_type, routine_schema, routine_name, CAST(last_altered AS CHAR), 0 FROM information_schema.routines WHERE routine_schema IN (${formatSqlStringList(databases)})`,
-    `SELECT 'VIEW', table_schema, table_name, SHA2(CONCAT(view_definition, definer, security_type), 256), 0 FROM information_schema.views WHERE table_schema IN (${formatSqlStringList(databases)})`,
-    `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${formatSqlStringList(databases)})`,
+    `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${quoteStringList(databases)})`,
+    `SELECT routine_type, routine_schema, routine_name, CAST(last_altered AS CHAR), 0 FROM information_schema.routines WHERE routine_schema IN (${quoteStringList(databases)})`,
+    `SELECT 'VIEW', table_schema, table_name, SHA2(CONCAT(view_definition, definer, security_type), 256), 0 FROM information_schema.views WHERE table_schema IN (${quoteStringList(databases)})`,
+    `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${quoteStringList(databases)})`,
   ].join(" UNION ALL ") + " ORDER BY kind, db, n, name";
 
 /** Prepares a session for a swap. These settings also determine how view definitions are printed. */
@@ -45,7 +47,7 @@ export async function readStoredObjectDefinitions(
 ): Promise<StoredObjectDefinition[]> {
   const programs: StoredObjectDefinition[] = [];
   for (const { kind, db, name } of rows) {
-    const qualifiedName = `${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
+    const qualifiedName = quoteQualifiedName(String(db), String(name));
     const [row = {}] = await query(`SHOW CREATE ${String(kind)} ${qualifiedName}`);
     programs.push(
       parseDefinition(
@@ -79,9 +81,9 @@ export const buildCreateObjectStatements = ({
   sql,
   settings,
 }: StoredObjectDefinition): readonly string[] => [
-  `USE ${quoteSqlIdentifier(db)}`,
+  `USE ${quoteIdentifier(db)}`,
   `SET SESSION ${Object.entries(settings)
-    .map(([name, value]) => `${name}=${escape(value)}`)
+    .map(([name, value]) => `${name}=${quoteString(value)}`)
     .join(", ")}`,
   sql,
 ];
@@ -161,11 +163,11 @@ export const buildDropObjectStatement = ({
   db,
   name,
 }: Pick<StoredObjectDefinition, "kind" | "db" | "name">): string =>
-  `DROP ${kind} IF EXISTS ${quoteSqlIdentifier(db)}.${quoteSqlIdentifier(name)}`;
+  `DROP ${kind} IF EXISTS ${quoteQualifiedName(db, name)}`;
 
 /** Privileges on routines must be saved, because MySQL revokes them when a routine is dropped. */
 export const buildRoutineGrantsQuery = (databases: readonly string[]): string =>
-  `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${formatSqlStringList(databases)})`;
+  `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${quoteStringList(databases)})`;
 
 const GRANTABLE = ["Execute", "Alter Routine"];
 
@@ -173,6 +175,6 @@ export function buildRoutineGrantStatement({ db, name, kind, user, host, rights 
   const all = String(rights).split(",");
   const own = all.filter((one) => GRANTABLE.includes(one)).join(", ") || "USAGE";
   const option = all.includes("Grant") ? " WITH GRANT OPTION" : "";
-  const on = `${String(kind)} ${quoteSqlIdentifier(String(db))}.${quoteSqlIdentifier(String(name))}`;
-  return `GRANT ${own} ON ${on} TO ${escape(String(user))}@${escape(String(host))}${option}`;
+  const on = `${String(kind)} ${quoteQualifiedName(String(db), String(name))}`;
+  return `GRANT ${own} ON ${on} TO ${quoteAccount(String(user), String(host))}${option}`;
 }

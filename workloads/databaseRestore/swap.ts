@@ -4,6 +4,7 @@
  * finishes its work.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { quoteIdentifier, quoteStringList } from "../../api/mysql/quote";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
 import type { SqlResultRow } from "../job/mysqld";
 import { buildTableCondition } from "./foreignKeys";
@@ -13,9 +14,7 @@ import type { SqlQueryFunction } from "./primary";
 import {
   isPermanentStatementError,
   isMysqlServerError,
-  formatSqlStringList,
   createStoredObjects,
-  quoteSqlIdentifier,
   quoteTableName,
   buildStoredObjectsQuery,
   buildDropObjectStatement,
@@ -121,7 +120,7 @@ async function describeLockHolders(
         ...tables,
         ...(await findLinkedTables(query, tables, incoming)),
       ])
-    : `m.object_schema IN (${formatSqlStringList(names)})`;
+    : `m.object_schema IN (${quoteStringList(names)})`;
   const found = await query(buildLockHoldersQuery(condition));
   if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
   const all = found.map(
@@ -192,10 +191,10 @@ async function createDatabases(
 ): Promise<void> {
   for (const name of databaseNames) {
     const options = incomingObjects?.databases.find((one) => one.name === name);
-    await query(`CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(name)}${formatCharsetClause(options)}`);
+    await query(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)}${formatCharsetClause(options)}`);
     for (const role of [newLiveSet, getOppositeDatabaseSet(newLiveSet)])
       await query(
-        `CREATE DATABASE IF NOT EXISTS ${quoteSqlIdentifier(buildStagingDatabaseName(id, role, name))}`,
+        `CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(buildStagingDatabaseName(id, role, name))}`,
       );
   }
 }
@@ -226,7 +225,7 @@ async function recreateSchemaObjects(
         ),
       );
   for (const options of record.tables ? [] : wanted.databases)
-    await query(`ALTER DATABASE ${quoteSqlIdentifier(options.name)}${formatCharsetClause(options)}`);
+    await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
   const missing = wanted.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
   const refused = await createStoredObjects(query, missing);
   // A grant may refer to a routine or account that no longer exists.
@@ -250,10 +249,10 @@ async function ignoreRejection(pending: Promise<unknown>): Promise<void> {
 async function dropEmpty(query: SqlQueryFunction, names: readonly string[]): Promise<void> {
   for (const name of names)
     if (
-      (await query(`SHOW TABLES FROM ${quoteSqlIdentifier(name)}`)).length === 0 &&
+      (await query(`SHOW TABLES FROM ${quoteIdentifier(name)}`)).length === 0 &&
       (await query(buildStoredObjectsQuery([name]))).length === 0
     )
-      await query(`DROP DATABASE ${quoteSqlIdentifier(name)}`);
+      await query(`DROP DATABASE ${quoteIdentifier(name)}`);
 }
 
 const buildPrefixQuery = (prefix: string): string =>
@@ -277,7 +276,7 @@ export async function dropSetAsideDatabases(query: SqlQueryFunction, id: string)
     ...former,
     ...(await query(buildPrefixQuery(buildStagingDatabaseName(id, "restored", "")))),
   ])
-    await query(`DROP DATABASE IF EXISTS ${quoteSqlIdentifier(String(name))}`);
+    await query(`DROP DATABASE IF EXISTS ${quoteIdentifier(String(name))}`);
   for (const swapState of ["ready", "served"] as const)
     await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, swapState)}`);
 }

@@ -4,6 +4,7 @@
  * keeps its password.
  */
 import { escape } from "mysql2";
+import { quoteAccount } from "../../api/mysql/quote";
 import { IS_REMOTE_ROOT_SQL } from "../../api/mysql/initialData";
 import { DEFINER_PRIVILEGES } from "../../api/mysql/series";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
@@ -55,7 +56,7 @@ export async function dumpAccounts(
   const createStatements: string[] = [];
   const granted: string[] = [];
   for (const account of accounts) {
-    const accountName = `${escape(String(account["user"]))}@${escape(String(account["host"]))}`;
+    const accountName = quoteAccount(String(account["user"]), String(account["host"]));
     const [create] = await query(`SHOW CREATE USER ${accountName}`);
     const statement = String(Object.values(create ?? {})[0]);
     createStatements.push(statement.replace(/^CREATE USER /, "CREATE USER IF NOT EXISTS "));

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import {
   DISABLED_STORAGE_ENGINES,
   REGISTER_HASHING_COMPONENT,
@@ -99,7 +99,7 @@ export async function withEmptyServer<T>(
     ...buildMemoryOptions(),
   });
   try {
-    if (zone !== undefined) await server.query(`SET GLOBAL time_zone=${escape(zone)}`);
+    if (zone !== undefined) await server.query(`SET GLOBAL time_zone=${quoteString(zone)}`);
     return await work(server);
   } finally {
     await server.kill();

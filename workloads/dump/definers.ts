@@ -3,7 +3,7 @@
  * grants table privileges after it creates the tables, so all accounts get broad privileges while it loads.
  * No user can log in during that time.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteAccountText } from "../../api/mysql/quote";
 import type { JobMysqld, SqlResultRow } from "../job/mysqld";
 
 const ACCOUNTS =
@@ -11,15 +11,6 @@ const ACCOUNTS =
 /** The privileges that a view, routine, trigger or event may need. */
 const DEFINER_GRANTS =
   "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, EXECUTE, SHOW VIEW, TRIGGER, EVENT";
-
-const quoteAccount = ({ user, host }: SqlResultRow): string =>
-  `${escape(String(user))}@${escape(String(host))}`;
-
-/** Quotes a `user@host` from information_schema. The user name may itself contain an @. */
-function quoteDefiner(text: string): string {
-  const at = text.lastIndexOf("@");
-  return quoteAccount({ user: text.slice(0, at), host: text.slice(at + 1) });
-}
 
 /** Lists the definers of views and stored programs. */
 const DEFINERS = ["views", "routines", "triggers", "events"]
@@ -41,10 +32,11 @@ export async function withTemporaryDefinerPrivileges(
   missingDefiners: readonly string[],
   load: () => Promise<void>,
 ): Promise<void> {
-  const temporaryAccounts = missingDefiners.map(quoteDefiner);
+  const temporaryAccounts = missingDefiners.map(quoteAccountText);
   for (const account of temporaryAccounts)
     await server.query(`CREATE USER IF NOT EXISTS ${account} ACCOUNT LOCK`);
-  const accounts = (await server.query(ACCOUNTS)).map(quoteAccount);
+  const rows = await server.query(ACCOUNTS);
+  const accounts = rows.map(({ user, host }) => quoteAccount(String(user), String(host)));
   for (const account of accounts) await server.query(`GRANT ${DEFINER_GRANTS} ON *.* TO ${account}`);
   await load();
   // Everything can be revoked, because the dump contains the accounts' real privileges.

@@ -3,7 +3,7 @@
  * events in `porpoise.event` (agent/mysqld/clients/scheduledEvents.ts), and that table is used to correct their
  * status in the clone that is dumped. No event runs on the clone.
  */
-import { escape, escapeId } from "mysql2";
+import { quoteAccountText, quoteQualifiedName, quoteString } from "../../api/mysql/quote";
 import type { JobMysqld, SqlResultRow } from "../job/mysqld";
 
 /** A one-time event whose time has passed (`gone`) may already have run on the primary. */
@@ -44,12 +44,10 @@ export function buildEventStatusStatements(
 
 /** Without DEFINER and these character sets the event would take on those of the session. */
 function alter({ db, name, definer, charset, collation }: SqlResultRow, to: "ENABLE" | "DISABLE"): string[] {
-  const at = String(definer).lastIndexOf("@");
-  const account = [String(definer).slice(0, at), String(definer).slice(at + 1)].map((part) => escape(part));
-  const event = [db, name].map((part) => escapeId(String(part), true)).join(".");
+  const event = quoteQualifiedName(String(db), String(name));
   return [
-    `SET character_set_client=${escape(String(charset))}, collation_connection=${escape(String(collation))}`,
-    `ALTER DEFINER=${account.join("@")} EVENT ${event} ${to}`,
+    `SET character_set_client=${quoteString(String(charset))}, collation_connection=${quoteString(String(collation))}`,
+    `ALTER DEFINER=${quoteAccountText(String(definer))} EVENT ${event} ${to}`,
   ];
 }
 

@@ -6,7 +6,7 @@
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { escape, escapeId } from "mysql2";
+import { quoteAccount, quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import type { InitJobConfig, InitSqlSource } from "../../api/wire/backups";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../../api/mysql/initialData";
@@ -75,10 +75,10 @@ export async function initialiseFromSql(
         if (getSeriesFeatures(version).allowsMissingDefiners === true) await assertDefiners(server, file);
       }
       await server.query(`DROP ROLE ${ROLE}`);
-      await server.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${escape(owner)}@'%'`);
+      await server.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${quoteAccount(owner, "%")}`);
       await grantDatabasesToOwner(server, owner);
       // The agent later sets the password from the Secret.
-      await server.query(`ALTER USER ${escape(owner)}@'%' IDENTIFIED BY RANDOM PASSWORD`);
+      await server.query(`ALTER USER ${quoteAccount(owner, "%")} IDENTIFIED BY RANDOM PASSWORD`);
     },
   );
 }
@@ -87,9 +87,9 @@ async function createDatabase(
   server: Pick<JobMysqld, "query">,
   { database, charset, collation }: InitJobConfig,
 ): Promise<void> {
-  const set = charset === undefined ? "" : ` CHARACTER SET ${escape(charset)}`;
-  const order = collation === undefined ? "" : ` COLLATE ${escape(collation)}`;
-  await server.query(`CREATE DATABASE ${escapeId(database, true)}${set}${order}`).catch((error: unknown) => {
+  const set = charset === undefined ? "" : ` CHARACTER SET ${quoteString(charset)}`;
+  const order = collation === undefined ? "" : ` COLLATE ${quoteString(collation)}`;
+  await server.query(`CREATE DATABASE ${quoteIdentifier(database)}${set}${order}`).catch((error: unknown) => {
     throw new Error(`cannot create database ${database}: ${getErrorMessage(error)}`, { cause: error });
   });
 }
@@ -103,14 +103,14 @@ export async function grantDatabasesToOwner(server: Pick<JobMysqld, "query">, ow
   const isLiteral = Number(row?.["is_literal"]) === 1;
   for (const { name } of filterUserDatabases(await server.query(DATABASE_SIZES_QUERY))) {
     const pattern = isLiteral ? name : name.replace(/([_%\\])/g, "\\$1");
-    await server.query(`GRANT ALL ON ${escapeId(pattern, true)}.* TO ${escape(owner)}@'%'`);
+    await server.query(`GRANT ALL ON ${quoteIdentifier(pattern)}.* TO ${quoteAccount(owner, "%")}`);
   }
 }
 
 /** Creates the owner's account, temporarily with the privileges that root has in a cluster. */
 function buildOwnerStatements({ owner }: InitJobConfig, version: string): string[] {
   const [anyDefiner = ""] = getSeriesFeatures(version).definerPrivileges;
-  const account = `${escape(owner)}@'%'`;
+  const account = quoteAccount(owner, "%");
   return [
     `CREATE ROLE ${ROLE}`,
     `GRANT ${ROOT_PRIVILEGES} ON *.* TO ${ROLE} WITH GRANT OPTION`,

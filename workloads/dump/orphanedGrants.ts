@@ -2,7 +2,7 @@
  * MySQL keeps privileges on dropped tables, columns and routines, and prints them as grants that no server
  * accepts. They are therefore revoked in the clone before it is dumped.
  */
-import { escape, escapeId } from "mysql2";
+import { quoteAccount, quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import type { JobMysqld, SqlResultRow } from "../job/mysqld";
 
 type QueryFunction = JobMysqld["query"];
@@ -15,10 +15,9 @@ const ORPHANED_COLUMN_GRANTS = `SELECT user, host, db, table_name name, column_n
 const ORPHANED_ROUTINE_GRANTS = `SELECT user, host, db, routine_name name, routine_type kind FROM mysql.procs_priv p WHERE NOT EXISTS
   (SELECT 1 FROM information_schema.routines r WHERE r.routine_schema = p.db AND r.routine_name = p.routine_name AND r.routine_type = p.routine_type)`;
 
-const quoteName = (name: unknown): string => escapeId(String(name), true);
-const from = ({ user, host }: SqlResultRow): string => `FROM ${escape(String(user))}@${escape(String(host))}`;
+const from = ({ user, host }: SqlResultRow): string => `FROM ${quoteAccount(String(user), String(host))}`;
 const on = ({ kind = "TABLE", db, name }: SqlResultRow): string =>
-  `ON ${String(kind)} ${quoteName(db)}.${quoteName(name)}`;
+  `ON ${String(kind)} ${quoteQualifiedName(String(db), String(name))}`;
 
 const revokeAll = (row: SqlResultRow): string[] =>
   ["ALL", "GRANT OPTION"].map((what) => `REVOKE IF EXISTS ${what} ${on(row)} ${from(row)}`);
@@ -26,7 +25,7 @@ const revokeAll = (row: SqlResultRow): string[] =>
 function revokeColumn(row: SqlResultRow): string[] {
   const privileges = String(row["rights"]).split(",");
   return [
-    `REVOKE ${privileges.map((each) => `${each} (${quoteName(row["part"])})`).join(", ")} ${on(row)} ${from(row)}`,
+    `REVOKE ${privileges.map((each) => `${each} (${quoteIdentifier(String(row["part"]))})`).join(", ")} ${on(row)} ${from(row)}`,
   ];
 }
 

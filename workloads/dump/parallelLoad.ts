@@ -4,7 +4,7 @@
  */
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { escapeId } from "mysql2";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import type { MysqlClientConfig } from "./client";
 import { InsertSession } from "./insertSession";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
@@ -44,7 +44,7 @@ export async function loadDumpInParallel(
         yield UNLOCK_AND_SYNC;
         const response = await responses.next();
         if (response.done === true) return; // The client has failed, and reports why.
-        const use = Buffer.from(`USE ${escapeId(Buffer.from(response.value, "hex").toString(), true)}`);
+        const use = Buffer.from(`USE ${quoteIdentifier(Buffer.from(response.value, "hex").toString())}`);
         await Promise.all(sessions.map((session) => session.execute(use)));
         divertedLines -= countLines(UNLOCK_AND_SYNC);
         isDiverting = true;

@@ -1,7 +1,7 @@
 /** Restores a logical backup into the data directory of a new cluster's first instance. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import type { DumpFile, DumpManifest, RestoreJobConfig } from "../../api/wire/backups";
 import type { GtidText } from "../../api/mysql/gtid";
 import { CREATE_EVENT_TABLE } from "../../api/mysql/initialData";
@@ -102,7 +102,7 @@ export async function restoreLogicalBackup(
     // (agent/mysqld/credentials/restoredAccounts.ts).
     for (const name of manifest.administrators)
       await server.query(
-        `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${escape(`root:${name}`)}, '', '')`,
+        `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${quoteString(`root:${name}`)}, '', '')`,
       );
     accounts = await listRestoredUserAccounts(server);
     if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
@@ -117,7 +117,7 @@ export async function restoreLogicalBackup(
 const buildReplicaStatements = ({ gtids }: DumpManifest): readonly string[] => [
   CREATE_EVENT_TABLE,
   "INSERT INTO porpoise.event SELECT event_schema, event_name, status = 'ENABLED', UNIX_TIMESTAMP(last_altered) FROM information_schema.events",
-  `SET GLOBAL gtid_purged=${escape(`+${gtids}`)}`,
+  `SET GLOBAL gtid_purged=${quoteString(`+${gtids}`)}`,
 ];
 
 /** Accepts any table that the source server had, even if it predates a stricter rule of the cluster. */

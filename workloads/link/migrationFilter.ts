@@ -3,7 +3,7 @@
  * Every transaction keeps its GTID. Row events pass through, and the replica's filter drops those of excluded
  * tables (agent/replicaCluster/sql.ts). The state lasts for one connection. Pure.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
 import {
   EVENT_CHECKSUM_BYTES,
@@ -182,5 +182,5 @@ function allowEngineSubstitution(event: Buffer): Buffer {
 const buildFailingEvent = ({ header, reason }: UnsupportedEvent): Buffer =>
   buildQueryEvent(
     readEventHeaderFields(header),
-    `SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1235, MESSAGE_TEXT = ${escape(reason)}`,
+    `SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1235, MESSAGE_TEXT = ${quoteString(reason)}`,
   );

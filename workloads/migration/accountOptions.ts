@@ -1,5 +1,5 @@
 /** Translates a row of the source's mysql.user into the options of CREATE USER. Pure. */
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { isJsonObject } from "../../utils/isJsonObject";
 import { parseJsonObject, type TextRow } from "./sourceAccounts";
 
@@ -20,7 +20,7 @@ const toCount = (value: unknown): number => Math.max(0, Math.trunc(Number(value)
 function buildTlsRequirement(row: TextRow): string {
   const specified = Object.entries({ CIPHER: "ssl_cipher", ISSUER: "x509_issuer", SUBJECT: "x509_subject" })
     .filter(([, column]) => row[column])
-    .map(([keyword, column]) => `${keyword} ${escape(row[column])}`);
+    .map(([keyword, column]) => `${keyword} ${quoteString(row[column] ?? "")}`);
   if (specified.length > 0) return specified.join(" AND ");
   if (needsClientCertificate(row)) return "X509";
   return row["ssl_type"] ? "SSL" : "NONE";

@@ -4,7 +4,7 @@
 import { hash as computeHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { escape, escapeId } from "mysql2";
+import { quoteAccountText, quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import { splitAccountName } from "../../api/mysql/accountName";
 import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -252,16 +252,11 @@ function describeChangedLogin({ name, userRow = {}, password }: ExternalAccount)
   return changes.flatMap(([holds, note]) => (holds ? [note] : []));
 }
 
-const quoteAccount = (name: string): string =>
-  Object.values(splitAccountName(name))
-    .map((part) => escape(part))
-    .join("@");
-
 function buildCreateUser(account: ExternalAccount): string {
   const { name, userRow = {}, password } = account;
   const copied =
     userRow["plugin"] === PLUGIN && userRow["hash"] ? `AS 0x${userRow["hash"]}` : "BY RANDOM PASSWORD";
-  const hash = password === undefined ? copied : `AS ${escape(hashMysqlPassword(password))}`;
+  const hash = password === undefined ? copied : `AS ${quoteString(hashMysqlPassword(password))}`;
   const { metadata } = readUserAttributes(userRow);
   // The agents use attributes with this prefix to mark what they manage.
   const copiedMetadata = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
@@ -271,16 +266,16 @@ function buildCreateUser(account: ExternalAccount): string {
     ...Object.fromEntries(copiedMetadata),
     [ACCOUNT_FINGERPRINT_ATTRIBUTE]: computeAccountFingerprint(account),
   });
-  return `CREATE USER ${quoteAccount(name)} IDENTIFIED WITH ${PLUGIN} ${hash} ${buildAccountOptions(userRow)} ATTRIBUTE ${escape(attribute)}`;
+  return `CREATE USER ${quoteAccountText(name)} IDENTIFIED WITH ${PLUGIN} ${hash} ${buildAccountOptions(userRow)} ATTRIBUTE ${quoteString(attribute)}`;
 }
 
 /** Without its age, a password that has outlived its lifetime would be valid again. No statement sets the age. */
 function buildPasswordAge({ name, userRow = {} }: ExternalAccount): string[] {
   const { user, host } = splitAccountName(name);
   const changedAt = Number(userRow["changedAt"]);
-  const update = `UPDATE mysql.user SET password_last_changed = FROM_UNIXTIME(${changedAt}) WHERE user = ${escape(user)} AND host = ${escape(host)}`;
+  const update = `UPDATE mysql.user SET password_last_changed = FROM_UNIXTIME(${changedAt}) WHERE user = ${quoteString(user)} AND host = ${quoteString(host)}`;
   return [
-    ...(userRow["password_expired"] === "Y" ? [`ALTER USER ${quoteAccount(name)} PASSWORD EXPIRE`] : []),
+    ...(userRow["password_expired"] === "Y" ? [`ALTER USER ${quoteAccountText(name)} PASSWORD EXPIRE`] : []),
     ...(changedAt > 0 ? [update] : []),
   ];
 }
@@ -315,19 +310,19 @@ function buildGrants(
     (privilege) => isGrantable(privilege) && isOnMigratedObject(privilege, destination),
   );
   const grants = own.map(({ what, db, name, field, kind = "", grantable }) => {
-    const scope = [db, name].map((part) => (part === undefined ? "*" : escapeId(part, true))).join(".");
-    const column = field === undefined ? "" : ` (${escapeId(field, true)})`;
-    return `GRANT ${translatePrivilege(what)}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccount(grantee)}${grantable === "YES" ? " WITH GRANT OPTION" : ""}`;
+    const scope = [db, name].map((part) => (part === undefined ? "*" : quoteIdentifier(part))).join(".");
+    const column = field === undefined ? "" : ` (${quoteIdentifier(field)})`;
+    return `GRANT ${translatePrivilege(what)}${column} ON ${/^(PROCEDURE|FUNCTION)$/.test(kind) ? `${kind} ` : ""}${scope} TO ${quoteAccountText(grantee)}${grantable === "YES" ? " WITH GRANT OPTION" : ""}`;
   });
   const taken = roles.filter((role) => destination.users?.includes(role));
-  const active = taken.filter((role) => defaultRoles.includes(role)).map(quoteAccount);
+  const active = taken.filter((role) => defaultRoles.includes(role)).map(quoteAccountText);
   return [
     ...grants,
     ...taken.map(
       (role) =>
-        `GRANT ${quoteAccount(role)} TO ${quoteAccount(grantee)}${adminRoles.includes(role) ? " WITH ADMIN OPTION" : ""}`,
+        `GRANT ${quoteAccountText(role)} TO ${quoteAccountText(grantee)}${adminRoles.includes(role) ? " WITH ADMIN OPTION" : ""}`,
     ),
-    ...(active.length === 0 ? [] : [`SET DEFAULT ROLE ${active.join(", ")} TO ${quoteAccount(grantee)}`]),
+    ...(active.length === 0 ? [] : [`SET DEFAULT ROLE ${active.join(", ")} TO ${quoteAccountText(grantee)}`]),
   ];
 }
 

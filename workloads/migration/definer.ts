@@ -1,5 +1,5 @@
 /** Replaces a definer that is not migrated with the application account. */
-import { escapeId } from "mysql2";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import type { MigrationDestination } from "../../api/wire/externalServer";
 
 /** Names are in double quotes under ANSI_QUOTES. */
@@ -27,7 +27,7 @@ export function rewriteDefiner(
   if (whole === undefined) return statement;
   if (users.includes(Buffer.from(`${unquote(user)}@${unquote(host)}`, "latin1").toString())) return statement;
   return Buffer.concat([
-    Buffer.from(`${before}${escapeId(owner, true)}@\`%\``),
+    Buffer.from(`${before}${quoteIdentifier(owner)}@\`%\``),
     statement.subarray(whole.length),
   ]);
 }

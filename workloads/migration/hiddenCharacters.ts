@@ -2,7 +2,7 @@
  * SHOW CREATE TABLE prints each four-byte character of an ENUM or SET member as `?`. MySQL 5.7 and MariaDB do
  * the same in default values. This module recovers the members where it can, without writing to the source.
  */
-import { escape, escapeId } from "mysql2";
+import { quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import type { DumpedColumn } from "../../lib/sqlDump/literals";
 import { ENUM_MEMBER_PATTERN, mayHaveLostCharacters } from "../../lib/sqlDump/table";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
@@ -35,13 +35,13 @@ export async function recoverHiddenCharacters(
         formatColumnStart(column, type),
       );
     if (type === undefined || (hidesDefaults && DEFAULT_WITH_QUESTION_MARK.test(line)))
-      uncertainColumns.push(`${quotedTable}.${escapeId(column.name, true)}`);
+      uncertainColumns.push(`${quotedTable}.${quoteIdentifier(column.name)}`);
   }
   return { definition: lines.join("\n"), uncertainColumns };
 }
 
 const formatColumnStart = ({ name }: DumpedColumn, type: string): string =>
-  toByteString(`  ${escapeId(name, true)} ${type}`);
+  toByteString(`  ${quoteIdentifier(name)} ${type}`);
 
 /**
  * A recursive query stores its rows in the type of its first part, which turns a member's number into its
@@ -55,14 +55,14 @@ async function readExactType(
   const members: string[] = fullType.match(ENUM_MEMBER_PATTERN) ?? [];
   for (const [at, shown] of members.entries()) {
     if (!shown.includes("?")) continue;
-    const sql = `WITH RECURSIVE m (n, v) AS (SELECT 0, t.${escapeId(name, true)} FROM (SELECT 1) d LEFT JOIN ${quotedTable} t ON FALSE UNION ALL SELECT 1, ${type === "enum" ? at + 1 : 2n ** BigInt(at)} FROM m WHERE n = 0) SELECT CONVERT(v USING utf8mb4) text FROM m WHERE n = 1`;
+    const sql = `WITH RECURSIVE m (n, v) AS (SELECT 0, t.${quoteIdentifier(name)} FROM (SELECT 1) d LEFT JOIN ${quotedTable} t ON FALSE UNION ALL SELECT 1, ${type === "enum" ? at + 1 : 2n ** BigInt(at)} FROM m WHERE n = 0) SELECT CONVERT(v USING utf8mb4) text FROM m WHERE n = 1`;
     const [row] = await server.queryTextRows(sql).catch((error: unknown) => {
       if (getMysqlErrno(error) === undefined) throw error;
       return [];
     });
     const text = row?.["text"] ?? "";
     if (!/[?\u{10000}-\u{10FFFF}]/u.test(text)) return undefined;
-    members[at] = escape(text);
+    members[at] = quoteString(text);
   }
   return `${type}(${members.join(",")})`;
 }

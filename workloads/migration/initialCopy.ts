@@ -3,7 +3,7 @@
  * the matching GTIDs. Each table is read back and compared. A failed copy leaves nothing behind and starts
  * again.
  */
-import { escape } from "mysql2";
+import { quoteAccount } from "../../api/mysql/quote";
 import { formatGtidSet } from "../../api/mysql/gtid";
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
 import { formatMigrationReportLine } from "../../api/wire/migrationReport";
@@ -42,7 +42,7 @@ export async function copyExternalServer(
   const source = await ExternalServerSession.connectToAny(outside);
   try {
     await source.queryRows(buildRowCopySessionSql(source));
-    const ownerAccount = `${escape(destination.owner)}@'%'`;
+    const ownerAccount = quoteAccount(destination.owner, "%");
     // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
     // created.
     const initStatements = [

@@ -1,9 +1,9 @@
 /** Divides tables into ranges of their primary key. */
-import { escapeId } from "mysql2";
 import type { Connection, RowDataPacket } from "mysql2/promise";
+import { quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import type { DumpedColumn } from "../../lib/sqlDump/literals";
 import { isExactNumberType, type CopiedTable } from "./rows";
-import { quoteQualifiedName } from "./schema";
+import { quoteObjectName } from "./schema";
 import type { ExternalServerSession } from "./server";
 
 /** A range is small enough to be still in the buffer pool when it is read back. */
@@ -38,14 +38,14 @@ export async function planTableCopies(
 ): Promise<TableCopyPlan[]> {
   const sizes = new Map<string, { readonly bytes: number; readonly rowBytes: number }>();
   for (const { db = "", name = "", bytes = 0, row_bytes: rowBytes = 0 } of await source.queryTextRows(SIZES))
-    sizes.set(quoteQualifiedName({ db, name }), { bytes: Number(bytes), rowBytes: Number(rowBytes) });
+    sizes.set(quoteQualifiedName(db, name), { bytes: Number(bytes), rowBytes: Number(rowBytes) });
   const keys = new Map<string, readonly string[]>();
   for (const { db = "", name = "", field = "" } of await source.queryTextRows(KEY_PARTS)) {
-    const table = quoteQualifiedName({ db, name });
+    const table = quoteQualifiedName(db, name);
     keys.set(table, [...(keys.get(table) ?? []), field]);
   }
   const plans = tables.map((table) => {
-    const name = quoteQualifiedName(table);
+    const name = quoteObjectName(table);
     const { bytes = 0, rowBytes = 0 } = sizes.get(name) ?? {};
     return {
       table,
@@ -88,7 +88,7 @@ const buildKeyComparison = (
   boundary: KeyBoundary,
 ): string =>
   key.reduceRight((rest, { name }, at) => {
-    const [column, value] = [escapeId(name, true), boundary[at]];
+    const [column, value] = [quoteIdentifier(name), boundary[at]];
     if (rest === "") return `${column} ${operator} ${value}`;
     return `(${column} ${operator === ">" ? ">" : "<"} ${value} OR ${column} = ${value} AND ${rest})`;
   }, "");
@@ -120,9 +120,9 @@ export async function findRangeEnd(
 ): Promise<KeyBoundary | undefined> {
   const { table, keyColumns, rowsPerRange } = plan;
   if (keyColumns.length === 0) return undefined;
-  const names = keyColumns.map(({ name }) => escapeId(name, true)).join(",");
+  const names = keyColumns.map(({ name }) => quoteIdentifier(name)).join(",");
   const [[row]] = await connection.query<RowDataPacket[]>({
-    sql: `SELECT ${names} FROM ${quoteQualifiedName(table)}${buildRangeClauses(plan, after)} ORDER BY ${names} LIMIT ${rowsPerRange - 1}, 1`,
+    sql: `SELECT ${names} FROM ${quoteObjectName(table)}${buildRangeClauses(plan, after)} ORDER BY ${names} LIMIT ${rowsPerRange - 1}, 1`,
     rowsAsArray: true,
     typeCast: (field) => field.buffer(),
   });

@@ -1,5 +1,5 @@
 /** The checks of a migration that need only the source. prepareTarget.ts adds the schema trial. */
-import { escape, escapeId } from "mysql2";
+import { quoteStringList } from "../../api/mysql/quote";
 import { isExcludedObject } from "../../api/kinds/migrationExclusions";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { TRANSLATED_MARIADB_COLLATIONS } from "../../api/mysql/mariadbCollations";
@@ -18,6 +18,7 @@ import { isMariadbVersion, type ExternalServerSession } from "./server";
 import { compareSettings, readSourceSettings } from "./settings";
 import { listReadOnlyBypassers } from "./sourceAccounts";
 import { COMPARED_VARIABLES, compareVariables } from "./variables";
+import { quoteObjectName } from "./schema";
 
 export interface MigrationSourceFacts {
   readonly variables: Readonly<Record<string, string>>;
@@ -62,7 +63,7 @@ const TABLES_WITH_UNIQUE_KEY =
 const IS_USER_SCHEMA = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const MARIADB_FEATURE_QUERIES = [
   `SELECT table_schema db, table_name name, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${IS_USER_SCHEMA} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
-  `SELECT table_schema db, table_name name, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${IS_USER_SCHEMA} AND (data_type IN ('uuid', 'inet4', 'inet6', 'vector') OR column_type LIKE '%*/' OR (collation_name REGEXP 'uca1400|nopad' AND collation_name NOT IN (${escape([...TRANSLATED_MARIADB_COLLATIONS])})))`,
+  `SELECT table_schema db, table_name name, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${IS_USER_SCHEMA} AND (data_type IN ('uuid', 'inet4', 'inet6', 'vector') OR column_type LIKE '%*/' OR (collation_name REGEXP 'uca1400|nopad' AND collation_name NOT IN (${quoteStringList([...TRANSLATED_MARIADB_COLLATIONS])})))`,
   // Such a key adds a hidden column, which appears in row events.
   `SELECT DISTINCT table_schema db, table_name name, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${IS_USER_SCHEMA} AND index_type = 'HASH' AND non_unique = 0`,
 ];
@@ -326,15 +327,13 @@ function checkPrivileges(facts: MigrationSourceFacts): string[] {
 
 const MAX_LISTED_ITEMS = 5;
 
-const quoteTableName = ({ db, name }: MigrationTableFacts): string =>
-  `${escapeId(db, true)}.${escapeId(name, true)}`;
 const formatShortList = (all: readonly string[], separator: string): string =>
   `${all.slice(0, MAX_LISTED_ITEMS).join(separator)}${all.length > MAX_LISTED_ITEMS ? ` and ${all.length - MAX_LISTED_ITEMS} more` : ""}`;
 
 function checkEngines(tables: readonly MigrationTableFacts[]): string[] {
   const others = tables.filter(({ engine }) => engine !== "InnoDB");
   const statements = others.map(
-    (table) => `ALTER TABLE ${quoteTableName(table)} ENGINE=InnoDB ROW_FORMAT=DYNAMIC;`,
+    (table) => `ALTER TABLE ${quoteObjectName(table)} ENGINE=InnoDB ROW_FORMAT=DYNAMIC;`,
   );
   return others.length === 0
     ? []
@@ -355,7 +354,7 @@ const DAY_S = 86_400;
 function collectWarnings(facts: MigrationSourceFacts, { owner, users }: MigrationDestination): string[] {
   const { variables, tables } = facts;
   const provider = detectManagedProvider(variables);
-  const keyless = tables.filter(({ hasUniqueKey }) => !hasUniqueKey).map(quoteTableName);
+  const keyless = tables.filter(({ hasUniqueKey }) => !hasUniqueKey).map(quoteObjectName);
   const retentionSeconds =
     Number(variables["binlog_expire_logs_seconds"] ?? 0) ||
     DAY_S * Number(variables["expire_logs_days"] ?? 0);

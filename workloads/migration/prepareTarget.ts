@@ -15,7 +15,7 @@ import {
   describeTrialResult,
   type MigrationFindings,
 } from "./report";
-import { quoteQualifiedName, readExternalSchema, type ExternalServerSchema } from "./schema";
+import { quoteObjectName, readExternalSchema, type ExternalServerSchema } from "./schema";
 import { fixSchema } from "./schemaFixes";
 import { ExternalServerSession, formatEndpoint, getMysqlErrno } from "./server";
 import { readSystemTimeZone } from "./settings";
@@ -76,7 +76,7 @@ export async function prepareMigrationTarget(
     ]);
     if (report.problems.length > 0) return { report };
     const triggers = objects.filter(({ kind }) => kind === "TRIGGER");
-    for (const trigger of triggers) await mysqld.query(`DROP TRIGGER ${quoteQualifiedName(trigger)}`);
+    for (const trigger of triggers) await mysqld.query(`DROP TRIGGER ${quoteObjectName(trigger)}`);
     return { report, prepared: { schema, triggers } };
   } finally {
     source.close();

@@ -1,7 +1,7 @@
 /** Reads a table's rows in a form that reloads bit for bit, and that is the same on the source and the copy. */
 import { Readable } from "node:stream";
-import { escapeId } from "mysql2";
 import type { Connection } from "mysql2/promise";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
 import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import {
@@ -13,7 +13,7 @@ import {
   type FieldFormat,
   type TableChecksum,
 } from "./rowEncoding";
-import { quoteQualifiedName, type ExternalTableDefinition } from "./schema";
+import { quoteObjectName, type ExternalTableDefinition } from "./schema";
 
 export type CopiedTable = Pick<ExternalTableDefinition, "db" | "name" | "columns">;
 
@@ -41,7 +41,7 @@ interface SelectedField {
 
 function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedField {
   const { type } = column;
-  const value = escapeId(column.name, true);
+  const value = quoteIdentifier(column.name);
   if (isExactNumberType(type) || type === "year") return { expression: value, format: "number" };
   // MySQL 5.7 cannot cast to DOUBLE.
   if (type === "float") return { expression: `CONCAT(${value}*1e0)`, format: "bytes" };
@@ -74,8 +74,8 @@ export function buildRowLayout(table: CopiedTable, isLegacySource: boolean): Row
   const fields = columns.map((column) => selectField(column, isLegacySource));
   // A table may have only generated columns.
   if (fields.length === 0) fields.push({ expression: "''", format: "literal" });
-  const names = columns.map((column) => escapeId(column.name, true)).join(",");
-  const name = quoteQualifiedName(table);
+  const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
+  const name = quoteObjectName(table);
   const hasLiterals = fields.some(({ format }) => format === "literal");
   return {
     selectSql: `SELECT ${fields.map(({ expression }) => expression).join(",")} FROM ${name}`,

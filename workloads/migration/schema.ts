@@ -1,6 +1,6 @@
 /** Reads the schema of an external server's databases. */
-import { escape, escapeId } from "mysql2";
 import type { RowDataPacket } from "mysql2/promise";
+import { quoteIdentifier, quoteQualifiedName, quoteString } from "../../api/mysql/quote";
 import {
   isExcludedObject,
   type SchemaObjectKind,
@@ -56,8 +56,7 @@ export interface ExternalServerSchema {
   readonly readOnlyDatabases?: readonly string[];
 }
 
-export const quoteQualifiedName = ({ db, name }: QualifiedObjectName): string =>
-  `${escapeId(db, true)}.${escapeId(name, true)}`;
+export const quoteObjectName = ({ db, name }: QualifiedObjectName): string => quoteQualifiedName(db, name);
 
 /**
  * Results are read as bytes, so that no character is lost and each stored program keeps its own character
@@ -113,7 +112,7 @@ export async function readExternalSchema(
     (row) => readField(row, "type") === "BASE TABLE",
   );
   for await (const { object, definition: bytes } of reader.showCreate(baseTables)) {
-    const quoted = quoteQualifiedName(object);
+    const quoted = quoteObjectName(object);
     const ownColumns = columns.get(quoted) ?? [];
     const { definition: shown, uncertainColumns } = await recoverHiddenCharacters(
       server,
@@ -194,7 +193,7 @@ class SchemaReader {
     for (const object of rows.map(readObject)) {
       try {
         const [showCreateRow = {}] = await this.query(
-          `SHOW CREATE ${object.kind} ${quoteQualifiedName(object)}`,
+          `SHOW CREATE ${object.kind} ${quoteObjectName(object)}`,
         );
         const definition = findDefinition(showCreateRow);
         if (definition) yield { object, showCreateRow, definition: this.translate(definition) };
@@ -210,7 +209,7 @@ class SchemaReader {
 function groupColumns(rows: readonly RawRow[]): ReadonlyMap<string, readonly DumpedColumn[]> {
   const columns = new Map<string, DumpedColumn[]>();
   for (const row of rows) {
-    const key = quoteQualifiedName(readName(row));
+    const key = quoteObjectName(readName(row));
     const charset = row["charset"]?.toString().replace(/^utf8$/, "utf8mb3");
     const column = {
       name: readField(row, "field"),
@@ -225,7 +224,7 @@ function groupColumns(rows: readonly RawRow[]): ReadonlyMap<string, readonly Dum
 
 /** Names the collation explicitly, because the default changed in MySQL 8.0. */
 const buildCreateDatabase = (row: RawRow): string =>
-  `CREATE DATABASE ${escapeId(readField(row, "db"), true)} CHARACTER SET ${escape(readField(row, "charset"))} COLLATE ${escape(translateMariadbCollation(readField(row, "collation")))}`;
+  `CREATE DATABASE ${quoteIdentifier(readField(row, "db"))} CHARACTER SET ${quoteString(readField(row, "charset"))} COLLATE ${quoteString(translateMariadbCollation(readField(row, "collation")))}`;
 
 /**
  * SQL modes of MySQL 5.7 that later versions reject, and NO_ENGINE_SUBSTITUTION, with which a program could not
@@ -250,7 +249,7 @@ function parseDefinition(
     time_zone: showCreateRow["time_zone"]?.toString() ?? "+00:00",
     character_set_client: readField(showCreateRow, "character_set_client"),
     collation_connection: translateMariadbCollation(readField(showCreateRow, "collation_connection")),
-  }).map(([name, value]) => `${name}=${escape(value)}`);
+  }).map(([name, value]) => `${name}=${quoteString(value)}`);
   const current = translateMariadbCollation(collations.get(object.db) ?? "");
   const original = translateMariadbCollation(showCreateRow["Database Collation"]?.toString() ?? current);
   return {
@@ -272,7 +271,7 @@ export function sortViewsByDependency(
   const ordered: ExternalObjectDefinition[] = [];
   const add = (view: ExternalObjectDefinition): void => {
     if (!waiting.delete(view)) return;
-    for (const other of waiting) if (view.definition.includes(quoteQualifiedName(other))) add(other);
+    for (const other of waiting) if (view.definition.includes(quoteObjectName(other))) add(other);
     ordered.push(view);
   };
   for (const program of programs) {
@@ -295,10 +294,10 @@ export function findFirstSchemaChange(
   }: ExternalServerSchema): Map<string, string> =>
     new Map([
       ...databases.map((statement) => [statement, "a database"] as const),
-      ...unreadable.map(quoteQualifiedName).map((name) => [name, name] as const),
+      ...unreadable.map(quoteObjectName).map((name) => [name, name] as const),
       ...[...tables, ...programs].map((one) => {
         const definition = one.definition.toString("latin1").replace(/ AUTO_INCREMENT=\d+/, "");
-        return [`${quoteQualifiedName(one)} ${definition}`, quoteQualifiedName(one)] as const;
+        return [`${quoteObjectName(one)} ${definition}`, quoteObjectName(one)] as const;
       }),
     ]);
   const [old, now] = [listDefinitions(before), listDefinitions(after)];

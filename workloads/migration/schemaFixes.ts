@@ -1,5 +1,5 @@
 /** Turns the source's schema into the objects that the cluster gets, fixing what has one safe answer. Pure. */
-import { escape, escapeId } from "mysql2";
+import { quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import type { MigrationDestination } from "../../api/wire/externalServer";
 import { formatCount } from "../../utils/formatCount";
 import { rewriteDefiner } from "./definer";
@@ -50,7 +50,7 @@ export function fixSchema(
     ...program,
     sessionSettings: [
       ...program.sessionSettings.map((one) =>
-        one === SYSTEM_ZONE ? `time_zone=${escape(systemTimeZone)}` : one,
+        one === SYSTEM_ZONE ? `time_zone=${quoteString(systemTimeZone)}` : one,
       ),
       // The RETURNS clause omits a default collation.
       ...(isLegacySource && program.kind === "FUNCTION" ? [OLD_COLLATION] : []),
@@ -109,7 +109,7 @@ function renameDuplicateChecks(tables: readonly SchemaObject[]): FixedSchema {
     fixes.push(
       `The CHECK constraint ${old} of ${db}.${table} is renamed to ${name}, because another table uses the same name.`,
     );
-    return Buffer.from(escapeId(name, true)).toString("latin1");
+    return Buffer.from(quoteIdentifier(name)).toString("latin1");
   };
   const objects = tables.map((table) => {
     const text = table.definition.toString("latin1").replace(CHECK_NAME, (quoted) => rename(table, quoted));

@@ -1,5 +1,5 @@
 /** Compares the source's time zone and sql_mode with the cluster's. */
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
 import { listTimeZoneOffsets } from "../../api/mysql/timeZones";
 import type { MigrationDestination } from "../../api/wire/externalServer";
@@ -29,7 +29,7 @@ export async function readSourceSettings(server: ExternalServerSession): Promise
   const readOffsets = async (zone: string): Promise<number[]> => {
     const columns = sampleTimes.map((seconds, week) => {
       const utc = `TIMESTAMP'1970-01-01 00:00:00' + INTERVAL ${seconds} SECOND`;
-      return `TIMESTAMPDIFF(SECOND, ${utc}, CONVERT_TZ(${utc}, '+00:00', ${escape(zone)})) week${week}`;
+      return `TIMESTAMPDIFF(SECOND, ${utc}, CONVERT_TZ(${utc}, '+00:00', ${quoteString(zone)})) week${week}`;
     });
     return Object.values(await server.queryRow(`SELECT ${columns.join(", ")}`)).map(Number);
   };

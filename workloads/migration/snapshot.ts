@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EMPTY_GTID_SET, type GtidSet } from "../../api/mysql/gtid";
 import { buildAnchorGtidSet } from "./positions";
 import { getMysqlErrno, type ExternalServerSession } from "./server";
-import { quoteQualifiedName, type QualifiedObjectName } from "./schema";
+import { quoteObjectName, type QualifiedObjectName } from "./schema";
 
 /** The source's writers wait at most this long, and then run undisturbed until the next attempt. */
 const LOCK_TIMEOUT_SECONDS = 1;
@@ -69,7 +69,7 @@ async function lock(server: ExternalServerSession, tables: readonly QualifiedObj
       if (!DENIED.has(getMysqlErrno(error))) throw error;
       if (tables.length > 0)
         await server.queryRows(
-          `LOCK TABLES ${tables.map((one) => `${quoteQualifiedName(one)} READ`).join(", ")}`,
+          `LOCK TABLES ${tables.map((one) => `${quoteObjectName(one)} READ`).join(", ")}`,
         );
     });
     return true;

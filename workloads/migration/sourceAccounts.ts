@@ -1,5 +1,5 @@
 /** Reads accounts, roles and privileges from an external server. */
-import { escape, escapeId } from "mysql2";
+import { quoteIdentifier, quoteString, quoteStringList } from "../../api/mysql/quote";
 import { splitAccountName } from "../../api/mysql/accountName";
 import { splitPrivilegeList, STATIC_PRIVILEGES } from "../../api/mysql/privilegeNames";
 import { isJsonObject } from "../../utils/isJsonObject";
@@ -37,11 +37,11 @@ export async function readAccount(server: ExternalServerSession, name: string): 
   const { user, host: listedHost } = splitAccountName(name);
   const changed = server.isMariadb ? "" : ", UNIX_TIMESTAMP(password_last_changed) changedAt";
   const [userRow] = await server.queryTextRows(
-    `SELECT u.*, HEX(authentication_string) hash${changed} FROM mysql.user u WHERE user = ${escape(user)} AND IF(host = '', '%', host) = ${escape(listedHost)} ORDER BY host DESC`,
+    `SELECT u.*, HEX(authentication_string) hash${changed} FROM mysql.user u WHERE user = ${quoteString(user)} AND IF(host = '', '%', host) = ${quoteString(listedHost)} ORDER BY host DESC`,
   );
   if (!userRow) return { name, privilegeRows: [], roles: [] };
   const { Host: host = "" } = userRow;
-  const accountFilter = `user = ${escape(user)} AND host = ${escape(host)}`;
+  const accountFilter = `user = ${quoteString(user)} AND host = ${quoteString(host)}`;
   const grants = (await readRoleGrants(server)).filter(({ grantee }) => grantee === name);
   const proxied = await server.queryTextRows(
     `SELECT proxied_user user, proxied_host host FROM mysql.proxies_priv WHERE ${accountFilter}`,
@@ -83,7 +83,7 @@ async function readPrivileges(
   }))
     privilegeRows.push(
       ...(await server.queryTextRows(
-        `SELECT privilege_type what, is_grantable grantable${columns} FROM information_schema.${level}_privileges WHERE grantee = ${escape(`'${user}'@'${host}'`)}`,
+        `SELECT privilege_type what, is_grantable grantable${columns} FROM information_schema.${level}_privileges WHERE grantee = ${quoteString(`'${user}'@'${host}'`)}`,
       )),
     );
   for (const { privileges = "", ...routine } of await server.queryTextRows(
@@ -140,7 +140,7 @@ const MARIADB_READ_ONLY_ADMIN = "READ_ONLY ADMIN";
 /** MariaDB's information_schema omits the global privileges of roles. */
 async function readMariadbRolePrivileges(server: ExternalServerSession, role: string): Promise<TextRow[]> {
   const rows = await server.queryTextRows(
-    `SHOW GRANTS FOR ${role === "PUBLIC" ? role : escapeId(role, true)}`,
+    `SHOW GRANTS FOR ${role === "PUBLIC" ? role : quoteIdentifier(role)}`,
   );
   const [line = "", list = "USAGE"] =
     /^GRANT ([\w ,]+) ON \*\.\* .+/m.exec(rows.flatMap(Object.values).join("\n")) ?? [];
@@ -181,7 +181,7 @@ async function readBypassers(server: ExternalServerSession): Promise<readonly st
   );
   const names = server.isMariadb ? [MARIADB_READ_ONLY_ADMIN] : ["SUPER", "CONNECTION_ADMIN"];
   const holders = await server.queryTextRows(
-    `SELECT grantee grantee FROM information_schema.user_privileges WHERE privilege_type IN (${escape(names)})`,
+    `SELECT grantee grantee FROM information_schema.user_privileges WHERE privilege_type IN (${quoteStringList(names)})`,
   );
   const privileged = new Set<string>();
   for (const account of accounts) {

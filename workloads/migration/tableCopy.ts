@@ -10,7 +10,7 @@ import { visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import { buildRangeClauses, findRangeEnd, type KeyBoundary, type TableCopyPlan } from "./keyRanges";
 import { TableChecksum, type RowBatch } from "./rowEncoding";
 import { streamRowBatches, type RowLayout } from "./rows";
-import { quoteQualifiedName } from "./schema";
+import { quoteObjectName } from "./schema";
 import { RELEASE_METADATA_LOCKS } from "./snapshot";
 
 export interface CopyWorker {
@@ -39,7 +39,7 @@ export class TableCopy {
     private readonly layout: RowLayout,
     private readonly reporter: CopyReporter,
   ) {
-    this.name = quoteQualifiedName(plan.table);
+    this.name = quoteObjectName(plan.table);
     this.sourceChecksum = new TableChecksum(layout.uncheckedFields);
     this.copyChecksum = new TableChecksum(layout.uncheckedFields);
   }

@@ -2,7 +2,8 @@
  * Runs the user's query on the restored data. The Job's pod holds the store's credentials and the encryption
  * keys, so the query gets an account that can only read the application databases.
  */
-import { createConnection, escapeId, type QueryError } from "mysql2";
+import { createConnection, type QueryError } from "mysql2";
+import { quoteIdentifier } from "../../api/mysql/quote";
 import { formatDuration } from "../../api/kinds/duration";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import type { RestoredDataFault, SqlAssertion } from "../../api/wire/restoreTest";
@@ -55,7 +56,7 @@ async function createReader(server: JobMysqld): Promise<TemporaryAccount> {
   for (const { name, isLiteral } of databases) {
     if (isReservedDatabase(String(name))) continue;
     const scope = Number(isLiteral) === 1 ? String(name) : toGrantPattern(String(name));
-    await server.query(`GRANT SELECT ON ${escapeId(scope, true)}.* TO ${account.user}@localhost`);
+    await server.query(`GRANT SELECT ON ${quoteIdentifier(scope)}.* TO ${account.user}@localhost`);
   }
   return account;
 }

@@ -1,10 +1,10 @@
 /** Creates schema objects on a Job's mysqld from the exact bytes of their definitions. */
-import { escape, escapeId } from "mysql2";
 import { createConnection, type Connection } from "mysql2/promise";
+import { quoteIdentifier, quoteString } from "../../../api/mysql/quote";
 import type { SchemaObjectKind } from "../../../api/kinds/migrationExclusions";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { SQL_LOADER_ACCOUNT } from "../../dump/createDatadir";
-import { quoteQualifiedName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
+import { quoteObjectName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
 import { getMysqlErrno } from "../server";
 
 export interface SchemaObject extends QualifiedObjectName {
@@ -52,7 +52,9 @@ export class DefinitionSession {
   ): Promise<ServerRejection | undefined> {
     const { original, current } = object.databaseCollation ?? {};
     const setCollation = async (name: string | undefined) =>
-      name === undefined ? undefined : this.attempt(object, [], `ALTER DATABASE COLLATE ${escape(name)}`);
+      name === undefined
+        ? undefined
+        : this.attempt(object, [], `ALTER DATABASE COLLATE ${quoteString(name)}`);
     const error =
       (await setCollation(original)) ??
       (await this.attempt(object, [...object.sessionSettings, ...overrides], object.definition));
@@ -61,10 +63,10 @@ export class DefinitionSession {
 
   /** Resolves a query on the view under the server's own sql_mode, which CREATE VIEW does not do. */
   probeView(view: SchemaObject): Promise<ServerRejection | undefined> {
-    const select = Buffer.from(`SELECT * FROM ${quoteQualifiedName(view)}`).toString("hex");
+    const select = Buffer.from(`SELECT * FROM ${quoteObjectName(view)}`).toString("hex");
     return this.attempt(
       view,
-      ["transaction_read_only=ON", `@probe=_utf8mb4 X${escape(select)}`],
+      ["transaction_read_only=ON", `@probe=_utf8mb4 X${quoteString(select)}`],
       "PREPARE probe FROM @probe",
     );
   }
@@ -87,7 +89,7 @@ export class DefinitionSession {
       await this.send(
         `SET ${[...this.assignedVariables.map((name) => `${name}=DEFAULT`), UTF8_SESSION].join(", ")}`,
       );
-      await this.send(`USE ${escapeId(object.db, true)}`);
+      await this.send(`USE ${quoteIdentifier(object.db)}`);
       if (settings.length > 0) await this.send(`SET ${settings.join(", ")}`);
       this.assignedVariables = settings.flatMap((assignment) => /^\w+/.exec(assignment) ?? []);
       await this.send(statement);
@@ -96,10 +98,9 @@ export class DefinitionSession {
       const errno = getMysqlErrno(cause);
       const message = Buffer.from(getErrorMessage(cause), "latin1").toString();
       if (errno !== undefined) return { errno, message };
-      throw new Error(
-        `lost the connection to mysqld while creating ${quoteQualifiedName(object)}: ${message}`,
-        { cause },
-      );
+      throw new Error(`lost the connection to mysqld while creating ${quoteObjectName(object)}: ${message}`, {
+        cause,
+      });
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Asks two servers which functions and reserved words differ between them. */
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import { getMysqlErrno } from "../server";
 
 /** Runs one statement in a session that has no default database. */
@@ -28,7 +28,7 @@ export function ignoreDeniedTable(error: unknown): readonly never[] {
 /** Returns the error number, if any. The statement is never executed. */
 export async function tryPreparing(query: DialectQuery, statement: string): Promise<number | undefined> {
   try {
-    await query(`PREPARE probe FROM ${escape(statement)}`);
+    await query(`PREPARE probe FROM ${quoteString(statement)}`);
     return undefined;
   } catch (error) {
     if (getMysqlErrno(error) === undefined) throw error;

@@ -4,7 +4,7 @@
  * version upgrade as well as a migration.
  */
 import type { JobMysqld } from "../../job/mysqld";
-import { quoteQualifiedName } from "../schema";
+import { quoteObjectName } from "../schema";
 import { DefinitionSession, type SchemaObject, type ServerRejection } from "./definitionSession";
 import { listDefinitionWords, type DefinitionWord } from "./definitionWords";
 import { findMissingFunctions, findNewReservedWords, SYNTAX_ERROR, type DialectQuery } from "./dialect";
@@ -143,7 +143,7 @@ function explainRejection(
 function dependsOn({ db, table, definition }: SchemaObject, other: SchemaObject): boolean {
   if (table !== undefined) return other.kind === "TABLE" && other.db === db && other.name === table;
   if (other.kind === "FUNCTION") return definition.includes(`\`${other.name}\`(`);
-  return (other.kind === "TABLE" || other.kind === "VIEW") && definition.includes(quoteQualifiedName(other));
+  return (other.kind === "TABLE" || other.kind === "VIEW") && definition.includes(quoteObjectName(other));
 }
 
 /** MySQL accepts a stored program that calls an unknown function, and fails only when the call is reached. */

@@ -2,13 +2,12 @@
  * Builds ProxySQL admin statements, in SQLite syntax. ProxySQL stores its configuration in tables, which take
  * effect when they are loaded to runtime. Pure.
  */
+import { quoteStandardString } from "../../../api/mysql/quote";
 import type { ProxyAccount } from "../../../api/wire/proxy";
 import type { BackendAddress } from "../../../api/wire/route";
 import type { BackendContext, DesiredBackends } from "../routingState";
 
 export const PROXYSQL_HOSTGROUPS = { write: 0, read: 1 } as const;
-
-const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 export interface ProxysqlServerOptions extends BackendContext {
   readonly port: number;
@@ -46,19 +45,19 @@ export function buildProxysqlServerStatements(
 ): string[] {
   const { clusterId, term, port, draining = [] } = options;
   const rows = listServerRows(backends, options);
-  const comment = quoted(`${term} ${clusterId}`);
+  const comment = quoteStandardString(`${term} ${clusterId}`);
   // Terms are not comparable across cluster IDs, which change with a restore or a quorum recovery.
-  const newer = `(CAST(comment AS INTEGER)>${term} AND comment LIKE ${quoted(`% ${clusterId}`)})`;
+  const newer = `(CAST(comment AS INTEGER)>${term} AND comment LIKE ${quoteStandardString(`% ${clusterId}`)})`;
   const isNewest = `NOT EXISTS (SELECT 1 FROM mysql_servers WHERE ${newer})`;
   const added = rows.map(
     ({ group, ip, limit }) =>
       "REPLACE INTO mysql_servers (hostgroup_id, hostname, port, use_ssl, max_connections, comment) " +
-      `SELECT ${group}, ${quoted(ip)}, ${port}, 1, ${limit}, ${comment} WHERE ${isNewest}`,
+      `SELECT ${group}, ${quoteStandardString(ip)}, ${port}, 1, ${limit}, ${comment} WHERE ${isNewest}`,
   );
   const older = `NOT ${newer}`;
   const isClosed = backends.write.length === 0;
   const matchServer = (group: number, ip: string): string =>
-    `(hostgroup_id=${group} AND hostname=${quoted(ip)})`;
+    `(hostgroup_id=${group} AND hostname=${quoteStandardString(ip)})`;
   // Deleting a server would interrupt its statements.
   const closing = [
     ...(isClosed ? [`hostgroup_id=${PROXYSQL_HOSTGROUPS.write}`] : []),
@@ -84,11 +83,11 @@ export function buildProxysqlAccountStatements(
   const added = accounts.map(({ name, passwords: [password = "", other], needsTls }) => {
     const second = other === undefined ? "" : JSON.stringify({ additional_password: toHex(other) });
     const values = [
-      quoted(name),
-      quoted(password),
+      quoteStandardString(name),
+      quoteStandardString(password),
       needsTls || requiresTls ? 1 : 0,
       PROXYSQL_HOSTGROUPS.write,
-      quoted(second),
+      quoteStandardString(second),
     ];
     return `INSERT INTO mysql_users (username, password, use_ssl, default_hostgroup, attributes) VALUES (${values.join(", ")})`;
   });
