@@ -10,15 +10,19 @@ describe("matching a fault's target process by name", () => {
     cmdline: ["/porpoise/node", "--max-old-space-size=64", script],
   });
   test.each([
-    { name: "mysqld", process: { comm: "mysqld", cmdline: ["/usr/sbin/mysqld"] }, is: true },
-    { name: "mysqld", process: node("/porpoise/agent.js"), is: false },
-    { name: "agent", process: node("/porpoise/agent.js"), is: true },
-    { name: "agent", process: node("/porpoise/agent.next.js"), is: true },
-    { name: "agent", process: node("/porpoise/supervisor.js"), is: false },
-    { name: "supervisor", process: node("/porpoise/supervisor.js"), is: true },
-    { name: "supervisor", process: { comm: "bash", cmdline: ["bash", "-c", "echo supervisor"] }, is: false },
-  ])("$name: $process.cmdline → $is", ({ name, process, is }) => {
-    expect(matchesProcessName(process, name)).toBe(is);
+    { name: "mysqld", process: { comm: "mysqld", cmdline: ["/usr/sbin/mysqld"] }, matches: true },
+    { name: "mysqld", process: node("/porpoise/agent.js"), matches: false },
+    { name: "agent", process: node("/porpoise/agent.js"), matches: true },
+    { name: "agent", process: node("/porpoise/agent.next.js"), matches: true },
+    { name: "agent", process: node("/porpoise/supervisor.js"), matches: false },
+    { name: "supervisor", process: node("/porpoise/supervisor.js"), matches: true },
+    {
+      name: "supervisor",
+      process: { comm: "bash", cmdline: ["bash", "-c", "echo supervisor"] },
+      matches: false,
+    },
+  ])("$name: $process.cmdline → $matches", ({ name, process, matches }) => {
+    expect(matchesProcessName(process, name)).toBe(matches);
   });
 });
 

@@ -129,7 +129,7 @@ export function renderKubeletConfig(
 }
 
 /**
- * With the production default `minSync` of "1s", a change that closely follows another is delayed by up to a
+ * With the production default `minSyncPeriod` of "1s", a change that closely follows another is delayed by up to a
  * second. kube-proxy treats "0s" as the default, as `/configz` shows.
  */
 export function renderKubeProxyConfig(options: {

@@ -17,13 +17,13 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const manifestsFor: InstallManifestBuilder = (wanted) =>
+const manifestsFor: InstallManifestBuilder = (installOptions) =>
   buildInstallManifests({
     generated: readSamplePeprBuild(),
     crds: [],
     rbac: config.pepr,
     revision: "",
-    options: wanted,
+    options: installOptions,
   });
 
 /** Writes the chart and returns the text of its generated templates. */

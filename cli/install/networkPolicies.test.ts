@@ -16,9 +16,9 @@ import { parseInstallOptions } from "./options";
 const NAME = "kubernetes.io/metadata.name";
 
 interface Flow {
-  readonly what: string;
+  readonly description: string;
   readonly pod: keyof typeof OPERATOR_POD_LABELS;
-  readonly way: "ingress" | "egress";
+  readonly direction: "ingress" | "egress";
   readonly port: number;
   readonly protocol?: "UDP";
   /** The peer's labels. Absent if the peer is not a pod, such as a node, the API server or the internet. */
@@ -33,30 +33,41 @@ const mysql = buildClusterLabels("shop", "instance");
 const unrelatedPod = { app: "nginx" };
 
 const ALLOWED: readonly Flow[] = [
-  { what: "webhook calls from the API server", pod: "admission", way: "ingress", port: 3000 },
-  { what: "the kubelet's probes", pod: "watcher", way: "ingress", port: 8081 },
-  { what: "the kubelet's probes", pod: "admission", way: "ingress", port: 8081 },
+  { description: "webhook calls from the API server", pod: "admission", direction: "ingress", port: 3000 },
+  { description: "the kubelet's probes", pod: "watcher", direction: "ingress", port: 8081 },
+  { description: "the kubelet's probes", pod: "admission", direction: "ingress", port: 8081 },
   {
-    what: "Prometheus",
+    description: "Prometheus",
     pod: "watcher",
-    way: "ingress",
+    direction: "ingress",
     port: 8081,
     peerLabels: { app: "prometheus" },
     namespace: "monitoring",
   },
-  { what: "admission's reads from the API server", pod: "admission", way: "egress", port: 6443 },
-  { what: "API requests through the Service port", pod: "watcher", way: "egress", port: 443 },
-  { what: "the controller's writes to the API server", pod: "watcher", way: "egress", port: 6443 },
-  { what: "DNS over UDP", pod: "watcher", way: "egress", port: 53, protocol: "UDP" },
-  { what: "DNS over TCP", pod: "admission", way: "egress", port: 53 },
-  { what: "OpenShift's DNS, behind its Service", pod: "watcher", way: "egress", port: 5353, protocol: "UDP" },
+  { description: "admission's reads from the API server", pod: "admission", direction: "egress", port: 6443 },
+  { description: "API requests through the Service port", pod: "watcher", direction: "egress", port: 443 },
+  {
+    description: "the controller's writes to the API server",
+    pod: "watcher",
+    direction: "egress",
+    port: 6443,
+  },
+  { description: "DNS over UDP", pod: "watcher", direction: "egress", port: 53, protocol: "UDP" },
+  { description: "DNS over TCP", pod: "admission", direction: "egress", port: 53 },
+  {
+    description: "OpenShift's DNS, behind its Service",
+    pod: "watcher",
+    direction: "egress",
+    port: 5353,
+    protocol: "UDP",
+  },
 ];
 
 /** A request from the controller to an agent. */
-const call = (what: string, namespace: string, peerLabels = mysql): Flow => ({
-  what,
+const call = (description: string, namespace: string, peerLabels = mysql): Flow => ({
+  description,
   pod: "watcher",
-  way: "egress",
+  direction: "egress",
   port: 9443,
   peerLabels,
   namespace,
@@ -68,22 +79,22 @@ const REFUSED: readonly Flow[] = [
   { ...call("MySQL connections from admission", "retail"), pod: "admission", port: 3306 },
   { ...call("requests from admission to agents", "retail"), pod: "admission" },
   call("the agent port of an unrelated pod", "retail", unrelatedPod),
-  { what: "the agent port outside the cluster", pod: "watcher", way: "egress", port: 9443 },
-  { what: "HTTP to the internet", pod: "watcher", way: "egress", port: 80 },
-  { what: "the nodes' metadata service", pod: "admission", way: "egress", port: 80 },
-  { what: "webhook calls to the controller", pod: "watcher", way: "ingress", port: 3000 },
+  { description: "the agent port outside the cluster", pod: "watcher", direction: "egress", port: 9443 },
+  { description: "HTTP to the internet", pod: "watcher", direction: "egress", port: 80 },
+  { description: "the nodes' metadata service", pod: "admission", direction: "egress", port: 80 },
+  { description: "webhook calls to the controller", pod: "watcher", direction: "ingress", port: 3000 },
   {
-    what: "other ports of the controller",
+    description: "other ports of the controller",
     pod: "watcher",
-    way: "ingress",
+    direction: "ingress",
     port: 9229,
     peerLabels: unrelatedPod,
     namespace: "retail",
   },
   {
-    what: "requests from agents to the controller",
+    description: "requests from agents to the controller",
     pod: "watcher",
-    way: "ingress",
+    direction: "ingress",
     port: 9443,
     peerLabels: mysql,
     namespace: "retail",
@@ -142,12 +153,12 @@ function isPeer({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, 
 
 /** A flow is allowed if any of the pod's policies has a rule for it, or if the pod has no policy. */
 function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
-  const { pod, way, port, protocol = "TCP" } = flow;
+  const { pod, direction, port, protocol = "TCP" } = flow;
   const its = specs.filter(({ podSelector }) => matches(podSelector, OPERATOR_POD_LABELS[pod]));
   if (its.length === 0) return true;
   return its.some((spec) =>
-    spec[way].some((rule) => {
-      const peers = way === "egress" ? rule.to : rule.from;
+    spec[direction].some((rule) => {
+      const peers = direction === "egress" ? rule.to : rule.from;
       const isPort = rule.ports.some((one) => one.port === port && one.protocol === protocol);
       return isPort && (peers === undefined || peers.some((peer) => isPeer(peer, flow)));
     }),
@@ -155,8 +166,12 @@ function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
 }
 
 describe("the operator's network policies", () => {
-  test.each(ALLOWED)("allow $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(true));
-  test.each(REFUSED)("deny $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(false));
+  test.each(ALLOWED)("allow $description ($direction, $pod, port $port)", (flow) =>
+    expect(isAllowed(flow)).toBe(true),
+  );
+  test.each(REFUSED)("deny $description ($direction, $pod, port $port)", (flow) =>
+    expect(isAllowed(flow)).toBe(false),
+  );
 
   test.each([9443, 3306])(
     "let the controller reach port %i of members only in watched namespaces",
@@ -172,7 +187,7 @@ describe("the operator's network policies", () => {
   test("restrict webhooks, but not probes, to the configured API server addresses", () => {
     const named = specsFor({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28,10.8.0.1/32" });
     const asks = (port: number, end: Partial<Flow>) =>
-      isAllowed({ what: "a request", pod: "admission", way: "ingress", port, ...end }, named);
+      isAllowed({ description: "a request", pod: "admission", direction: "ingress", port, ...end }, named);
     expect(["10.9.0.1", "10.8.0.1"].map((address) => asks(3000, { address }))).toEqual([true, true]);
     expect(asks(3000, { address: "10.9.0.16" })).toBe(false);
     expect(asks(3000, { peerLabels: unrelatedPod, namespace: "retail" })).toBe(false);
@@ -182,7 +197,7 @@ describe("the operator's network policies", () => {
   test("keep the default webhook port open for old pods when the port is changed", () => {
     const moved = specsFor({ PORPOISE_WEBHOOK_PORT: "10250" });
     const ports = [3000, 10_250, 10_251].map((port) =>
-      isAllowed({ what: "a webhook", pod: "admission", way: "ingress", port }, moved),
+      isAllowed({ description: "a webhook", pod: "admission", direction: "ingress", port }, moved),
     );
     expect(ports).toEqual([true, true, false]);
   });

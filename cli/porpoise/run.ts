@@ -10,7 +10,7 @@ export function runInstallerCli(line: readonly string[], product: InstallableRel
   const host = createCliHost(INSTALLER_PROGRAM, buildInstallerCommands(product));
   return runCommandLine(line, {
     ...host,
-    connect: (common, onWarning) => host.connect(common, hideChangePlans(onWarning)),
+    connect: (globalFlags, onWarning) => host.connect(globalFlags, hideChangePlans(onWarning)),
   });
 }
 

@@ -129,7 +129,7 @@ export async function packImageLayer(dir: string, file: string): Promise<OciLaye
   return { ...(JSON.parse(readFileSync(`${file}.json`, "utf8")) as { digest: string; size: number }), file };
 }
 
-/** Writes an OCI layout directory with hard links to the layers in `ship`. */
+/** Writes an OCI layout directory with hard links to `layers`. */
 export async function writeOciLayout(
   dir: string,
   config: OciImageConfig,

@@ -67,8 +67,8 @@ const PICTURES: readonly Picture[] = [
 
 test.each(PICTURES)(
   "the $name screenshot is within the size limit",
-  async ({ name, route, display: how, lastSection, warmUpMinutes = 0, expectedText }) => {
-    const session = await openConsoleSession(browser, how);
+  async ({ name, route, display, lastSection, warmUpMinutes = 0, expectedText }) => {
+    const session = await openConsoleSession(browser, display);
     const { page } = session;
     if (warmUpMinutes > 0) await page.clock.install();
     await session.navigate(route);

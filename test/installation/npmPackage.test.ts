@@ -10,7 +10,7 @@ const LIMIT_MS = 3_600_000;
 const MAX_PACKAGE_BYTES = 3_000_000;
 
 /** The package must have no dependencies and provide only its own commands, not Pepr's. */
-async function expectCompletePackage({ folder, runCommand: type }: InstalledPackage): Promise<void> {
+async function expectCompletePackage({ folder, runCommand }: InstalledPackage): Promise<void> {
   const modules = join(folder, "node_modules");
   expect(readdirSync(modules).filter((name) => !name.startsWith("."))).toEqual(["porpoise"]);
   expect(readdirSync(join(modules, ".bin")).sort()).toEqual([
@@ -21,11 +21,13 @@ async function expectCompletePackage({ folder, runCommand: type }: InstalledPack
   const files = listFilesRecursively(join(modules, "porpoise"));
   expect(files.filter((file) => /\.tsx?$|\/test/.test(file.slice(modules.length)))).toEqual([]);
   expect(readFileSync(join(modules, "porpoise/dist/cli/licences.txt"), "utf8")).toContain("js-yaml");
-  expect(await type("npx porpoise version --client")).toMatch(/^\d+\.\d+\.\d+\n$/);
-  expect(await type("npx kubectl-porpoise help")).toContain("switchover");
+  expect(await runCommand("npx porpoise version --client")).toMatch(/^\d+\.\d+\.\d+\n$/);
+  expect(await runCommand("npx kubectl-porpoise help")).toContain("switchover");
   // The shipped manifest is exactly what the install command applies.
-  await type("npx porpoise install --dry-run | cmp - node_modules/porpoise/dist/porpoise.yaml");
-  expect(await type("npx porpoise install --dry-run --namespaces=retail")).toContain("namespace: retail");
+  await runCommand("npx porpoise install --dry-run | cmp - node_modules/porpoise/dist/porpoise.yaml");
+  expect(await runCommand("npx porpoise install --dry-run --namespaces=retail")).toContain(
+    "namespace: retail",
+  );
 }
 
 describe("npm install in an empty folder", () => {

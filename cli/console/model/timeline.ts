@@ -131,11 +131,11 @@ function buildFailoverEntries({ cluster }: ClusterDetailsResponse): TimelineEntr
 /** The last failover has its own entry, so a failover event this close to it is omitted. */
 const DUPLICATE_FAILOVER_MS = 30_000;
 
-function buildEventEntries({ events: seen, cluster }: ClusterDetailsResponse): TimelineEntry[] {
+function buildEventEntries({ events, cluster }: ClusterDetailsResponse): TimelineEntry[] {
   const lastMs = Date.parse(cluster.status?.lastFailover?.at ?? "");
   const isDuplicate = ({ reason }: StoredKubeEvent, atMs: number): boolean =>
     (reason === "FailedOver" || reason === "SwitchedOver") && Math.abs(atMs - lastMs) < DUPLICATE_FAILOVER_MS;
-  return getVisibleItems(seen).flatMap((event) => {
+  return getVisibleItems(events).flatMap((event) => {
     const { metadata, type, reason = "", message = "" } = event;
     const atMs = Date.parse(getEventTimestamp(event));
     if (isDuplicate(event, atMs)) return [];

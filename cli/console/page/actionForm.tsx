@@ -22,8 +22,8 @@ interface DryRunState {
   readonly requestJson: string;
 }
 
-function useDryRun(wish: ConsoleActionRequest): DryRunState & { readonly isFresh: boolean } {
-  const requestJson = JSON.stringify(wish);
+function useDryRun(request: ConsoleActionRequest): DryRunState & { readonly isFresh: boolean } {
+  const requestJson = JSON.stringify(request);
   const [tried, setTried] = useState<DryRunState>({ requestJson: "" });
   useEffect(() => {
     let isCancelled = false;
@@ -51,7 +51,7 @@ export interface ActionFormProps {
   readonly buildRequest: (fields: FormValues) => ConsoleActionRequest;
   /** Returns the link to open after submission. Defaults to the action's progress page. */
   readonly getNextLink?: (done: AppliedResourceRef) => string;
-  readonly children: (filled: FormState) => ComponentChildren;
+  readonly children: (form: FormState) => ComponentChildren;
 }
 
 export function ActionFormPage({

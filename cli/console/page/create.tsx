@@ -35,14 +35,14 @@ export function CreateClusterForm(): JSX.Element {
         fields,
       })}
     >
-      {(filled) => (
+      {(form) => (
         <>
-          <TextField {...{ ...filled, name: "namespace", label: "Namespace" }} />
+          <TextField {...{ ...form, name: "namespace", label: "Namespace" }} />
           {questions.map(([name, { label }]) => (
-            <TextField key={name} {...{ ...filled, name, label }} />
+            <TextField key={name} {...{ ...form, name, label }} />
           ))}
           <TextField
-            {...{ ...filled, name: "storageClass", label: "Storage class" }}
+            {...{ ...form, name: "storageClass", label: "Storage class" }}
             hint="Leave empty to use the default StorageClass."
           />
         </>

@@ -55,9 +55,9 @@ function SwitchoverForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
       description={`Promotes a replica to replace ${primary ?? "the primary"}. Writes pause briefly, and no commits are lost.`}
       buildRequest={createActionRequestBuilder(cluster, "switchover")}
     >
-      {(filled) => (
+      {(form) => (
         <RadioGroup
-          {...{ ...filled, name: "to", label: "New primary" }}
+          {...{ ...form, name: "to", label: "New primary" }}
           choices={[
             { value: "", label: "The most up-to-date replica" },
             ...replicas.map(({ name, lag, node }) => ({
@@ -80,10 +80,10 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
       description="The backup is taken from a replica while applications keep running."
       buildRequest={createActionRequestBuilder(cluster, "backup")}
     >
-      {(filled) => (
+      {(form) => (
         <>
           <RadioGroup
-            {...{ ...filled, name: "method", label: "Method" }}
+            {...{ ...form, name: "method", label: "Method" }}
             choices={[
               {
                 value: "",
@@ -107,10 +107,10 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
               },
             ]}
           />
-          {filled.fields["method"] === "dump" && (
+          {form.fields["method"] === "dump" && (
             <TextField
               {...{
-                ...filled,
+                ...form,
                 name: "databases",
                 label: "Databases",
                 hint: "Leave empty for all databases.",
@@ -119,12 +119,12 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
           )}
           {stores.length > 1 && (
             <RadioGroup
-              {...{ ...filled, name: "store", label: "Store" }}
+              {...{ ...form, name: "store", label: "Store" }}
               choices={stores.map(({ name }, at) => ({ value: at === 0 ? "" : name, label: name }))}
             />
           )}
           <TextField
-            {...{ ...filled, name: "expires", label: "Expires after", placeholder: "30d" }}
+            {...{ ...form, name: "expires", label: "Expires after", placeholder: "30d" }}
             hint="Leave empty to keep the backup until you delete it."
           />
         </>
@@ -161,21 +161,21 @@ function EditClusterForm({ facts: { cluster } }: ClusterFormProps): JSX.Element 
       buildRequest={(fields) => createActionRequestBuilder(cluster, "change")(changed(fields))}
       getNextLink={() => buildClusterPageLink(cluster)}
     >
-      {(filled) => (
+      {(form) => (
         <>
           <TextField
-            {...{ ...filled, name: "instances", label: "Instances" }}
+            {...{ ...form, name: "instances", label: "Instances" }}
             hint="Each instance holds all the data. Three instances tolerate the loss of one."
           />
           <TextField
-            {...{ ...filled, name: "storage", label: "Volume size per instance" }}
+            {...{ ...form, name: "storage", label: "Volume size per instance" }}
             hint="Volumes can grow but cannot shrink."
           />
-          <TextField {...{ ...filled, name: "memory", label: "Memory per instance" }} />
-          <TextField {...filled} name="memoryLimit" label="Memory limit" hint="Leave empty for no limit." />
-          <TextField {...{ ...filled, name: "cpu", label: "CPU per instance" }} />
+          <TextField {...{ ...form, name: "memory", label: "Memory per instance" }} />
+          <TextField {...form} name="memoryLimit" label="Memory limit" hint="Leave empty for no limit." />
+          <TextField {...{ ...form, name: "cpu", label: "CPU per instance" }} />
           <TextField
-            {...{ ...filled, name: "config", label: "MySQL options", lines: 5 }}
+            {...{ ...form, name: "config", label: "MySQL options", lines: 5 }}
             hint="One option per line, for example max_connections = 800."
           />
         </>

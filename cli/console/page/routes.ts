@@ -6,7 +6,7 @@ export interface ConsoleRoute {
   readonly page: string;
   readonly namespace: string;
   readonly name: string;
-  /** The name of a form, or "act" for a progress page, in which case `more` holds the kind and name. */
+  /** The name of a form, or "act" for a progress page, in which case `extraSegments` holds the kind and name. */
   readonly task: string;
   readonly extraSegments: readonly string[];
   readonly query: URLSearchParams;
@@ -25,8 +25,8 @@ export const buildRouteLink = (...segments: readonly string[]): string =>
 
 export const buildClusterPageLink = (
   { metadata }: { readonly metadata: { readonly namespace: string; readonly name: string } },
-  ...more: readonly string[]
-): string => buildRouteLink("cluster", metadata.namespace, metadata.name, ...more);
+  ...extraSegments: readonly string[]
+): string => buildRouteLink("cluster", metadata.namespace, metadata.name, ...extraSegments);
 
 export function useRoute(): ConsoleRoute {
   const [hash, setHash] = useState(location.hash);

@@ -29,7 +29,7 @@ export interface ConsoleHttpRequest {
 
 export type ConsoleAuthResult =
   | { readonly kind: "authenticated"; readonly path: string; readonly query: URLSearchParams }
-  /** A login with a token in the URL. `isSpent` is true if it used the single-use token. */
+  /** A login with a token in the URL. */
   | {
       readonly kind: "login";
       readonly cookie: string;

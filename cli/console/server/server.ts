@@ -123,7 +123,7 @@ function getHttpStatus(error: unknown): number {
   const { exitCode } = toCliError(error);
   if (exitCode === CLI_EXIT_CODES.forbidden) return 403;
   if (exitCode === CLI_EXIT_CODES.absent) return 404;
-  return exitCode === CLI_EXIT_CODES.away ? 503 : 400;
+  return exitCode === CLI_EXIT_CODES.unavailable ? 503 : 400;
 }
 
 const buildErrorResponse = (error: unknown): ConsoleErrorResponse => {

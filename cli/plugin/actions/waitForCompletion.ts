@@ -39,7 +39,7 @@ export async function waitForCompletion<T extends KubeObject>(
   { host, connect, waitLimitMs }: Pick<CommandInvocation, "host" | "connect" | "waitLimitMs">,
   object: T,
   {
-    getProgress: progressOf,
+    getProgress,
     progressIfDeleted,
     timeoutMs = DEFAULT_WAIT_LIMIT_MS,
     cancelCommand,
@@ -56,7 +56,7 @@ export async function waitForCompletion<T extends KubeObject>(
       const finalObject = await api.get<T>(ref);
       lastResponseMs = host.nowMs();
       return finalObject
-        ? { finalObject, ...progressOf(finalObject) }
+        ? { finalObject, ...getProgress(finalObject) }
         : (progressIfDeleted ?? buildFailedProgress(`${describeObjectRef(ref)} was deleted`));
     } catch (error) {
       if (isApiServerUnavailable(error) && host.nowMs() - lastResponseMs < MAX_API_OUTAGE_MS)

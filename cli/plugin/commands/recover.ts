@@ -73,9 +73,9 @@ kubectl porpoise recover shop`,
     );
     if ("refusal" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refusal}`);
     if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
-    const progressOf = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
+    const getProgress = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
     const ended = await waitForCompletion(call, cluster, {
-      getProgress: progressOf,
+      getProgress,
       timeoutMs: SHORT_WAIT_LIMIT_MS,
     });
     if (ended) call.output.printLines([ended.result]);

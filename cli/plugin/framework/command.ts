@@ -47,7 +47,7 @@ export interface CliCommand<S extends FlagDefinitions = FlagDefinitions> {
   run(call: CommandInvocation<S>): Promise<number | void>;
 }
 
-/** Preserves the types of the flags, so that `call.switches.watch` is a boolean, for example. */
+/** Preserves the types of the flags, so that `call.flags.watch` is a boolean, for example. */
 export const defineCommand = <const S extends FlagDefinitions>(definition: CliCommand<S>): CliCommand<S> =>
   definition;
 
@@ -140,7 +140,7 @@ export interface CliHost {
   start(program: string, args: readonly string[], input: string): Promise<StreamingProcess>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
-  /** @param warned receives admission warnings */
+  /** @param onWarning receives admission warnings */
   connect(globalFlags: GlobalFlagValues, onWarning: (text: string) => void): Promise<KubeconfigConnection>;
   readonly program: CliProgram;
   /** The available commands, for help and completion. */

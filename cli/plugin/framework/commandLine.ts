@@ -101,10 +101,10 @@ function readFlagValue(name: string, flag: FlagDefinition, value: Values[string]
   return flag.multiple ? each : value;
 }
 
-function validatePositionals({ name, args: declared = [] }: CliCommand, words: readonly string[]): void {
-  const missing = declared.find((word, at) => !word.optional && words[at] === undefined);
+function validatePositionals({ name, args: declared = [] }: CliCommand, args: readonly string[]): void {
+  const missing = declared.find(({ optional }, at) => !optional && args[at] === undefined);
   if (missing) throw createUsageError(`${name} requires the argument ${missing.name}`);
-  const extra = declared.at(-1)?.repeatable ? undefined : words[declared.length];
+  const extra = declared.at(-1)?.repeatable ? undefined : args[declared.length];
   if (extra !== undefined) throw createUsageError(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
 }
 

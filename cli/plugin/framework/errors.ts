@@ -13,7 +13,7 @@ export const CLI_EXIT_CODES = {
   forbidden: 3,
   absent: 4,
   /** The API server is unreachable or temporarily unavailable. */
-  away: 5,
+  unavailable: 5,
   /** The wait timed out. Any action already started continues. */
   timedOut: 6,
   /** Interrupted with Ctrl-C: 128 + SIGINT, as in shells. */
@@ -44,7 +44,7 @@ export function toCliError(error: unknown): CliError {
 function getExitCode({ status }: KubeError): CliExitCode {
   if (status === 401 || status === 403) return CLI_EXIT_CODES.forbidden;
   if (status === 404) return CLI_EXIT_CODES.absent;
-  return status === 0 || status === 429 || status >= 500 ? CLI_EXIT_CODES.away : CLI_EXIT_CODES.failed;
+  return status === 0 || status === 429 || status >= 500 ? CLI_EXIT_CODES.unavailable : CLI_EXIT_CODES.failed;
 }
 
 function formatKubeError({ status, action, reason }: KubeError): string {

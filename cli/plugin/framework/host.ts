@@ -47,9 +47,9 @@ export function createCliHost(program: CliProgram, commands: readonly CliCommand
     start: async (command, args, input) =>
       (await import("./processes")).startStreamingProcess(command, args, input),
     save,
-    connect: async (common, onWarning) => {
+    connect: async (globalFlags, onWarning) => {
       const { connectWithKubeconfig } = await import("./kubeconfig");
-      return connectWithKubeconfig(common, process.env, { onWarning, ...program });
+      return connectWithKubeconfig(globalFlags, process.env, { onWarning, ...program });
     },
     program,
     commands,

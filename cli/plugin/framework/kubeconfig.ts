@@ -9,7 +9,7 @@ import type { CliProgram } from "./program";
 import type { GlobalFlagValues } from "./flags";
 import type { KubeconfigConnection } from "./command";
 
-/** `warned` receives admission warnings and the output of -v. */
+/** `onWarning` receives admission warnings and the output of -v. */
 type Caller = Pick<CliProgram, "fieldManager"> & { readonly onWarning: (text: string) => void };
 
 /** The level from which kubectl logs requests, too. Headers and bodies are never logged here. */
@@ -19,16 +19,16 @@ const UNAUTHORIZED = 401;
 
 /** @throws CliError if the kubeconfig or the flags are invalid */
 export function connectWithKubeconfig(
-  common: GlobalFlagValues,
+  globalFlags: GlobalFlagValues,
   environment: EnvironmentVariables,
   { fieldManager, onWarning }: Caller,
 ): KubeconfigConnection {
-  const { v: verbosity = "0", "request-timeout": timeout } = common;
+  const { v: verbosity = "0", "request-timeout": timeout } = globalFlags;
   if (!/^\d+$/.test(verbosity)) throw createUsageError(`-v must be a number, such as 6; got ${verbosity}`);
   const log = (level: number, text: string): void => {
     if (Number(verbosity) >= level) onWarning(text);
   };
-  const target = resolveKubeconfig(common, environment);
+  const target = resolveKubeconfig(globalFlags, environment);
   const { namespace, contexts, files } = target;
   const context = target.context || "(none)";
   const { origin } = new URL(target.cluster.server);

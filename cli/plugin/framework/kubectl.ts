@@ -4,8 +4,8 @@ import type { GlobalFlagValues } from "./flags";
 import type { CapturedProcessOutput, CommandInvocation, CliHost, StreamingProcess } from "./command";
 
 /** Returns the flags that connect kubectl to the same API server as the same user. */
-function formatConnectionFlags(common: GlobalFlagValues): string[] {
-  const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = common;
+function formatConnectionFlags(globalFlags: GlobalFlagValues): string[] {
+  const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = globalFlags;
   const named = Object.entries({ kubeconfig, context, cluster, user, as, v }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}=${value}`],
   );

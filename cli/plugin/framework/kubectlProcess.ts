@@ -34,8 +34,8 @@ export async function spawnKubectl(args: readonly string[], signal: AbortSignal)
 
 export function createKubectlError(subcommand: string, stderr: string): CliError {
   const reason = stderr.trim().split("\n").at(-1) || "the connection was closed";
-  const exit = /forbidden/i.test(reason) ? CLI_EXIT_CODES.forbidden : CLI_EXIT_CODES.failed;
-  return new CliError(`kubectl ${subcommand} failed: ${reason}`, exit);
+  const exitCode = /forbidden/i.test(reason) ? CLI_EXIT_CODES.forbidden : CLI_EXIT_CODES.failed;
+  return new CliError(`kubectl ${subcommand} failed: ${reason}`, exitCode);
 }
 
 /**

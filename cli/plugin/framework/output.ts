@@ -101,9 +101,8 @@ export class CommandOutput {
     this.printLines([line]);
   }
 
-  printLines(printLines: readonly string[]): void {
-    if (printLines.length > 0)
-      this.out.write(printLines.map((line) => `${sanitiseForTerminal(line)}\n`).join(""));
+  printLines(lines: readonly string[]): void {
+    if (lines.length > 0) this.out.write(lines.map((line) => `${sanitiseForTerminal(line)}\n`).join(""));
   }
 
   /** Prints progress or advice on standard error, so that it stays out of piped output. */

@@ -5,7 +5,7 @@ import { getInstanceName } from "../../../api/kinds/names";
 import { formatTextTable } from "../framework/output";
 
 /**
- * Holds a plan, the agent's reason for rejecting the request (`refused`), or a connection error (`silent`).
+ * Holds a plan, the agent's reason for rejecting the request, or a connection error.
  */
 export interface RecoveryPlanResponse {
   readonly instance: string;

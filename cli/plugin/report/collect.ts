@@ -117,7 +117,7 @@ async function buildSecretRedactor(
 }
 
 async function collectSummary({ api, cluster, nowMs }: DiagnosticReportRequest): Promise<DiagnosticFile[]> {
-  const [facts, versions, ...general] = await Promise.all([
+  const [facts, versions, ...components] = await Promise.all([
     fetchRelatedResources(api, cluster, nowMs),
     fetchClusterVersions(api, cluster),
     fetchKubernetesVersion(api),
@@ -126,7 +126,7 @@ async function collectSummary({ api, cluster, nowMs }: DiagnosticReportRequest):
   const text = (lines: readonly string[]): string => `${lines.map(redactSensitiveText).join("\n")}\n`;
   return [
     { name: "status.txt", text: text(formatClusterStatus(facts, noOpColouriser)) },
-    { name: "versions.txt", text: text(formatVersionTable(general, [versions], noOpColouriser)) },
+    { name: "versions.txt", text: text(formatVersionTable(components, [versions], noOpColouriser)) },
   ];
 }
 

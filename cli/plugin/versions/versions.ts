@@ -94,7 +94,7 @@ async function fetchAgentVersion(
 }
 
 export function formatVersionTable(
-  general: readonly ComponentVersion[],
+  components: readonly ComponentVersion[],
   clusters: readonly ClusterVersions[],
   colourise: TextColouriser,
 ): string[] {
@@ -103,7 +103,7 @@ export function formatVersionTable(
     version ?? `${UNKNOWN_PLACEHOLDER}${why === undefined ? "" : `: ${why}`}`,
   ];
   return formatTextTable([
-    ...general.map((one) => row(one)),
+    ...components.map((one) => row(one)),
     ...clusters.flatMap(({ cluster, versions }) => [
       [colourise("strong", cluster)],
       ...versions.map((one) => row(one, "  ")),

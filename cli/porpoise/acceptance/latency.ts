@@ -17,7 +17,7 @@ import { waitForOutcome, type AcceptanceRun } from "./testRun";
 export const SLOW_ROUND_TRIP_MS = 20;
 const ROUND_TRIP_SAMPLES = 21;
 /** An agent reports its fsync latency after five probes, which are five seconds apart. */
-const FSYNC_WAIT = { limitMs: 120_000, everyMs: 5_000 };
+const FSYNC_WAIT = { timeoutMs: 120_000, intervalMs: 5_000 };
 
 /** Prints the median duration of a TCP handshake with the address in its argument, in milliseconds. */
 const ROUND_TRIP_SCRIPT = `(async () => {

@@ -65,7 +65,7 @@ export async function checkStore(run: AcceptanceRun): Promise<string> {
       : formatStoreUrl(spec);
     return buildSucceededProgress(`${where} is reachable`);
   };
-  const result = await waitForOutcome(run, observe, { everyMs: PROBE_POLL_INTERVAL_MS });
+  const result = await waitForOutcome(run, observe, { intervalMs: PROBE_POLL_INTERVAL_MS });
   // Nothing may be written that the cleanup could not delete.
   if (!state.storeProbe)
     throw new CheckFailure(

@@ -43,12 +43,12 @@ const POLL_INTERVAL_MS = 1_000;
 export async function waitForOutcome(
   { call: { host } }: AcceptanceRun,
   observe: () => Promise<ActionProgress>,
-  { limitMs = STEP_TIMEOUT_MS, everyMs = POLL_INTERVAL_MS } = {},
+  { timeoutMs = STEP_TIMEOUT_MS, intervalMs = POLL_INTERVAL_MS } = {},
 ): Promise<string> {
   const line = new ProgressLine(host.err);
   const sinceMs = host.nowMs();
   try {
-    for (; ; await host.pause(everyMs)) {
+    for (; ; await host.pause(intervalMs)) {
       host.signal.throwIfAborted();
       const { step, detail, end } = await observe().catch((error: unknown) => {
         if (isApiServerUnavailable(error)) return buildRunningProgress("The API server is not responding");
@@ -57,8 +57,10 @@ export async function waitForOutcome(
       if (end?.isGood) return end.result;
       if (end) throw new CliError(end.result);
       const elapsedMs = host.nowMs() - sinceMs;
-      if (elapsedMs > limitMs)
-        throw new CliError(`Timed out after ${limitMs / 1_000} s: ${[step, detail ?? []].flat().join(", ")}`);
+      if (elapsedMs > timeoutMs)
+        throw new CliError(
+          `Timed out after ${timeoutMs / 1_000} s: ${[step, detail ?? []].flat().join(", ")}`,
+        );
       line.show(step, elapsedMs, detail);
     }
   } finally {

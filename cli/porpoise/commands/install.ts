@@ -82,7 +82,7 @@ async function run(call: CommandInvocation<typeof FLAGS>, product: InstallableRe
 export async function installOperator(
   { connect, output, host }: Pick<CommandInvocation, "connect" | "output" | "host">,
   settings: InstallFlagValues,
-  { buildManifests: manifestsFor }: InstallableRelease,
+  { buildManifests }: InstallableRelease,
 ): Promise<void> {
   const environment = overrideEnvWithFlags(settings, host.environment);
   const options = parseInstallSettings(environment);
@@ -92,7 +92,7 @@ export async function installOperator(
   const kept = await inheritInstalledSettings(api, options, environment);
   const desired = await addDetectedApiServerPorts(api, kept, environment["PORPOISE_API_SERVER_PORTS"]);
   await assertNamespacesExist(api, desired.namespaces);
-  const manifests = manifestsFor(desired);
+  const manifests = buildManifests(desired);
   print(
     `context ${context}: ${describeReleaseChange(await fetchInstalledRelease(api), getReleaseFromDeployment(findControllerDeployment(manifests)))}`,
   );

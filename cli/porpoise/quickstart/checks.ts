@@ -14,7 +14,7 @@ export interface KubernetesClusterInfo {
   /** The names of the CSIDriver objects. */
   readonly csiDrivers: readonly string[];
   readonly isOpenShift: boolean;
-  /** The quickstart's namespace, if it exists. `isOurs` is true if an earlier quickstart created it. */
+  /** The quickstart's namespace, if it exists. */
   readonly namespace?: { readonly isFromQuickstart: boolean };
 }
 

@@ -24,7 +24,7 @@ function readPemField(from: Readonly<Record<string, string>>, name: string): Buf
   return file === undefined ? undefined : readFileSync(file);
 }
 
-/** Sends a request every `everyMs`, alternating between a valid and an invalid cluster. */
+/** Sends a request every `intervalMs`, alternating between a valid and an invalid cluster. */
 export function startAdmissionProbe(kubeconfig: string, intervalMs = 50): AdmissionProbe {
   const config = load(readFileSync(kubeconfig, "utf8")) as KubeconfigFile;
   const { cluster } = config.clusters[0] ?? { cluster: { server: "" } };

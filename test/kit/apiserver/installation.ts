@@ -99,7 +99,7 @@ export class TestInstallation {
         execArgv: ["--import", "tsx"],
         stdio: ["ignore", "inherit", "inherit", "ipc"],
       });
-      const module = await startOperatorProcesses(api.kubeconfig, {
+      const operator = await startOperatorProcesses(api.kubeconfig, {
         startsWebhooks: true,
         startsController: true,
         bundle:
@@ -108,7 +108,7 @@ export class TestInstallation {
         serverUrl: await startProxy?.(api),
         env: { LOG_LEVEL: process.env["LOG_LEVEL"] ?? "info" },
       });
-      return new TestInstallation(api, module, kube, kubelet);
+      return new TestInstallation(api, operator, kube, kubelet);
     } catch (error) {
       await api.stop();
       throw error;

@@ -79,11 +79,12 @@ export async function startOperatorProcesses(
     admission: await writeServiceAccountKubeconfig(kubeconfig, "admission", options.serverUrl),
     controller: await writeServiceAccountKubeconfig(kubeconfig, "controller", options.serverUrl),
   };
-  const [httpsPort = 0, watcher = 0, metricsPort = 0, admissionMetrics = 0] = await findFreePorts(4);
+  const [httpsPort = 0, controllerPort = 0, metricsPort = 0, admissionMetricsPort = 0] =
+    await findFreePorts(4);
   const children: { controller?: BackgroundProcess; admission?: BackgroundProcess } = {};
   const base = { directory, bundle, kubeconfigs, manifests, env: options.env ?? {} };
   const startController = () =>
-    startProcess({ ...base, name: "controller", httpsPort: watcher, metricsPort });
+    startProcess({ ...base, name: "controller", httpsPort: controllerPort, metricsPort });
   const stop = async (): Promise<void> => {
     await Promise.all([children.controller?.stop("SIGKILL"), children.admission?.stop("SIGKILL")]);
   };
@@ -93,7 +94,7 @@ export async function startOperatorProcesses(
         ...base,
         name: "admission",
         httpsPort,
-        metricsPort: admissionMetrics,
+        metricsPort: admissionMetricsPort,
       });
       await installWebhooks({ kubeconfig, manifests, httpsPort, bundle });
     }
@@ -111,7 +112,7 @@ export async function startOperatorProcesses(
     },
     kubeconfig: kubeconfigs.controller,
     metricsUrl: `http://127.0.0.1:${metricsPort}/metrics`,
-    admissionMetricsUrl: `http://127.0.0.1:${admissionMetrics}/metrics`,
+    admissionMetricsUrl: `http://127.0.0.1:${admissionMetricsPort}/metrics`,
     restartController: async (signal = "SIGKILL") => {
       await children.controller?.stop(signal);
       return (children.controller = await startController());

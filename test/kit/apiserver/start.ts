@@ -6,7 +6,7 @@
  * ```ts
  * const api = await startApiServer();
  * await installCrds(api.kubeconfig);
- * const operator = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+ * const operator = await startOperatorProcesses(api.kubeconfig, { startsController: true });
  * const kube = createKubeClientFromFile(api.kubeconfig);
  * // ...
  * await operator.stop();

@@ -33,7 +33,7 @@ export function formatRbacResource(
   return `${group}${plural}${subresource}`;
 }
 
-/** Responds with 403, as Kubernetes would, to any request that `mayDo` does not allow. */
+/** Responds with 403, as Kubernetes would, to any request that `isAllowed` does not allow. */
 export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
   override readonly objects: Map<string, KubeObject>;
   isAllowed: (verb: string, resource: string) => boolean = () => true;
@@ -166,7 +166,7 @@ export class CliTestHarness {
     out: "",
     err: "",
   });
-  /** Starts an external command whose output the CLI streams. By default, `written` supplies that output. */
+  /** Starts an external command whose output the CLI streams. By default, `onCapture` supplies that output. */
   startProcess = async (program: readonly string[], input: string): Promise<StreamingProcess> => {
     const { out, ...result } = this.onCapture(program, input);
     const lines = Readable.from(out.split("\n").slice(0, -1));
@@ -236,10 +236,10 @@ export class CliTestHarness {
         this.files.set(path, content);
         return true;
       },
-      connect: async (common, warned) => {
-        this.globalFlags = common;
-        this.api.onWarning = warned;
-        const { namespace = "retail", context = "test" } = common;
+      connect: async (globalFlags, onWarning) => {
+        this.globalFlags = globalFlags;
+        this.api.onWarning = onWarning;
+        const { namespace = "retail", context = "test" } = globalFlags;
         return { api: this.api, namespace, context, contexts: ["test", "live"] };
       },
       program: this.program,
