@@ -152,7 +152,7 @@ test("a page on another port can neither read nor write, even if it knows the co
   await new Promise<void>((listening) => other.listen(0, "127.0.0.1", listening));
   const otherPage = await page.context().newPage();
   await otherPage.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`);
-  const request = { task: "backup", namespace: "retail", name: "shop", fields: {} };
+  const request = { action: "backup", namespace: "retail", name: "shop", fields: {} };
   const received = await otherPage.evaluate(
     async ({ url, body }) => {
       const read = await fetch(`${url}api/overview`, { credentials: "include" }).then(

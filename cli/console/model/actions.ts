@@ -7,7 +7,7 @@ export const CONSOLE_ACTIONS = [
 ] as const;
 
 export interface ConsoleActionRequest {
-  readonly task: string;
+  readonly action: string;
   readonly namespace: string;
   /** The name of the cluster, operation or restore. */
   readonly name: string;
@@ -16,13 +16,12 @@ export interface ConsoleActionRequest {
 }
 
 export interface DryRunResponse {
-  /** Describes missing input. If set, no dry run was performed. */
-  readonly lacks?: string;
+  /** If set, no dry run was performed. */
+  readonly missingInput?: string;
   readonly yaml: string;
   /** Admission warnings: the change plan and advice. */
-  readonly says: readonly string[];
-  /** The reason why the request was rejected. */
-  readonly refused?: string;
+  readonly warnings: readonly string[];
+  readonly rejection?: string;
 }
 
 /** The object that was created or changed. */
@@ -40,8 +39,7 @@ export interface ActionProgressResponse {
   readonly since?: string;
   readonly step: string;
   readonly detail?: string;
-  readonly end?: { readonly isGood: boolean; readonly result: string };
+  readonly outcome?: { readonly succeeded: boolean; readonly result: string };
   readonly yaml: string;
-  /** The follow-up actions that are currently available. */
-  readonly can: readonly ("cancel" | "accept" | "revert")[];
+  readonly followUpActions: readonly ("cancel" | "accept" | "revert")[];
 }

@@ -99,7 +99,7 @@ describe("live metrics", () => {
   test("the commit latency is the mean wait since the previous poll, or unknown without commits", () => {
     const waited = (second: number, count: number, seconds: number, name = "shop-0"): LiveClusterMetrics => ({
       atMs: second * 1_000,
-      members: [{ name, role: "primary", waits: { count, seconds } }],
+      members: [{ name, role: "primary", acknowledgementWaits: { count, seconds } }],
     });
     const polls = [waited(0, 100, 1), waited(2, 300, 1.5), waited(4, 300, 1.5), waited(6, 9, 0.1, "shop-1")];
     expect(computeCommitLatencies(polls).map(({ value }) => value)).toEqual([2.5, undefined, undefined]);

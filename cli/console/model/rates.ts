@@ -39,14 +39,17 @@ export function computeCommitLatencies(history: readonly LiveClusterMetrics[]): 
     const [now, then] = [findPrimary(poll), findPrimary(history[at] ?? poll)];
     return {
       atMs: poll.atMs,
-      value: now?.name === then?.name ? computeMeanWaitMs(now?.waits, then?.waits) : undefined,
+      value:
+        now?.name === then?.name
+          ? computeMeanWaitMs(now?.acknowledgementWaits, then?.acknowledgementWaits)
+          : undefined,
     };
   });
 }
 
 function computeMeanWaitMs(
-  now: LiveMemberMetrics["waits"],
-  then: LiveMemberMetrics["waits"],
+  now: LiveMemberMetrics["acknowledgementWaits"],
+  then: LiveMemberMetrics["acknowledgementWaits"],
 ): number | undefined {
   if (!now || !then || now.count <= then.count || now.seconds < then.seconds) return undefined;
   return (1_000 * (now.seconds - then.seconds)) / (now.count - then.count);

@@ -8,9 +8,9 @@ export interface ClusterListResponse {
   /** The namespace shown. If absent, all namespaces are shown. */
   readonly namespace?: string;
   /** The default namespace for a new cluster. */
-  readonly home: string;
+  readonly defaultNamespace: string;
   /** Explains why only one namespace is shown. */
-  readonly narrowed?: string;
+  readonly limitationNotice?: string;
   readonly clusters: ResourceListResult<MySQLCluster>;
 }
 
@@ -26,7 +26,7 @@ export interface LiveMemberMetrics {
   /** The total number of transactions that the member has executed. */
   readonly commits?: number;
   /** The number and total duration of waits for a replica's acknowledgement since mysqld started. */
-  readonly waits?: { readonly count: number; readonly seconds: number };
+  readonly acknowledgementWaits?: { readonly count: number; readonly seconds: number };
   readonly lagMs?: number;
   readonly disk?: { readonly freeBytes: number; readonly totalBytes: number };
 }
@@ -35,7 +35,7 @@ export interface LiveClusterMetrics {
   readonly atMs: number;
   readonly members: readonly LiveMemberMetrics[];
   /** Explains why some metrics are missing or were taken from the cluster status. */
-  readonly narrowed?: string;
+  readonly limitationNotice?: string;
 }
 
 /** The most expensive queries on the primary. */
@@ -49,9 +49,9 @@ export interface SessionsResponse {
   readonly lines: readonly string[];
 }
 
-/** The response to any failed request. `refused` is the error message. */
+/** The response to any failed request. */
 export interface ConsoleErrorResponse {
-  readonly refused: string;
+  readonly message: string;
   /** True if the request failed because of a missing permission. */
   readonly forbidden: boolean;
 }

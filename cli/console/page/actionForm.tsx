@@ -12,8 +12,8 @@ import { callConsoleApi, type ConsoleRequestError } from "./client";
 const DEBOUNCE_MS = 350;
 
 export const createActionRequestBuilder =
-  ({ metadata: { namespace, name } }: MySQLCluster, task: string) =>
-  (fields: FormValues): ConsoleActionRequest => ({ task, namespace, name, fields });
+  ({ metadata: { namespace, name } }: MySQLCluster, action: string) =>
+  (fields: FormValues): ConsoleActionRequest => ({ action, namespace, name, fields });
 
 interface DryRunState {
   readonly dryRun?: DryRunResponse;
@@ -115,8 +115,8 @@ export function ActionFormPage({
   );
 }
 
-const isAccepted = ({ lacks, refused }: DryRunResponse): boolean =>
-  lacks === undefined && refused === undefined;
+const isAccepted = ({ missingInput, rejection }: DryRunResponse): boolean =>
+  missingInput === undefined && rejection === undefined;
 
 function Preview({
   dryRun,
@@ -128,17 +128,17 @@ function Preview({
       <h2>Change plan</h2>
       <div aria-live="polite">
         {error && <NoticeBanner>{error.message}</NoticeBanner>}
-        {dryRun?.refused !== undefined && (
+        {dryRun?.rejection !== undefined && (
           <NoticeBanner tone="bad">
-            <MessageText text={dryRun.refused} />
+            <MessageText text={dryRun.rejection} />
           </NoticeBanner>
         )}
-        {dryRun?.lacks !== undefined && (
+        {dryRun?.missingInput !== undefined && (
           <NoticeBanner>
-            <MessageText text={dryRun.lacks} />
+            <MessageText text={dryRun.missingInput} />
           </NoticeBanner>
         )}
-        {dryRun && isAccepted(dryRun) && <AdmissionWarningList lines={dryRun.says} />}
+        {dryRun && isAccepted(dryRun) && <AdmissionWarningList lines={dryRun.warnings} />}
         {!dryRun && !error && <p class="quiet">Validating…</p>}
       </div>
       {dryRun && dryRun.yaml !== "" && (

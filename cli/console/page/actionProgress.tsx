@@ -36,32 +36,34 @@ function Progress({
   readonly data: ActionProgressResponse;
   readonly namespace: string;
 }): JSX.Element {
-  const { step, detail, end, since, nowMs, yaml, can, kind, name, cluster } = data;
-  const tone = end ? (end.isGood ? "good" : "bad") : "busy";
+  const { step, detail, outcome, since, nowMs, yaml, followUpActions, kind, name, cluster } = data;
+  const tone = outcome ? (outcome.succeeded ? "good" : "bad") : "busy";
   return (
     <>
       <div class="progress" role="status">
         <p class="phase">
           <StatusDot tone={tone} />
-          <strong>{end ? (end.isGood ? "Done" : "Failed") : "In progress"}</strong>
+          <strong>{outcome ? (outcome.succeeded ? "Done" : "Failed") : "In progress"}</strong>
           <span class="dim">started {formatAge(since, nowMs) ?? "?"} ago</span>
         </p>
         <p>
-          <MessageText text={end?.result ?? step} />
+          <MessageText text={outcome?.result ?? step} />
         </p>
-        {can.includes("accept") && <p>Check the restored data, then accept or revert the restore.</p>}
+        {followUpActions.includes("accept") && (
+          <p>Check the restored data, then accept or revert the restore.</p>
+        )}
         <p class="detail">
           <MessageText text={detail} />
         </p>
       </div>
       <div class="tasks">
-        {can.map((task) => (
+        {followUpActions.map((action) => (
           <a
-            key={task}
+            key={action}
             class="button"
-            href={buildRouteLink("cluster", namespace, cluster, "act", kind, name, task)}
+            href={buildRouteLink("cluster", namespace, cluster, "act", kind, name, action)}
           >
-            {FOLLOW_UP_FORMS[task].title}
+            {FOLLOW_UP_FORMS[action].title}
           </a>
         ))}
         <a class="button" href={buildRouteLink("cluster", namespace, cluster)}>

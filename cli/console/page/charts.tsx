@@ -36,7 +36,7 @@ export function LiveMetricCharts({
   const replicas = (now?.members ?? []).filter(({ role }) => role !== "primary").map(({ name }) => name);
   return (
     <>
-      {now?.narrowed !== undefined && <NoticeBanner>{now.narrowed}</NoticeBanner>}
+      {now?.limitationNotice !== undefined && <NoticeBanner>{now.limitationNotice}</NoticeBanner>}
       <div class="curves">
         <Chart
           title="Commits per second"

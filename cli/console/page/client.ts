@@ -19,12 +19,12 @@ export async function callConsoleApi<T>(path: string, body?: object): Promise<T>
   });
   const data = (await response
     .json()
-    .catch(() => ({ refused: "The console returned an invalid response.", forbidden: false }))) as
+    .catch(() => ({ message: "The console returned an invalid response.", forbidden: false }))) as
     | T
     | ConsoleErrorResponse;
   if (response.ok) return data as T;
-  const { refused, forbidden } = data as ConsoleErrorResponse;
-  throw new ConsoleRequestError(refused, forbidden);
+  const { message, forbidden } = data as ConsoleErrorResponse;
+  throw new ConsoleRequestError(message, forbidden);
 }
 
 export interface PollResult<T> {

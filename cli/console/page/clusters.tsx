@@ -31,7 +31,7 @@ export function ClusterListPage(): JSX.Element {
         </a>
       </header>
       <ErrorBanner error={error} />
-      {data?.narrowed !== undefined && <NoticeBanner>{data.narrowed}</NoticeBanner>}
+      {data?.limitationNotice !== undefined && <NoticeBanner>{data.limitationNotice}</NoticeBanner>}
       {!data && !error && <LoadingIndicator />}
       {data && clusters.length === 0 && (
         <div class="empty">

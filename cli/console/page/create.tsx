@@ -26,10 +26,10 @@ export function CreateClusterForm(): JSX.Element {
       description="The defaults create a highly available cluster. You can scale it later."
       initialValues={{
         ...(Object.fromEntries(defaults) as Record<string, string>),
-        namespace: data?.home ?? "default",
+        namespace: data?.defaultNamespace ?? "default",
       }}
       buildRequest={({ name = "", namespace = "", ...fields }) => ({
-        task: "create",
+        action: "create",
         namespace,
         name,
         fields,

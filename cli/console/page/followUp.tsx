@@ -43,7 +43,7 @@ export function FollowUpActionForm({
     <ActionFormPage
       {...FOLLOW_UP_FORMS[action]}
       backLink={buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
-      buildRequest={() => ({ task: action, namespace, name, fields: {} })}
+      buildRequest={() => ({ action, namespace, name, fields: {} })}
       getNextLink={() => buildRouteLink("cluster", namespace, cluster, "act", kind, name)}
     >
       {() => null}

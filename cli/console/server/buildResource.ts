@@ -28,22 +28,23 @@ export type ResourceCreateOrPatch =
 
 /** @throws CliError if the body is not a valid request */
 export function parseActionRequest(body: unknown): ConsoleActionRequest {
-  const { task, namespace, name, fields } = (body ?? {}) as Partial<ConsoleActionRequest>;
+  const { action, namespace, name, fields } = (body ?? {}) as Partial<ConsoleActionRequest>;
   const isText = (value: unknown): value is string => typeof value === "string";
   const texts = Object.values(fields ?? {});
-  if (!isText(task) || !isText(namespace) || !isText(name) || !texts.every(isText))
-    throw createUsageError("invalid request: task, namespace, name and all fields must be strings");
-  if (!(CONSOLE_ACTIONS as readonly string[]).includes(task)) throw createUsageError(`unknown task ${task}`);
-  return { task, namespace, name, fields: fields ?? {} };
+  if (!isText(action) || !isText(namespace) || !isText(name) || !texts.every(isText))
+    throw createUsageError("invalid request: action, namespace, name and all fields must be strings");
+  if (!(CONSOLE_ACTIONS as readonly string[]).includes(action))
+    throw createUsageError(`unknown action ${action}`);
+  return { action, namespace, name, fields: fields ?? {} };
 }
 
 /** @throws CliError if a field is invalid or the cluster does not exist */
 export async function buildResourceChange(
   dependencies: ConsoleDependencies,
-  { task, namespace, name, fields }: ConsoleActionRequest,
+  { action, namespace, name, fields }: ConsoleActionRequest,
 ): Promise<ResourceCreateOrPatch> {
   const buildRef = (kind: string): KubeObjectRef => ({ apiVersion: API_VERSION, kind, namespace, name });
-  if (task === "create")
+  if (action === "create")
     return {
       object: buildClusterFromAnswers(
         readClusterAnswers(name, fields),
@@ -51,17 +52,17 @@ export async function buildResourceChange(
         readField(fields, "storageClass"),
       ),
     };
-  if (task === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), patch: { spec: { cancel: true } } };
-  if (task === "accept" || task === "revert")
-    return { ref: buildRef(MYSQLRESTORE_KIND), patch: { spec: { conclude: task } } };
-  if (task === "change") {
+  if (action === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), patch: { spec: { cancel: true } } };
+  if (action === "accept" || action === "revert")
+    return { ref: buildRef(MYSQLRESTORE_KIND), patch: { spec: { conclude: action } } };
+  if (action === "change") {
     const spec = buildSpecPatch(fields);
     if (!spec) throw createUsageError("No changes yet.");
     return { ref: buildRef(MYSQLCLUSTER_KIND), patch: { spec } };
   }
   const cluster = await getRequestedCluster(dependencies, new URLSearchParams({ namespace, name }));
   const nowMs = dependencies.nowMs();
-  if (task === "switchover") {
+  if (action === "switchover") {
     const to = readField(fields, "to");
     return {
       object: buildOperationResource(
@@ -71,7 +72,7 @@ export async function buildResourceChange(
       ),
     };
   }
-  if (task === "backup") {
+  if (action === "backup") {
     const problem = checkBackupStoreExists(cluster, readField(fields, "store"));
     if (problem !== undefined) throw createUsageError(problem);
     return { object: buildBackupResource(cluster, readBackupOptions(fields), nowMs) };

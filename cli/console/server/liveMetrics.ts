@@ -41,10 +41,12 @@ export async function fetchLiveMetrics(
 function describeMissingMetrics(
   errors: readonly unknown[],
   count: number,
-): Pick<LiveClusterMetrics, "narrowed"> {
-  if (errors.some(isForbiddenError)) return { narrowed: NO_PROXY_PERMISSION_MESSAGE };
+): Pick<LiveClusterMetrics, "limitationNotice"> {
+  if (errors.some(isForbiddenError)) return { limitationNotice: NO_PROXY_PERMISSION_MESSAGE };
   if (errors.length === 0 || errors.length < count) return {};
-  return { narrowed: `No agent is reachable through the API server: ${toCliError(errors[0]).message}` };
+  return {
+    limitationNotice: `No agent is reachable through the API server: ${toCliError(errors[0]).message}`,
+  };
 }
 
 async function fetchAgentMetrics(
@@ -71,7 +73,7 @@ async function fetchAgentMetrics(
     name,
     role,
     lagMs,
-    ...(count !== undefined && seconds !== undefined && { waits: { count, seconds } }),
+    ...(count !== undefined && seconds !== undefined && { acknowledgementWaits: { count, seconds } }),
     ...(executed !== undefined && { commits: countGtids(parseGtidSet(executed)) }),
     ...(disk && { disk: { freeBytes: disk.freeBytes, totalBytes: disk.totalBytes } }),
   };

@@ -44,8 +44,8 @@ export async function handleClusterList({
   onlyNamespace,
   nowMs,
 }: ConsoleDependencies): Promise<ClusterListResponse> {
-  const { api, namespace: home } = connection;
-  const common = { nowMs: nowMs(), home };
+  const { api, namespace: defaultNamespace } = connection;
+  const common = { nowMs: nowMs(), defaultNamespace };
   const list = (namespace: string | undefined) =>
     api.list<MySQLCluster>({ ...KIND, ...(namespace !== undefined && { namespace }) });
   const toListing = (clusters: readonly MySQLCluster[]): ResourceListResult<MySQLCluster> => ({
@@ -58,8 +58,13 @@ export async function handleClusterList({
   } catch (error) {
     if (!isForbiddenError(error)) throw error;
   }
-  const narrowed = `You do not have permission to list clusters in all namespaces, so only namespace ${home} is shown. Start the console with -n to select another.`;
-  return { ...common, namespace: home, narrowed, clusters: toListing(await list(home)) };
+  const limitationNotice = `You do not have permission to list clusters in all namespaces, so only namespace ${defaultNamespace} is shown. Start the console with -n to select another.`;
+  return {
+    ...common,
+    namespace: defaultNamespace,
+    limitationNotice,
+    clusters: toListing(await list(defaultNamespace)),
+  };
 }
 
 export async function handleClusterDetails(

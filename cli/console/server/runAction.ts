@@ -35,7 +35,7 @@ export async function handleActionDryRun(
   } catch (error) {
     // An incomplete form is not an error.
     if (error instanceof CliError && INCOMPLETE_INPUT_CODES.includes(error.exitCode))
-      return { lacks: error.message, yaml: "", says: [] };
+      return { missingInput: error.message, yaml: "", warnings: [] };
     throw error;
   }
 }
@@ -49,12 +49,12 @@ async function dryRunChange(
   const { api } = dependencies.connection;
   const yaml = formatYamlDocuments(buildManifest(write));
   try {
-    const says = await dependencies.warnings.collectDuring(() =>
+    const warnings = await dependencies.warnings.collectDuring(() =>
       "object" in write ? api.dryRunCreate(write.object) : api.dryRunPatch(write.ref, write.patch),
     );
-    return { yaml, says };
+    return { yaml, warnings };
   } catch (error) {
-    if (isRejection(error)) return { yaml, says: [], refused: formatRejection(error) };
+    if (isRejection(error)) return { yaml, warnings: [], rejection: formatRejection(error) };
     throw error;
   }
 }
@@ -84,22 +84,22 @@ function buildManifest(write: ResourceCreateOrPatch): object {
   return { apiVersion, kind, metadata: { name, namespace }, ...write.patch };
 }
 
-type FollowUpActions = ActionProgressResponse["can"];
+type FollowUpActions = ActionProgressResponse["followUpActions"];
 
 /** For each kind, returns the progress and the available follow-up actions. */
 const PROGRESS_BY_KIND: Readonly<
-  Record<string, (object: never) => ActionProgress & { readonly can?: FollowUpActions }>
+  Record<string, (object: never) => ActionProgress & { readonly followUpActions?: FollowUpActions }>
 > = {
   MySQLCluster: (object: MySQLCluster) => getClusterCreationProgress(object),
   MySQLBackup: (object: MySQLBackup) => getBackupProgress(object),
   MySQLOperation: (object: MySQLOperation) => {
     const progress = getOperationProgress(object);
-    return { ...progress, can: progress.end || object.spec.cancel ? [] : ["cancel"] };
+    return { ...progress, followUpActions: progress.outcome || object.spec.cancel ? [] : ["cancel"] };
   },
   MySQLRestore: (object: MySQLRestore) => {
     if (object.spec.conclude !== undefined) return getRestoreConclusionProgress(object);
     const isOpen = object.status?.phase === "AwaitingConclusion";
-    return { ...getRestoreProgress(object), can: isOpen ? ["accept", "revert"] : [] };
+    return { ...getRestoreProgress(object), followUpActions: isOpen ? ["accept", "revert"] : [] };
   },
 };
 
@@ -121,10 +121,10 @@ export async function handleActionProgress(
   });
   if (!found)
     throw new CliError(`${kind} ${name} no longer exists in namespace ${namespace}.`, CLI_EXIT_CODES.absent);
-  const { step, detail, end, can = [] } = getProgress(found as never);
+  const { step, detail, outcome, followUpActions = [] } = getProgress(found as never);
   const { apiVersion, metadata, spec } = found;
   const yaml = formatYamlDocuments({ apiVersion, kind, metadata: { name, namespace }, spec });
   const since = metadata.creationTimestamp;
   const cluster = spec.cluster ?? name;
-  return { nowMs: nowMs(), kind, name, cluster, since, step, detail, end, yaml, can };
+  return { nowMs: nowMs(), kind, name, cluster, since, step, detail, outcome, yaml, followUpActions };
 }

@@ -50,11 +50,11 @@ const get = (what: string) => sendRequest(`${origin}${path}${what}`, { cookie })
 const post = (what: string, body: unknown) =>
   sendRequest(`${origin}${path}${what}`, { cookie, origin }, JSON.stringify(body));
 const buildRequest = (
-  task: string,
+  action: string,
   fields: ConsoleActionRequest["fields"] = {},
   name = "shop",
 ): ConsoleActionRequest => ({
-  task,
+  action,
   namespace: "retail",
   name,
   fields,
@@ -125,10 +125,10 @@ describe("a user who cannot list all namespaces", () => {
     expect((await get("api/overview")).status).toBe(403);
     let asked = 0;
     api.isAllowed = () => asked++ > 0;
-    const { narrowed, namespace, clusters } = JSON.parse(
+    const { limitationNotice, namespace, clusters } = JSON.parse(
       (await get("api/overview")).text,
     ) as ClusterListResponse;
-    expect([narrowed, namespace]).toEqual([
+    expect([limitationNotice, namespace]).toEqual([
       expect.stringContaining("You do not have permission to list"),
       "retail",
     ]);
@@ -142,7 +142,7 @@ describe("a console action", () => {
     const trial = JSON.parse(
       (await post("api/try", buildRequest("switchover", { to: "shop-1" }))).text,
     ) as DryRunResponse;
-    expect(trial.says).toEqual(["plan: switchover"]);
+    expect(trial.warnings).toEqual(["plan: switchover"]);
     expect(trial.yaml).toContain("to: shop-1");
     expect(api.all("MySQLOperation")).toEqual([]);
     const done = JSON.parse(
@@ -156,7 +156,7 @@ describe("a console action", () => {
     const response = JSON.parse(
       (await get(`api/act?${new URLSearchParams({ ...done })}`)).text,
     ) as ActionProgressResponse;
-    expect(response).toMatchObject({ step: "Queued", cluster: "shop", can: ["cancel"] });
+    expect(response).toMatchObject({ step: "Queued", cluster: "shop", followUpActions: ["cancel"] });
     expect((await post("api/do", buildRequest("cancel", {}, done.name))).status).toBe(200);
     expect(api.all("MySQLOperation")).toMatchObject([{ spec: { cancel: true } }]);
   });
@@ -164,7 +164,7 @@ describe("a console action", () => {
   test("returns the admission error if it is rejected", async () => {
     api.admissionDenial = 'admission webhook "porpoise" denied the request: spec.instances: got 2. Use 3.';
     const { text } = await post("api/try", buildRequest("change", { instances: "2" }));
-    expect(JSON.parse(text)).toMatchObject({ refused: "spec.instances: got 2. Use 3.", says: [] });
+    expect(JSON.parse(text)).toMatchObject({ rejection: "spec.instances: got 2. Use 3.", warnings: [] });
   });
 
   test.each([
@@ -181,9 +181,12 @@ describe("a console action", () => {
     ["restore", { time: "2026-11-20 25:00:00Z" }, "is not a valid time"],
     ["restore", { time: "2126-11-20 09:41:00Z" }, "is in the future"],
     ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no successful backup"],
-  ])("of type %s with %j reports the missing input", async (task, fields, lacks) => {
-    const { text } = await post("api/try", buildRequest(task, fields));
-    expect(JSON.parse(text)).toMatchObject({ lacks: expect.stringContaining(lacks) as string, yaml: "" });
+  ])("of type %s with %j reports the missing input", async (action, fields, missingInput) => {
+    const { text } = await post("api/try", buildRequest(action, fields));
+    expect(JSON.parse(text)).toMatchObject({
+      missingInput: expect.stringContaining(missingInput) as string,
+      yaml: "",
+    });
   });
 
   test("for a snapshot backup ignores the databases that were entered for a dump", async () => {
@@ -202,7 +205,7 @@ describe("a console action", () => {
     for (const body of [
       null,
       [],
-      { task: "drop" },
+      { action: "drop" },
       buildRequest("drop"),
       { ...buildRequest("backup"), fields: { store: 5 } },
     ])
@@ -218,7 +221,7 @@ describe("a console action", () => {
       403,
       {
         forbidden: true,
-        refused: expect.stringContaining("Ask your Kubernetes administrator") as string,
+        message: expect.stringContaining("Ask your Kubernetes administrator") as string,
       },
     ]);
   });
@@ -235,7 +238,7 @@ test("live metrics come from the agent if it responds, and otherwise from the cl
   const response = JSON.parse((await get(asked)).text) as object;
   expect(response).toMatchObject({
     members: [{ name: "shop-0", lagMs: 3_000, disk: { totalBytes: 10 * 2 ** 30 } }],
-    narrowed: expect.stringContaining("No agent is reachable") as string,
+    limitationNotice: expect.stringContaining("No agent is reachable") as string,
   });
   const status = {
     role: "primary",

@@ -128,7 +128,7 @@ function getHttpStatus(error: unknown): number {
 
 const buildErrorResponse = (error: unknown): ConsoleErrorResponse => {
   const { message, exitCode } = toCliError(error);
-  return { refused: appendPermissionHint(message), forbidden: exitCode === CLI_EXIT_CODES.forbidden };
+  return { message: appendPermissionHint(message), forbidden: exitCode === CLI_EXIT_CODES.forbidden };
 };
 
 const sendJson = (response: ServerResponse, status: number, payload: object): void =>

@@ -5,17 +5,17 @@ export interface ActionProgress {
   readonly step: string;
   /** Frequently changing figures, which are shown only in a terminal. */
   readonly detail?: string;
-  /** The outcome. Absent while the action is in progress. */
-  readonly end?: { readonly isGood: boolean; readonly result: string };
+  /** Absent while the action is in progress. */
+  readonly outcome?: { readonly succeeded: boolean; readonly result: string };
 }
 
 export const buildSucceededProgress = (result: string): ActionProgress => ({
   step: "done",
-  end: { isGood: true, result },
+  outcome: { succeeded: true, result },
 });
 export const buildFailedProgress = (result: string): ActionProgress => ({
   step: "failed",
-  end: { isGood: false, result },
+  outcome: { succeeded: false, result },
 });
 
 interface Status {

@@ -66,9 +66,9 @@ export async function waitForCompletion<T extends KubeObject>(
   };
   try {
     for (; !host.signal.aborted; await host.pause(POLL_INTERVAL_MS)) {
-      const { finalObject, step, detail, end } = await poll();
-      if (end?.isGood) return { finalObject, result: end.result };
-      if (end) throw new CliError(end.result);
+      const { finalObject, step, detail, outcome } = await poll();
+      if (outcome?.succeeded) return { finalObject, result: outcome.result };
+      if (outcome) throw new CliError(outcome.result);
       const elapsedMs = host.nowMs() - since;
       if (elapsedMs > (waitLimitMs ?? timeoutMs))
         throw new CliError(

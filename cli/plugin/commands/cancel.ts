@@ -40,9 +40,9 @@ kubectl porpoise cancel shop-restart-20261121120000`,
         CLI_EXIT_CODES.absent,
       );
     }
-    const { end } = getCancellationProgress(operation);
-    if (end?.isGood) return output.show(operation, () => [end.result]);
-    if (end) throw new CliError(end.result);
+    const { outcome } = getCancellationProgress(operation);
+    if (outcome?.succeeded) return output.show(operation, () => [outcome.result]);
+    if (outcome) throw new CliError(outcome.result);
     if (flags["dry-run"]) {
       if (flags["dry-run"] === "server") await api.dryRunPatch(toObjectRef(operation), CHANGE);
       const changed = { ...operation, spec: { ...operation.spec, ...CHANGE.spec } };

@@ -201,8 +201,10 @@ test.each([
   [{ volumes: [{ has: "11Gi" }, { has: "11Gi" }, { has: "10Gi" }] }, undefined],
   [{ volumes: [{ has: "11Gi" }, { has: "12Gi" }, { has: "11Gi" }] }, true],
   [{ conditions: [{ reason: "GrowFailed", message: "The driver refused." }] }, false],
-])("an expansion to 11Gi with the status %j has the outcome %s", (status, isGood) => {
-  expect(getExpansionProgress({ status } as unknown as MySQLCluster, "11Gi").end?.isGood).toBe(isGood);
+])("an expansion to 11Gi with the status %j has the outcome %s", (status, succeeded) => {
+  expect(getExpansionProgress({ status } as unknown as MySQLCluster, "11Gi").outcome?.succeeded).toBe(
+    succeeded,
+  );
 });
 
 test.each([
@@ -215,7 +217,7 @@ test.each([
   ["Failed", { terminated: { exitCode: 128, message: "sh: not found\n" } }, "Pod p failed: sh: not found"],
 ])("a %s pod in the state %j has the result %s", (phase, state, result) => {
   const pod = { metadata: { name: "p" }, status: { phase, containerStatuses: [{ state }] } } as Pod;
-  expect(getPodProgress(pod).end?.result).toBe(result);
+  expect(getPodProgress(pod).outcome?.result).toBe(result);
 });
 
 test.each([

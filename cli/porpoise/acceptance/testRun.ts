@@ -50,12 +50,12 @@ export async function waitForOutcome(
   try {
     for (; ; await host.pause(intervalMs)) {
       host.signal.throwIfAborted();
-      const { step, detail, end } = await observe().catch((error: unknown) => {
+      const { step, detail, outcome } = await observe().catch((error: unknown) => {
         if (isApiServerUnavailable(error)) return buildRunningProgress("The API server is not responding");
         throw error;
       });
-      if (end?.isGood) return end.result;
-      if (end) throw new CliError(end.result);
+      if (outcome?.succeeded) return outcome.result;
+      if (outcome) throw new CliError(outcome.result);
       const elapsedMs = host.nowMs() - sinceMs;
       if (elapsedMs > timeoutMs)
         throw new CliError(
