@@ -29,6 +29,7 @@ export type ProcessName = MysqlPodProcess | (string & {});
 /** The processes that received a signal, and the time in epoch milliseconds. */
 export interface SignalledProcesses {
   readonly pids: readonly number[];
+  /** When the signal was sent, in epoch milliseconds. */
   readonly at: number;
 }
 

@@ -4,6 +4,7 @@ import { toCliError } from "../framework/errors";
 import type { FlagDefinitions } from "../framework/flags";
 import { defineCommand, type CommandInvocation, type KubeconfigConnection } from "../framework/command";
 import {
+  encodeComponentVersion,
   fetchClusterVersions,
   fetchControllerVersion,
   fetchKubernetesVersion,
@@ -27,14 +28,16 @@ kubectl porpoise version
 # Show only the plugin version
 kubectl porpoise version --client`,
   async run(call) {
-    const plugin: ComponentVersion = { of: "kubectl porpoise", version: OWN };
+    const plugin: ComponentVersion = { component: "kubectl porpoise", version: OWN };
     const { components, clusters } = call.flags.client
       ? { components: [], clusters: [] }
       : await fetchServerVersions(call);
     const all = [plugin, ...components];
-    call.output.show({ versions: all, clusters }, () =>
-      formatVersionTable(all, clusters, call.output.colourise),
-    );
+    const data = {
+      versions: all.map(encodeComponentVersion),
+      clusters: clusters.map((one) => ({ ...one, versions: one.versions.map(encodeComponentVersion) })),
+    };
+    call.output.show(data, () => formatVersionTable(all, clusters, call.output.colourise));
   },
 });
 
@@ -50,7 +53,10 @@ async function fetchServerVersions(call: CommandInvocation<typeof FLAGS>): Promi
   try {
     connection = await call.connect();
   } catch (error) {
-    return { components: [{ of: "Kubernetes", why: toCliError(error).message }], clusters: [] };
+    return {
+      components: [{ component: "Kubernetes", unknownReason: toCliError(error).message }],
+      clusters: [],
+    };
   }
   const { api } = connection;
   const [name] = args;

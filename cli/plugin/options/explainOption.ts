@@ -16,6 +16,7 @@ import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 import { formatTextTable, UNKNOWN_PLACEHOLDER } from "../framework/output";
 import { MYSQL_OPTION_DESCRIPTIONS } from "./descriptions";
 
+/** `explain -o json` prints these keys and those of `ClusterOptionValue`, so they must not change. */
 export interface OptionExplanation {
   readonly option: string;
   readonly meaning?: string;

@@ -11,12 +11,18 @@ import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../fr
 import type { CliKubeClient } from "../framework/command";
 
 export interface ComponentVersion {
-  /** The component, such as "agent of shop-0". */
-  readonly of: string;
+  /** For example "agent of shop-0". */
+  readonly component: string;
   readonly version?: string;
-  /** The reason why the version is unknown. */
-  readonly why?: string;
+  readonly unknownReason?: string;
 }
+
+/** Returns the keys of `version -o json`, which scripts depend on. */
+export const encodeComponentVersion = ({ component, version, unknownReason }: ComponentVersion): object => ({
+  of: component,
+  version,
+  why: unknownReason,
+});
 
 export interface ClusterVersions {
   readonly cluster: string;
@@ -24,13 +30,13 @@ export interface ClusterVersions {
 }
 
 async function tryReadVersion(
-  of: string,
+  component: string,
   read: () => Promise<string | undefined>,
 ): Promise<ComponentVersion> {
   try {
-    return { of, version: await read() };
+    return { component, version: await read() };
   } catch (error) {
-    return { of, why: toCliError(error).message };
+    return { component, unknownReason: toCliError(error).message };
   }
 }
 
@@ -61,7 +67,7 @@ export async function fetchClusterVersions(
   cluster: MySQLCluster,
 ): Promise<ClusterVersions> {
   const { metadata, status } = cluster;
-  const mysql: ComponentVersion = { of: "MySQL", version: status?.version };
+  const mysql: ComponentVersion = { component: "MySQL", version: status?.version };
   const agents = listDeclaredMembers(cluster).map(({ name }) =>
     tryReadVersion(`agent of ${name}`, () =>
       fetchAgentVersion(api, metadata.namespace, resourceNames.pod(name)),
@@ -98,9 +104,9 @@ export function formatVersionTable(
   clusters: readonly ClusterVersions[],
   colourise: TextColouriser,
 ): string[] {
-  const row = ({ of, version, why }: ComponentVersion, indent = ""): string[] => [
-    `${indent}${of}`,
-    version ?? `${UNKNOWN_PLACEHOLDER}${why === undefined ? "" : `: ${why}`}`,
+  const row = ({ component, version, unknownReason }: ComponentVersion, indent = ""): string[] => [
+    `${indent}${component}`,
+    version ?? `${UNKNOWN_PLACEHOLDER}${unknownReason === undefined ? "" : `: ${unknownReason}`}`,
   ];
   return formatTextTable([
     ...components.map((one) => row(one)),
