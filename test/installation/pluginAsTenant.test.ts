@@ -26,13 +26,8 @@ beforeAll(async () => {
   const { kube, api } = installation;
   program = join(api.directory, "kubectl-porpoise.js");
   const entryPoints = [join(CHECKOUT_ROOT, "cli", "plugin", "main.ts")];
-  const form = {
-    bundle: true,
-    platform: "node",
-    logLevel: "error",
-    plugins: [trimKubeClientPlugin],
-  } as const;
-  await build({ entryPoints, outfile: program, ...form });
+  const plugins = [trimKubeClientPlugin];
+  await build({ entryPoints, outfile: program, bundle: true, platform: "node", logLevel: "error", plugins });
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   const policies = readFileSync(join(CHECKOUT_ROOT, "examples", "policies", "tenant.yaml"), "utf8");
   for (const object of loadAll(policies) as KubeObject[]) await kube.apply(object);

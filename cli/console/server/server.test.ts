@@ -79,6 +79,7 @@ beforeAll(async () => {
     },
     namespace: "retail",
     context: "test",
+    contexts: ["test"],
   };
   const dependencies = {
     connection,

@@ -6,7 +6,7 @@ import { PLUGIN_COMMANDS } from "../commands";
 import { parseCommandLine } from "./commandLine";
 import { sanitiseForTerminal, formatTextTable } from "./output";
 import { moveCommandNameFirst } from "./commandLine";
-import { GLOBAL_FLAGS } from "./flags";
+import { GLOBAL_FLAGS, type FlagDefinition } from "./flags";
 
 /** Each of kubectl's flags, with a valid value. */
 const KUBECTL_FLAGS: readonly (readonly [name: keyof typeof GLOBAL_FLAGS, ...words: readonly string[]])[] = [
@@ -34,12 +34,9 @@ describe.each(PLUGIN_COMMANDS)("the $name command", (command) => {
   });
 
   test("has no flag that conflicts with a kubectl flag", () => {
-    const own = Object.entries<{ readonly short?: string }>(command.flags);
+    const own = Object.entries<FlagDefinition>(command.flags);
     const names = own.flatMap(([name, { short }]) => [name, ...(short === undefined ? [] : [short])]);
-    const taken = Object.entries<{ readonly short?: string }>(GLOBAL_FLAGS).flatMap(([name, { short }]) => [
-      name,
-      short,
-    ]);
+    const taken = Object.entries<FlagDefinition>(GLOBAL_FLAGS).flatMap(([name, { short }]) => [name, short]);
     expect(names.filter((name) => taken.includes(name))).toEqual([]);
   });
 

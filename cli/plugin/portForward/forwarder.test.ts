@@ -3,15 +3,16 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { LOOPBACK, PortForwarder, type Tunnel } from "./forwarder";
 
 const withPrimary = (primary: string | undefined): MySQLCluster => {
   const members = ["a", "b", "c"].map((name) => ({
     name,
     ready: true,
-    role: name === primary ? "primary" : "replica",
+    role: name === primary ? ("primary" as const) : ("replica" as const),
   }));
-  return { status: { primary, members } } as MySQLCluster;
+  return { ...buildSampleCluster(), status: { primary, members } };
 };
 
 let forwarder: PortForwarder;

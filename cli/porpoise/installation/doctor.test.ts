@@ -20,7 +20,7 @@ class Server extends FakeKube {
     } as KubeObject);
   }
 
-  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
+  override async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     const answer = this.answers[Math.min(this.dryRuns.length, this.answers.length - 1)];
     this.dryRuns.push(`${object.kind} ${object.metadata.namespace}/${object.metadata.name}`);
     if (answer instanceof KubeError) throw answer;

@@ -27,9 +27,13 @@ test("rejects nodes that have enough memory only in total", () => {
 });
 
 test("adds sidecars to a pod's requests, and takes an init container's if they are larger", () => {
-  const container = (cpu, memory, more = {}) => ({ resources: { requests: { cpu, memory } }, ...more });
+  const container = (cpu, memory, more = {}) => ({
+    name: "c",
+    resources: { requests: { cpu, memory } },
+    ...more,
+  });
   const spec = {
-    containers: [container("100m", "100Mi"), {}],
+    containers: [container("100m", "100Mi"), { name: "c" }],
     initContainers: [container("50m", "50Mi", { restartPolicy: "Always" }), container("10m", "1Gi")],
   };
   expect(computePodRequests(spec)).toEqual({ milliCpu: 150, memoryMiB: 1024 });

@@ -10,6 +10,7 @@ const node = (name: string, over: Partial<KubernetesNodeInfo> = {}): KubernetesN
   name,
   platform: "linux/amd64",
   isSchedulable: true,
+  allocatable: { milliCpu: 2_000, memoryMiB: 4_096 },
   ...over,
 });
 const MINIKUBE = [{ name: "standard", isDefault: true, provisioner: "k8s.io/minikube-hostpath" }];
@@ -19,6 +20,7 @@ const GOOD: KubernetesClusterInfo = {
   nodes: [node("a"), node("b"), node("c")],
   storageClasses: [{ name: "standard", isDefault: true }],
   csiDrivers: [],
+  isOpenShift: false,
 };
 
 test.each<[string, Partial<KubernetesClusterInfo>]>([
