@@ -74,13 +74,6 @@ export async function getPodIp(pod: string): Promise<string> {
   return ip;
 }
 
-/** Starts a command in a pod. The returned process carries the command's standard streams. */
-export function execInPod(pod: string, container: string, command: readonly string[]): ChildProcess {
-  const { namespace, name } = parsePodReference(pod);
-  const args = ["-n", namespace, "exec", "-i", name, "-c", container, "--", ...command];
-  return spawn(getKubectlTarget().kubectl, args, { env: { ...process.env, ...environment() } });
-}
-
 export interface NetnsSpawnOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
