@@ -1,4 +1,4 @@
-/** Builds MySQLOperation resources and reports their progress. */
+/** Builds and runs MySQLOperation resources, and reports their progress. */
 import { describeOperationStep } from "../../../api/kinds/operationSteps";
 import {
   getOperationTimeout,
@@ -10,8 +10,8 @@ import {
 } from "../../../api/kinds/mysqloperation";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { FlagDefinitions, FlagValues } from "../framework/flags";
-import type { ResourceAction } from "./runAction";
+import type { FlagDefinitions } from "../framework/flags";
+import { ACTION_FLAGS, createResourceAndWait } from "./runAction";
 import { formatNameTimestamp } from "./names";
 import {
   buildFailedProgress,
@@ -22,8 +22,10 @@ import {
 } from "./progress";
 import { DEFAULT_WAIT_LIMIT_MS } from "./waitForCompletion";
 import { parseDurationFlagMs } from "../framework/commandLine";
+import type { CommandInvocation } from "../framework/command";
+import type { CliExitCode } from "../framework/errors";
 
-export const OPERATION_TIMING_FLAGS = {
+export const OPERATION_FLAGS = {
   at: {
     type: "string",
     valueName: "WHEN",
@@ -36,16 +38,8 @@ export const OPERATION_TIMING_FLAGS = {
     valueName: "DURATION",
     help: "Maximum duration of the operation, for example 12h. The default is 1h, which for a long operation counts from its last progress.",
   },
+  ...ACTION_FLAGS,
 } as const satisfies FlagDefinitions;
-
-/** The fields of an operation that --at and --timeout set. */
-export const readTimingFlags = ({
-  at,
-  timeout,
-}: FlagValues<typeof OPERATION_TIMING_FLAGS>): Pick<MySQLOperationSpec, "at" | "timeout"> => ({
-  ...(at === "window" && { at }),
-  timeout,
-});
 
 export function buildOperationResource(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
@@ -68,18 +62,24 @@ export function buildOperationResource(
 /** Covers a monthly maintenance window. */
 const WINDOW_WAIT_LIMIT_MS = 35 * 24 * 3_600_000;
 
-export function buildOperationAction(object: MySQLOperation): ResourceAction<MySQLOperation> {
+/** Creates an operation with the timing that --at and --timeout specify, and waits for it. */
+export function runOperation(
+  call: CommandInvocation<typeof ACTION_FLAGS> & { readonly flags: { at?: string; timeout?: string } },
+  cluster: Pick<MySQLCluster, "metadata">,
+  details: Omit<MySQLOperationSpec, "cluster" | "at" | "timeout">,
+): Promise<CliExitCode> {
+  const { at, timeout } = call.flags;
+  const spec = { ...details, ...(at === "window" && { at }), timeout } as const;
+  const object = buildOperationResource(cluster, spec, call.host.nowMs());
   const { name, namespace } = object.metadata;
-  const cancelCommand = `kubectl porpoise cancel ${name} -n ${namespace}`;
   const longest = usesProgressTimeout(object.spec) ? MAX_OPERATION_TIMEOUT : getOperationTimeout({});
-  const { at, timeout = longest } = object.spec;
   const queuedMs = at === "window" ? WINDOW_WAIT_LIMIT_MS : DEFAULT_WAIT_LIMIT_MS;
-  return {
+  return createResourceAndWait(call, {
     object,
-    cancelCommand,
-    timeoutMs: queuedMs + parseDurationFlagMs("timeout", String(timeout)),
+    cancelCommand: `kubectl porpoise cancel ${name} -n ${namespace}`,
+    timeoutMs: queuedMs + parseDurationFlagMs("timeout", String(timeout ?? longest)),
     getProgress: getOperationProgress,
-  };
+  });
 }
 
 export function getOperationProgress({ status = {} }: MySQLOperation): ActionProgress {

@@ -1,11 +1,5 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import { findClusterByInstances } from "../actions/instances";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { defineCommand } from "../framework/command";
 
 export const failoverCommand = defineCommand({
@@ -17,8 +11,7 @@ export const failoverCommand = defineCommand({
       type: "boolean",
       help: "Proceed even if commits that exist only on unreachable members are lost.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   description: [
     'If commits could be lost, the command reports this and changes nothing unless you pass --accept-data-loss. To find the most up-to-date member after quorum loss, use "kubectl porpoise recover".',
@@ -33,10 +26,6 @@ kubectl porpoise failover shop-1 --accept-data-loss`,
     const cluster = await findClusterByInstances(call, [to]);
     const { "accept-data-loss": acceptDataLoss } = call.flags;
     const options = { to, ...(acceptDataLoss && { acceptDataLoss }) };
-    const details = { type: "failover", failover: options, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "failover", failover: options });
   },
 });

@@ -1,11 +1,5 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import { findClusterByInstances } from "../actions/instances";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { defineCommand } from "../framework/command";
 
 const INSTANCES = [{ name: "INSTANCE", repeatable: true }] as const;
@@ -16,8 +10,7 @@ export const fenceCommand = defineCommand({
   args: INSTANCES,
   flags: {
     force: { type: "boolean", help: "Proceed even if the cluster loses quorum and stops accepting writes." },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   examples: `
 # Stop mysqld on shop-2
@@ -30,16 +23,7 @@ kubectl porpoise unfence shop-2`,
     const instances = [...call.args];
     const cluster = await findClusterByInstances(call, instances);
     const { force } = call.flags;
-    const details = {
-      type: "fence",
-      fence: { instances },
-      force,
-      ...readTimingFlags(call.flags),
-    } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "fence", fence: { instances }, force });
   },
 });
 
@@ -47,17 +31,13 @@ export const unfenceCommand = defineCommand({
   name: "unfence",
   help: "Start mysqld on fenced instances",
   args: INSTANCES,
-  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  flags: OPERATION_FLAGS,
   examples: `
 # Return shop-2 to service
 kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.args];
     const cluster = await findClusterByInstances(call, instances);
-    const details = { type: "unfence", unfence: { instances }, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "unfence", unfence: { instances } });
   },
 });

@@ -1,10 +1,4 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -26,8 +20,7 @@ export const promoteCommand = defineCommand({
       type: "boolean",
       help: "Only list what would block the promotion or stop working after it.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   examples: `
 # Swap the roles of shop and its source cluster without losing data
@@ -45,10 +38,6 @@ kubectl porpoise promote shop --forced --accept-data-loss`,
       ...(call.flags["accept-source-writes"] && { acceptSourceWrites: true }),
       ...(check && { checkOnly: true }),
     } as const;
-    const details = { type: "promote", promote: options, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "promote", promote: options });
   },
 });

@@ -1,11 +1,5 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import { findClusterByInstances } from "../actions/instances";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { defineCommand } from "../framework/command";
 
 export const rebuildCommand = defineCommand({
@@ -28,8 +22,7 @@ export const rebuildCommand = defineCommand({
       type: "boolean",
       help: "Proceed even if other instances are not ready, as long as quorum is kept.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   examples: `
 # Rebuild shop-2 by cloning another instance
@@ -41,15 +34,6 @@ kubectl porpoise rebuild shop-2 --from=backup`,
     const cluster = await findClusterByInstances(call, instances);
     const { from, force, "accept-loss": acceptLoss } = call.flags;
     const options = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
-    const details = {
-      type: "rebuild",
-      rebuild: { instances, ...options },
-      force,
-      ...readTimingFlags(call.flags),
-    } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "rebuild", rebuild: { instances, ...options }, force });
   },
 });

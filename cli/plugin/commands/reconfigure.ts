@@ -1,11 +1,5 @@
 import type { MysqlOptionValue } from "../../../api/kinds/mysqlcluster";
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { createUsageError } from "../framework/errors";
 import { defineCommand } from "../framework/command";
@@ -15,7 +9,7 @@ export const reconfigureCommand = defineCommand({
   name: "reconfigure",
   help: "Change MySQL options",
   args: [{ name: "CLUSTER" }, { name: "OPTION", repeatable: true }],
-  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  flags: OPERATION_FLAGS,
   description: ["Each OPTION has the form name=value. If an instance rejects the change, it is rolled back."],
   examples: `
 # Raise the connection limit of the cluster shop
@@ -26,15 +20,7 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
     const [name, ...options] = call.args;
     const config = Object.fromEntries(options.map(parseOptionAssignment));
     const cluster = await resolveClusterArgument(call, name);
-    const details = {
-      type: "reconfigure",
-      reconfigure: { config },
-      ...readTimingFlags(call.flags),
-    } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "reconfigure", reconfigure: { config } });
   },
 });
 

@@ -1,11 +1,5 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import { findClusterByInstances } from "../actions/instances";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument, listClustersInScope } from "../framework/clusters";
 import { defineCommand, type CommandInvocation } from "../framework/command";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -15,8 +9,7 @@ const FLAGS = {
     type: "boolean",
     help: "Proceed even if other instances are not ready, as long as quorum is kept.",
   },
-  ...OPERATION_TIMING_FLAGS,
-  ...ACTION_FLAGS,
+  ...OPERATION_FLAGS,
 } as const;
 
 export const restartCommand = defineCommand({
@@ -39,11 +32,7 @@ kubectl porpoise restart shop --at=window --no-wait`,
     const { cluster, instances } = await resolveRestartTargets(call);
     const { force } = call.flags;
     const some = instances.length > 0 && { restart: { instances } };
-    const details = { type: "restart", ...some, force, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "restart", ...some, force });
   },
 });
 

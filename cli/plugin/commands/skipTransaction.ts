@@ -1,10 +1,4 @@
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -19,8 +13,7 @@ export const skipTransactionCommand = defineCommand({
       multiple: true,
       help: "Run this statement instead of the transaction.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   description: ["The cluster's Stalled condition shows the GTID and the error."],
   examples: `
@@ -33,10 +26,6 @@ kubectl porpoise skip shop 3e11fa47-71ca-11e1-9e33-c80aa9429562:23 --replace-wit
     const cluster = await resolveClusterArgument(call, name);
     const { "replace-with": replaceWith } = call.flags;
     const skip = { gtid, ...(replaceWith.length > 0 && { replaceWith }) };
-    const details = { type: "skip", skip, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "skip", skip });
   },
 });

@@ -1,10 +1,4 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -12,16 +6,12 @@ export const stopClusterCommand = defineCommand({
   name: "stop",
   help: "Stop a cluster, keeping its volumes, Secrets and Services",
   args: [{ name: "CLUSTER" }],
-  flags: { ...OPERATION_TIMING_FLAGS, ...ACTION_FLAGS },
+  flags: OPERATION_FLAGS,
   examples: `
 # Stop all pods of the cluster shop
 kubectl porpoise stop shop`,
   async run(call) {
     const cluster = await resolveClusterArgument(call, call.args[0]);
-    const details = { type: "stop", ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "stop" });
   },
 });

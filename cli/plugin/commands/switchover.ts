@@ -1,10 +1,4 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -18,8 +12,7 @@ export const switchoverCommand = defineCommand({
       valueName: "INSTANCE",
       help: "Instance to promote. Defaults to the most up-to-date replica.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   examples: `
 # Switch over to the most up-to-date replica
@@ -29,14 +22,9 @@ kubectl porpoise switchover shop --to=shop-2`,
   async run(call) {
     const cluster = await resolveClusterArgument(call, call.args[0]);
     const { to } = call.flags;
-    const details = {
+    return runOperation(call, cluster, {
       type: "switchover",
       ...(to !== undefined && { switchover: { to } }),
-      ...readTimingFlags(call.flags),
-    } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    });
   },
 });

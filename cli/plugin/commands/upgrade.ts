@@ -1,10 +1,4 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -22,8 +16,7 @@ export const upgradeMysqlCommand = defineCommand({
       valueName: "IMAGE",
       help: "Image of the new version, for a cluster that uses a custom image.",
     },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   description: ["If the first instance does not start with the new version, the upgrade is rolled back."],
   examples: `
@@ -38,10 +31,6 @@ kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
     const { check, image } = call.flags;
     const cluster = await resolveClusterArgument(call, name);
     const options = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
-    const details = { type: "upgrade", upgrade: options, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "upgrade", upgrade: options });
   },
 });

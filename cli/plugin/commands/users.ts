@@ -10,7 +10,7 @@ import {
 import { waitForCompletion } from "../actions/waitForCompletion";
 import { formatKubectlDelete } from "../actions/names";
 import { buildSucceededProgress } from "../actions/progress";
-import { buildOperationAction, buildOperationResource, OPERATION_TIMING_FLAGS } from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
@@ -51,7 +51,7 @@ const FLAGS = {
     help: "For create: host that the user may connect from.",
   },
   at: {
-    ...OPERATION_TIMING_FLAGS.at,
+    ...OPERATION_FLAGS.at,
     help: "For rotate: start immediately, or in the next maintenance window.",
   },
   ...YES_FLAG,
@@ -89,13 +89,9 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
       ...(namespace !== user.metadata.namespace && { clusterNamespace: namespace }),
       type: "rotate",
       rotate,
-      ...(call.flags.at === "window" && { at: "window" as const }),
     } as const;
     const metadata = { name: cluster, namespace: user.metadata.namespace };
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource({ metadata }, details, call.host.nowMs())),
-    );
+    return runOperation(call, { metadata }, details);
   },
   drop: async (call, name) => {
     const user = await getUser(call, name);

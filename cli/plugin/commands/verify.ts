@@ -1,10 +1,4 @@
-import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
-import {
-  buildOperationAction,
-  buildOperationResource,
-  readTimingFlags,
-  OPERATION_TIMING_FLAGS,
-} from "../actions/operations";
+import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand } from "../framework/command";
 
@@ -14,8 +8,7 @@ export const verifyCommand = defineCommand({
   args: [{ name: "CLUSTER", optional: true }],
   flags: {
     database: { type: "string", valueName: "NAME", multiple: true, help: "Compare only this database." },
-    ...OPERATION_TIMING_FLAGS,
-    ...ACTION_FLAGS,
+    ...OPERATION_FLAGS,
   },
   description: ["Applications can keep writing during the comparison."],
   examples: `
@@ -27,10 +20,6 @@ kubectl porpoise verify shop --database=orders`,
     const cluster = await resolveClusterArgument(call, call.args[0]);
     const { database } = call.flags;
     const some = database.length > 0 && { verify: { databases: [...database] } };
-    const details = { type: "verify", ...some, ...readTimingFlags(call.flags) } as const;
-    return createResourceAndWait(
-      call,
-      buildOperationAction(buildOperationResource(cluster, details, call.host.nowMs())),
-    );
+    return runOperation(call, cluster, { type: "verify", ...some });
   },
 });
