@@ -1,6 +1,6 @@
 /**
  * `make bench-exporter`: measures the overhead of spec.monitoring on a primary with TABLES=10000 tables and
- * USERS=500 connected accounts. It measures the duration and CPU time of a scrape (LOOKS=20 scrapes), then
+ * USERS=500 connected accounts. It measures the duration and CPU time of a scrape (SCRAPES=20), then
  * compares throughput with a scrape every 15 s and without scrapes in alternating periods (ROUNDS=4 of
  * MS=15000 each). It also measures the background scan of AUTO_INCREMENT columns. Needs no sandbox. Writes
  * out/exporter.json and docs/figures/exporter.json.
@@ -61,7 +61,7 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("USERS", 500),
   ];
   const [scrapeCount, rounds, ms] = [
-    readPositiveNumberFromEnv("LOOKS", 20),
+    readPositiveNumberFromEnv("SCRAPES", readPositiveNumberFromEnv("LOOKS", 20)), // LOOKS is its former name.
     readPositiveNumberFromEnv("ROUNDS", 4),
     readPositiveNumberFromEnv("MS", 15_000),
   ];

@@ -28,7 +28,7 @@ const VERIFY_TIMEOUT_MS = 30_000;
  * Clients write for this long before the fault. The random part keeps faults from synchronising with any
  * timer.
  */
-const WARM_UP_MS = { least: 150, spread: 600 };
+const WARM_UP_MS = { min: 150, spread: 600 };
 /**
  * kube-proxy applies endpoint changes at most once per second. A fault injected sooner after the previous
  * recovery would appear up to two seconds slower.
@@ -69,7 +69,7 @@ export async function runFailoverTrial(options: FailoverTrialOptions): Promise<F
   await clients.startRun(run, writers);
   let recovery: Recovery;
   try {
-    await sleep(WARM_UP_MS.least + random() * WARM_UP_MS.spread);
+    await sleep(WARM_UP_MS.min + random() * WARM_UP_MS.spread);
     const injected = await inject();
     if (PLANNED_FAULTS.includes(fault)) await sleep(POLLING_PAUSE_MS);
     recovery = await waitForRecovery(options, primaryBefore, injected);

@@ -9,7 +9,7 @@ export class FaultInjector {
   private readonly taskFinished = new AbortController();
   private readonly injections: Promise<void>[] = [];
 
-  /** `usualMs` is the duration of the task without faults. */
+  /** `usualDurationMs` is the duration of the task without faults. */
   constructor(
     private readonly context: Omit<BackupFaultContext, "random">,
     private readonly plan: Pick<BackupIncidentPlan, "faults">,

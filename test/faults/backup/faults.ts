@@ -169,5 +169,5 @@ export type BackupFaultName = keyof typeof BACKUP_FAULTS;
 
 export const getBackupFault = (name: BackupFaultName): BackupFault => BACKUP_FAULTS[name];
 
-export const faultAppliesToTask = (name: BackupFaultName, work: BackupTaskKind): boolean =>
-  getBackupFault(name).taskKinds?.includes(work) ?? true;
+export const faultAppliesToTask = (name: BackupFaultName, task: BackupTaskKind): boolean =>
+  getBackupFault(name).taskKinds?.includes(task) ?? true;

@@ -49,8 +49,8 @@ const PERSISTENT_FAULT_PROBABILITY = 0.1;
 export function planBackupIncident(seed: number, number: number, only?: BackupFaultName): BackupIncidentPlan {
   const random = seeded(seed * 1_000_003 + number);
   random(); // Adjacent seeds produce similar first values.
-  const works = WEIGHTED_TASKS.filter((work) => only === undefined || faultAppliesToTask(only, work));
-  const task = pickRandomElement(works, random);
+  const tasks = WEIGHTED_TASKS.filter((task) => only === undefined || faultAppliesToTask(only, task));
+  const task = pickRandomElement(tasks, random);
   const first = drawFault(task, random, only);
   const second = random() < 0.25 && only === undefined ? [drawFault(task, random)] : [];
   return {
@@ -63,12 +63,12 @@ export function planBackupIncident(seed: number, number: number, only?: BackupFa
 }
 
 function drawFault(
-  work: BackupTaskKind,
+  task: BackupTaskKind,
   random: RandomNumberSource,
   only?: BackupFaultName,
 ): PlannedBackupFault {
   const candidates = (Object.keys(BACKUP_FAULTS) as BackupFaultName[]).filter((name) =>
-    faultAppliesToTask(name, work),
+    faultAppliesToTask(name, task),
   );
   const fault = only ?? pickRandomElement(candidates, random);
   const { startsBeforeTask = false, mayPersist = false } = getBackupFault(fault);

@@ -42,16 +42,16 @@ const TASK_KINDS: readonly BackupTaskKind[] = ["backup", "archive", "restore"];
 
 export function formatBackupFaultTable(incidents: readonly BackupIncidentRecord[]): readonly string[] {
   const faults = incidents.flatMap(({ plan }) =>
-    plan.faults.map(({ fault }) => ({ fault, work: plan.task })),
+    plan.faults.map(({ fault }) => ({ fault, task: plan.task })),
   );
   const names = [...new Set(faults.map(({ fault }) => fault))].sort();
-  const count = (name: BackupFaultName | undefined, work: BackupTaskKind | undefined): string =>
+  const count = (name: BackupFaultName | undefined, task: BackupTaskKind | undefined): string =>
     String(
-      faults.filter((one) => (name ?? one.fault) === one.fault && (work ?? one.work) === one.work).length,
+      faults.filter((one) => (name ?? one.fault) === one.fault && (task ?? one.task) === one.task).length,
     );
   const row = (name?: BackupFaultName): string[] => [
     name ?? "all",
-    ...TASK_KINDS.map((work) => count(name, work)),
+    ...TASK_KINDS.map((task) => count(name, task)),
     count(name, undefined),
   ];
   return formatTextTable(["fault", ...TASK_KINDS, "all"], [...names.map(row), row()], [1, 2, 3, 4]);
@@ -62,7 +62,7 @@ export function formatBackupRunTotals(incidents: readonly BackupIncidentRecord[]
   const bad = incidents.filter(({ problems }) => problems.length > 0).length;
   const countOutcome = (outcome: BackupIncident["outcome"]): number =>
     incidents.filter((one) => one.outcome === outcome).length;
-  const works = `${countOutcome("succeeded")} succeeded despite the fault, ${countOutcome("failed")} reported an error, ${countOutcome("killed")} killed, ${countOutcome("went on")} continued archiving`;
+  const outcomes = `${countOutcome("succeeded")} succeeded despite the fault, ${countOutcome("failed")} reported an error, ${countOutcome("killed")} killed, ${countOutcome("went on")} continued archiving`;
   const verdict = bad === 0 && incidents.length === planned ? "all checks passed" : "FAILED";
-  return `${incidents.length} of ${planned} incidents: ${works}; ${verdict}`;
+  return `${incidents.length} of ${planned} incidents: ${outcomes}; ${verdict}`;
 }

@@ -32,7 +32,6 @@ export interface BackupFaultLaneSettings {
   readonly onlyFault?: BackupFaultName;
   /** Defaults to alternating between the store kinds. */
   readonly store?: TestStoreKind;
-  /** The index of this lane, out of `lanes`. */
   readonly laneIndex: number;
   readonly laneCount: number;
   /** The file to which a line is appended for each incident. */

@@ -10,15 +10,19 @@ const REQUEST = /^(GET|HEAD|PUT|POST|DELETE) \S+ HTTP\/1/;
 const WRITES = new Set(["PUT", "POST"]);
 const CHANGES = new Set(["PUT", "POST", "DELETE"]);
 
-/** The error responses of S3 servers. `of` selects the HTTP methods that fail. */
+/** The error responses of S3 servers. `appliesTo` selects the HTTP methods that fail. */
 const ERROR_RESPONSES = {
-  errors: { status: "503 Service Unavailable", code: "SlowDown", of: (_: string) => true },
+  errors: { status: "503 Service Unavailable", code: "SlowDown", appliesTo: (_: string) => true },
   full: {
     status: "507 Insufficient Storage",
     code: "XMinioStorageFull",
-    of: (method: string) => WRITES.has(method),
+    appliesTo: (method: string) => WRITES.has(method),
   },
-  "read-only": { status: "403 Forbidden", code: "AccessDenied", of: (method: string) => CHANGES.has(method) },
+  "read-only": {
+    status: "403 Forbidden",
+    code: "AccessDenied",
+    appliesTo: (method: string) => CHANGES.has(method),
+  },
 } as const;
 
 const SLOW_BYTES_PER_MS = 1_000;
@@ -93,8 +97,8 @@ export class StoreFaultProxy {
     const { fault } = this;
     if (fault !== "errors" && fault !== "full" && fault !== "read-only") return undefined;
     const method = REQUEST.exec(chunk.toString("latin1", 0, 2_000))?.[1];
-    const { status, code, of } = ERROR_RESPONSES[fault];
-    if (method === undefined || !of(method)) return undefined;
+    const { status, code, appliesTo } = ERROR_RESPONSES[fault];
+    if (method === undefined || !appliesTo(method)) return undefined;
     const body = method === "HEAD" ? "" : `<Error><Code>${code}</Code><Message>${code}</Message></Error>`;
     const head = ["Content-Type: application/xml", `Content-Length: ${body.length}`, "Connection: close"];
     return [`HTTP/1.1 ${status}`, ...head, "", body].join("\r\n");

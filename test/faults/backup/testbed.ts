@@ -214,7 +214,7 @@ export class BackupTestbed {
       await cluster.requestSwitchover(primary, follower.name);
       return false;
     };
-    await waitUntil(`${follower.name} to become the primary`, trySwitchover, { everyMs: 1_000 });
+    await waitUntil(`${follower.name} to become the primary`, trySwitchover, { intervalMs: 1_000 });
     return () => void this.archive.pod.signal("SIGCONT");
   }
 

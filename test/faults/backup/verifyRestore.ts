@@ -26,7 +26,7 @@ import {
 export interface PlannedRestore {
   readonly backup: SucceededBackup;
   readonly target?: RestoreTarget;
-  /** The row from which `to` is derived. */
+  /** The row from which `target` is derived. */
   readonly targetRow?: WrittenRow;
   /** The latest restorable time that the archiver had reported when the restore was planned. */
   readonly restorableTo: string;

@@ -251,7 +251,7 @@ export class FaultTestCluster {
     };
     await waitUntil(() => `the cluster to become healthy: ${describeMembers()}`, isHealthy, {
       limitMs,
-      everyMs: this.isGroup ? 250 : 50,
+      intervalMs: this.isGroup ? 250 : 50,
     });
     const primary = lastStatuses.find((status) => status?.role === "primary");
     return { primary: this.member(primary?.name ?? ""), term: primary?.term ?? 0 };

@@ -26,7 +26,7 @@ export async function saveIncidentDiagnostics(
       join(directory, name),
       typeof content === "string" ? content : JSON.stringify(content, null, 2),
     );
-  put("incident.json", { cluster: formatClusterShape(cluster.shape), plan, wrong: problems });
+  put("incident.json", { cluster: formatClusterShape(cluster.shape), plan, problems });
   put("statuses.json", await cluster.statuses());
   put("events.jsonl", cluster.events().slice(-200).join("\n"));
   for (const name of readdirSync(cluster.directory).filter((each) => /\.(html|jsonl)$/.test(each)))

@@ -28,7 +28,7 @@ export interface FaultContext {
   readonly random: RandomNumberSource;
 }
 
-/** Called once, `lastsMs` after the fault started. */
+/** Called once, `durationMs` after the fault started. */
 export type UndoFault = () => Promise<void> | void;
 export type InjectClusterFault = (context: FaultContext) => Promise<UndoFault> | UndoFault;
 
@@ -83,7 +83,7 @@ async function purgeLogs(member: FaultTestMember): Promise<void> {
   await member.sql(`PURGE BINARY LOGS TO '${String(logs.at(-1)?.["Log_name"])}'`, 3_000);
 }
 
-const cables = (members: readonly FaultTestMember[]) => members.map(({ veth }) => veth);
+const listLinks = (members: readonly FaultTestMember[]) => members.map(({ veth }) => veth);
 
 /** Puts the victim and a random number of other members on one side, and the rest on the other. */
 function choosePartitionSides({
@@ -99,8 +99,8 @@ function choosePartitionSides({
 
 async function split([one, other]: [FaultTestMember[], FaultTestMember[]]): Promise<UndoFault> {
   await Promise.all([
-    ...one.map((member) => partitionFromPeers(member.veth, cables(other))),
-    ...other.map((member) => partitionFromPeers(member.veth, cables(one))),
+    ...one.map((member) => partitionFromPeers(member.veth, listLinks(other))),
+    ...other.map((member) => partitionFromPeers(member.veth, listLinks(one))),
   ]);
   return async () => void (await Promise.all([...one, ...other].map((member) => healPartition(member.veth))));
 }
@@ -108,7 +108,7 @@ async function split([one, other]: [FaultTestMember[], FaultTestMember[]]): Prom
 async function flap({ victim, otherMembers, random, durationMs }: FaultContext): Promise<UndoFault> {
   const endsAt = performance.now() + durationMs;
   while (performance.now() < endsAt) {
-    await partitionFromPeers(victim.veth, cables(otherMembers));
+    await partitionFromPeers(victim.veth, listLinks(otherMembers));
     await sleep(100 + random() * 900);
     await healPartition(victim.veth);
     await sleep(50 + random() * 400);
@@ -215,11 +215,11 @@ export const CLUSTER_FAULTS = {
   },
   isolated: async ({ victim, otherMembers }) => split([[victim], [...otherMembers]]),
   deaf: async ({ victim, otherMembers }) => {
-    await partitionFromPeers(victim.veth, cables(otherMembers), "in");
+    await partitionFromPeers(victim.veth, listLinks(otherMembers), "in");
     return () => healPartition(victim.veth);
   },
   mute: async ({ victim, otherMembers }) => {
-    await partitionFromPeers(victim.veth, cables(otherMembers), "out");
+    await partitionFromPeers(victim.veth, listLinks(otherMembers), "out");
     return () => healPartition(victim.veth);
   },
   "pair-cut": async ({ victim, otherMembers, random }) => {
@@ -248,11 +248,11 @@ export const CLUSTER_FAULTS = {
   "power-lost-twice": ({ cluster, random }) => cutPowerTwice(cluster.members, random),
   "external-acknowledger": isolateWithExternalAcknowledger,
   "all-isolated": async ({ cluster }) => {
-    await isolateAll(cables(cluster.members));
-    return async () => void (await Promise.all(cables(cluster.members).map(healPartition)));
+    await isolateAll(listLinks(cluster.members));
+    return async () => void (await Promise.all(listLinks(cluster.members).map(healPartition)));
   },
   "mysql-port-blocked": async ({ victim, otherMembers }) => {
-    await blockPortForPeers(victim.veth, cables(otherMembers), MYSQL_PORT);
+    await blockPortForPeers(victim.veth, listLinks(otherMembers), MYSQL_PORT);
     return () => healPartition(victim.veth);
   },
 } as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;

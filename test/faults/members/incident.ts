@@ -190,14 +190,13 @@ interface Leadership {
   readonly term: number;
 }
 
-/** `spread` multiplies the first fault's delay, for loads that take long. */
 async function injectAll(
   cluster: FaultTestCluster,
   { first, second }: FaultIncidentPlan,
   { leader, term }: Leadership,
-  spread = 1,
+  delayFactor = 1,
 ): Promise<InjectedFaults> {
-  await sleep(first.delayMs * spread);
+  await sleep(first.delayMs * delayFactor);
   const injectedAt = performance.now();
   const victims: string[] = [];
   let triggerOccurred = true;
@@ -270,7 +269,7 @@ async function waitForTrigger(
   const poll = async (): Promise<boolean> => (await cluster.statuses()).some(matches);
   return waitUntil(`${trigger} after ${leader.name}`, poll, {
     limitMs: getTriggerTimeoutMs(trigger, cluster),
-    everyMs: cluster.isGroup ? 50 : 5,
+    intervalMs: cluster.isGroup ? 50 : 5,
   }).then(
     () => true,
     () => false,

@@ -45,7 +45,7 @@ export const LOAD_SCHEMA_SQL = [
   "CREATE TABLE IF NOT EXISTS app.altered (id INT PRIMARY KEY, v VARCHAR(200))",
 ];
 
-/** The suffix of an `inspect` failure that represents exactly one lost transaction. */
+/** The suffix of a `verify` failure that represents exactly one lost transaction. */
 export const LOST_TRANSACTION_SUFFIX = "was acknowledged but is missing";
 
 const NO_LOAD: BackgroundLoad = { stop: () => Promise.resolve(), verify: () => Promise.resolve([]) };
@@ -82,7 +82,10 @@ async function backlog({ leader, replicas, table }: BackgroundLoadOptions): Prom
   const stop = (): Promise<void> => Promise.resolve(readers.forEach((reader) => reader.destroy()));
   const before = await countExecutedTransactions(leader);
   const isLong = async (): Promise<boolean> => (await countExecutedTransactions(leader)) - before >= BACKLOG;
-  const long = waitUntil(`a backlog of ${BACKLOG} transactions`, isLong, { limitMs: 60_000, everyMs: 100 });
+  const long = waitUntil(`a backlog of ${BACKLOG} transactions`, isLong, {
+    limitMs: 60_000,
+    intervalMs: 100,
+  });
   await long.catch(async (cause: unknown) => {
     await stop();
     throw cause;
@@ -131,7 +134,7 @@ async function waitForReplicas(
   for (const replica of replicas) {
     const hasApplied = async (): Promise<boolean> =>
       containsGtidSet(await readExecutedGtids(replica), wanted);
-    await waitUntil("a replica to catch up", hasApplied, { limitMs: 120_000, everyMs: 100 });
+    await waitUntil("a replica to catch up", hasApplied, { limitMs: 120_000, intervalMs: 100 });
   }
 }
 
@@ -243,7 +246,7 @@ async function finishXa(
 ): Promise<string[]> {
   const found = (await primary.sql("XA RECOVER")).some((row) => row["data"] === id);
   if (!found) {
-    // An earlier inspection may have committed it before the primary changed.
+    // An earlier verification may have committed it before the primary changed.
     const isGone = acknowledged && (await countLoadRows(primary, incident)) === 0;
     return isGone ? [`prepared transaction ${id} ${LOST_TRANSACTION_SUFFIX}`] : [];
   }

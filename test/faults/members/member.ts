@@ -200,7 +200,7 @@ export class FaultTestMember {
   }
 
   async waitForExit(limitMs = 60_000): Promise<void> {
-    await waitUntil(`${this.name} to exit`, () => !this.isRunning, { limitMs, everyMs: 10 });
+    await waitUntil(`${this.name} to exit`, () => !this.isRunning, { limitMs, intervalMs: 10 });
   }
 
   /** Returns the agent's status. Throws if the agent does not respond in time. */

@@ -78,29 +78,9 @@ export const formatOutageTable = (rows: readonly BenchmarkResultRow[]): string =
 
 /** Returns a line of out/<name>.jsonl, with enough detail to describe and reproduce the incident. */
 export function serialiseIncident(incident: FaultIncidentResult, number: number, shape: string): string {
-  const {
-    plan,
-    victims,
-    triggerOccurred,
-    outageMs,
-    term,
-    falseFailover,
-    recoveryMs,
-    lostRows,
-    history,
-    problems,
-  } = incident;
+  const { acknowledged: _, history, ...results } = incident;
   const { operations, unknown, result } = history;
-  const results = {
-    outageMs,
-    term,
-    falseFailover,
-    recoveryMs,
-    lost: lostRows,
-    wrong: problems,
-    history: { operations, unknown, result },
-  };
-  return `${JSON.stringify({ number, shape, plan, victims, met: triggerOccurred, ...results })}\n`;
+  return `${JSON.stringify({ number, shape, ...results, history: { operations, unknown, result } })}\n`;
 }
 
 /** Prints the summary and writes out/<name>.json. */

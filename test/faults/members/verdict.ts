@@ -73,8 +73,8 @@ export async function readMemberSnapshots(
     const before = await readExecutedGtids(primary);
     for (const replica of members.slice(1)) await waitForCatchUp(replica, primary, before);
     const snapshots = await Promise.all(members.map((member) => readSnapshot(member, since)));
-    const [inProgress] = await primary.sql("SELECT @@global.gtid_owned way");
-    if (inProgress?.["way"] === "" && before === (await readExecutedGtids(primary))) return snapshots;
+    const [inProgress] = await primary.sql("SELECT @@global.gtid_owned owned");
+    if (inProgress?.["owned"] === "" && before === (await readExecutedGtids(primary))) return snapshots;
     await sleep(100);
   }
   throw new Error(`${primary.name} never stopped committing`);
@@ -90,7 +90,7 @@ async function waitForCatchUp(
     containsGtidSet(parseGtidSet(await readExecutedGtids(replica)), set);
   await waitUntil(`${replica.name} to catch up with ${primary.name}`, holds, {
     limitMs: 120_000,
-    everyMs: 30,
+    intervalMs: 30,
   });
 }
 

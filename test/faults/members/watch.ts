@@ -5,9 +5,7 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { FaultTestCluster } from "./cluster";
 import { sleep } from "../../kit/waits";
 
-/**
- * A status response, with the monotonic times in milliseconds of request (`askedAt`) and receipt (`hadAt`).
- */
+/** A status response. The times are monotonic, in milliseconds. */
 export interface AgentStatusSample {
   readonly requestedAt: number;
   readonly receivedAt: number;

@@ -29,7 +29,7 @@ export function startDeltaDebugSearch<T>(
   };
 }
 
-/** Returns undefined when `harmful` is minimal. */
+/** Returns undefined when `failingSet` is minimal. */
 export function selectNextSubset<T>({
   failingSet,
   suspects,

@@ -32,7 +32,7 @@ export interface ProxyIncidentPlan {
   /** 0 is the primary, and 1 and 2 are the replicas. */
   readonly victim: 0 | 1 | 2;
   readonly durationMs: number;
-  /** The containers to kill when the fault starts and restart after `awayMs`. */
+  /** The containers to kill when the fault starts and restart after `restartDelayMs`. */
   readonly containersToKill: Readonly<Partial<Record<ProxyType, ProxyContainerName>>>;
   readonly restartDelayMs: number;
 }

@@ -28,7 +28,6 @@ export class RestartableProxyPod {
     private readonly isReady: () => Promise<boolean>,
   ) {}
 
-  /** `program` is the path of the proxy sidecar's bundle. */
   static async start(
     started: TestProcessGroup,
     cluster: FaultTestCluster,
@@ -60,13 +59,13 @@ export class RestartableProxyPod {
     return new RestartableProxyPod(host, containers, () => pod.isReady()).waitUntilReady();
   }
 
-  /** Kills a container and restarts it after `awayMs`. Resolves when the pod is ready. */
-  async restart(program: ProxyContainerName, awayMs: number): Promise<void> {
-    const container = this.containers[program];
+  /** Kills a container and restarts it after `delayMs`. Resolves when the pod is ready. */
+  async restart(name: ProxyContainerName, delayMs: number): Promise<void> {
+    const container = this.containers[name];
     const process = container?.process();
-    if (!container || !process?.kill("SIGKILL")) throw new Error(`${program} is not running`);
+    if (!container || !process?.kill("SIGKILL")) throw new Error(`${name} is not running`);
     this.readySince = Infinity;
-    await Promise.all([once(process, "exit"), sleep(awayMs)]);
+    await Promise.all([once(process, "exit"), sleep(delayMs)]);
     container.start();
     await this.waitUntilReady();
   }

@@ -22,7 +22,7 @@ export async function runHostCommand(program: string, args: readonly string[]): 
 export async function waitUntil(
   what: string | (() => string),
   condition: () => boolean | Promise<boolean>,
-  { limitMs = 60_000, everyMs = 25 } = {},
+  { limitMs = 60_000, intervalMs = 25 } = {},
 ): Promise<void> {
   const until = performance.now() + limitMs;
   while (!(await condition())) {
@@ -30,6 +30,6 @@ export async function waitUntil(
       throw new Error(
         `timed out after ${limitMs} ms waiting for ${typeof what === "string" ? what : what()}`,
       );
-    await sleep(everyMs);
+    await sleep(intervalMs);
   }
 }

@@ -23,7 +23,7 @@ export class TwoSiteHarness {
   readonly clusters = {} as Record<TestSiteName, LoopbackCluster>;
   private readonly links = new Map<TestSiteName, () => Promise<void>>();
 
-  /** The sites use the loopback subnets `net` and `net + 1`. */
+  /** The sites use the loopback subnets `subnet` and `subnet + 1`. */
   constructor(private readonly subnet: number) {}
 
   /** Starts site b as a standby of site a, which has the writers' table. */
@@ -107,7 +107,7 @@ export class TwoSiteHarness {
     };
   }
 
-  /** Polls the site's status until `holds` is true and returns it. Runs `step` before each poll. */
+  /** Polls the site's status until `predicate` is true and returns it. Runs `step` before each poll. */
   async waitForStatus(
     site: TestSiteName,
     predicate: (status: SiteReplicationStatus) => boolean,
