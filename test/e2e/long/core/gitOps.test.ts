@@ -205,7 +205,7 @@ function defineCommonTests(
   });
 
   scenario("a schedule is not healthy while its cluster or store is missing", async () => {
-    for (const spec of [{ cluster: "shpo" }, { usesCachedData: { store: "mian" } }]) {
+    for (const spec of [{ cluster: "shpo" }, { template: { store: "mian" } }]) {
       const name = Object.keys(spec).join();
       const schedule = stack.buildManifest("MySQLBackupSchedule", name, {
         ...stack.buildSchedule().spec,
