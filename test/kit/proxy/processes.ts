@@ -61,7 +61,7 @@ export async function startProxyPod(
     check,
     healthPort: ports.health,
     mysqlPort: ports.mysql,
-    listen: { host, port: PROXY_PORTS.guide },
+    listen: { host, port: PROXY_PORTS.sidecar },
     ...(proxy.type === "router" && { router: buildRouterListenerAddresses(host) }),
   };
   await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], loopback: host, runDirectory: folder }));
@@ -87,7 +87,7 @@ export async function startProxyPod(
     ...(router && { router: router() }),
     isReady: async () =>
       (await isHealthy(PROXY_PORTS.metrics)) &&
-      (await isHealthy(PROXY_PORTS.guide)) &&
+      (await isHealthy(PROXY_PORTS.sidecar)) &&
       (router === undefined || (await acceptsTcpConnections(host, PROXY_PORTS.split))),
     startHaproxy: () => void (pod.haproxy = run.haproxy()),
     startSidecar: () => void (pod.sidecar = run.sidecar()),

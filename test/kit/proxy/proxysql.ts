@@ -64,7 +64,7 @@ export async function startProxysqlPod(
     hosts: Object.values(cluster.hosts),
     healthPort: ports.health,
     mysqlPort: ports.mysql,
-    listen: { host, port: PROXY_PORTS.guide },
+    listen: { host, port: PROXY_PORTS.sidecar },
     run: runDirectory,
     tls: directories.tls,
     accounts: directories.accounts,
@@ -106,7 +106,7 @@ export async function startProxysqlPod(
       await rename(pathTo("accounts/new"), pathTo(`accounts/${PROXY_ACCOUNTS_FILE}`));
     },
     async isReady() {
-      const answer = await fetch(`http://${host}:${PROXY_PORTS.guide}/healthz`).catch(() => undefined);
+      const answer = await fetch(`http://${host}:${PROXY_PORTS.sidecar}/healthz`).catch(() => undefined);
       return answer?.status === 200 && (await acceptsTcpConnections(host, PROXY_PORTS.write));
     },
   };

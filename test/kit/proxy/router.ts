@@ -12,7 +12,7 @@ import { MYSQL_ROUTER_PACKAGES } from "./packages";
 
 /** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
 export const buildRouterListenerAddresses = (host: string): RouterMetadataConfig => ({
-  asked: `${host}:${PROXY_PORTS.asked}`,
+  asked: `${host}:${PROXY_PORTS.routerMetadata}`,
   write: `${host}:${PROXY_PORTS.routerWrite}`,
   read: `${host}:${PROXY_PORTS.routerRead}`,
 });

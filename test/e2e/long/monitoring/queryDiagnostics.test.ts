@@ -106,7 +106,7 @@ clusterTest("the console queries the agents through the API server", async () =>
   const page = await openConsole();
   const query = `namespace=${E2E_NAMESPACE}&name=shop`;
   const live = await page.fetchJson<LiveClusterMetrics>(`api/live?${query}`);
-  expect(live.narrowed).toBeUndefined();
+  expect(live.limitationNotice).toBeUndefined();
   expect(live.members.map(({ role }) => role).sort()).toEqual(["primary", "replica", "replica"]);
   expect(live.members.every(({ commits = 0, disk }) => commits > 0 && disk !== undefined)).toBe(true);
   const { statements } = await page.fetchJson<TopQueriesResponse>(`api/statements?${query}`);

@@ -56,7 +56,7 @@ async function waitForImage(ref: ClusterRef, image: string): Promise<void> {
 
 /** Returns when the cluster adopted its current image (epoch ms). */
 async function readImageAdoptionTime(ref: ClusterRef): Promise<number> {
-  const note = (await readCluster(ref))?.metadata.annotations?.[ANNOTATION.takenImage] ?? "{}";
+  const note = (await readCluster(ref))?.metadata.annotations?.[ANNOTATION.adoptedImage] ?? "{}";
   return Date.parse((JSON.parse(note) as { readonly at: string }).at);
 }
 

@@ -102,7 +102,7 @@ test("HAProxy disconnects clients gradually during shutdown", async () => {
   const gone: number[] = [];
   for (const connection of all) connection.on("error", () => gone.push(performance.now()));
   const ended = new Promise((resolve) => pod.sidecar.once("exit", resolve));
-  const answered = fetch(`http://${pod.host}:${PROXY_PORTS.guide}/ended`).then(({ status }) => status);
+  const answered = fetch(`http://${pod.host}:${PROXY_PORTS.sidecar}/ended`).then(({ status }) => status);
   pod.sidecar.kill("SIGTERM");
   expect(await answered).toBe(200);
   await ended;
