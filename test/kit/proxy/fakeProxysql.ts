@@ -9,7 +9,7 @@ import {
   startMysqlProtocolServer,
   type MysqlProtocolServer,
   type TextResultSet,
-} from "../../../workloads/proxy/mysqlServer";
+} from "../../../lib/mysqlProtocol/mysql2Server";
 
 /** The tables and columns of ProxySQL 3.0 that Porpoise uses. */
 const TABLES = `

@@ -9,9 +9,7 @@ import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { encodeBinlogDumpGtidCommand } from "../../../../workloads/binlog/encode";
-import { getConnectionSocket } from "../../../../workloads/binlog/source";
 import { MAX_PENDING_LOGINS } from "../../../../workloads/binlogGateway/gateway";
-import { framePackets } from "../../../../workloads/link/packets";
 import { ConsumerHost } from "../../../kit/cdc/consumers";
 import { runCdcScenario, type CdcFailover } from "../../../kit/cdc/scenario";
 import { BINLOG_PASSWORD, BinlogClient } from "../../../kit/clients/binlogClient";
@@ -26,6 +24,8 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import { framePackets } from "../../../../lib/mysqlProtocol/packets";
+import { getConnectionSocket } from "../../../../lib/mysqlProtocol/mysql2Client";
 
 const CLIENT_ADDRESS = "127.0.173.200";
 const IDENTIFIED = `IDENTIFIED BY '${BINLOG_PASSWORD}'`;
