@@ -1,8 +1,6 @@
 /** Queries another member's mysqld. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Duplex } from "node:stream";
-import type { Connection as CoreConnection } from "mysql2";
 import type { Connection } from "mysql2/promise";
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { MemberId } from "../core/types";
@@ -11,6 +9,7 @@ import type { MysqlCredentials, ManagedMysqldOptions } from "../../mysqld/option
 import { ER_ACCESS_DENIED, getMysqlErrorNumber, type SqlRow } from "../../mysqld/connections/session";
 import { getReplicationAccount } from "../../mysqld/sql";
 import { withTimeout } from "../../runtime/timeout";
+import { getConnectionSocket, streamRows } from "../../../lib/mysqlProtocol/mysql2Client";
 import { parseOwnedGtids } from "./gtidSets";
 
 const QUERY_TIMEOUT_MS = 5_000;
@@ -56,9 +55,6 @@ export async function queryPeerGtids(
   }
 }
 
-/** The parts of a connection that mysql2's promise types omit. */
-type StreamingConnection = { readonly connection: CoreConnection & { readonly stream: Duplex } };
-
 /**
  * Lets `work` read results of any size row by row.
  * @throws the connection's or the server's error; Error if the peer stops sending
@@ -68,20 +64,21 @@ export async function withPeerRowStream<T>(
   member: MemberId,
   work: (query: (sql: string) => AsyncIterable<SqlRow>) => Promise<T>,
 ): Promise<T> {
-  const { connection } = (await connectToPeer(options, member)).connection as unknown as StreamingConnection;
+  const { connection } = await connectToPeer(options, member);
+  const socket = getConnectionSocket(connection);
   let timer: NodeJS.Timeout | undefined;
   const lost = new Promise<never>((_, reject) => {
     const stalled = new Error(`the member's mysqld sent nothing for ${STREAM_STALL_MS} ms`);
     timer = setTimeout(() => reject(stalled), STREAM_STALL_MS);
-    connection.stream.on("data", () => timer?.refresh());
+    socket.on("data", () => timer?.refresh());
     connection.on("error", reject);
   });
   try {
-    return await Promise.race([work((sql) => connection.query(sql).stream()), lost]);
+    return await Promise.race([work((sql) => streamRows(connection, sql)), lost]);
   } finally {
     clearTimeout(timer);
     connection.destroy();
-    connection.stream.destroy(); // mysql2 only half-closes the socket, so the server would keep sending.
+    socket.destroy(); // mysql2 only half-closes the socket, so the server would keep sending.
   }
 }
 

@@ -1,11 +1,11 @@
 /** Reads and stops the binary log dump threads of the local mysqld. */
-import type { EventEmitter } from "node:events";
 import { connectToMysqld } from "../../../mysqld/connections/connect";
 import { readAgentUsernames } from "../../../mysqld/clients/gate";
 import { parseProcesslistRow } from "../../../mysqld/clients/processlist";
 import type { MysqldServer } from "../../../mysqld/server";
 import { killMysqlConnection, type SqlRow } from "../../../mysqld/connections/session";
 import { withTimeout } from "../../../runtime/timeout";
+import { requestBinlogDump } from "../../../../lib/mysqlProtocol/mysql2Client";
 import {
   findDumpThreads,
   type BinlogDumpThread,
@@ -88,11 +88,6 @@ function parseVerdict({ id, semiSync, uuid, memberHeartbeat }: SqlRow): [number,
 
 const createTimeoutError = (): Error => new Error("mysqld did not respond to the binary log request");
 
-/** mysql2 has no public way to send COM_BINLOG_DUMP without registering as a replica. */
-interface BinlogConnection {
-  readonly connection: { _binlogDump(options: { binlogPos: number }): EventEmitter };
-}
-
 /**
  * When a second client requests the binary log under a replica's UUID, mysqld sends the first a fatal error.
  * This request names an invalid position, so it fails directly afterwards and reads nothing.
@@ -102,7 +97,7 @@ async function requestDumpAs(server: MysqldServer, uuid: string): Promise<void> 
   const client = await connectToMysqld({ socketPath: server.options.paths.socket, user, password });
   try {
     await client.query("SET @replica_uuid = ?", [uuid]);
-    const request = (client as unknown as BinlogConnection).connection._binlogDump({ binlogPos: 0 });
+    const request = requestBinlogDump(client, 0);
     await withTimeout(new Promise((resolve) => request.on("error", resolve)), TIMEOUT_MS, createTimeoutError);
   } finally {
     client.destroy();
