@@ -2,6 +2,7 @@
  * The agent's Prometheus metrics. Gauges are read at scrape time, and counters track the topology's activity.
  */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { SITE_PHASE } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { AcknowledgementWaits } from "../mysqld/snapshot";
 import type { MemberHistory } from "../topology/history";
@@ -118,7 +119,7 @@ function addStandbyGauges(
 ): void {
   const following = (): MemberStatus["site"] => {
     const { site } = source.status();
-    return site?.phase === "follows" || site?.phase === "returns" ? site : undefined;
+    return site?.phase === SITE_PHASE.replica || site?.phase === SITE_PHASE.rejoining ? site : undefined;
   };
   gauge("site_stalled", "1 if replication from the source cluster or external server has stalled", () =>
     Number(following()?.problem !== undefined),

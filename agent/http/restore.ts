@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import {
+  INACTIVE_DATA,
   IN_PLACE_RESTORE_REQUEST_SCHEMA,
   type InPlaceRestoreResponse,
   type RestoreSwapRequest,
@@ -67,7 +68,7 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
     const accountsError = await accountsUpdate.then(() => undefined, getErrorMessage);
     // A rollback must not depend on unusable restored data. The pre-restore data already has the same
     // accounts.
-    if (accountsError !== undefined && request.take === "prepared")
+    if (accountsError !== undefined && request.take === INACTIVE_DATA.restored)
       return { status: 409, reason: `failed to read the current accounts: ${accountsError}` };
     await requestDataSwap(paths, request);
     log.warn(request, "in-place restore: stopping mysqld to swap the data directory");
@@ -108,7 +109,8 @@ export function findDataSwapBlocker(
   { hasPrepared, hasFormer }: InactiveDataDirectories,
 ): string | undefined {
   if (blockedReason !== undefined) return `${name} ${blockedReason}`;
-  if (take === "former") return hasFormer ? undefined : `${name} has no pre-restore data to roll back to`;
+  if (take === INACTIVE_DATA.previous)
+    return hasFormer ? undefined : `${name} has no pre-restore data to roll back to`;
   if (!hasPrepared) return `${name} has no restored data to swap in`;
   if (hasFormer) return `${name} still has the pre-restore data of an earlier restore`;
   // The data that is kept for a rollback must contain every commit.

@@ -45,6 +45,7 @@ import type { LeadershipEpoch } from "../topology/member";
 import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
 import { startAuthCacheWarmer, type AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
 import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
+import { SUPERVISOR_COMMAND } from "../supervisor/protocol";
 
 const DIAGNOSTIC_TIMEOUT_MS = 2_000;
 /** Used if the supervisor has not announced a shutdown deadline. */
@@ -303,7 +304,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   async tryBundle(path: string): Promise<void> {
-    await this.server.supervisor.request({ do: "bundle", path });
+    await this.server.supervisor.request({ do: SUPERVISOR_COMMAND.tryBundle, path });
   }
 
   explain(statement: string, database: string | undefined): Promise<ExplainResult> {
@@ -321,7 +322,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   async setLogFormat(settings: PodLogSettings): Promise<void> {
     const { supervisor } = this.server;
     await supervisor
-      .request({ do: "output", settings })
+      .request({ do: SUPERVISOR_COMMAND.setLogSettings, settings })
       .catch((error: unknown) =>
         this.options.log("failed to change the format of the pod's log", { error: getErrorMessage(error) }),
       );

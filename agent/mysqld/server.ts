@@ -9,7 +9,7 @@ import { CORRUPTION_QUERY_TIMEOUT_MS, CorruptionMonitor } from "./storage/corrup
 import { LateWriterGate } from "./clients/lateWriters";
 import type { CurrentHost } from "../store/record";
 import type { MemberId } from "../topology/member";
-import type { MysqldExit, SupervisorState } from "../supervisor/protocol";
+import { SUPERVISOR_COMMAND, type MysqldExit, type SupervisorState } from "../supervisor/protocol";
 import { AuditExcludedLogins } from "./clients/auditExclusions";
 import type { CloneProgress } from "./storage/cloneProgress";
 import { renderMyCnf, getMysqldTmpdir } from "./config/config";
@@ -213,7 +213,7 @@ export class MysqldServer {
 
   /** Resolves when a dying mysqld can no longer write. @throws Error if the process does not exit */
   async waitUntilExited(): Promise<void> {
-    await this.supervisor.request({ do: "gone" });
+    await this.supervisor.request({ do: SUPERVISOR_COMMAND.awaitExit });
   }
 
   session(purpose: string): MysqlSession {

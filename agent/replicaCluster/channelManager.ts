@@ -1,7 +1,7 @@
 /** Manages the replication channel from a leader to its cluster's replication link. */
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { LINK_FEED_STATUS_SCHEMA, type LinkFeedStatus } from "../../api/wire/link";
+import { LINK_SUBJECT, LINK_FEED_STATUS_SCHEMA, type LinkFeedStatus } from "../../api/wire/link";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type { MysqldServer } from "../mysqld/server";
 import type { SqlRow, MysqlSession } from "../mysqld/connections/session";
@@ -110,7 +110,7 @@ export class SiteChannelManager {
     try {
       const { archive, source } = await queryReplicationLink(
         this.server,
-        { about: "feed", withSource: true },
+        { about: LINK_SUBJECT.feed, withSource: true },
         LINK_FEED_STATUS_SCHEMA,
       );
       this.archive = archive;

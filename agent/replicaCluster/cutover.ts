@@ -2,6 +2,7 @@
  * The cutover from an external server during a migration. Only the replication link can query that server,
  * and the agent never makes it read-only.
  */
+import { LINK_SUBJECT } from "../../api/wire/link";
 import { EXTERNAL_SERVER_STATE_SCHEMA, type ExternalServerState } from "../../api/wire/externalServer";
 import type { MysqldServer } from "../mysqld/server";
 import { sleep } from "../runtime/sleep";
@@ -19,7 +20,7 @@ export async function queryExternalSource(
 ): Promise<ExternalServerState> {
   const { accounts, ...state } = await queryReplicationLink(
     server,
-    { about: "outside", check, acceptSourceWrites },
+    { about: LINK_SUBJECT.externalState, check, acceptSourceWrites },
     EXTERNAL_SERVER_STATE_SCHEMA,
   );
   if (!accounts) return state;

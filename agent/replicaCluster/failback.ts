@@ -17,7 +17,12 @@ import {
   subtractGtidSet,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import type { DemotionNotice, WriterRoleRequest } from "../../api/wire/site";
+import {
+  WRITER_CHANGE,
+  WRITER_ACTION,
+  type DemotionNotice,
+  type WriterRoleRequest,
+} from "../../api/wire/site";
 import { isDiscardFullySaved, saveDiscardedTransactions } from "../binlog/discarded";
 import { locateTransactions } from "../binlog/locate";
 import { readSavedServerUuid } from "../mysqld/lifecycle/boot";
@@ -31,7 +36,7 @@ import { SELECT_FOREIGN_KEY_RULES_SQL, buildRollbackPlan } from "./undo/rollback
 import { RollbackImpossibleError } from "./undo/invertRowEvent";
 import { findLatestSiteRowByKind, type WriterHistoryRow } from "./writer";
 
-type WriterState = Extract<WriterRoleRequest, { do: "return" }>;
+type WriterState = Extract<WriterRoleRequest, { do: typeof WRITER_ACTION.rejoin }>;
 
 const QUERY_TIMEOUT_MS = 10_000;
 /**
@@ -77,7 +82,7 @@ export class SiteFailback {
         throw new RollbackImpossibleError(
           "the other cluster has purged binary logs written since its promotion",
         );
-      const undone = findLatestSiteRowByKind("undone", rows, server.clusterIds);
+      const undone = findLatestSiteRowByKind(WRITER_CHANGE.rejoin, rows, server.clusterIds);
       if (undone?.epoch !== demotionNotice.epoch)
         await this.undo(session, subtractGtidSet(executed, parseGtidSet(writer.gtids)));
       else {
@@ -125,7 +130,7 @@ export class SiteFailback {
       const row = buildInsertSiteRowSql({
         ...demotionNotice,
         former,
-        how: "undone",
+        how: WRITER_CHANGE.rejoin,
         gtids: formatGtidSet(gtids),
         note,
       });

@@ -6,8 +6,10 @@
 import { escape } from "mysql2";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
-import { REMOTE_PRIMARY_STATE_SCHEMA, type RemotePrimaryState } from "../../api/wire/link";
+import { LINK_SUBJECT, REMOTE_PRIMARY_STATE_SCHEMA, type RemotePrimaryState } from "../../api/wire/link";
 import {
+  WRITER_CHANGE,
+  SITE_PHASE,
   detectForcedDemotion,
   type DemotionNotice,
   type WriterRoleResponse,
@@ -43,10 +45,16 @@ export function buildRemoteSiteResponse(
   const rows = remote.rows.map(parseSiteRow);
   const { epoch = 0, writer } = findLatestSiteRow(rows, localIds) ?? {};
   const isNamed = writer === undefined || !localIds.includes(writer);
-  const taken = findLatestSiteRowByKind("taken", rows, localIds);
+  const taken = findLatestSiteRowByKind(WRITER_CHANGE.forcedPromotion, rows, localIds);
   const toNote = findGtidsToSkip(remote, rows, localIds);
   const status: SiteReplicationStatus = {
-    phase: isNamed ? (remote.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
+    phase: isNamed
+      ? remote.isReadOnly
+        ? SITE_PHASE.paused
+        : SITE_PHASE.writer
+      : toNote
+        ? SITE_PHASE.rejoining
+        : SITE_PHASE.replica,
     epoch,
     writer,
     ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
@@ -65,10 +73,10 @@ function findGtidsToSkip(
   rows: readonly WriterHistoryRow[],
   ids: readonly string[],
 ): string[] | undefined {
-  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  const undone = findLatestSiteRowByKind(WRITER_CHANGE.rejoin, rows, ids);
   if (undone === undefined || !ids.includes(undone.writer)) return undefined;
   const endsFailback = ({ epoch, how }: WriterHistoryRow): boolean =>
-    epoch > undone.epoch || (epoch === undone.epoch && how === "taken");
+    epoch > undone.epoch || (epoch === undone.epoch && how === WRITER_CHANGE.forcedPromotion);
   return rows.some(endsFailback) ? undefined : [undone.gtids ?? "", remote.gtids];
 }
 
@@ -88,7 +96,7 @@ export class RemoteClusterMonitor {
     const { clusterIds: localIds, sourceCluster } = this.server;
     const remote = await queryReplicationLink(
       this.server,
-      { about: "far", gtids, forMs },
+      { about: LINK_SUBJECT.remotePrimary, gtids, forMs },
       REMOTE_PRIMARY_STATE_SCHEMA,
     );
     return buildRemoteSiteResponse(remote, gtids, { localIds, remoteId: sourceCluster?.clusterId ?? "" });

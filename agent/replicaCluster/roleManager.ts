@@ -8,12 +8,15 @@
 import { getErrorMessage } from "../../utils/errorMessage";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
-import type {
-  DemotionNotice,
-  TransactionSkipRequest,
-  WriterRoleResponse,
-  WriterRoleRequest,
-  SiteReplicationStatus,
+import {
+  WRITER_CHANGE,
+  SITE_PHASE,
+  WRITER_ACTION,
+  type DemotionNotice,
+  type TransactionSkipRequest,
+  type WriterRoleResponse,
+  type WriterRoleRequest,
+  type SiteReplicationStatus,
 } from "../../api/wire/site";
 import type { LeadershipEpoch } from "../topology/member";
 import { closeMysqldToClients } from "../mysqld/clients/gate";
@@ -100,7 +103,7 @@ export class SiteRoleManager {
 
   /** True if the cluster's role prevents clients from writing. */
   get blocksWrites(): boolean {
-    return this.phase !== undefined && this.phase.kind !== "writes";
+    return this.phase !== undefined && this.phase.kind !== SITE_PHASE.writer;
   }
 
   get status(): SiteReplicationStatus | undefined {
@@ -138,7 +141,7 @@ export class SiteRoleManager {
     this.term = this.hooks.openTerm();
     if (!isSourceOrReplicaCluster(this.server)) return;
     this.rows = rows;
-    this.phase = isNewReplicaCluster(this.server, rows) ? { kind: "follows" } : this.derivePhase();
+    this.phase = isNewReplicaCluster(this.server, rows) ? { kind: SITE_PHASE.replica } : this.derivePhase();
     this.tick();
   }
 
@@ -155,24 +158,27 @@ export class SiteRoleManager {
   async handleCommand(request: WriterRoleRequest): Promise<WriterRoleResponse> {
     if (this.hooks.openTerm() === undefined)
       throw new SiteCommandRejectedError("this member is not the primary");
-    if (request.do === "await") return this.waitForGtids(request);
-    if (request.do === "return") return this.handleFailbackCommand(request);
-    if (request.do === "ask") return this.reportExternalSource({ check: request.check });
-    if (request.do === "cutOver") return this.requestCutover(request);
+    if (request.do === WRITER_ACTION.awaitGtids) return this.waitForGtids(request);
+    if (request.do === WRITER_ACTION.rejoin) return this.handleFailbackCommand(request);
+    if (request.do === WRITER_ACTION.queryExternal)
+      return this.reportExternalSource({ check: request.check });
+    if (request.do === WRITER_ACTION.cutOver) return this.requestCutover(request);
     if (request.do === "skip") return this.skipFailedTransaction(request);
-    if (request.do === "far") return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
+    if (request.do === WRITER_ACTION.awaitRemote)
+      return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
     return this.enqueue(async () => {
       this.phase ??= this.derivePhase();
-      if (request.do === "want") return this.requestPromotion(request.forMs);
-      if (request.do === "take") return this.buildResponse(await this.forcePromotion(request.epoch));
-      if (request.do === "reopen" && request.confirmedEpoch !== undefined)
+      if (request.do === WRITER_ACTION.requestWriterRole) return this.requestPromotion(request.forMs);
+      if (request.do === WRITER_ACTION.forcePromotion)
+        return this.buildResponse(await this.forcePromotion(request.epoch));
+      if (request.do === WRITER_ACTION.resumeWrites && request.confirmedEpoch !== undefined)
         return this.confirm(request.confirmedEpoch);
-      if (request.do === "note")
+      if (request.do === WRITER_ACTION.markExecuted)
         return this.buildResponse(await this.skipGtids(request.gtids, request.forMs));
       const reason = findSiteCommandBlocker(this.phase, request.do);
       if (reason !== undefined) throw new SiteCommandRejectedError(reason);
-      if (request.do === "close") await this.pauseWrites(request.forMs);
-      else if (request.do === "reopen") await this.allowWrites();
+      if (request.do === WRITER_ACTION.pauseWrites) await this.pauseWrites(request.forMs);
+      else if (request.do === WRITER_ACTION.resumeWrites) await this.allowWrites();
       else await this.transferWriterRole(request);
       return this.buildResponse();
     });
@@ -186,7 +192,8 @@ export class SiteRoleManager {
     const { executed, purged } = await this.server
       .session("siteWait")
       .row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS);
-    const { gtids: base } = findLatestSiteRowByKind("taken", this.rows, this.server.clusterIds) ?? {};
+    const { gtids: base } =
+      findLatestSiteRowByKind(WRITER_CHANGE.forcedPromotion, this.rows, this.server.clusterIds) ?? {};
     const clusterUuids = this.server.options.clusterUuids?.();
     return {
       status,
@@ -219,7 +226,10 @@ export class SiteRoleManager {
         this.isPolling = false;
         // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
         // waiting to write.
-        if (this.phase?.kind === "follows" && performance.now() < this.remoteCluster.promotionRequestedUntil)
+        if (
+          this.phase?.kind === SITE_PHASE.replica &&
+          performance.now() < this.remoteCluster.promotionRequestedUntil
+        )
           setTimeout(() => this.tick(), PROMOTION_POLL_INTERVAL_MS).unref();
       });
   }
@@ -231,16 +241,17 @@ export class SiteRoleManager {
     if (hooks.openTerm() === undefined) return;
     this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
     // A leader without a phase opened as a cluster on its own, so clients can write.
-    const before = this.phase ?? { kind: "writes" };
+    const before = this.phase ?? { kind: SITE_PHASE.writer };
     // A new replica cluster has no row yet that records its role.
     const phase = isNewReplicaCluster(server, this.rows)
       ? before
       : advanceSitePhase(before, this.rows, server.clusterIds, server);
-    if (phase.kind !== "returns") this.failback = undefined;
-    const isNamed = isReplicaClusterPhase(before) && phase.kind === "writes";
+    if (phase.kind !== SITE_PHASE.rejoining) this.failback = undefined;
+    const wasWriter = before.kind === SITE_PHASE.writer || before.kind === SITE_PHASE.paused;
+    const isNamed = isReplicaClusterPhase(before) && phase.kind === SITE_PHASE.writer;
     if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
     // The phase changes afterwards, so that a failure to close is retried.
-    if (phase.kind === "follows" && ["writes", "closed"].includes(before.kind)) await this.blockWrites();
+    if (phase.kind === SITE_PHASE.replica && wasWriter) await this.blockWrites();
     this.phase = phase;
     await this.runPhase(phase);
     if (server.sourceCluster?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
@@ -248,13 +259,13 @@ export class SiteRoleManager {
 
   private async runPhase({ kind: phase }: SiteRolePhase): Promise<void> {
     const { server, rows } = this;
-    if (phase === "gives") return this.retryTransfer();
-    if (phase === "returns") return this.advanceFailback();
-    if (phase === "writes" && server.sourceCluster?.isFar === true)
+    if (phase === SITE_PHASE.transferring) return this.retryTransfer();
+    if (phase === SITE_PHASE.rejoining) return this.advanceFailback();
+    if (phase === SITE_PHASE.writer && server.sourceCluster?.isFar === true)
       this.remoteCluster.watch(findLatestSiteRow(rows, server.clusterIds)?.epoch ?? 0, (demotion) =>
         this.recordDemotion(demotion),
       );
-    if (phase !== "follows") return;
+    if (phase !== SITE_PHASE.replica) return;
     if (isNewReplicaCluster(server, rows)) await this.recordInitialRole();
     const last = findLatestSiteRow(this.rows, server.clusterIds);
     if (last !== undefined)
@@ -264,12 +275,12 @@ export class SiteRoleManager {
   private async confirm(epoch: number): Promise<WriterRoleResponse> {
     await this.reconcile();
     const { status } = this;
-    if (status?.phase === "unconfirmed" && status.epoch === epoch) await this.allowWrites();
+    if (status?.phase === SITE_PHASE.unconfirmed && status.epoch === epoch) await this.allowWrites();
     return this.buildResponse();
   }
 
   private async requestPromotion(forMs: number): Promise<WriterRoleResponse> {
-    if (this.phase?.kind === "follows")
+    if (this.phase?.kind === SITE_PHASE.replica)
       await this.remoteCluster.requestPromotion(this.session, getHighestSiteEpoch(this.rows), forMs);
     return this.buildResponse();
   }
@@ -293,7 +304,7 @@ export class SiteRoleManager {
   }
 
   private async handleFailbackCommand(
-    request: Extract<WriterRoleRequest, { do: "return" }>,
+    request: Extract<WriterRoleRequest, { do: typeof WRITER_ACTION.rejoin }>,
   ): Promise<WriterRoleResponse> {
     const { failback } = this;
     failback?.setWriterState(request);
@@ -308,18 +319,18 @@ export class SiteRoleManager {
     const { clusterIds: ids, demotionNotice } = server;
     await this.reconcile();
     const phase = this.phase?.kind;
-    if (phase === "closed" || phase === "gives")
+    if (phase === SITE_PHASE.paused || phase === SITE_PHASE.transferring)
       throw new SiteCommandRejectedError("the cluster is switching over to the other cluster");
     const row = buildForcedPromotionRow(this.rows, ids, { epoch, demotionNotice });
     if (typeof row === "string") throw new SiteCommandRejectedError(row);
-    if (findLatestSiteRowByKind("taken", this.rows, ids)?.epoch === epoch) return 0;
+    if (findLatestSiteRowByKind(WRITER_CHANGE.forcedPromotion, this.rows, ids)?.epoch === epoch) return 0;
     const { backlog = 0 } = this.channelManager.channel ?? {};
     if (backlog > 0 && !ignoresBacklog) return backlog;
     await this.channelManager.removeChannel();
     await this.grantNewDatabases(row);
     // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
     const gtids =
-      phase === "follows"
+      phase === SITE_PHASE.replica
         ? stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, STEP_TIMEOUT_MS))["executed"])
         : "";
     await session.batch([CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ ...row, gtids })], QUERY_TIMEOUT_MS);
@@ -360,12 +371,12 @@ export class SiteRoleManager {
   private async requestCutover({
     forMs,
     acceptSourceWrites = false,
-  }: Extract<WriterRoleRequest, { do: "cutOver" }>): Promise<WriterRoleResponse> {
+  }: Extract<WriterRoleRequest, { do: typeof WRITER_ACTION.cutOver }>): Promise<WriterRoleResponse> {
     this.acceptSourceWrites = acceptSourceWrites;
     const promote = async (isRequested: () => boolean, ignoresBacklog: boolean): Promise<void> => {
-      if (isRequested() && this.phase?.kind === "follows")
+      if (isRequested() && this.phase?.kind === SITE_PHASE.replica)
         await this.forcePromotion((this.status?.epoch ?? 0) + 1, { ignoresBacklog });
-      if (this.phase?.kind !== "follows") this.cutover?.requestFor(0);
+      if (this.phase?.kind !== SITE_PHASE.replica) this.cutover?.requestFor(0);
     };
     this.cutover ??= new MigrationCutover({
       readSource: () => queryExternalSource(this.server, { acceptSourceWrites: this.acceptSourceWrites }),
@@ -376,7 +387,7 @@ export class SiteRoleManager {
     });
     this.cutover.requestFor(forMs);
     await this.enqueue(() => this.reconcile());
-    return forMs > 0 && this.phase?.kind === "follows"
+    return forMs > 0 && this.phase?.kind === SITE_PHASE.replica
       ? this.reportExternalSource({ acceptSourceWrites })
       : this.buildResponse();
   }
@@ -388,7 +399,10 @@ export class SiteRoleManager {
       session: () => this.session,
       removeChannel: () => channelManager.removeChannel(),
       readChannel: async () => {
-        if (this.phase?.kind !== "follows" || this.server.sourceCluster?.clusterId !== EXTERNAL_SERVER_ID)
+        if (
+          this.phase?.kind !== SITE_PHASE.replica ||
+          this.server.sourceCluster?.clusterId !== EXTERNAL_SERVER_ID
+        )
           throw new SiteCommandRejectedError("the cluster does not replicate from an external server");
         const channel = await channelManager.refresh();
         this.assertLeader();
@@ -400,7 +414,7 @@ export class SiteRoleManager {
   }
 
   private async skipGtids(gtids: string, forMs: number): Promise<number> {
-    if (this.phase?.kind !== "writes")
+    if (this.phase?.kind !== SITE_PHASE.writer)
       throw new SiteCommandRejectedError("the cluster cannot skip transactions because it is not writable");
     return injectEmptyTransactions(this.session, parseGtidSet(gtids), forMs);
   }
@@ -425,7 +439,7 @@ export class SiteRoleManager {
     // Create the table before clients have to wait, since the switchover row will need it.
     await session.query(CREATE_SITE_TABLE_SQL, STEP_TIMEOUT_MS);
     server.hasSiteTable = true;
-    this.phase = { kind: "closed", resumesAt: performance.now() + forMs };
+    this.phase = { kind: SITE_PHASE.paused, resumesAt: performance.now() + forMs };
     await this.blockWrites();
     setTimeout(() => this.tick(), forMs + 1).unref();
   }
@@ -458,7 +472,7 @@ export class SiteRoleManager {
       [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"],
       QUERY_TIMEOUT_MS,
     );
-    this.phase = { kind: "writes" };
+    this.phase = { kind: SITE_PHASE.writer };
     server.options.log("this cluster is now the writable cluster", {});
     hooks.onWritableChange(true);
   }
@@ -466,7 +480,7 @@ export class SiteRoleManager {
   private async transferWriterRole({
     to,
     own: gtids,
-  }: Extract<WriterRoleRequest, { do: "give" }>): Promise<void> {
+  }: Extract<WriterRoleRequest, { do: typeof WRITER_ACTION.transferWriterRole }>): Promise<void> {
     const { server, session } = this;
     const [own = ""] = server.clusterIds;
     const closed = this.phase;
@@ -475,7 +489,7 @@ export class SiteRoleManager {
       ...buildSiteSwitchoverRow(this.rows, own, to),
       ...(gtids !== undefined && { gtids }),
     };
-    this.phase = { kind: "gives" };
+    this.phase = { kind: SITE_PHASE.transferring };
     try {
       await session.query(buildInsertSiteRowSql(this.switchoverRow), STEP_TIMEOUT_MS);
     } catch (error) {
@@ -500,7 +514,7 @@ export class SiteRoleManager {
   }
 
   private async waitForGtids(
-    request: Extract<WriterRoleRequest, { do: "await" }>,
+    request: Extract<WriterRoleRequest, { do: typeof WRITER_ACTION.awaitGtids }>,
   ): Promise<WriterRoleResponse> {
     const missing = await waitForExecutedGtids(this.server, request);
     if (missing === 0) await this.enqueue(() => this.reconcile());

@@ -1,5 +1,5 @@
 /** Reads the rows of `porpoise.site`, which record which cluster accepts writes. */
-import { parseDemotionLine, parseWriterEpochLine } from "../../api/wire/site";
+import { SITE_PHASE, parseDemotionLine, parseWriterEpochLine } from "../../api/wire/site";
 import type { MysqldServer } from "../mysqld/server";
 import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
 import { deriveSitePhase } from "./phase";
@@ -50,4 +50,5 @@ export const isNewReplicaCluster = (
 
 /** True if a new leader must keep clients from writing. */
 export const isReadOnlyBySiteRole = (context: SiteContext, rows: readonly WriterHistoryRow[]): boolean =>
-  isNewReplicaCluster(context, rows) || deriveSitePhase(rows, context.clusterIds, context).kind !== "writes";
+  isNewReplicaCluster(context, rows) ||
+  deriveSitePhase(rows, context.clusterIds, context).kind !== SITE_PHASE.writer;

@@ -1,7 +1,7 @@
 /** SQL statements for replication between clusters. */
 import { isIP } from "node:net";
 import { escape, escapeId } from "mysql2";
-import type { SourceClusterIntent } from "../../api/wire/site";
+import { WRITER_CHANGE, type SourceClusterIntent } from "../../api/wire/site";
 import type { MysqlCredentials } from "../mysqld/options";
 import { toSourceDelaySeconds } from "../mysqld/sql";
 import type { SqlRow } from "../mysqld/connections/session";
@@ -25,8 +25,12 @@ export const parseSiteRow = ({ epoch, writer, former, how, gtids, note }: SqlRow
   epoch: Number(epoch),
   writer: String(writer),
   former: String(former),
-  ...((how === "taken" || how === "undone") && { how, gtids: String(gtids), note: String(note) }),
-  ...(how === "given" && gtids !== "" && { gtids: String(gtids) }),
+  ...((how === WRITER_CHANGE.forcedPromotion || how === WRITER_CHANGE.rejoin) && {
+    how,
+    gtids: String(gtids),
+    note: String(note),
+  }),
+  ...(how === WRITER_CHANGE.switchover && gtids !== "" && { gtids: String(gtids) }),
 });
 
 export function buildInsertSiteRowSql({
@@ -37,7 +41,9 @@ export function buildInsertSiteRowSql({
   gtids = "",
   note = "",
 }: WriterHistoryRow): string {
-  const texts = [writer, former, how ?? "given", gtids, note].map((text) => escape(text)).join(", ");
+  const texts = [writer, former, how ?? WRITER_CHANGE.switchover, gtids, note]
+    .map((text) => escape(text))
+    .join(", ");
   return `INSERT INTO porpoise.site (epoch, writer, former, how, gtids, note, at) VALUES (${epoch}, ${texts}, NOW(3))`;
 }
 

@@ -1,6 +1,6 @@
 /** Builds the status that the leader of a source or replica cluster reports. */
 import { formatGtidSet } from "../../api/mysql/gtid";
-import type { SiteReplicationStatus } from "../../api/wire/site";
+import { WRITER_CHANGE, SITE_PHASE, type SiteReplicationStatus } from "../../api/wire/site";
 import type { MysqldServer } from "../mysqld/server";
 import type { SiteChannelState, SourceCommitTimes } from "./channel";
 import type { SiteRolePhase } from "./phase";
@@ -36,8 +36,8 @@ export function buildSiteStatus(
   const { phase, rows } = input;
   const { epoch = 0, writer } =
     findPendingSiteDemotion(rows, ids, demotionNotice) ?? findLatestSiteRow(rows, ids) ?? {};
-  const forcedPromotion = findLatestSiteRowByKind("taken", rows, ids);
-  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  const forcedPromotion = findLatestSiteRowByKind(WRITER_CHANGE.forcedPromotion, rows, ids);
+  const undone = findLatestSiteRowByKind(WRITER_CHANGE.rejoin, rows, ids);
   const successor = findReplacementWriterCluster(rows, ids);
   return {
     phase: phase.kind,
@@ -46,8 +46,9 @@ export function buildSiteStatus(
     ...(successor !== undefined && { successor }),
     ...(forcedPromotion && { taken: { epoch: forcedPromotion.epoch, former: forcedPromotion.former } }),
     ...(undone?.epoch === epoch && ids.includes(undone.former) && { givenUp: undone.note }),
-    ...((phase.kind === "follows" || phase.kind === "returns") && buildReplicaStatus(input, clock)),
-    ...(phase.kind === "writes" && input.remoteStatus && { far: input.remoteStatus }),
+    ...((phase.kind === SITE_PHASE.replica || phase.kind === SITE_PHASE.rejoining) &&
+      buildReplicaStatus(input, clock)),
+    ...(phase.kind === SITE_PHASE.writer && input.remoteStatus && { far: input.remoteStatus }),
   };
 }
 
@@ -59,7 +60,7 @@ function buildReplicaStatus(
   const hasUntil = computeAppliedUntil(input);
   const until = hasUntil === undefined ? undefined : new Date(hasUntil).toISOString();
   return {
-    isCurrent: phase.kind === "follows" && channel?.isCaughtUp === true,
+    isCurrent: phase.kind === SITE_PHASE.replica && channel?.isCaughtUp === true,
     lagMs: archive ? hasUntil && Math.max(0, wallClockMs - hasUntil) : channel?.lagMs,
     backlog: channel?.backlog,
     problem: problem ?? channel?.problem,

@@ -6,7 +6,7 @@
  * restored from a backup of one of them.
  */
 
-import type { DemotionNotice, WriterHistoryRow } from "../../api/wire/site";
+import { WRITER_CHANGE, type DemotionNotice, type WriterHistoryRow } from "../../api/wire/site";
 
 export type { WriterHistoryRow } from "../../api/wire/site";
 
@@ -76,11 +76,11 @@ export function findPendingSiteDemotion(
   ids: readonly string[],
   reported?: DemotionNotice,
 ): DemotionNotice | undefined {
-  const undone = findLatestSiteRowByKind("undone", rows, ids);
+  const undone = findLatestSiteRowByKind(WRITER_CHANGE.rejoin, rows, ids);
   const demotion = pickLatestDemotion(reported, undone && ids.includes(undone.former) ? undone : undefined);
   if (demotion === undefined) return undefined;
   const endsDemotion = ({ epoch, how }: WriterHistoryRow): boolean =>
-    epoch > demotion.epoch || (epoch === demotion.epoch && how === "taken");
+    epoch > demotion.epoch || (epoch === demotion.epoch && how === WRITER_CHANGE.forcedPromotion);
   return filterByCluster(rows, ids).some(endsDemotion)
     ? undefined
     : { epoch: demotion.epoch, writer: demotion.writer };
@@ -107,7 +107,12 @@ export function buildForcedPromotionRow(
   const isOwn = ids.includes(named.writer);
   if (named.epoch > epoch || (named.epoch === epoch && !isOwn))
     return `another promotion has taken place in the meantime (epoch ${named.epoch})`;
-  return { epoch, writer: own, former: isOwn ? (last?.former ?? "") : named.writer, how: "taken" };
+  return {
+    epoch,
+    writer: own,
+    former: isOwn ? (last?.former ?? "") : named.writer,
+    how: WRITER_CHANGE.forcedPromotion,
+  };
 }
 
 /** Includes rows about other clusters. */

@@ -18,7 +18,13 @@ import { MysqldChildProcess } from "./mysqld";
 import { PodLogFormatter } from "./logFormat";
 import { createPodLogPrinter } from "./output";
 import { readSupervisorOptions, type SupervisorOptions } from "./options";
-import type { SupervisorResponse, SupervisorRequest, SupervisorState, MessageToSupervisor } from "./protocol";
+import {
+  SUPERVISOR_COMMAND,
+  type SupervisorResponse,
+  type SupervisorRequest,
+  type SupervisorState,
+  type MessageToSupervisor,
+} from "./protocol";
 
 const { PORPOISE_CLUSTER: cluster, PORPOISE_INSTANCE: instance, PORPOISE_DATA: data = "/data" } = process.env;
 const logFormatter = new PodLogFormatter(
@@ -84,7 +90,8 @@ class Supervisor {
   }
 
   private async onMessage(message: MessageToSupervisor, isCurrent: () => boolean): Promise<void> {
-    if (message.do === "beat") return this.mysqld.renewLease(message.forMs, message.suspendMs);
+    if (message.do === SUPERVISOR_COMMAND.renewLease)
+      return this.mysqld.renewLease(message.forMs, message.suspendMs);
     if (message.do === "suspend") return this.mysqld.endLease();
     const { id } = message;
     const response = await this.execute(message, isCurrent).then(
@@ -108,11 +115,11 @@ class Supervisor {
         return;
       case "arm":
         return this.mysqld.setWatchdogArmed(request.armed);
-      case "gone":
+      case SUPERVISOR_COMMAND.awaitExit:
         return this.mysqld.waitUntilExited();
-      case "bundle":
+      case SUPERVISOR_COMMAND.tryBundle:
         return this.agent.tryBundle(request.path);
-      case "output":
+      case SUPERVISOR_COMMAND.setLogSettings:
         return logFormatter.set(request.settings);
       case "state":
         return;

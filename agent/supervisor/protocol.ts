@@ -8,6 +8,17 @@
 import type { MysqldCrashReport } from "./crashReason";
 import type { PodLogSettings } from "./logFormat";
 
+/**
+ * The values of `do` that do not explain themselves. No key or value of this protocol may change, because a
+ * supervisor keeps running while its agent is upgraded.
+ */
+export const SUPERVISOR_COMMAND = {
+  awaitExit: "gone",
+  renewLease: "beat",
+  tryBundle: "bundle",
+  setLogSettings: "output",
+} as const;
+
 export interface StartMysqldRequest {
   readonly do: "start";
   /** Whether mysqld runs as the server or only initialises a data directory. */
@@ -40,7 +51,7 @@ export interface SupervisorStateRequest {
  * and its files are unlocked.
  */
 export interface AwaitMysqldExitRequest {
-  readonly do: "gone";
+  readonly do: typeof SUPERVISOR_COMMAND.awaitExit;
 }
 /** A new bundle is stored next to the stable one until it is promoted or rejected. */
 export const getCanaryBundlePath = (stablePath: string): string =>
@@ -48,12 +59,12 @@ export const getCanaryBundlePath = (stablePath: string): string =>
 
 /** Starts the next agent from this bundle, as a canary. Fails if the agent does not run from a bundle. */
 export interface TryAgentBundleRequest {
-  readonly do: "bundle";
+  readonly do: typeof SUPERVISOR_COMMAND.tryBundle;
   readonly path: string;
 }
 /** A supervisor that supports this request reports `output` in its state. */
 export interface SetPodLogSettingsRequest {
-  readonly do: "output";
+  readonly do: typeof SUPERVISOR_COMMAND.setLogSettings;
   readonly settings: PodLogSettings;
 }
 export type SupervisorRequest =
@@ -67,8 +78,11 @@ export type SupervisorRequest =
 
 export type MessageToSupervisor =
   | (SupervisorRequest & { readonly id: number })
-  /** After `forMs`, mysqld may stay suspended for `suspendMs` before it is killed. Older agents omit that. */
-  | { readonly do: "beat"; readonly forMs: number; readonly suspendMs?: number }
+  /**
+   * The lease lasts for `forMs`. After that, mysqld may stay suspended for `suspendMs` before it is killed.
+   * Older agents omit `suspendMs`.
+   */
+  | { readonly do: typeof SUPERVISOR_COMMAND.renewLease; readonly forMs: number; readonly suspendMs?: number }
   /** Ends the lease now. It is sent only to a supervisor that reports `canSuspend`, and gets no response. */
   | { readonly do: "suspend" };
 

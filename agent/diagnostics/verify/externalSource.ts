@@ -2,7 +2,7 @@
  * Compares this cluster with the external server that it replicates from. The external server reads each
  * chunk first, through the replication link, and this member reads it after catching up.
  */
-import { EXTERNAL_ROWS_SCHEMA } from "../../../api/wire/link";
+import { LINK_SUBJECT, EXTERNAL_ROWS_SCHEMA } from "../../../api/wire/link";
 import type { SqlBatchRunner } from "../../member/control";
 import type { ReplicationLinkSession } from "../../replicaCluster/linkClient";
 import type { ChecksumPeers } from "./compare";
@@ -24,7 +24,8 @@ export async function openExternalComparison(
   const runBatch: SqlBatchRunner["runBatch"] = async (requested, limitMs) => {
     // MySQL 5.7 and MariaDB do not support FOR SHARE.
     const statements = requested.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
-    return (await link.query({ about: "rows", statements }, EXTERNAL_ROWS_SCHEMA, limitMs)).answers;
+    return (await link.query({ about: LINK_SUBJECT.rows, statements }, EXTERNAL_ROWS_SCHEMA, limitMs))
+      .answers;
   };
   try {
     const [[{ version = "" } = {}] = []] = await runBatch(["SELECT VERSION() version"], VERSION_TIMEOUT_MS);

@@ -1,5 +1,6 @@
 /** Executes the actions that agent/group/core decides on, one at a time. */
 import { isDeepStrictEqual } from "node:util";
+import { SITE_PHASE } from "../../../api/wire/site";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { computeBackoffMs } from "../../../utils/backoff";
 import { buildBootstrapVote } from "../core/bootstrapVote";
@@ -12,7 +13,7 @@ import type { GroupJoinSettings } from "../mysqld/sql";
 import { DataDirectoryLostError } from "../../mysqld/lifecycle/boot";
 import { shouldDisconnectClients } from "./promotion";
 import type { GroupStateStore, DesiredGroupCluster } from "./stateStore";
-import { buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
+import { GROUP_STEP, buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
 import { listSuccessors } from "./switchoverTarget";
 
 const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
@@ -114,10 +115,10 @@ export class GroupActionExecutor {
         await store.saveBootstrapVote(buildBootstrapVote(store.state.durable.memberId, action.request.term));
         return store.set({ bootstrapRequest: action.request });
       case "found":
-        return this.attempt("found", () => this.bootstrapGroup(desired));
+        return this.attempt(GROUP_STEP.bootstrap, () => this.bootstrapGroup(desired));
       case "join":
         return this.hasObsoleteData
-          ? this.attempt("empty", () => store.ports.mysqld.deleteData())
+          ? this.attempt(GROUP_STEP.deleteData, () => store.ports.mysqld.deleteData())
           : this.attempt("join", () => this.join());
       case "leave":
         return this.attempt("leave", () => this.leave());
@@ -238,7 +239,7 @@ export class GroupActionExecutor {
     if (!isGroupLeader(state) || leadership === "ending") return this.serve(writerSettings, desired);
     if (leadership === "open") return this.keepLeading(writerSettings, desired);
     if (observation?.readOnly === false) this.attempt("open", () => this.becomeLeader(writerSettings));
-    else this.attempt("unseal", () => this.store.ports.mysqld.allowAgentWrites());
+    else this.attempt(GROUP_STEP.allowAgentWrites, () => this.store.ports.mysqld.allowAgentWrites());
   }
 
   private serve(writerSettings: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
@@ -292,7 +293,7 @@ export class GroupActionExecutor {
 
   private isClosedForOtherSite(): boolean {
     const { site } = this.store.ports.mysqld.snapshot();
-    return site !== undefined && site.phase !== "writes";
+    return site !== undefined && site.phase !== SITE_PHASE.writer;
   }
 
   private async becomeLeader(writerSettings: MultiPrimarySettings | undefined): Promise<void> {

@@ -12,6 +12,7 @@ import { GroupStateStore, type GroupLoopDependencies, type DesiredGroupCluster }
 import { GroupActionExecutor } from "./executor";
 import { isAwaitingPromotion } from "./promotion";
 import {
+  GROUP_STEP,
   buildGroupPeerReport,
   isGroupLeader,
   getLastKnownGroup,
@@ -100,7 +101,9 @@ export class GroupMemberLoop {
     const target = selectGroupSwitchoverTarget(this.state, to && getInstanceName(to), this.ports.clock.now());
     if ("reason" in target) throw new Error(target.reason);
     await new Promise<void>((resolve, reject) => {
-      this.executor.startStep("hand over", () => this.executor.switchOver(to).then(resolve, reject));
+      this.executor.startStep(GROUP_STEP.switchover, () =>
+        this.executor.switchOver(to).then(resolve, reject),
+      );
     });
   }
 

@@ -5,6 +5,7 @@ import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../co
 import type { DesiredGroupCluster } from "./stateStore";
 import type { TopologyStatusReport } from "../../topology/member";
 import {
+  GROUP_STEP,
   isGroupLeader,
   findGroupLeader,
   findMemberByServerUuid,
@@ -123,13 +124,13 @@ function describeLag({ lagMs, lagCause }: GroupMemberState): string {
 }
 
 const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  found: "bootstrapping the group with this member's data",
+  [GROUP_STEP.bootstrap]: "bootstrapping the group with this member's data",
   join: "joining the group and fetching missing transactions",
-  empty: "deleting obsolete data before a clone",
+  [GROUP_STEP.deleteData]: "deleting obsolete data before a clone",
   "switch mode": "switching the group between single-primary and multi-primary mode",
   leave: "leaving the group",
   open: "elected by the group; opening for writes",
-  "hand over": "switching over to another member; waiting for transactions to finish",
+  [GROUP_STEP.switchover]: "switching over to another member; waiting for transactions to finish",
 };
 
 function describeMembership(state: GroupMemberState): string {

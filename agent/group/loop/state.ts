@@ -1,5 +1,5 @@
 /** The state of a group member, and the report that it sends to its peers. */
-import type { GroupMemberReport } from "../../../api/wire/group";
+import { GROUP_REPORT_TYPE, type GroupMemberReport } from "../../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../../api/wire/memberStatus";
 import type { ReceivedGroupReport, LastKnownGroup, GroupAction, GroupBootstrapRequest } from "../core/types";
 import { selectMultiPrimaryLeader } from "../core/multiPrimary";
@@ -7,6 +7,14 @@ import type { GroupObservation } from "../mysqld/observation";
 import type { MultiPrimarySettings } from "../mysqld/port";
 import type { AgentStateStore } from "../../store/store";
 import type { LeadershipStage } from "../../topology/member";
+
+/** The names of steps that do not explain themselves. A failed step's name appears in the phase and the log. */
+export const GROUP_STEP = {
+  bootstrap: "found",
+  deleteData: "empty",
+  switchover: "hand over",
+  allowAgentWrites: "unseal",
+} as const;
 
 /** The latest message received from a peer. */
 export type ReceivedGroupMessage = GroupMemberReport & ReceivedGroupReport;
@@ -115,7 +123,7 @@ function getMembershipState({
   runningStep,
 }: GroupMemberState): GroupMemberReport["standing"] {
   if (mysqld !== "running" || observation === undefined) return "down";
-  return observation.memberState === "out" && (runningStep === "found" || runningStep === "join")
+  return observation.memberState === "out" && (runningStep === GROUP_STEP.bootstrap || runningStep === "join")
     ? "joins"
     : observation.memberState;
 }
@@ -160,7 +168,7 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
   // A partial clone counts as no data, whichever GTID sets it reports.
   const hasCompleteData = standing !== "down" && !durable.cloning;
   return {
-    type: "groupAccount",
+    type: GROUP_REPORT_TYPE,
     clusterId: durable.clusterId,
     from: durable.memberId,
     term: durable.term,
@@ -175,7 +183,7 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
     ...buildReportFlags(state),
     handsOver:
       (leadership === "ending" &&
-        (runningStep === "hand over" || runningStep === "leave" || isShuttingDown)) ||
+        (runningStep === GROUP_STEP.switchover || runningStep === "leave" || isShuttingDown)) ||
       undefined,
     serving: standing === "in" && observation?.offline === false && !isShuttingDown,
     lagMs: state.lagMs,

@@ -3,6 +3,7 @@
  * directory's keyring. An in-place restore moves the directory aside and eventually deletes it, so the keys
  * are copied to the restored keyring.
  */
+import { INACTIVE_DATA } from "../../../api/wire/restore";
 import { KeyringManager } from "../../../lib/keyring/manager";
 import { buildEncryptionOptions, type AgentEnv } from "../../runtime/env";
 import type { AgentLogger } from "../../runtime/log";
@@ -14,7 +15,7 @@ export async function preserveDiscardedLogKeys(
   log: AgentLogger,
 ): Promise<void> {
   const encryption = buildEncryptionOptions(env, () => undefined);
-  if (encryption === undefined || take !== "prepared") return;
+  if (encryption === undefined || take !== INACTIVE_DATA.restored) return;
   const { paths, mysqldCommand: command } = env;
   const keyringManager = new KeyringManager({
     command,

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFileAtomically } from "../../../utils/replaceFile";
-import type { RestoreSwapRequest } from "../../../api/wire/restore";
+import { INACTIVE_DATA, type InactiveData, type RestoreSwapRequest } from "../../../api/wire/restore";
 import { fsyncPath } from "../../../utils/fsyncPath";
 import { updateAgentStateFile } from "../../store/store";
 import { buildRecordAfterDataSwap } from "../../store/record";
@@ -133,7 +133,8 @@ export async function finishPendingDataSwap(
   const request = readSwapRequest(order);
   const { take, clusterId } = request;
   const { datadir, preparedDatadir, preparedMarker, formerDatadir, agentState } = paths;
-  const [source, aside] = take === "prepared" ? [preparedDatadir, formerDatadir] : [formerDatadir, undone];
+  const [source, aside] =
+    take === INACTIVE_DATA.restored ? [preparedDatadir, formerDatadir] : [formerDatadir, undone];
   await stopMysqld();
   const checkDirectories = (): SwapDirectoryPresence => ({
     hasReplacement: existsSync(source),
@@ -160,15 +161,12 @@ export async function finishPendingDataSwap(
 }
 
 /** Deletes the prepared or previous data, if it exists. */
-export async function deleteInactiveRestoreData(
-  paths: RestorePaths,
-  what: "prepared" | "former",
-): Promise<void> {
+export async function deleteInactiveRestoreData(paths: RestorePaths, data: InactiveData): Promise<void> {
   const { undone } = getSwapPaths(paths);
   const { preparedDatadir, preparedMarker, formerDatadir } = paths;
   // The marker file is deleted first, so that partial data is never mistaken for complete data.
   const all =
-    what === "prepared"
+    data === INACTIVE_DATA.restored
       ? [preparedMarker, `${preparedMarker}.tmp`, preparedDatadir]
       : [formerDatadir, undone];
   for (const path of all) await swapFileOperations.remove(path);

@@ -18,6 +18,7 @@ const RELOAD_TIMEOUT_MS = 5_000;
 interface ServedCertificate {
   /** The certificate's name in log messages. */
   readonly description: string;
+  /** Its key in the member's status, where `entrance` is the replication port. */
   readonly name: "mysqld" | "entrance";
   readonly directory: string;
   readonly reloadSql: string;

@@ -4,6 +4,7 @@
 import { createConnection, type Socket } from "node:net";
 import { STALL_TOLERANCE_MS } from "../../../api/wire/raft";
 import {
+  SUPERVISOR_COMMAND,
   createLineSplitter,
   type MysqldExit,
   type MessageFromSupervisor,
@@ -68,7 +69,7 @@ export class SupervisorClient {
   /** Renews the watchdog's lease. Infinity disables the watchdog until the next finite lease. */
   renewLease(forMs: number): void {
     const renewal = {
-      do: "beat",
+      do: SUPERVISOR_COMMAND.renewLease,
       forMs: Math.min(forMs, UNLIMITED_LEASE_MS),
       suspendMs: STALL_TOLERANCE_MS,
     } as const;
@@ -136,7 +137,7 @@ export async function killMysqldViaSupervisor(path: string): Promise<void> {
       await client.request({ do: "signal", signal: "SIGKILL" }).catch(ignore);
       await exit;
     }
-    await client.request({ do: "gone" });
+    await client.request({ do: SUPERVISOR_COMMAND.awaitExit });
   } finally {
     client.close();
   }

@@ -28,6 +28,20 @@ export interface RemovedVoter {
   readonly address: string;
 }
 
+/** The stages of a configuration change. The values appear in the member's status. */
+export const CHANGE_STAGE = {
+  /** The new member is catching up until it has nearly all transactions. */
+  catchingUp: "catchingUp",
+  raisingAcks: "raising",
+  /** A marker must reach the new member and enough others or, after a removal, the remaining voters. */
+  awaitingMarker: "holding",
+  /** The new configuration is being distributed. */
+  persistingConfig: "spreading",
+  /** The removed member must stop acknowledging. */
+  stoppingAcks: "silencing",
+  loweringAcks: "lowering",
+} as const;
+
 /** The state that must survive an agent crash. It is stored in `state.json`. */
 export interface DurableRaftState {
   readonly memberId: MemberId;

@@ -13,6 +13,7 @@ import type {
   RaftState,
   RaftStepResult,
 } from "./types";
+import { CHANGE_STAGE } from "./basicTypes";
 
 /** The delay before an abandoned addition is retried. */
 const ADDITION_BACKOFF = { initialMs: 2_000, maxMs: 60_000 } as const;
@@ -123,7 +124,8 @@ export function raiseRequiredAcks(
   { now: stageStartedAt }: RaftStepInput,
 ): RaftStepResult {
   if (pendingMarkers > 0) return withoutActions(state);
-  return chainSteps(enterChangeStage(state, { ...change, stage: "raising", stageStartedAt }), (current) =>
-    setRequiredAcks(current, requiredAcks),
+  return chainSteps(
+    enterChangeStage(state, { ...change, stage: CHANGE_STAGE.raisingAcks, stageStartedAt }),
+    (current) => setRequiredAcks(current, requiredAcks),
   );
 }

@@ -23,6 +23,7 @@ import type {
   RaftState,
   RaftStepResult,
 } from "./types";
+import { CHANGE_STAGE } from "./basicTypes";
 
 /** Commits are blocked while semi-sync is being enabled. */
 const ENABLE_SEMI_SYNC_TIMEOUT_MS = 1_500;
@@ -49,7 +50,7 @@ export function reconcileCommitMode(state: RaftState, input: RaftStepInput): Raf
   const change: ConfigurationChange = {
     kind: "enableSemiSync",
     member: durable.memberId,
-    stage: "raising",
+    stage: CHANGE_STAGE.raisingAcks,
     stageStartedAt,
   };
   return canEnableSemiSync(state, config, stageStartedAt) ? enterChangeStage(state, change) : undefined;
@@ -81,17 +82,17 @@ export function continueEnablingSemiSync(
 ): RaftStepResult {
   const { role, durable, intent } = state;
   const { config } = durable;
-  if (role.role !== "leader" || config === undefined || change.stage === "spreading")
+  if (role.role !== "leader" || config === undefined || change.stage === CHANGE_STAGE.persistingConfig)
     return finishConfigChange(state);
   if (intent?.lossy !== undefined || input.now - change.stageStartedAt >= ENABLE_SEMI_SYNC_TIMEOUT_MS)
     return abandonConfigChange(state, input);
   const requiredAcks = computeLosslessAcks(config);
   if (role.requiredAcks !== requiredAcks)
     return raiseRequiredAcks(state, role, { change, requiredAcks }, input);
-  if (change.stage === "raising")
+  if (change.stage === CHANGE_STAGE.raisingAcks)
     return enterChangeStage(state, {
       ...change,
-      stage: "holding",
+      stage: CHANGE_STAGE.awaitingMarker,
       marker: undefined,
       stageStartedAt: input.now,
     });
@@ -99,7 +100,11 @@ export function continueEnablingSemiSync(
   return countMarkerHolders(state, change, listOtherDataVoters(state, config)) < requiredAcks
     ? withoutActions(state)
     : chainSteps(installSemiSyncConfig(state, config, input), (current) =>
-        enterChangeStage(current, { ...change, stage: "spreading", stageStartedAt: input.now }),
+        enterChangeStage(current, {
+          ...change,
+          stage: CHANGE_STAGE.persistingConfig,
+          stageStartedAt: input.now,
+        }),
       );
 }
 

@@ -46,6 +46,7 @@ import type {
   RaftStepResult,
   MysqldActionName,
 } from "./types";
+import { CHANGE_STAGE } from "./basicTypes";
 
 /**
  * The time that a new voter has to receive the marker. If k was raised for it, commits are blocked meanwhile.
@@ -167,7 +168,7 @@ function startAddition(
     return enterChangeStage(state, {
       kind: "add",
       member: added.id,
-      stage: "catchingUp",
+      stage: CHANGE_STAGE.catchingUp,
       stageStartedAt: now,
     });
   return promotable.some((one) => !hasRespondedSinceIntent(state, one)) ? withoutActions(state) : undefined;
@@ -189,7 +190,7 @@ const isReplacementFor = (one: NonVotingMember, voter: MemberId): boolean =>
 function continueChange(state: RaftState, change: ConfigurationChange, input: RaftStepInput): RaftStepResult {
   if (change.kind === "remove") return continueRemoval(state, change, input);
   if (change.kind === "enableSemiSync") return continueEnablingSemiSync(state, change, input);
-  if (change.stage === "spreading") return finishConfigChange(state); // A quorum has persisted the configuration.
+  if (change.stage === CHANGE_STAGE.persistingConfig) return finishConfigChange(state); // A quorum has persisted the configuration.
   return canContinueAddition(state, change, input)
     ? continueAddition(state, change, input)
     : abandonConfigChange(state, input);
@@ -206,7 +207,7 @@ function continueAddition(
     return finishConfigChange(state);
   const next = withVoter(state, nonVoter);
   if (
-    change.stage === "catchingUp" &&
+    change.stage === CHANGE_STAGE.catchingUp &&
     !nonVoter.dataless &&
     countMarkerHolders(state, change, [change.member]) === 0
   )
@@ -214,15 +215,19 @@ function continueAddition(
   if (role.requiredAcks < next.k)
     return raiseRequiredAcks(state, role, { change, requiredAcks: next.k }, input);
   // The marker must be written after k is raised. Otherwise some commits could have too few acknowledgements.
-  if (change.stage === "raising")
+  if (change.stage === CHANGE_STAGE.raisingAcks)
     return enterChangeStage(state, {
       ...change,
-      stage: "holding",
+      stage: CHANGE_STAGE.awaitingMarker,
       marker: undefined,
       stageStartedAt: input.now,
     });
-  if (change.stage === "catchingUp")
-    return enterChangeStage(state, { ...change, stage: "holding", stageStartedAt: input.now });
+  if (change.stage === CHANGE_STAGE.catchingUp)
+    return enterChangeStage(state, {
+      ...change,
+      stage: CHANGE_STAGE.awaitingMarker,
+      stageStartedAt: input.now,
+    });
   if (!needsMarker(state, nonVoter, next)) return addVoter(state, nonVoter, next, input);
   if (change.marker === undefined) return writeChangeMarker(state, change, input);
   return isMarkerReplicated(state, change, next, nonVoter)
@@ -268,7 +273,12 @@ function addVoter(
           : current,
       ),
     (current) =>
-      enterChangeStage(current, { kind: "add", member: id, stage: "spreading", stageStartedAt: input.now }),
+      enterChangeStage(current, {
+        kind: "add",
+        member: id,
+        stage: CHANGE_STAGE.persistingConfig,
+        stageStartedAt: input.now,
+      }),
     (current) => [
       current,
       [{ do: "announce", event: { type: "MemberJoined", member: id, term: current.durable.term } }],
@@ -305,7 +315,7 @@ function removeVoter(state: RaftState, id: MemberId, input: RaftStepInput): Raft
       enterChangeStage(current, {
         kind: "remove",
         member: id,
-        stage: "spreading",
+        stage: CHANGE_STAGE.persistingConfig,
         stageStartedAt: input.now,
       }),
     (current) => [
@@ -329,10 +339,14 @@ function continueRemoval(
   if (config === undefined || state.role.role !== "leader") return finishConfigChange(state);
   const targetAcks = computeRequiredAcks(config);
   switch (change.stage) {
-    case "spreading":
+    case CHANGE_STAGE.persistingConfig:
       if (targetAcks === 0) return finishRemoval(state, config);
-      return enterChangeStage(state, { ...change, stage: "silencing", stageStartedAt: input.now });
-    case "silencing":
+      return enterChangeStage(state, {
+        ...change,
+        stage: CHANGE_STAGE.stoppingAcks,
+        stageStartedAt: input.now,
+      });
+    case CHANGE_STAGE.stoppingAcks:
       if (
         listUnconfirmedRemovals(state).length > 0 ||
         listPendingAckRestrictions(state, input.now).length > 0
@@ -340,11 +354,11 @@ function continueRemoval(
         return withoutActions(state);
       return enterChangeStage(state, {
         ...change,
-        stage: "holding",
+        stage: CHANGE_STAGE.awaitingMarker,
         marker: undefined,
         stageStartedAt: input.now,
       });
-    case "holding": {
+    case CHANGE_STAGE.awaitingMarker: {
       if (change.marker === undefined) return writeChangeMarker(state, change, input);
       const others = listDataVoters(config).filter((id) => id !== memberId);
       if (countMarkerHolders(state, change, others) < targetAcks) return withoutActions(state);
@@ -356,7 +370,12 @@ function continueRemoval(
       if (config.k === targetAcks) return finishRemoval(state, config);
       return chainSteps(
         installConfiguration(state, { ...config, version: config.version + 1, k: targetAcks }, input),
-        (current) => enterChangeStage(current, { ...change, stage: "lowering", stageStartedAt: input.now }),
+        (current) =>
+          enterChangeStage(current, {
+            ...change,
+            stage: CHANGE_STAGE.loweringAcks,
+            stageStartedAt: input.now,
+          }),
       );
     }
     default:
@@ -374,7 +393,8 @@ function finishRemoval(state: RaftState, { k }: RaftConfiguration): RaftStepResu
 
 /** Checks whether the new member is keeping up. If not, the addition is abandoned and k is lowered again. */
 function canContinueAddition(state: RaftState, change: ConfigurationChange, { now }: RaftStepInput): boolean {
-  const isWithinTimeout = change.stage === "catchingUp" || now - change.stageStartedAt < ADDITION_TIMEOUT_MS;
+  const isWithinTimeout =
+    change.stage === CHANGE_STAGE.catchingUp || now - change.stageStartedAt < ADDITION_TIMEOUT_MS;
   return isWithinTimeout && listPromotableNonVoters(state, now).some(({ id }) => id === change.member);
 }
 

@@ -26,6 +26,7 @@
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { RaftAction } from "./actions";
 import type {
+  CHANGE_STAGE,
   DurableRaftState,
   IntendedMember,
   RemovedVoter,
@@ -148,16 +149,12 @@ export interface ConfigurationChange {
   readonly kind: "add" | "remove" | "enableSemiSync";
   readonly member: MemberId;
   /**
-   * add: the member nearly catches up (catchingUp), k is raised (raising), the member and others receive a
-   * marker (holding), and the new configuration is distributed (spreading).
-   *
-   * guard, which enables semi-sync (commitMode.ts): k is raised from 0 (raising), others receive a marker
-   * (holding), and the configuration without the lossy flag is distributed (spreading).
-   *
-   * remove: the new configuration is distributed (spreading), the member stops acknowledging (silencing), the
-   * remaining voters receive a marker (holding), and k is lowered (lowering).
+   * - add: catchingUp, raisingAcks, awaitingMarker, persistingConfig.
+   * - enableSemiSync (commitMode.ts): raisingAcks from 0, awaitingMarker, and persistingConfig without the
+   *   lossy flag.
+   * - remove: persistingConfig, stoppingAcks, awaitingMarker, loweringAcks.
    */
-  readonly stage: "catchingUp" | "raising" | "holding" | "spreading" | "silencing" | "lowering";
+  readonly stage: (typeof CHANGE_STAGE)[keyof typeof CHANGE_STAGE];
   readonly marker?: GtidText;
   /** The monotonic time at which this stage started. */
   readonly stageStartedAt: number;

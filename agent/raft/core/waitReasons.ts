@@ -3,6 +3,7 @@ import { getInstanceName } from "../../../api/kinds/names";
 import { listPromotableNonVoters, listVotersToRemove } from "./eligibleMembers";
 import { isConfigPersistedByQuorum } from "./membership";
 import type { ConfigurationChange, RaftState } from "./types";
+import { CHANGE_STAGE } from "./basicTypes";
 
 /**
  * Returns undefined if the configuration matches the intent or this member is not the leader. `now` is
@@ -28,17 +29,17 @@ const MARKER_WAITS: Readonly<Record<ConfigurationChange["kind"], (name: string) 
 export function describeConfigChangeWait({ kind, member, stage }: ConfigurationChange): string {
   const name = getInstanceName(member);
   switch (stage) {
-    case "catchingUp":
+    case CHANGE_STAGE.catchingUp:
       return `${name} to catch up with the primary`;
-    case "raising":
+    case CHANGE_STAGE.raisingAcks:
       return "the primary to raise the number of required semi-sync acknowledgements";
-    case "holding":
+    case CHANGE_STAGE.awaitingMarker:
       return MARKER_WAITS[kind](name);
-    case "spreading":
+    case CHANGE_STAGE.persistingConfig:
       return "a majority of voters to persist the new membership";
-    case "silencing":
+    case CHANGE_STAGE.stoppingAcks:
       return `${name} to stop acknowledging commits`;
-    case "lowering":
+    case CHANGE_STAGE.loweringAcks:
       return "the primary to lower the number of required semi-sync acknowledgements";
   }
 }

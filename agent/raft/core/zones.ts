@@ -6,7 +6,7 @@
  * The leader's heartbeats list the voters that must not acknowledge, so a voter knows this before it follows.
  */
 import { getInstanceName } from "../../../api/kinds/names";
-import type { ZoneDurabilityStatus } from "../../../api/wire/memberStatus";
+import { ZONE_DURABILITY, type ZoneDurabilityStatus } from "../../../api/wire/memberStatus";
 import { computeRequiredAcks, isMemberResponsive } from "./eligibleMembers";
 import { countMissingGtids } from "./logComparison";
 import { listDataVoters, isDataVoter, isEqualAsJson } from "./state";
@@ -170,12 +170,14 @@ export function buildZoneDurabilityStatus(state: RaftState, now: number): ZoneDu
   const { role, durable, intent } = state;
   if (role.role !== "leader" || intent?.zones === undefined || durable.config === undefined) return undefined;
   const votersByZone = groupVotersByZone(state);
-  if (!votersByZone) return { is: "impossible", members: [] };
+  if (!votersByZone) return { is: ZONE_DURABILITY.impossible, members: [] };
   const names = (ids: readonly MemberId[]): string[] => ids.map(getInstanceName);
-  if (role.ackRestriction?.isSuspended) return { is: "suspended", members: names(votersByZone.otherZones) };
-  if (isWaitingForOtherZone(state, now)) return { is: "waits", members: names(votersByZone.otherZones) };
+  if (role.ackRestriction?.isSuspended)
+    return { is: ZONE_DURABILITY.suspended, members: names(votersByZone.otherZones) };
+  if (isWaitingForOtherZone(state, now))
+    return { is: ZONE_DURABILITY.waiting, members: names(votersByZone.otherZones) };
   const late = listPendingAckRestrictions(state, now);
   return role.ackRestriction === undefined || late.length > 0
-    ? { is: "begins", members: names(late) }
-    : { is: "kept", members: names(votersByZone.otherZones) };
+    ? { is: ZONE_DURABILITY.starting, members: names(late) }
+    : { is: ZONE_DURABILITY.enforced, members: names(votersByZone.otherZones) };
 }

@@ -5,6 +5,7 @@
 import type { RaftEvent } from "../core/types";
 import type { RaftMysqld } from ".";
 import { SupervisorClient } from "../../mysqld/lifecycle/supervisorClient";
+import { SUPERVISOR_COMMAND } from "../../supervisor/protocol";
 
 export interface WitnessMysqldOptions {
   readonly supervisorSocket: string;
@@ -50,7 +51,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     listOwnUsers: () => Promise.resolve([]),
     isExcludedLogin: () => false,
     async setLogFormat(settings) {
-      await supervisor.request({ do: "output", settings }).catch(() => undefined);
+      await supervisor.request({ do: SUPERVISOR_COMMAND.setLogSettings, settings }).catch(() => undefined);
     },
     checkUpgrade: () => Promise.resolve([]),
     setDelay: () => undefined,
@@ -64,7 +65,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     testDisk: () => undefined,
     getShutdownRemainingMs: () => 0,
     async tryBundle(path) {
-      await supervisor.request({ do: "bundle", path });
+      await supervisor.request({ do: SUPERVISOR_COMMAND.tryBundle, path });
     },
     readBundleRejection: async () => (await supervisor.request({ do: "state" })).refusedBundle,
   };
