@@ -1,6 +1,12 @@
 /** Builds the agent's SQL statements. Tests compare their exact text. */
 import { isIP } from "node:net";
-import { escape } from "mysql2";
+import {
+  quoteAccount,
+  quoteAccountText,
+  quoteIdentifier,
+  quoteQualifiedName,
+  quoteString,
+} from "../../api/mysql/quote";
 import {
   REGISTER_HASHING_COMPONENT,
   CREATE_INTERNAL_TABLES,
@@ -36,14 +42,11 @@ export const buildSetPasswordSql = ({ username, password }: MysqlCredentials, ho
 
 /** Password policies do not apply to a password that is given as a hash. */
 const buildHashedAuthClause = (password: string): string =>
-  `IDENTIFIED WITH caching_sha2_password AS ${escape(hashMysqlPassword(password))}`;
-
-const quoteAccount = (name: string, host: string): string => `${escape(name)}@${escape(host)}`;
-const quoteName = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
+  `IDENTIFIED WITH caching_sha2_password AS ${quoteString(hashMysqlPassword(password))}`;
 
 /** Unlike a salted hash, this text is deterministic. Use it only before any password policy is loaded. */
 const buildPlaintextAuthClause = (password: string): string =>
-  `IDENTIFIED WITH caching_sha2_password BY ${escape(password)}`;
+  `IDENTIFIED WITH caching_sha2_password BY ${quoteString(password)}`;
 
 export const listAgentAccounts = (secrets: AccountSecrets): PolicyExemptAccounts => ({
   areAgentAccounts: true,
@@ -114,7 +117,7 @@ export const buildRecreateAgentAccountsSql = (secrets: AccountSecrets): string[]
 
 /** The barrier: the first transaction of a term (protocol.md, Promotion). */
 export function buildTermBarrierSql(term: number, member: string): string {
-  const row = `1, ${term}, ${escape(member)}, NOW(3)`;
+  const row = `1, ${term}, ${quoteString(member)}, NOW(3)`;
   return `REPLACE INTO porpoise.term (id, term, member, at) VALUES (${row})`;
 }
 
@@ -125,14 +128,14 @@ export function buildExcludeAddressSql(
   member: string,
 ): string {
   const quotedAccount = quoteAccount(username, address);
-  const accountOptions = `${buildHashedAuthClause(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
+  const accountOptions = `${buildHashedAuthClause(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${quoteString(member)}`;
   return `CREATE USER IF NOT EXISTS ${quotedAccount} ${accountOptions}`;
 }
 export const buildMemberExclusionsQuery = (username: string, member: string): string =>
-  `SELECT host host FROM information_schema.user_attributes WHERE user = ${escape(username)} AND attribute->>'$.comment' = ${escape(member)}`;
+  `SELECT host host FROM information_schema.user_attributes WHERE user = ${quoteString(username)} AND attribute->>'$.comment' = ${quoteString(member)}`;
 /** Selects the excluded addresses of all members. */
 export const buildExcludedAddressesQuery = (username: string): string =>
-  `SELECT host host FROM mysql.user WHERE user = ${escape(username)} AND host <> '%' AND account_locked = 'Y'`;
+  `SELECT host host FROM mysql.user WHERE user = ${quoteString(username)} AND host <> '%' AND account_locked = 'Y'`;
 export const buildReadmitAddressSql = (username: string, address: string): string =>
   `DROP USER IF EXISTS ${quoteAccount(username, address)}`;
 
@@ -173,8 +176,8 @@ export function buildChangeSourceSql({
   delayMs = 0,
 }: ReplicationSourceOptions): string {
   return buildChangeDefaultChannelSql([
-    `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}`,
-    `SOURCE_BIND=${escape(bind ?? "")}`,
+    `SOURCE_HOST=${quoteString(host)}, SOURCE_PORT=${port}`,
+    `SOURCE_BIND=${quoteString(bind ?? "")}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
     tls === undefined
       ? "SOURCE_SSL=0, GET_SOURCE_PUBLIC_KEY=1"
@@ -195,12 +198,12 @@ export const toSourceDelaySeconds = (ms: number): number => Math.ceil(ms / 1_000
 
 /** A password given to START REPLICA is kept in memory only, not in a table. */
 export function buildStartReceiverSql({ username, password }: MysqlCredentials): string {
-  return `START REPLICA IO_THREAD USER=${escape(username)} PASSWORD=${escape(password)}`;
+  return `START REPLICA IO_THREAD USER=${quoteString(username)} PASSWORD=${quoteString(password)}`;
 }
 
 /** Run this before starting the receiver and the applier. */
 export const SET_APPLIER_OPTIONS_SQL = `SET ${Object.entries(APPLIER_OPTIONS)
-  .map(([name, value]) => `GLOBAL ${name}=${/^\d+$/.test(value) ? value : escape(value)}`)
+  .map(([name, value]) => `GLOBAL ${name}=${/^\d+$/.test(value) ? value : quoteString(value)}`)
   .join(", ")}`;
 
 /** Starting a running applier, or stopping a stopped one, produces a note and no error. */
@@ -251,7 +254,7 @@ export const FULL_DURABILITY_SQL = [
 ];
 
 export const buildPasswordHashesQuery = ({ username }: MysqlCredentials): string =>
-  `SELECT authentication_string hash FROM mysql.user WHERE user = ${escape(username)}`;
+  `SELECT authentication_string hash FROM mysql.user WHERE user = ${quoteString(username)}`;
 
 /** These statements are logged, so that every member has the account. */
 export function buildRootAccountSql(root: MysqlCredentials, hosts: readonly string[]): string[] {
@@ -274,8 +277,8 @@ export function buildAppAccountSql(
   app: MysqlCredentials & { readonly database: string },
   { partialRevokes = false } = {},
 ): string[] {
-  const database = quoteName(app.database);
-  const pattern = partialRevokes ? database : quoteName(app.database.replace(/([_%\\])/g, "\\$1"));
+  const database = quoteIdentifier(app.database);
+  const pattern = partialRevokes ? database : quoteIdentifier(app.database.replace(/([_%\\])/g, "\\$1"));
   const quotedAccount = quoteAccount(app.username, "%");
   return [
     `CREATE DATABASE IF NOT EXISTS ${database}`,
@@ -330,7 +333,7 @@ export function buildSetGlobalSql(config: DynamicOptionValues): string[] {
 
 function formatOptionValue(value: string | undefined): string {
   if (value === undefined) return "DEFAULT";
-  return /^-?\d+(\.\d+)?$/.test(value) ? value : escape(value);
+  return /^-?\d+(\.\d+)?$/.test(value) ? value : quoteString(value);
 }
 
 /**
@@ -347,7 +350,7 @@ export const APPLIER_WORKERS_QUERY = `SELECT processlist_id id FROM ${APPLIER_WO
 /** Finds these replicas' dump threads by the server UUID that each reports, whatever its address. */
 export const buildDumpThreadsByUuidQuery = (uuids: readonly string[]): string => `SELECT t.processlist_id id
   FROM performance_schema.user_variables_by_thread v JOIN performance_schema.threads t USING (thread_id)
-  WHERE v.variable_name = 'replica_uuid' AND v.variable_value IN (${uuids.map((uuid) => escape(uuid)).join()})`;
+  WHERE v.variable_name = 'replica_uuid' AND v.variable_value IN (${uuids.map(quoteString).join()})`;
 
 /** Selects the events that scheduledEvents.ts compares. An event's times are in its own time zone. */
 export const SCHEDULED_EVENTS_QUERY = `SELECT event_schema \`schema\`, event_name name, definer definer, status status, UNIX_TIMESTAMP(last_altered) altered,
@@ -360,11 +363,11 @@ export const SAVED_EVENT_STATES_QUERY =
   "SELECT `schema` `schema`, name name, enabled enabled, altered altered FROM porpoise.event";
 
 export function buildSaveEventStateSql({ schema, name, enabled, alteredAt }: SavedEventState): string {
-  const values = `${escape(schema)}, ${escape(name)}, ${Number(enabled)}, ${alteredAt}`;
+  const values = `${quoteString(schema)}, ${quoteString(name)}, ${Number(enabled)}, ${alteredAt}`;
   return `REPLACE INTO porpoise.event (\`schema\`, name, enabled, altered) VALUES (${values})`;
 }
 export function buildDeleteEventStateSql({ schema, name }: SavedEventState): string {
-  return `DELETE FROM porpoise.event WHERE \`schema\` = ${escape(schema)} AND name = ${escape(name)}`;
+  return `DELETE FROM porpoise.event WHERE \`schema\` = ${quoteString(schema)} AND name = ${quoteString(name)}`;
 }
 
 /**
@@ -374,11 +377,9 @@ export function buildDeleteEventStateSql({ schema, name }: SavedEventState): str
  */
 export function buildAlterEventSql(event: ScheduledEvent, to: "ENABLE" | "DISABLE"): string[] {
   const { schema, name, definer, charset, collation } = event;
-  const at = definer.lastIndexOf("@");
-  const quotedAccount = quoteAccount(definer.slice(0, at), definer.slice(at + 1));
   return [
-    `SET character_set_client=${escape(charset)}, collation_connection=${escape(collation)}`,
-    `ALTER DEFINER=${quotedAccount} EVENT ${quoteName(schema)}.${quoteName(name)} ${to}`,
+    `SET character_set_client=${quoteString(charset)}, collation_connection=${quoteString(collation)}`,
+    `ALTER DEFINER=${quoteAccountText(definer)} EVENT ${quoteQualifiedName(schema, name)} ${to}`,
   ];
 }
 
@@ -391,7 +392,7 @@ export const buildFailIfSql = (condition: string): string =>
 
 /** The result is one row, in which `late` is 1 on a timeout. */
 export const buildWaitForGtidsQuery = (gtids: string, seconds: number): string =>
-  `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;
+  `SELECT WAIT_FOR_EXECUTED_GTID_SET(${quoteString(gtids)}, ${seconds}) late`;
 
 /**
  * With EVENTUAL, the session's statements never wait. With BEFORE, they wait for all of the group's earlier

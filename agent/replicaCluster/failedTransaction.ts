@@ -2,7 +2,7 @@
  * Skips or replaces the transaction at which replication from an external server has stopped. The replacement
  * is committed under the failed GTID, so it happens at most once, even across a failover.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { hasGtid, subtractGtidSet } from "../../api/mysql/gtid";
 import { buildReplacementTransaction, findReplacementProblems } from "../../api/mysql/replacementStatements";
 import type { TransactionSkipReport, TransactionSkipRequest } from "../../api/wire/site";
@@ -91,7 +91,7 @@ export class FailedTransactionSkipper {
     const session = this.dependencies.session();
     try {
       await session.batch([
-        `SET SESSION gtid_next=${escape(gtid)}`,
+        `SET SESSION gtid_next=${quoteString(gtid)}`,
         ...buildReplacementTransaction(statements),
         "SET SESSION gtid_next='AUTOMATIC'",
       ]);

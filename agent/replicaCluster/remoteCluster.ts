@@ -3,7 +3,7 @@
  * clusters). Each leader reads the remote primary through its replication link, and writes only to its own
  * mysqld.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import { LINK_SUBJECT, REMOTE_PRIMARY_STATE_SCHEMA, type RemotePrimaryState } from "../../api/wire/link";
@@ -118,7 +118,7 @@ export class RemoteClusterMonitor {
   /** The remote cluster's link logs in with the replication account to read which cluster is the writer. */
   async grantReadAccess(session: MysqlSession): Promise<void> {
     if (this.hasGrantedAccess) return;
-    const user = escape(getReplicationAccount(await this.server.options.secrets()).username);
+    const user = quoteString(getReplicationAccount(await this.server.options.secrets()).username);
     const grantQuery = `SELECT 1 FROM mysql.db WHERE user = ${user} AND db = 'porpoise' AND select_priv = 'Y'`;
     if ((await session.query(grantQuery, QUERY_TIMEOUT_MS)).length === 0) {
       await assertReplicasCanAcknowledge(this.server, session);
@@ -132,7 +132,7 @@ export class RemoteClusterMonitor {
    */
   async requestPromotion(session: MysqlSession, epoch: number, forMs: number): Promise<void> {
     const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
-    const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${epoch}, ${until})`).join(", ");
+    const rows = this.server.clusterIds.map((id) => `(${quoteString(id)}, ${epoch}, ${until})`).join(", ");
     await session.batch(
       [CREATE_REQUEST_TABLE_SQL, `REPLACE INTO porpoise.ask VALUES ${rows}`],
       QUERY_TIMEOUT_MS,

@@ -1,6 +1,6 @@
 /** SQL statements for replication between clusters. */
 import { isIP } from "node:net";
-import { escape, escapeId } from "mysql2";
+import { quoteQualifiedName, quoteString } from "../../api/mysql/quote";
 import { WRITER_CHANGE, type SourceClusterIntent } from "../../api/wire/site";
 import type { MysqlCredentials } from "../mysqld/options";
 import { toSourceDelaySeconds } from "../mysqld/sql";
@@ -41,9 +41,7 @@ export function buildInsertSiteRowSql({
   gtids = "",
   note = "",
 }: WriterHistoryRow): string {
-  const texts = [writer, former, how ?? WRITER_CHANGE.switchover, gtids, note]
-    .map((text) => escape(text))
-    .join(", ");
+  const texts = [writer, former, how ?? WRITER_CHANGE.switchover, gtids, note].map(quoteString).join(", ");
   return `INSERT INTO porpoise.site (epoch, writer, former, how, gtids, note, at) VALUES (${epoch}, ${texts}, NOW(3))`;
 }
 
@@ -51,7 +49,7 @@ export const SELECT_GTID_SETS_SQL = "SELECT @@global.gtid_executed executed, @@g
 
 /** mysqld skips any GTID that it has already executed. */
 export const buildEmptyTransactionsSql = (gtids: readonly string[]): string[] => [
-  ...gtids.flatMap((gtid) => [`SET SESSION gtid_next=${escape(gtid)}`, "BEGIN", "COMMIT"]),
+  ...gtids.flatMap((gtid) => [`SET SESSION gtid_next=${quoteString(gtid)}`, "BEGIN", "COMMIT"]),
   "SET SESSION gtid_next='AUTOMATIC'",
 ];
 
@@ -101,15 +99,8 @@ const MIN_APPLIER_WORKERS = 16;
  * mysqld forgets the filter when it restarts, so it is set before each start of the channel.
  */
 function buildFilterSql({ databases = [], excludedTables = [] }: ExternalSourceFilter): string {
-  const only = databases.map((name) => escape(`${name.replace(/[_%\\]/g, "\\$&")}.%`)).join(", ");
-  const excluded = excludedTables
-    .map((entry) =>
-      entry
-        .split(/\.(.*)/s, 2)
-        .map((part) => escapeId(part, true))
-        .join("."),
-    )
-    .join(", ");
+  const only = databases.map((name) => quoteString(`${name.replace(/[_%\\]/g, "\\$&")}.%`)).join(", ");
+  const excluded = excludedTables.map((entry) => quoteQualifiedName(...entry.split(/\.(.*)/s, 2))).join(", ");
   return `CHANGE REPLICATION FILTER REPLICATE_IGNORE_TABLE=(${excluded}), REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%'), REPLICATE_WILD_DO_TABLE=(${only}) ${ON_CHANNEL}`;
 }
 
@@ -135,11 +126,11 @@ export function buildStartSiteChannelSql(
   },
 ): string[] {
   const source = [
-    `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1, SOURCE_DELAY=${toSourceDelaySeconds(delayMs)}`,
+    `SOURCE_HOST=${quoteString(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1, SOURCE_DELAY=${toSourceDelaySeconds(delayMs)}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
     `SOURCE_SSL=1, SOURCE_SSL_CA='${tlsDirectory}/ca.crt', SOURCE_SSL_CERT='${tlsDirectory}/tls.crt', SOURCE_SSL_KEY='${tlsDirectory}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
   ];
-  const login = `USER=${escape(username)} PASSWORD=${escape(password)}`;
+  const login = `USER=${quoteString(username)} PASSWORD=${quoteString(password)}`;
   return [
     `CHANGE REPLICATION SOURCE TO ${source.join(", ")} ${ON_CHANNEL}`,
     ...(externalFilter ? [buildFilterSql(externalFilter)] : []),

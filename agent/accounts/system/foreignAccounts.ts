@@ -3,8 +3,9 @@
  * removes them. The agents' accounts are restored when mysqld starts (serve.ts). These statements make the
  * primary recreate the root and application accounts, by deleting the digests that mark them as provisioned.
  */
-import { escape } from "mysql2";
+import { quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { MysqlCredentials } from "../../mysqld/options";
+import { quoteAccountRows } from "../../mysqld/credentials/accountPolicies";
 
 /**
  * Finds accounts with root's name that the cluster did not create. The cluster's root never has SUPER, which
@@ -12,7 +13,7 @@ import type { MysqlCredentials } from "../../mysqld/options";
  * gives root the same name.
  */
 export const buildFindForeignRootSql = ({ username }: MysqlCredentials, own: readonly string[]): string =>
-  `SELECT user user, host host FROM mysql.user WHERE user = ${escape(username)} AND super_priv = 'Y' AND user NOT LIKE 'mysql.%' AND user NOT IN (${own.map((name) => escape(name)).join(", ")})`;
+  `SELECT user user, host host FROM mysql.user WHERE user = ${quoteString(username)} AND super_priv = 'Y' AND user NOT LIKE 'mysql.%' AND user NOT IN (${quoteStringList(own)})`;
 
 /** Leftover rows in other tables, such as global_grants, are harmless. */
 const GRANT_TABLES = ["db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"];
@@ -24,7 +25,7 @@ const GRANT_TABLES = ["db", "tables_priv", "columns_priv", "procs_priv", "proxie
 export function buildFindOrphanedGrantsSql(
   accounts: readonly { readonly username: string; readonly host: string }[],
 ): string {
-  const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");
+  const names = quoteAccountRows(accounts);
   const grantees = GRANT_TABLES.map((table) => `SELECT user, host FROM mysql.${table}`).join(" UNION ");
   return `SELECT rights.user user, rights.host host FROM (${grantees}) rights LEFT JOIN mysql.user there USING (user, host)
     WHERE there.user IS NULL AND (rights.user, rights.host) IN (${names})`;

@@ -2,7 +2,7 @@
  * Stored procedures that let root kill other users' connections and queries. Granting CONNECTION_ADMIN
  * instead would also let root bypass fencing.
  */
-import { escape } from "mysql2";
+import { quoteStringList } from "../../../api/mysql/quote";
 
 interface Procedure {
   readonly name: string;
@@ -11,7 +11,7 @@ interface Procedure {
 
 /** Only the agents may kill connections of `systemUsers`. */
 export function buildKillProcedures(systemUsers: readonly string[]): Procedure[] {
-  const spared = [...systemUsers, "system user", "event_scheduler"].map((name) => escape(name)).join(", ");
+  const spared = quoteStringList([...systemUsers, "system user", "event_scheduler"]);
   return (["connection", "query"] as const).map((what) => {
     const name = `porpoise.kill_${what}`;
     const body = [

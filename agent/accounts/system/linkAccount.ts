@@ -1,5 +1,5 @@
 /** The statements that maintain the account of replica clusters and clones. Pure. */
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import {
@@ -23,7 +23,7 @@ export const READ_ACTIVE_LINK_ACCOUNT = `SELECT 1 FROM mysql.user WHERE user = '
  */
 export function buildLinkAccountStatements(login: MysqlCredentials, isActive: boolean): string[] {
   return [
-    `CREATE USER IF NOT EXISTS ${ACCOUNT} IDENTIFIED WITH caching_sha2_password AS ${escape(hashMysqlPassword(login.password))} ACCOUNT LOCK`,
+    `CREATE USER IF NOT EXISTS ${ACCOUNT} IDENTIFIED WITH caching_sha2_password AS ${quoteString(hashMysqlPassword(login.password))} ACCOUNT LOCK`,
     ...(isActive
       ? [buildAddPasswordSql(login, "%")]
       : [buildSetPasswordSql(login, "%"), `ALTER USER ${ACCOUNT} DISCARD OLD PASSWORD`]),

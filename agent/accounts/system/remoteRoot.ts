@@ -4,7 +4,7 @@
  * manages. No other is ever changed, dropped or disconnected.
  */
 import { BlockList, isIP } from "node:net";
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import { matchesLikePattern } from "../../../api/mysql/like";
 import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { SECRET_ACCOUNT_POLICIES } from "../../mysqld/credentials/accountPolicies";
@@ -30,7 +30,7 @@ export interface ExistingRootAccount {
  */
 export const buildFindRemoteRootsSql = (root: MysqlCredentials | undefined): string =>
   `SELECT user user, host host, ${IS_REMOTE_ROOT_SQL} ours, account_locked locked FROM mysql.user WHERE ${IS_REMOTE_ROOT_SQL}${
-    root === undefined ? "" : ` OR (user = ${escape(root.username)} AND host = ${escape(HOST)})`
+    root === undefined ? "" : ` OR (user = ${quoteString(root.username)} AND host = ${quoteString(HOST)})`
   }`;
 
 export const parseRootAccountRows = (rows: readonly SqlRow[]): ExistingRootAccount[] =>
@@ -74,9 +74,9 @@ export function buildRemoteRootStatements(
   root: MysqlCredentials,
   accountState: RemoteRootDecision["accountState"],
 ): string[] {
-  const account = `${escape(root.username)}@${escape(HOST)}`;
+  const account = quoteAccount(root.username, HOST);
   const { firstClause, secondClause } = buildDualPasswordClauses(root.password);
-  const accountOptions = `REQUIRE SSL ${SECRET_ACCOUNT_POLICIES} ACCOUNT UNLOCK ATTRIBUTE ${escape(JSON.stringify(MARK))}`;
+  const accountOptions = `REQUIRE SSL ${SECRET_ACCOUNT_POLICIES} ACCOUNT UNLOCK ATTRIBUTE ${quoteString(JSON.stringify(MARK))}`;
   return [
     `${accountState === "free" ? "CREATE" : "ALTER"} USER ${account} ${firstClause} ${accountOptions}`,
     `ALTER USER ${account} ${secondClause}`,
@@ -89,7 +89,7 @@ export function buildRemoteRootStatements(
  * it.
  */
 export function buildIsDefinerSql({ user, host }: ExistingRootAccount): string {
-  const definer = escape(`${user}@${host}`);
+  const definer = quoteString(`${user}@${host}`);
   return ["views", "routines", "triggers", "events"]
     .map((table) => `(SELECT 1 FROM information_schema.${table} WHERE definer = ${definer} LIMIT 1)`)
     .join(" UNION ALL ");
@@ -98,12 +98,12 @@ export function buildIsDefinerSql({ user, host }: ExistingRootAccount): string {
 /** A definer is locked instead of dropped, so that its objects keep working. */
 export const buildDropOrLockAccountSql = ({ user, host }: ExistingRootAccount, isDefiner: boolean): string =>
   isDefiner
-    ? `ALTER USER ${escape(user)}@${escape(host)} ACCOUNT LOCK`
-    : `DROP USER IF EXISTS ${escape(user)}@${escape(host)}`;
+    ? `ALTER USER ${quoteAccount(user, host)} ACCOUNT LOCK`
+    : `DROP USER IF EXISTS ${quoteAccount(user, host)}`;
 
 /** Selects the hosts of the other unlocked accounts with this user name. */
 export const buildSelectAccountHostsSql = (user: string): string =>
-  `SELECT host host FROM mysql.user WHERE user = ${escape(user)} AND account_locked = 'N' AND NOT (${IS_REMOTE_ROOT_SQL})`;
+  `SELECT host host FROM mysql.user WHERE user = ${quoteString(user)} AND account_locked = 'N' AND NOT (${IS_REMOTE_ROOT_SQL})`;
 
 /**
  * Returns the network connections of `user` that only the removed account can have authenticated.

@@ -3,7 +3,7 @@
  * the replication user's name and the host 10.% therefore shadows the real one: replicas cannot log in, and
  * no commit is acknowledged. Anyone with CREATE USER can create such an account, so the leader drops it.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { LeadershipEpoch } from "../../topology/member";
 import { syncSecretToMysqld } from "../../mysqld/credentials/secretSync";
@@ -18,7 +18,7 @@ const QUERY_TIMEOUT_MS = 30_000;
  * the member in their comment.
  */
 export const buildFindShadowingAccountsSql = (username: string): string =>
-  `SELECT host host FROM mysql.user WHERE user = ${escape(username)} AND host <> '%' AND (account_locked = 'N' OR User_attributes->>'$.metadata.comment' IS NULL)`;
+  `SELECT host host FROM mysql.user WHERE user = ${quoteString(username)} AND host <> '%' AND (account_locked = 'N' OR User_attributes->>'$.metadata.comment' IS NULL)`;
 
 /**
  * Hosts whose accounts were dropped only on the leader, to let the replicas log in. The replicas still have

@@ -2,13 +2,12 @@
  * Plans the statements that bring an account to its desired state, each with a description. Grants come
  * before revocations, so that an application is not denied access in between.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { PrivilegesByScope } from "../../../api/mysql/overlappingGrants";
 import { GRANT_OPTION } from "../../../api/mysql/privilegeNames";
 import { scopeCoversDatabase, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import type { DeclaredStateChange } from "./change";
 import {
-  quoteAccountName,
   ACCOUNT_OWNER_ATTRIBUTE,
   SEALED_LOGIN_ATTRIBUTE,
   type MysqlAccountState,
@@ -17,21 +16,21 @@ import {
 import { arePasswordOptionsEqual, buildPasswordOptionsClause } from "./passwordPolicy";
 
 const buildIdentifiedClause = (hash: string): string =>
-  `IDENTIFIED WITH caching_sha2_password AS ${escape(hash)}`;
+  `IDENTIFIED WITH caching_sha2_password AS ${quoteString(hash)}`;
 
 /** Covers every property except the password, privileges and roles. */
 function buildOptionClauses(
   { tls, limits, locked, passwordOptions, sealedLogin }: MysqlAccountState,
   owner: string,
 ): string {
-  const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${escape(tls)}`;
+  const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${quoteString(tls)}`;
   return [
     `REQUIRE ${require}`,
     `WITH MAX_QUERIES_PER_HOUR ${limits.queriesPerHour} MAX_UPDATES_PER_HOUR ${limits.updatesPerHour}`,
     `MAX_CONNECTIONS_PER_HOUR ${limits.connectionsPerHour} MAX_USER_CONNECTIONS ${limits.connections}`,
     buildPasswordOptionsClause(passwordOptions),
     `ACCOUNT ${locked ? "LOCK" : "UNLOCK"}`,
-    `ATTRIBUTE ${escape(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner, [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }))}`,
+    `ATTRIBUTE ${quoteString(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner, [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }))}`,
   ].join(" ");
 }
 
@@ -39,7 +38,7 @@ export function planAccountCreation(
   desired: MysqlAccountState,
   owner: string,
 ): readonly DeclaredStateChange[] {
-  const account = quoteAccountName(desired.user, desired.host);
+  const account = quoteAccount(desired.user, desired.host);
   const [first = "", second] = desired.hashes;
   const created = `CREATE USER ${account} ${buildIdentifiedClause(second ?? first)} ${buildOptionClauses(desired, owner)}`;
   const both = `ALTER USER ${account} ${buildIdentifiedClause(first)} RETAIN CURRENT PASSWORD`;
@@ -58,7 +57,7 @@ export function planAccountUpdate(
   actual: ExistingMysqlAccount,
   owner: string,
 ): readonly DeclaredStateChange[] {
-  const account = quoteAccountName(desired.user, desired.host);
+  const account = quoteAccount(desired.user, desired.host);
   return [
     ...planPasswordChanges(account, desired.hashes, actual.hashes),
     ...(hasSameOptions(desired, actual) && actual.owner === owner
@@ -83,7 +82,7 @@ function planSealedLogin(
   actual: MysqlAccountState,
 ): DeclaredStateChange[] {
   if (sealedLogin === undefined || sealedLogin === actual.sealedLogin) return [];
-  const attribute = escape(JSON.stringify({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }));
+  const attribute = quoteString(JSON.stringify({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }));
   return [
     {
       sql: `ALTER USER ${account} ATTRIBUTE ${attribute}`,

@@ -2,10 +2,9 @@
  * Plans the changes for declared databases. MySQL databases have no attributes, so their owners are recorded
  * in a replicated table.
  */
-import { escape } from "mysql2";
+import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
-import { quoteIdentifier } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
 import type { DeclaredStateChange } from "./change";
 import type { DeclaredResourcePlan } from "./decide";
@@ -31,7 +30,7 @@ export interface ExistingDatabases {
 
 /** `names` must not be empty. */
 export function buildSelectDatabasesSql(names: readonly string[]): readonly string[] {
-  const all = names.map((name) => escape(name)).join(", ");
+  const all = quoteStringList(names);
   return [
     `SELECT s.schema_name name, s.default_character_set_name charset, s.default_collation_name collation, s.default_encryption encryption, e.options options FROM information_schema.schemata s JOIN information_schema.schemata_extensions e USING (schema_name) WHERE s.schema_name IN (${all})`,
     `SELECT name name, owner owner FROM porpoise.declared_database WHERE name IN (${all})`,
@@ -104,13 +103,13 @@ export function planDatabaseChanges(
 }
 
 const buildRecordOwnerSql = (name: string, owner: string): string =>
-  `REPLACE INTO porpoise.declared_database (name, owner) VALUES (${escape(name)}, ${escape(owner)})`;
+  `REPLACE INTO porpoise.declared_database (name, owner) VALUES (${quoteString(name)}, ${quoteString(owner)})`;
 
 function planRemoval(
   name: string,
   { exists, isOwnerRecorded }: { readonly exists: boolean; readonly isOwnerRecorded: boolean },
 ): DeclaredStateChange[] {
-  const forget = `DELETE FROM porpoise.declared_database WHERE name = ${escape(name)}`;
+  const forget = `DELETE FROM porpoise.declared_database WHERE name = ${quoteString(name)}`;
   return [
     // A read-only database cannot be dropped.
     ...(exists
@@ -125,8 +124,8 @@ const ENCRYPTED = "ENCRYPTION 'Y'";
 function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
   const { name, charset, collation, readOnly, encrypted = false } = desired;
   const more = [
-    ...(charset === undefined ? [] : [`CHARACTER SET ${escape(charset)}`]),
-    ...(collation === undefined ? [] : [`COLLATE ${escape(collation)}`]),
+    ...(charset === undefined ? [] : [`CHARACTER SET ${quoteString(charset)}`]),
+    ...(collation === undefined ? [] : [`COLLATE ${quoteString(collation)}`]),
     ...(encrypted ? [ENCRYPTED] : []),
   ];
   const create = {
@@ -139,11 +138,11 @@ function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
 /** A read-only database must be made writable before any other change. */
 function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): DeclaredStateChange[] {
   const { name, charset, collation, readOnly, encrypted = false } = desired;
-  const isOther = (desired: string | undefined, is: string): boolean =>
+  const isOther = (desired: string | undefined, is: string): desired is string =>
     desired !== undefined && normaliseCharsetName(desired) !== is;
   const defaults = [
-    ...(isOther(charset, found.charset) ? [`CHARACTER SET ${escape(charset)}`] : []),
-    ...(isOther(collation, found.collation) ? [`COLLATE ${escape(collation)}`] : []),
+    ...(isOther(charset, found.charset) ? [`CHARACTER SET ${quoteString(charset)}`] : []),
+    ...(isOther(collation, found.collation) ? [`COLLATE ${quoteString(collation)}`] : []),
     ...(encrypted && !found.encrypted ? [ENCRYPTED] : []),
   ];
   if (defaults.length === 0) return readOnly === found.readOnly ? [] : [setReadOnly(name, readOnly)];

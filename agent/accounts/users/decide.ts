@@ -1,10 +1,11 @@
 /** Plans the changes for one declared user. */
+import { quoteAccount } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { MysqlCredentials } from "../../mysqld/options";
 import type { DeclaredStateChange } from "./change";
 import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
-import { quoteAccountName, type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
+import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { isOwnedBy } from "./ownership";
 
@@ -69,7 +70,7 @@ function planPresentUser(
 }
 
 function hasPasswords({ user, host, hashes }: MysqlAccountState, { accounts }: UserPlanContext): boolean {
-  const found = accounts.get(quoteAccountName(user, host))?.hashes ?? [];
+  const found = accounts.get(quoteAccount(user, host))?.hashes ?? [];
   return found.length === hashes.length && found.every((hash, at) => hash === hashes[at]);
 }
 
@@ -79,7 +80,7 @@ function planAccount(
   context: UserPlanContext,
 ): Pick<DeclaredResourcePlan, "changes" | "problem"> {
   const { owner, adopt } = user;
-  const found = context.accounts.get(quoteAccountName(desired.user, desired.host));
+  const found = context.accounts.get(quoteAccount(desired.user, desired.host));
   if (found === undefined) return { changes: planAccountCreation(desired, owner) };
   const foreign = findOwnershipConflict(found, user, context);
   if (foreign === undefined || (adopt && foreign.isAdoptable))
@@ -95,7 +96,7 @@ export function planSecretAccountPasswords(
 ): DeclaredResourcePlan {
   const found = account ? [...accounts.values()].filter(({ user }) => user === name) : [];
   const changes = found.flatMap((one) =>
-    planPasswordChanges(quoteAccountName(name, one.host), hashes, one.hashes),
+    planPasswordChanges(quoteAccount(name, one.host), hashes, one.hashes),
   );
   const isDone = found.length > 0 && changes.length === 0;
   // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
@@ -111,7 +112,7 @@ function planAbsentUser(
 ): DeclaredResourcePlan {
   const { owner, name, adopt } = user;
   const others = normaliseAccountHosts(user).flatMap((host) => {
-    const found = context.accounts.get(quoteAccountName(name, host));
+    const found = context.accounts.get(quoteAccount(name, host));
     const foreign = found && findOwnershipConflict(found, user, context);
     return foreign ? [{ found, foreign }] : [];
   });
@@ -148,7 +149,7 @@ const findSurplusAccounts = (
 
 const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
   accounts.map(({ user, host }) => {
-    const accountName = quoteAccountName(user, host);
+    const accountName = quoteAccount(user, host);
     return {
       sql: `DROP USER IF EXISTS ${accountName}`,
       description: `${accountName} dropped`,

@@ -1,7 +1,8 @@
 /** Expands a declared user into its desired MySQL accounts, one per host. */
+import { quoteAccount } from "../../../api/mysql/quote";
 import type { PasswordPolicy, DesiredUser } from "../../../api/wire/users";
 import { resolvePrivileges } from "../../../api/plan/privileges";
-import { quoteAccountName, type MysqlAccountState } from "./mysqlAccounts";
+import { type MysqlAccountState } from "./mysqlAccounts";
 import { buildUserPasswordOptions } from "./passwordPolicy";
 
 /** ssl_type of mysql.user. */
@@ -24,7 +25,7 @@ export function buildDesiredAccounts(
 ): readonly MysqlAccountState[] {
   const usesRoles = user.roles.length > 0 || user.locked || granted?.has(user.name) === true;
   const grants = resolvePrivileges(user.grants, { partialRevokes, databases, usesRoles });
-  const roles = new Set(user.roles.map((role) => quoteAccountName(role, "%")));
+  const roles = new Set(user.roles.map((role) => quoteAccount(role, "%")));
   return normaliseAccountHosts(user).map((host) => ({
     ...grants,
     user: user.name,

@@ -2,10 +2,10 @@
  * Reads accounts from the grant tables with a fixed number of statements. SHOW GRANTS would need one per
  * account.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteIdentifier, quoteStringList } from "../../../api/mysql/quote";
 import type { AccountLimits } from "../../../api/wire/users";
 import type { ResolvedPrivileges } from "../../../api/plan/privileges";
-import { formatDatabaseScope, quoteIdentifier, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
+import { formatDatabaseScope, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
 import { parsePrivilegeColumns, parsePrivilegeSet } from "./privilegeColumns";
 import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./passwordPolicy";
@@ -20,7 +20,7 @@ export interface MysqlAccountState extends ResolvedPrivileges {
   readonly limits: AccountLimits;
   readonly locked: boolean;
   readonly passwordOptions: AccountPasswordOptions;
-  /** Formatted by quoteAccountName. */
+  /** Formatted by quoteAccount. */
   readonly roles: ReadonlySet<string>;
   /** The roles that are activated at login. */
   readonly defaultRoles: ReadonlySet<string>;
@@ -42,14 +42,12 @@ export interface RoutineGrant {
   readonly privileges: ReadonlySet<string>;
 }
 
-export const quoteAccountName = (user: string, host: string): string => `${escape(user)}@${escape(host)}`;
-
 export const ACCOUNT_OWNER_ATTRIBUTE = "porpoise";
 export const SEALED_LOGIN_ATTRIBUTE = "porpoise_login";
 
 /** Selects all accounts with these user names, for any host. `names` must not be empty. */
 export function buildSelectGrantTablesSql(names: readonly string[]): readonly string[] {
-  const all = names.map((name) => escape(name)).join(", ");
+  const all = quoteStringList(names);
   return [
     `SELECT * FROM mysql.user WHERE user IN (${all})`,
     `SELECT user user, host host, priv priv, with_grant_option grantable FROM mysql.global_grants WHERE user IN (${all})`,
@@ -96,7 +94,7 @@ type RowsByAccount = ReadonlyMap<string, readonly SqlRow[]>;
 
 /** `SELECT *` returns User and Host, whereas the statements with aliases return user and host. */
 const getAccountKey = (row: SqlRow): string =>
-  quoteAccountName(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
+  quoteAccount(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
 
 function groupByAccount(rows: readonly SqlRow[]): RowsByAccount {
   const all = new Map<string, SqlRow[]>();
@@ -105,7 +103,7 @@ function groupByAccount(rows: readonly SqlRow[]): RowsByAccount {
 }
 
 const text = (row: SqlRow, column: string): string => String(row[column] ?? "");
-const parseRole = (row: SqlRow): string => quoteAccountName(text(row, "role"), text(row, "roleHost"));
+const parseRole = (row: SqlRow): string => quoteAccount(text(row, "role"), text(row, "roleHost"));
 const parseTableScope = (row: SqlRow): string =>
   `${quoteIdentifier(text(row, "db"))}.${quoteIdentifier(text(row, "tab"))}`;
 const parseColumnPrivileges = (row: SqlRow): string[] =>

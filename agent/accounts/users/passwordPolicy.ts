@@ -2,7 +2,7 @@
  * An account's password expiry, reuse and failed-login options. Accounts that are created in SQL get the
  * cluster's password policy unless they have options of their own.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { PasswordPolicy, DesiredUser } from "../../../api/wire/users";
 import type { SqlRow } from "../../mysqld/connections/session";
 import type { DeclaredStateChange } from "./change";
@@ -112,9 +112,9 @@ export function planPasswordPolicyChanges(
     const isMarked = parseUserAttributes(row["User_attributes"]).metadata?.[MARK] === true;
     const mayChange = isMarked || arePasswordOptionsEqual(found, DEFAULT_OPTIONS);
     if (!mayChange || arePasswordOptionsEqual(found, desired) || isExempt(String(row["User"]))) return [];
-    const account = `${escape(String(row["User"]))}@${escape(String(row["Host"]))}`;
+    const account = quoteAccount(String(row["User"]), String(row["Host"]));
     const mark = JSON.stringify({ [MARK]: arePasswordOptionsEqual(desired, DEFAULT_OPTIONS) ? null : true });
-    const sql = `ALTER USER ${account} ${buildPasswordOptionsClause(desired)} ATTRIBUTE ${escape(mark)}`;
+    const sql = `ALTER USER ${account} ${buildPasswordOptionsClause(desired)} ATTRIBUTE ${quoteString(mark)}`;
     // MySQL 9.7.4 applies EXPIRE DEFAULT only to the table, so the previous lifetime would stay in effect
     // until a restart.
     const isStale = desired.lifetimeDays === null && found.lifetimeDays !== null;

@@ -2,7 +2,7 @@
  * Keeps mysqld's accounts and databases as the controller declares them, while this member is the leader. It
  * compares them immediately and then periodically, so manual changes are reverted.
  */
-import { escape } from "mysql2";
+import { quoteStringList } from "../../../api/mysql/quote";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { AccountsInspection, AccountsInspectionRequest } from "../../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
@@ -221,7 +221,7 @@ export class DeclaredAccountsReconciler {
  */
 async function killOrphanedSessions(session: MysqlSession, users: readonly string[]): Promise<void> {
   if (users.length === 0) return;
-  const all = users.map((user) => escape(user)).join(", ");
+  const all = quoteStringList(users);
   const [accounts = [], connections = []] = await session.batch(
     [
       `SELECT user user FROM mysql.user WHERE user IN (${all})`,

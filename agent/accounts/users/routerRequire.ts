@@ -3,10 +3,9 @@
  * does. Router checks the account attribute `router_require` instead, so the attribute is kept in step with
  * each account's REQUIRE clause (docs/adr/0045). Pure.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { SqlRow } from "../../mysqld/connections/session";
 import type { DeclaredStateChange } from "./change";
-import { quoteAccountName } from "./mysqlAccounts";
 
 /** Marks a `router_require` that Porpoise has set. One that a user has set is never changed. */
 const MARK = "porpoise_router";
@@ -21,13 +20,13 @@ export function planRouterRequireChanges(
   return outdated
     .filter((row) => !ownUsers.includes(String(row["user"])))
     .map((row) => {
-      const account = quoteAccountName(String(row["user"]), String(row["host"]));
+      const account = quoteAccount(String(row["user"]), String(row["host"]));
       const attributes =
         Number(row["required"]) === 1
           ? { router_require: { ssl: true }, [MARK]: true }
           : { router_require: null, [MARK]: null };
       return {
-        sql: `ALTER USER ${account} ATTRIBUTE ${escape(JSON.stringify(attributes))}`,
+        sql: `ALTER USER ${account} ATTRIBUTE ${quoteString(JSON.stringify(attributes))}`,
         description: `attribute router_require of ${account} updated`,
       };
     });

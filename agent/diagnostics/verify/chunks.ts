@@ -1,6 +1,5 @@
 /** Builds the statements that read a table in chunks by primary key. */
-import { escape } from "mysql2";
-import { quoteIdentifier } from "../../../api/mysql/scopes";
+import { quoteIdentifier, quoteQualifiedName, quoteString } from "../../../api/mysql/quote";
 import type { PrimaryKeyColumn, TableShape } from "./shape";
 
 /**
@@ -11,8 +10,7 @@ export interface TableChunk {
   readonly upTo?: readonly string[];
 }
 
-const quoteTableName = ({ database, table }: TableShape): string =>
-  `${quoteIdentifier(database)}.${quoteIdentifier(table)}`;
+const quoteTableName = ({ database, table }: TableShape): string => quoteQualifiedName(database, table);
 
 /** Row hashes are summed, because duplicate rows in a table without a key would cancel out in an XOR. */
 export function buildChunkChecksumQuery(shape: TableShape, chunk: TableChunk, locks = false): string {
@@ -67,7 +65,7 @@ function buildBoundCondition(
 
 /** @throws Error if the value is invalid for the column's type */
 function formatKeyLiteral({ kind }: PrimaryKeyColumn, value: string): string {
-  if (kind === "text") return escape(value);
+  if (kind === "text") return quoteString(value);
   const pattern = kind === "binary" ? /^[0-9A-F]*$/ : /^-?\d+(\.\d+)?$/;
   if (!pattern.test(value))
     throw new Error("a chunk boundary does not match the type of its primary key column");

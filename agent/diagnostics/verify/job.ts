@@ -2,7 +2,7 @@
  * Compares all tables chunk by chunk, driven by the primary. The job reads for at most half of the time, and
  * stops if its progress has not been polled for a minute.
  */
-import { escape } from "mysql2";
+import { quoteString, quoteStringList } from "../../../api/mysql/quote";
 import { isExcludedObject } from "../../../api/kinds/migrationExclusions";
 import {
   VERIFICATION_REQUEST_SCHEMA,
@@ -69,12 +69,10 @@ const LIST_TIMEOUT_MS = 3_600_000;
 const SYSTEM_DATABASES = ["mysql", "sys", "performance_schema", "information_schema", "porpoise"];
 
 const buildTablesQuery = (databases: readonly string[] | undefined): string => {
-  const databaseFilter = databases
-    ? ` AND TABLE_SCHEMA IN (${databases.map((one) => escape(one)).join(", ")})`
-    : "";
+  const databaseFilter = databases ? ` AND TABLE_SCHEMA IN (${quoteStringList(databases)})` : "";
   return `SELECT TABLE_SCHEMA db, TABLE_NAME name, @@lower_case_table_names lower_case
     FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE'
-    AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN (${SYSTEM_DATABASES.map((one) => escape(one)).join(", ")})${databaseFilter}
+    AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN (${quoteStringList(SYSTEM_DATABASES)})${databaseFilter}
     ORDER BY TABLE_SCHEMA, TABLE_NAME`;
 };
 
@@ -186,7 +184,7 @@ class VerificationJob {
   /** A mistyped name would otherwise count as a database without differences. */
   private async assertDatabasesExist(): Promise<void> {
     for (const name of this.request.databases ?? []) {
-      const query = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${escape(name)}`;
+      const query = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteString(name)}`;
       const [found = []] = await this.reader.runBatch([query], QUERY_TIMEOUT_MS);
       if (found.length === 0) throw new Error(`database ${name} does not exist. Check spec.verify.databases`);
     }

@@ -1,7 +1,6 @@
 /** The parts of a table's definition that a checksum needs. */
 import { createHash } from "node:crypto";
-import { escape } from "mysql2";
-import { quoteIdentifier } from "../../../api/mysql/scopes";
+import { quoteIdentifier, quoteString } from "../../../api/mysql/quote";
 import { translateMariadbCollation } from "../../../api/mysql/mariadbCollations";
 import type { SqlRow } from "../../mysqld/connections/session";
 
@@ -30,7 +29,7 @@ export const buildTableColumnsQuery = (database: string, table: string): string 
   JOIN information_schema.TABLES t ON t.TABLE_SCHEMA = c.TABLE_SCHEMA AND t.TABLE_NAME = c.TABLE_NAME
   LEFT JOIN information_schema.STATISTICS k ON k.TABLE_SCHEMA = c.TABLE_SCHEMA AND k.TABLE_NAME = c.TABLE_NAME
     AND k.COLUMN_NAME = c.COLUMN_NAME AND k.INDEX_NAME = 'PRIMARY'
-  WHERE c.TABLE_SCHEMA = ${escape(database)} AND c.TABLE_NAME = ${escape(table)}
+  WHERE c.TABLE_SCHEMA = ${quoteString(database)} AND c.TABLE_NAME = ${quoteString(table)}
   ORDER BY c.ORDINAL_POSITION`;
 
 /** Settings for comparing servers of different vendors or release series. */

@@ -1,5 +1,5 @@
 /** Builds the SQL statements for Group Replication. */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import { MAX_GROUP_SIZE } from "../core/multiPrimary";
 import { REPLICATION_PORT_PRIVILEGE } from "../../mysqld/connections/replicationPort";
@@ -36,7 +36,7 @@ export type GroupConsistencyLevel = NonNullable<ClusterIntent["consistency"]>;
 /** The spec names the level in camel case, whereas MySQL uses underscores. */
 export const buildSetConsistencySql = (level: GroupConsistencyLevel | undefined): string =>
   `SET GLOBAL group_replication_consistency=${
-    level === undefined ? "DEFAULT" : escape(level.replace(/[A-Z]/g, "_$&").toUpperCase())
+    level === undefined ? "DEFAULT" : quoteString(level.replace(/[A-Z]/g, "_$&").toUpperCase())
   }`;
 
 /** A clone threshold that is never reached. */
@@ -83,7 +83,7 @@ export function buildGroupSettingsSql({
   };
   const set = Object.entries(values).map(
     ([name, value]) =>
-      `GLOBAL group_replication_${name}=${/^\d+$/.test(String(value)) ? value : escape(value)}`,
+      `GLOBAL group_replication_${name}=${/^\d+$/.test(String(value)) ? value : quoteString(String(value))}`,
   );
   return [`SET ${set.join(", ")}`, ...(isMultiPrimary ? MULTI_PRIMARY_SQL : SINGLE_PRIMARY_SQL)];
 }
@@ -134,18 +134,18 @@ export const READ_LEADER_ROW_SQL = "SELECT term epoch, member AS holder FROM por
 
 /** The statement changes the row only if it still matches `from`. */
 export function buildUpdateLeaderRowSql(from: GroupLeaderRow, to: GroupLeaderRow): string {
-  const row = `term = ${to.epoch}, member = ${escape(to.holder)}, at = NOW(3)`;
+  const row = `term = ${to.epoch}, member = ${quoteString(to.holder)}, at = NOW(3)`;
   return from.epoch === 0
     ? `INSERT IGNORE INTO porpoise.term SET id = 1, ${row}`
-    : `UPDATE porpoise.term SET ${row} WHERE id = 1 AND term = ${from.epoch} AND member = ${escape(from.holder)}`;
+    : `UPDATE porpoise.term SET ${row} WHERE id = 1 AND term = ${from.epoch} AND member = ${quoteString(from.holder)}`;
 }
 
 /** Without these privileges, the other members reject this mysqld. */
 export const buildGroupGrantSql = ({ username }: MysqlCredentials): string =>
-  `GRANT GROUP_REPLICATION_STREAM, ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${escape(username)}@'%'`;
+  `GRANT GROUP_REPLICATION_STREAM, ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${quoteAccount(username, "%")}`;
 
 export const buildStartGroupSql = ({ username, password }: MysqlCredentials): string =>
-  `START GROUP_REPLICATION USER=${escape(username)}, PASSWORD=${escape(password)}`;
+  `START GROUP_REPLICATION USER=${quoteString(username)}, PASSWORD=${quoteString(password)}`;
 export const STOP_GROUP_SQL = "STOP GROUP_REPLICATION";
 
 /** The flag applies to a single START and must be turned off before anything else happens. */
@@ -154,7 +154,7 @@ export const buildBootstrapFlagSql = (on: boolean): string =>
 
 /** `uuid` is the new primary's server UUID. Running transactions get `seconds` to finish. */
 export const buildSetPrimarySql = (uuid: string, seconds: number): string =>
-  `SELECT group_replication_set_as_primary(${escape(uuid)}, ${seconds})`;
+  `SELECT group_replication_set_as_primary(${quoteString(uuid)}, ${seconds})`;
 
 /** These queries are sent in one round trip. `parseGroupObservation` reads the results. */
 export const GROUP_STATUS_QUERIES = [

@@ -1,5 +1,5 @@
 /** Detects that clients are being rejected because a connection limit has been reached. */
-import { escape } from "mysql2";
+import { quoteStringList } from "../../../api/mysql/quote";
 import { NON_CLIENT_USERNAMES } from "./processlist";
 import type { SqlRow } from "../connections/session";
 
@@ -10,7 +10,7 @@ import type { SqlRow } from "../connections/session";
 export const buildConnectionExhaustionQuery = (
   agentUsers: readonly string[],
 ): string => `SELECT user who, current_connections used
-  FROM performance_schema.users WHERE user NOT IN (${[...agentUsers, ...NON_CLIENT_USERNAMES].map((name) => escape(name)).join(", ")})
+  FROM performance_schema.users WHERE user NOT IN (${quoteStringList([...agentUsers, ...NON_CLIENT_USERNAMES])})
     AND @@global.max_user_connections > 0 AND current_connections >= @@global.max_user_connections
   UNION ALL SELECT '' who, variable_value used FROM performance_schema.global_status
   WHERE variable_name = 'Threads_connected' AND variable_value >= @@global.max_connections`;

@@ -7,6 +7,7 @@
  * then disconnects the client unless the agent has cleared the setting. A dead or stalled agent therefore
  * admits no one.
  */
+import { quoteStandardString } from "../../../api/mysql/quote";
 import { createSerialQueue } from "../../runtime/serialQueue";
 import type { MysqlSession } from "../connections/session";
 import { buildFailIfSql } from "../sql";
@@ -25,10 +26,7 @@ const INIT_CONNECT = `${MARK} DO GET_LOCK(${LOCK}, 2), RELEASE_LOCK(${LOCK}); ${
 
 /** A user's own `init_connect` is never replaced. In that case clients are rejected instead of held. */
 const MAY_HOLD = `SELECT IF(@@global.init_connect = '', GET_LOCK(${LOCK}, 0), 0) may`;
-const HOLD = [
-  `SET GLOBAL init_connect='${INIT_CONNECT.replaceAll("'", "''")}'`,
-  "SET GLOBAL offline_mode=OFF",
-];
+const HOLD = [`SET GLOBAL init_connect=${quoteStandardString(INIT_CONNECT)}`, "SET GLOBAL offline_mode=OFF"];
 const UNLOCK = `DO RELEASE_LOCK(${LOCK})`;
 const RELEASE = ["SET GLOBAL init_connect=''", UNLOCK];
 

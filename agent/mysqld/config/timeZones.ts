@@ -1,5 +1,5 @@
 /** Applies `default_time_zone` to a server whose time zone tables may be empty. */
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { SELECT_ANY_TIME_ZONE, buildTimeZoneStatements } from "../../../api/mysql/timeZones";
 import { getMysqlErrorNumber, type MysqlSession } from "../connections/session";
@@ -17,7 +17,7 @@ export async function setGlobalTimeZone(
   write: (statements: readonly string[]) => Promise<void>,
 ): Promise<string | undefined> {
   const set = (): Promise<string | undefined> =>
-    session.query(`SET GLOBAL time_zone=${escape(zone)}`).then(
+    session.query(`SET GLOBAL time_zone=${quoteString(zone)}`).then(
       () => undefined,
       (error: unknown) => {
         if (getMysqlErrorNumber(error) !== UNKNOWN_ZONE) throw error;

@@ -6,6 +6,7 @@
  * mysqld would reject the agent's statements. So each session first sets every variable that agents rely on.
  */
 import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
+import { quoteString } from "../../../api/mysql/quote";
 import { withTimeout } from "../../runtime/timeout";
 
 /** Applies once to connecting and once to the first statement. */
@@ -15,7 +16,7 @@ const YEAR_S = 31_536_000;
 
 /** Most of these are MySQL's defaults. None requires a privilege to set. */
 const SESSION_OPTIONS: Readonly<Record<string, string | number>> = {
-  // `escape` relies on this: with NO_BACKSLASH_ESCAPES, a value could terminate its own string.
+  // `quoteString` relies on this: with NO_BACKSLASH_ESCAPES, a value could terminate its own string.
   sql_mode: "''",
   autocommit: 1,
   completion_type: "'NO_CHAIN'",

@@ -4,7 +4,7 @@
  * clones through MySQL's administrative interface, which presents the cluster's own certificate and trusts
  * only the cluster's CA.
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { MysqlCredentials, ManagedMysqldOptions } from "../options";
 import type { SqlRow, MysqlSession } from "./session";
 import { getMyCnfOption } from "../config/userOption";
@@ -48,10 +48,10 @@ export function buildReplicationPortOptions(
 }
 
 export const buildReplicationPortGrantSql = ({ username }: MysqlCredentials): string =>
-  `GRANT ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${escape(username)}@'%'`;
+  `GRANT ${REPLICATION_PORT_PRIVILEGE} ON *.* TO ${quoteAccount(username, "%")}`;
 
 const buildPortQuery = (username: string): string =>
-  `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${escape(username)} AND host = '%' AND priv = '${REPLICATION_PORT_PRIVILEGE}') admitted`;
+  `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${quoteString(username)} AND host = '%' AND priv = '${REPLICATION_PORT_PRIVILEGE}') admitted`;
 
 /**
  * Returns the port on which other members can connect. That is the client port until the privilege for the

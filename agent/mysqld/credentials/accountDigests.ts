@@ -9,7 +9,7 @@
  */
 import { createHash, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { promisify } from "node:util";
-import { escape } from "mysql2";
+import { quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { SqlRow } from "../connections/session";
 
 /** An account or procedure. It is provisioned again whenever `content` changes. */
@@ -34,7 +34,7 @@ async function computeScryptDigest(salt: string, fast: string): Promise<string> 
 const getPreviousDigestName = (name: string): string => `before ${name}`;
 
 export const buildAccountDigestsQuery = ({ name }: Pick<ProvisionedAccountOrProcedure, "name">): string =>
-  `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name IN (${escape(name)}, ${escape(getPreviousDigestName(name))})`;
+  `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name IN (${quoteString(name)}, ${quoteString(getPreviousDigestName(name))})`;
 
 /** Returns `outdated` if the content matches the Secret as it was before the account was last provisioned. */
 export async function compareAccountDigests(
@@ -64,8 +64,8 @@ export async function buildWriteAccountDigestSql(
   const salt = randomBytes(16).toString("hex");
   const fast = computeSha256Digest(salt, content);
   const digest = useScrypt ? await computeScryptDigest(salt, fast) : fast;
-  const values = [name, salt, digest].map((value) => escape(value)).join(", ");
-  const last = `SELECT ${escape(getPreviousDigestName(name))}, salt, digest FROM porpoise.account WHERE name = ${escape(name)}`;
+  const values = quoteStringList([name, salt, digest]);
+  const last = `SELECT ${quoteString(getPreviousDigestName(name))}, salt, digest FROM porpoise.account WHERE name = ${quoteString(name)}`;
   return `REPLACE INTO porpoise.account (name, salt, digest) ${last} UNION ALL SELECT ${values}`;
 }
 
@@ -78,8 +78,9 @@ export const ANY_SCRYPT_DIGEST_QUERY = `SELECT 1 FROM porpoise.account WHERE dig
 export async function buildScryptUpgradeSql(rows: readonly SqlRow[]): Promise<string> {
   const texts = rows.map((row) => [String(row["salt"]), String(row["digest"])] as const);
   const cases = texts.map(
-    async ([salt, fast]) => `WHEN ${escape(fast)} THEN ${escape(await computeScryptDigest(salt, fast))}`,
+    async ([salt, fast]) =>
+      `WHEN ${quoteString(fast)} THEN ${quoteString(await computeScryptDigest(salt, fast))}`,
   );
-  const all = texts.map(([, fast]) => escape(fast)).join(", ");
+  const all = texts.map(([, fast]) => quoteString(fast)).join(", ");
   return `UPDATE porpoise.account SET digest = CASE digest ${(await Promise.all(cases)).join(" ")} END WHERE digest IN (${all})`;
 }

@@ -3,7 +3,7 @@
  * default_password_lifetime, password_history and max_user_connections. If the agents' own accounts expired,
  * no member could become primary and no replica could log in (error 1862).
  */
-import { escape } from "mysql2";
+import { quoteAccount, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { SqlRow } from "../connections/session";
 
 /** Overrides every policy that the agents' accounts would otherwise inherit from the server. */
@@ -26,7 +26,7 @@ export interface PolicyExemptAccounts {
 
 /** Selects the accounts that are not exempt yet. */
 export function buildNonExemptAccountsQuery({ accounts, areAgentAccounts }: PolicyExemptAccounts): string {
-  const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");
+  const names = quoteAccountRows(accounts);
   return `SELECT user user, host host FROM mysql.user WHERE (user, host) IN (${names}) AND (${areAgentAccounts ? OWN_NOT_EXEMPT : SECRET_NOT_EXEMPT})`;
 }
 
@@ -38,7 +38,7 @@ export const buildPolicyExemptionSql = (
   `ALTER USER ${formatAccountList(rows)} ${areAgentAccounts ? AGENT_ACCOUNT_POLICIES : SECRET_ACCOUNT_POLICIES}`;
 
 export const formatAccountList = (rows: readonly SqlRow[]): string =>
-  rows.map(({ user, host }) => `${escape(String(user))}@${escape(String(host))}`).join(", ");
+  rows.map(({ user, host }) => quoteAccount(String(user), String(host))).join(", ");
 
 /** Allows an account to log in when all connections but one are in use. It does not bypass the fence. */
 export const RESERVED_CONNECTION_PRIVILEGE = "SERVICE_CONNECTION_ADMIN";
@@ -56,8 +56,8 @@ export function buildMissingPrivilegeQuery(
   privilege: string,
   { username, host }: { readonly username: string; readonly host?: string },
 ): string {
-  const hostFilter = host === undefined ? "" : ` AND host = ${escape(host)}`;
-  return `SELECT user user, host host FROM mysql.user u WHERE user = ${escape(username)}${hostFilter} AND NOT EXISTS (SELECT 1 FROM mysql.global_grants g WHERE g.user = u.user AND g.host = u.host AND g.priv = '${privilege}')`;
+  const hostFilter = host === undefined ? "" : ` AND host = ${quoteString(host)}`;
+  return `SELECT user user, host host FROM mysql.user u WHERE user = ${quoteString(username)}${hostFilter} AND NOT EXISTS (SELECT 1 FROM mysql.global_grants g WHERE g.user = u.user AND g.host = u.host AND g.priv = '${privilege}')`;
 }
 
 /**
@@ -65,3 +65,7 @@ export function buildMissingPrivilegeQuery(
  */
 export const buildGrantMissingPrivilegeSql = (privilege: string, rows: readonly SqlRow[]): string =>
   `GRANT ${privilege} ON *.* TO ${formatAccountList(rows)}${privilege === RESERVED_CONNECTION_PRIVILEGE ? " WITH GRANT OPTION" : ""}`;
+
+/** Returns the items of `(user, host) IN (...)`. */
+export const quoteAccountRows = (accounts: readonly { username: string; host: string }[]): string =>
+  accounts.map(({ username, host }) => `(${quoteStringList([username, host])})`).join(", ");

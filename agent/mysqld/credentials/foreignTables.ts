@@ -3,11 +3,11 @@
  * removes the agents' accounts. mysqld keeps using its cached accounts until a restart recreates them
  * (serve.ts). Creating or dropping an account before that would reload the tables and lock everyone out.
  */
-import { escape } from "mysql2";
 import { UNKNOWN_ACCOUNT_ERRORS } from "../../../api/mysql/loginErrors";
 import type { MysqldServer } from "../server";
 import { getMysqlErrorNumber, type MysqlSession } from "../connections/session";
 import { listAgentAccounts } from "../sql";
+import { quoteAccountRows } from "./accountPolicies";
 
 const NO_SUCH_TABLE = 1146;
 const QUERY_TIMEOUT_MS = 5_000;
@@ -15,7 +15,7 @@ const QUERY_TIMEOUT_MS = 5_000;
 /** Whether the grant tables came from another server. @throws Error if the query fails */
 export async function hasForeignGrantTables(server: MysqldServer, session: MysqlSession): Promise<boolean> {
   const { accounts } = listAgentAccounts(await server.options.secrets());
-  const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");
+  const names = quoteAccountRows(accounts);
   const find = `SELECT user FROM mysql.user WHERE (user, host) IN (${names})`;
   try {
     return (await session.query(find, QUERY_TIMEOUT_MS)).length === 0;

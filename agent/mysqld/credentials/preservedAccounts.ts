@@ -7,7 +7,8 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { escape, escapeId } from "mysql2";
+import { escape } from "mysql2";
+import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { fsyncPath } from "../../../utils/fsyncPath";
 import { connectToMysqld } from "../connections/connect";
@@ -106,13 +107,13 @@ const DEFINERS = ["views", "routines", "triggers", "events"]
   .join(" UNION ");
 
 const COLUMNS = `SELECT table_name tab, column_name col FROM information_schema.columns
-  WHERE table_schema = 'mysql' AND table_name IN (${TABLE_NAMES.map((name) => escape(name)).join(", ")}) ORDER BY ordinal_position`;
+  WHERE table_schema = 'mysql' AND table_name IN (${quoteStringList(TABLE_NAMES)}) ORDER BY ordinal_position`;
 
 async function readAccounts({ query, secrets }: AccountPreservationContext): Promise<PreservedGrantTables> {
   const columns = await query(COLUMNS);
   const all: [Table, readonly SqlRow[]][] = [];
   for (const table of TABLE_NAMES) {
-    const own = columns.filter(({ tab }) => tab === table).map(({ col }) => escapeId(String(col)));
+    const own = columns.filter(({ tab }) => tab === table).map(({ col }) => quoteIdentifier(String(col)));
     const texts = own.map((column) => `CAST(${column} AS CHAR) ${column}`).join(", ");
     const where = buildUserAccountFilter(table, listAgentUsernames(secrets));
     all.push([table, await query(`SELECT ${texts} FROM mysql.${table} WHERE ${where}`)]);
@@ -123,7 +124,7 @@ async function readAccounts({ query, secrets }: AccountPreservationContext): Pro
 /** Excludes MySQL's and the agents' accounts, which every data directory has. */
 function buildUserAccountFilter(table: Table, own: readonly string[]): string {
   const [user] = GRANT_TABLES[table];
-  return `${user} NOT LIKE 'mysql.%' AND ${user} NOT IN (${own.map((name) => escape(name)).join(", ")})`;
+  return `${user} NOT LIKE 'mysql.%' AND ${user} NOT IN (${quoteStringList(own)})`;
 }
 
 const ROWS_PER_INSERT = 200;
@@ -137,7 +138,7 @@ export function buildReplaceGrantTablesSql(
   { agentUsers, definers }: { readonly agentUsers: readonly string[]; readonly definers: readonly string[] },
 ): readonly string[] {
   const existing = new Set((kept.user ?? []).map(({ User, Host }) => `${String(User)}@${String(Host)}`));
-  const droppedDefiners = definers.filter((one) => !existing.has(one)).map((one) => escape(one));
+  const droppedDefiners = definers.filter((one) => !existing.has(one)).map(quoteString);
   const isDroppedDefiner = ([user, host]: readonly string[]): string =>
     `CONCAT(${user}, '@', ${host}) IN (${droppedDefiners.join(", ")})`;
   const removed = TABLE_NAMES.map((table) => {
@@ -154,7 +155,7 @@ export function buildReplaceGrantTablesSql(
 
 function buildInserts(table: Table, rows: readonly SqlRow[]): string[] {
   const columns = Object.keys(rows[0] ?? {});
-  const into = `INSERT INTO mysql.${table} (${columns.map((column) => escapeId(column)).join(", ")}) VALUES `;
+  const into = `INSERT INTO mysql.${table} (${columns.map(quoteIdentifier).join(", ")}) VALUES `;
   const values = (row: SqlRow): string =>
     `(${columns.map((column) => escape(row[column] as string | null)).join(", ")})`;
   const count = Math.ceil(rows.length / ROWS_PER_INSERT);

@@ -2,7 +2,7 @@
  * Resets the managed accounts after a restore. A backup contains the passwords of the source cluster's
  * Secrets, which must not give access to the new cluster. Accounts that users created are left unchanged.
  */
-import { escape } from "mysql2";
+import { quoteAccount } from "../../../api/mysql/quote";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { IS_REMOTE_ROOT_SQL } from "../../../api/mysql/initialData";
 import { formatAccountList } from "./accountPolicies";
@@ -73,7 +73,7 @@ function resetAccounts(
     (account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets),
   );
   const agentAccounts = listAgentAccounts(secrets).accounts.map(
-    ({ username, host }) => `${escape(username)}@${escape(host)} DISCARD OLD PASSWORD`,
+    ({ username, host }) => `${quoteAccount(username, host)} DISCARD OLD PASSWORD`,
   );
   return [
     buildSetPasswordSql(secrets.system, "localhost"),

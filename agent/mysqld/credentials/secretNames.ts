@@ -3,7 +3,7 @@
  * example to rotate passwords, must not gain access to the data: `database: mysql` would give the application
  * all privileges, and `username: porpoise_repl` would give it the replication account.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import {
   isHarmlessReservedName,
   isReservedAccount,
@@ -37,8 +37,8 @@ export function findReservedNamesInSecrets(secrets: AccountSecrets): ReservedNam
 /** Checks whether 0.1.0 already created the database, or the account according to its digest. */
 export const buildReservedNameExistsQuery = ({ secret, key, name }: ReservedNameInSecret): string =>
   key === "database"
-    ? `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${escape(name)}`
-    : `SELECT 1 FROM porpoise.account WHERE name = ${escape(`${secret}:${name}`)}`;
+    ? `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${quoteString(name)}`
+    : `SELECT 1 FROM porpoise.account WHERE name = ${quoteString(`${secret}:${name}`)}`;
 
 /** A cluster that already uses a reserved name may keep it if the name is harmless. */
 export const mayKeepReservedName = (

@@ -1,7 +1,7 @@
 /** Purges the oldest binary logs while their total size exceeds `spec.logs.binary.maxSize`. */
 import { stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { escape } from "mysql2";
+import { quoteString } from "../../../api/mysql/quote";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import type { BinlogSizeLimit } from "../../../api/wire/intent";
 import { getErrorMessage } from "../../../utils/errorMessage";
@@ -60,11 +60,11 @@ async function purgeExcessBinlogs(
   // One file at a time, because a purge blocks log rotation and connecting replicas.
   for (const { name } of files.slice(1, 1 + countExcessBinlogs(files, maxBytes))) {
     if (archived !== undefined) {
-      const header = await session.query(`SHOW BINLOG EVENTS IN ${escape(name)} LIMIT 2`);
+      const header = await session.query(`SHOW BINLOG EVENTS IN ${quoteString(name)} LIMIT 2`);
       const previous = header.find((event) => event["Event_type"] === "Previous_gtids");
       if (!previous || !canArchiveSpare(stripGtidWhitespace(previous["Info"]), archived)) return;
     }
-    const [result] = await session.query(`PURGE BINARY LOGS TO ${escape(name)}`);
+    const [result] = await session.query(`PURGE BINARY LOGS TO ${quoteString(name)}`);
     if (Number(result?.["warningStatus"]) > 0) return; // A replica or another client is reading the file.
   }
 }

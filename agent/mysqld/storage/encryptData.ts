@@ -5,7 +5,7 @@
  */
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { escapeId } from "mysql2";
+import { quoteIdentifier, quoteQualifiedName } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
@@ -151,7 +151,7 @@ const RESTORE_CHECKS = [
 ];
 
 const quoteName = ({ db, name }: UnencryptedObject): string =>
-  [db, name].flatMap((one) => (one === undefined ? [] : escapeId(one, true))).join(".");
+  db === undefined ? quoteIdentifier(name) : quoteQualifiedName(db, name);
 
 /**
  * MySQL encodes special characters in file names. It is harmless if the pattern also matches another table.

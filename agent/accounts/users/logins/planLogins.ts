@@ -1,7 +1,7 @@
 /**
  * Plans the logins that warm mysqld's authentication cache: which accounts this pod can log in to, and how.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../../../api/mysql/quote";
 import type { SqlRow } from "../../../mysqld/connections/session";
 
 /** The rows for one page of accounts must fit into the agent's memory. */
@@ -17,9 +17,9 @@ export const SELECT_ACCOUNTS_CHECKSUM_SQL = `SELECT COUNT(*) accounts, BIT_XOR(C
 
 /** Pages in primary key order. `address` is this pod's address. */
 export function buildSelectAccountPageSql(address: string, after: SqlRow | undefined): string {
-  const last = [after?.["host"] ?? "", after?.["user"] ?? ""].map((value) => escape(String(value)));
+  const last = [after?.["host"] ?? "", after?.["user"] ?? ""].map((value) => quoteString(String(value)));
   return `SELECT Host host, User user, authentication_string hash, User_attributes->>'$.additional_password' second,
-    'localhost' LIKE Host bySocket, ${escape(address)} LIKE Host byNetwork,
+    'localhost' LIKE Host bySocket, ${quoteString(address)} LIKE Host byNetwork,
     plugin = 'caching_sha2_password' AND ssl_type = '' AND account_locked = 'N' AND password_expired = 'N'
       AND max_connections = 0 AND max_user_connections <> 1 isFree
     FROM mysql.user WHERE (Host, User) > (${last.join(", ")}) ORDER BY Host, User LIMIT ${ACCOUNT_PAGE_SIZE}`;
@@ -31,8 +31,8 @@ export const buildHasPasswordHashSql = ({
   host,
   hash,
 }: Pick<CacheWarmingLogin, "user" | "host" | "hash">): string =>
-  `SELECT 1 FROM mysql.user WHERE Host = ${escape(host)} AND User = ${escape(user)}
-    AND (authentication_string = ${escape(hash)} OR User_attributes->>'$.additional_password' = ${escape(hash)})`;
+  `SELECT 1 FROM mysql.user WHERE Host = ${quoteString(host)} AND User = ${quoteString(user)}
+    AND (authentication_string = ${quoteString(hash)} OR User_attributes->>'$.additional_password' = ${quoteString(hash)})`;
 
 export interface CacheWarmingAccount {
   readonly user: string;

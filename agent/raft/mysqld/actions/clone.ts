@@ -3,7 +3,7 @@
  * starts.
  */
 import { isIP } from "node:net";
-import { escape } from "mysql2";
+import { quoteAccount, quoteString } from "../../../../api/mysql/quote";
 import { computeBackoffMs } from "../../../../utils/backoff";
 import { isDonorBusyError } from "../../../../utils/cloneSessions";
 import { getErrorMessage } from "../../../../utils/errorMessage";
@@ -224,15 +224,15 @@ async function runClone(
   const { username } = getReplicationAccount(await options.secrets());
   const limits = computeCloneLimitOptions(await server.userConfig(), donorRole);
   for (const [name, value] of Object.entries(limits)) await session.query(`SET GLOBAL ${name}=${value}`);
-  await session.query(`SET GLOBAL clone_valid_donor_list=${escape(`${host}:${port}`)}`);
+  await session.query(`SET GLOBAL clone_valid_donor_list=${quoteString(`${host}:${port}`)}`);
   for (const [name, file] of [
     ["ca", "ca.crt"],
     ["cert", "tls.crt"],
     ["key", "tls.key"],
   ])
     if (options.paths.agentTls !== undefined)
-      await session.query(`SET GLOBAL clone_ssl_${name}=${escape(`${options.paths.agentTls}/${file}`)}`);
-  const from = `${escape(username)}@${escape(host)}:${port}`;
+      await session.query(`SET GLOBAL clone_ssl_${name}=${quoteString(`${options.paths.agentTls}/${file}`)}`);
+  const from = `${quoteAccount(username, host)}:${port}`;
   const ssl = options.paths.agentTls === undefined ? "" : " REQUIRE SSL";
   // After mysqld has dropped the old data, it pauses for as long as the user set.
   const { pause } = await session.row("SELECT @@clone_delay_after_data_drop pause");
@@ -241,7 +241,9 @@ async function runClone(
   const stallMs = computeBackoffMs(backoff, server.stalledClones) + 1_000 * Number(pause);
   const ended = new AbortController();
   try {
-    const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
+    const statement = session.query(
+      `CLONE INSTANCE FROM ${from} IDENTIFIED BY ${quoteString(password)}${ssl}`,
+    );
     await Promise.race([statement, watchProgress(server, stallMs, ended.signal)]);
   } catch (error) {
     if (!isComplete(error))

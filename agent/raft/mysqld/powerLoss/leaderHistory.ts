@@ -2,7 +2,7 @@
  * Reads the part of the leader's binary log in which a recovered replica's data ends, which is normally one
  * file. SHOW BINLOG EVENTS sends no row contents, and handles encrypted and compressed logs.
  */
-import { escape } from "mysql2";
+import { quoteString } from "../../../../api/mysql/quote";
 import {
   containsGtidSet,
   parseGtidSet,
@@ -33,7 +33,8 @@ export async function compareWithLeaderHistory(
   const comparison = new HistoryComparison(subtractGtidSet(recovered, start.previousGtids));
   let { file } = start;
   while (!comparison.isFinished && (await readPreviousGtids(query, file)) !== undefined) {
-    for await (const transaction of groupIntoTransactions(query(`SHOW BINLOG EVENTS IN ${escape(file)}`))) {
+    const events = query(`SHOW BINLOG EVENTS IN ${quoteString(file)}`);
+    for await (const transaction of groupIntoTransactions(events)) {
       comparison.add(transaction);
       if (comparison.isFinished) break;
     }
@@ -72,7 +73,7 @@ const getLaterFileName = (file: string, step: number): string =>
 /** Returns undefined if the file does not exist. */
 async function readPreviousGtids(query: StreamRows, file: string): Promise<GtidSet | undefined> {
   try {
-    const row = await readRow(query, `SHOW BINLOG EVENTS IN ${escape(file)} LIMIT 1, 1`);
+    const row = await readRow(query, `SHOW BINLOG EVENTS IN ${quoteString(file)} LIMIT 1, 1`);
     return row && parseGtidSet(String(row["Info"]));
   } catch (error) {
     if (getMysqlErrorNumber(error) === ER_ERROR_WHEN_EXECUTING_COMMAND) return undefined;
