@@ -2,6 +2,7 @@
  * Plans the changes for declared databases. MySQL databases have no attributes, so their owners are recorded
  * in a replicated table.
  */
+import { normaliseCharsetName } from "../../../api/mysql/characterSets";
 import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
@@ -153,9 +154,6 @@ function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): Declared
     ...(readOnly ? [setReadOnly(name, true)] : []),
   ];
 }
-
-/** MySQL reports the alias utf8 as utf8mb3. */
-const normaliseCharsetName = (name: string): string => name.replace(/^utf8(?=_|$)/, "utf8mb3");
 
 const setReadOnly = (name: string, on: boolean): DeclaredStateChange => ({
   sql: `ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = ${Number(on)}`,
