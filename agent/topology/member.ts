@@ -1,8 +1,8 @@
 /** The view of a member that the rest of the agent uses, independent of the cluster's topology. */
 import type { FailoverRecord, MemberRole, MemberStatus } from "../../api/wire/memberStatus";
+import type { MemberId } from "../../api/wire/raft";
 
-/** `<instance>.<nonce>`, which identifies a volume. An instance with a wiped volume is a new member. */
-export type MemberId = string;
+export type { MemberId };
 
 /**
  * Numbers the changes of primary, starting at 1. It only increases, so if two members claim to be the

@@ -1,4 +1,5 @@
 /** Decides whether a joining member is cloned or catches up from the binary logs. */
+import type { GroupMemberReport } from "../../../api/wire/group";
 import { countGtids, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { containsAllGtids } from "./reports";
 import type { MemberId } from "./types";
@@ -6,11 +7,7 @@ import type { MemberId } from "./types";
 /** Above this number of transactions, replaying is no faster than cloning. */
 const MAX_REPLAY_TRANSACTIONS = 10_000;
 
-export interface GroupDonorGtids {
-  readonly has?: GtidText;
-  /** The GTIDs that have been purged from the member's binary logs, if known. */
-  readonly purged?: GtidText;
-}
+type GroupDonorGtids = Pick<GroupMemberReport, "has" | "purged">;
 
 /** `has` is undefined if the joining member's data is incomplete. */
 export function needsCloneToJoin(has: GtidText | undefined, donors: readonly GroupDonorGtids[]): boolean {
@@ -26,7 +23,7 @@ export function needsCloneToJoin(has: GtidText | undefined, donors: readonly Gro
  * if no member or every member is corrupt.
  */
 export function selectIntactDonor(
-  members: readonly { readonly from: MemberId; readonly primary?: MemberId; readonly isCorrupt?: boolean }[],
+  members: readonly Pick<GroupMemberReport, "from" | "primary" | "isCorrupt">[],
 ): MemberId | undefined {
   const intact = members.filter(({ isCorrupt }) => isCorrupt !== true);
   if (intact.length === members.length) return undefined;

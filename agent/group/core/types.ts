@@ -9,24 +9,20 @@
  * and stamp each peer's report with its arrival time.
  */
 import type { GtidText } from "../../../api/mysql/gtid";
+import type { GroupMemberReport } from "../../../api/wire/group";
+import type { MemberId } from "../../../api/wire/raft";
 
-/** `<instance>.<nonce>`, which identifies a volume. An instance with a wiped volume is a new member. */
-export type MemberId = string;
+export type { MemberId };
 
 /** Increases with each bootstrap of a group and each change of primary. It never decreases. */
 export type GroupTerm = number;
 
 /**
  * The group as a member last knew it. Every commit of that group, including its later views, is stored on one
- * of these members. Groups are ordered by (term, view).
+ * of these members. Groups are ordered by the term in which they were bootstrapped, and then by MySQL's view
+ * number, which counts their membership changes.
  */
-export interface LastKnownGroup {
-  /** The term in which the group was bootstrapped. */
-  readonly term: GroupTerm;
-  /** MySQL's view number, which counts the group's membership changes. */
-  readonly view: number;
-  readonly members: readonly MemberId[];
-}
+export type LastKnownGroup = NonNullable<GroupMemberReport["group"]>;
 
 /**
  * - down: the member's GTID set is unknown.
@@ -35,51 +31,40 @@ export interface LastKnownGroup {
  * - in: the member is in a group that has a majority.
  * - lost: the member's group has lost its majority or has expelled the member.
  */
-export type GroupMembershipState = "down" | "out" | "joins" | "in" | "lost";
+export type GroupMembershipState = GroupMemberReport["standing"];
 
-/** A member's request for votes to bootstrap the group. */
-export interface GroupBootstrapRequest {
-  readonly term: GroupTerm;
-  /** The newest group that the candidate knows of. Absent if the cluster never had one. */
-  readonly since?: Pick<LastKnownGroup, "term" | "view">;
-  /** The known members of that group. Every one of them must vote for the candidate. */
-  readonly needed: readonly MemberId[];
-}
+/**
+ * A member's request for votes to bootstrap the group. `since` is the newest group that the candidate knows
+ * of, and is absent if the cluster never had one. All known members of that group (`needed`) must vote for
+ * it.
+ */
+export type GroupBootstrapRequest = NonNullable<GroupMemberReport["asks"]>;
 
-/** The state that a member reports to its peers. */
-export interface GroupPeerReport {
-  readonly from: MemberId;
-  /** The highest term that the member knows. */
-  readonly term: GroupTerm;
-  readonly standing: GroupMembershipState;
-  /** The GTIDs that the member has executed or received. Absent if unknown. */
-  readonly has?: GtidText;
-  /**
-   * The member has discarded its data for a clone, either because a group had all of it or because an
-   * administrator replaced the cluster. No transaction exists only on this member.
-   */
-  readonly isCopying?: boolean;
-  /** Absent if the member has never belonged to a group. */
-  readonly group?: LastKnownGroup;
-  /** The members that its current group lists, in any state. */
-  readonly lists?: readonly MemberId[];
-  /** The primary of its current group. */
-  readonly primary?: MemberId;
-  /**
-   * The member joined with a password that has since been rotated. After one more rotation, it could no
-   * longer log in to the other members.
-   */
-  readonly isOutdated?: boolean;
-  /**
-   * The member is creating accounts or switching between single-primary and multi-primary mode. Creating
-   * accounts blocks all logins until a majority responds, and a joining member counts towards that majority
-   * before it has logged in.
-   */
-  readonly isBusy?: boolean;
-  readonly asks?: GroupBootstrapRequest;
-  /** The candidate that the member voted for in `term`. */
-  readonly agreedTo?: MemberId;
-}
+/**
+ * The part of a member's report that decisions depend on.
+ *
+ * - `isCopying`: either a group had all of the discarded data or an administrator replaced the cluster, so no
+ *   transaction exists only on this member.
+ * - `isOutdated`: after one more password rotation, the member could no longer log in to the others.
+ * - `isBusy`: creating accounts blocks all logins until a majority responds, and a joining member counts
+ *   towards that majority before it has logged in.
+ * - `agreedTo`: the candidate that the member voted for in `term`.
+ */
+export type GroupPeerReport = Pick<
+  GroupMemberReport,
+  | "from"
+  | "term"
+  | "standing"
+  | "has"
+  | "isCopying"
+  | "group"
+  | "lists"
+  | "primary"
+  | "isOutdated"
+  | "isBusy"
+  | "asks"
+  | "agreedTo"
+>;
 
 /** The latest report received from a peer. */
 export interface ReceivedGroupReport extends GroupPeerReport {
