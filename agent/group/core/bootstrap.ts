@@ -141,7 +141,7 @@ function requestVotesOrBootstrap(input: GroupBootstrapInput, known: KnownGroup):
   const ids = agreeing.map(({ from }) => from);
   if (!isMajorityOfDesiredMembers(ids, desired) || asks.needed.some((id) => !ids.includes(id)))
     return buildWaitAction("has the most transactions; requesting votes to bootstrap the group");
-  return { do: "found", term: asks.term };
+  return { do: "bootstrap", term: asks.term };
 }
 
 interface KnownGroup {

@@ -101,7 +101,7 @@ test("a restarted member must request permission to bootstrap the group again", 
   const agreed = { term: 4, agreedTo: A, group: buildBootstrapVote(A, 4).group };
   const others = [out(B, 9, agreed), out(C, 9, agreed)];
   const asks = { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] };
-  expect(next(out(A, 9, { ...agreed, asks }), others)).toEqual({ do: "found", term: 4 });
+  expect(next(out(A, 9, { ...agreed, asks }), others)).toEqual({ do: "bootstrap", term: 4 });
   expect(next(out(A, 9, agreed), others)).toMatchObject({ do: "requestVotes", request: { term: 5 } });
   // A request from an old term gets no vote.
   expect(

@@ -92,7 +92,7 @@ export type GroupAction =
   /** Each `reason` is shown to users as the member's phase. */
   | { readonly do: "wait"; readonly reason: string }
   | { readonly do: "requestVotes"; readonly request: GroupBootstrapRequest }
-  | { readonly do: "found"; readonly term: GroupTerm }
+  | { readonly do: "bootstrap"; readonly term: GroupTerm }
   | { readonly do: "join" }
   | { readonly do: "leave"; readonly reason: string }
   /** The member is in the group and may accept clients: for writes on a primary, otherwise for reads. */

@@ -114,7 +114,7 @@ export class GroupActionExecutor {
       case "requestVotes":
         await store.saveBootstrapVote(buildBootstrapVote(store.state.durable.memberId, action.request.term));
         return store.set({ bootstrapRequest: action.request });
-      case "found":
+      case "bootstrap":
         return this.attempt(GROUP_STEP.bootstrap, () => this.bootstrapGroup(desired));
       case "join":
         return this.hasObsoleteData

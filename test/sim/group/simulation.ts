@@ -246,7 +246,7 @@ export class GroupReplicationSimulation {
       this.persistVote(node, buildBootstrapVote(node.id, order.request.term));
       node.asks = order.request;
     }
-    if (order.do === "found") this.bootstrap(node, order.term);
+    if (order.do === "bootstrap") this.bootstrap(node, order.term);
     if (order.do === "join") this.join(node);
     if (order.do === "leave") Object.assign(node, { group: undefined, memory: new Set() });
   }
