@@ -12,7 +12,7 @@ export class TruncatedBinlogError extends Error {
  * bytes are buffered and awaits only if they are not. Chunks are copied, so the source may reuse its buffer.
  */
 export class ByteWindow {
-  /** The buffered bytes are those from `at` to `limit`. */
+  /** The buffered bytes are those from `position` to `limit`. */
   buffer: Buffer = Buffer.alloc(0);
   position = 0;
   private limit = 0;
@@ -29,7 +29,7 @@ export class ByteWindow {
     return window;
   }
 
-  /** The stream offset of `at`. */
+  /** The stream offset of `position`. */
   get offset(): number {
     return this.baseOffset + this.position;
   }

@@ -20,9 +20,9 @@ export function matchesTableFilter(
 ): boolean {
   if (tables.length === 0) return database !== INTERNAL_DATABASE;
   return tables.some(
-    (wanted) =>
-      isSameName(wanted.database, database) &&
-      (table === undefined ? effect === "dropped" : isSameName(wanted.name, table)),
+    (selected) =>
+      isSameName(selected.database, database) &&
+      (table === undefined ? effect === "dropped" : isSameName(selected.name, table)),
   );
 }
 

@@ -45,7 +45,7 @@ const BINARY = `CONCAT('(SELECT c FROM JSON_TABLE(JSON_ARRAY(FROM_BASE64(''',REP
 const plainText = (text: string): string => `CAST(${text} AS CHAR)`;
 
 const LEAF = `CASE JSON_TYPE(w.v) ${Object.entries(LITERALS_BY_TYPE)
-  .map(([type, made]) => `WHEN '${type}' THEN ${plainText(made)}`)
+  .map(([type, literal]) => `WHEN '${type}' THEN ${plainText(literal)}`)
   .join(" ")} ELSE IFNULL(${plainText(BINARY)},${buildQuoteExpression(`CAST(${TEXT} AS BINARY)`)}) END`;
 
 /** Lists all values in a document with their paths. */
@@ -60,7 +60,7 @@ const walk = (value: string): string => `WITH RECURSIVE w (p, v) AS (
 export function buildJsonLiteralExpression(value: string): string {
   const plain = buildQuoteExpression(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`);
   const leaves = `GROUP_CONCAT(',',${buildQuoteExpression("CAST(w.p AS BINARY)")},',',${LEAF} SEPARATOR '')`;
-  const made = `CONCAT('JSON_REPLACE(',${plain},(${walk(value)} SELECT ${leaves} FROM w WHERE ${isLossy("w.v")}),')')`;
+  const literal = `CONCAT('JSON_REPLACE(',${plain},(${walk(value)} SELECT ${leaves} FROM w WHERE ${isLossy("w.v")}),')')`;
   const has = [isLossy(value), containsLossy(value, "$**.*"), containsLossy(value, "$**[*]")].join(" OR ");
-  return `IF(${has},${made},${plain})`;
+  return `IF(${has},${literal},${plain})`;
 }

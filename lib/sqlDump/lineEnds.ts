@@ -39,12 +39,12 @@ function hasMacLineEnding(chunk: Buffer): boolean | undefined {
 }
 
 function normaliseChunk(chunk: Buffer, isMac: boolean): Buffer {
-  const made = Buffer.allocUnsafe(chunk.length);
+  const output = Buffer.allocUnsafe(chunk.length);
   let length = 0;
   for (let at = 0; at < chunk.length; at += 1) {
     const byte = chunk[at] ?? 0;
-    if (byte !== RETURN) made[length++] = byte;
-    else if (chunk[at + 1] !== LINE) made[length++] = isMac ? LINE : RETURN;
+    if (byte !== RETURN) output[length++] = byte;
+    else if (chunk[at + 1] !== LINE) output[length++] = isMac ? LINE : RETURN;
   }
-  return made.subarray(0, length);
+  return output.subarray(0, length);
 }

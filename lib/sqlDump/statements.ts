@@ -8,7 +8,7 @@ import { InvalidSqlFileError } from "./sqlText";
 
 export interface SqlStatement {
   readonly kind: "statement";
-  /** The statement without its delimiter, or only its start unless `isWhole` is set. */
+  /** The statement without its delimiter, or only its start unless `isComplete` is set. */
   readonly text: string;
   /** If false, the statement and its delimiter continue in pieces of the kind `rest`. */
   readonly isComplete: boolean;

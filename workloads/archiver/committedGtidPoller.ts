@@ -42,7 +42,7 @@ export class CommittedGtidPoller {
    */
   async refresh(): Promise<void> {
     // The order matters: a server that is still writable afterwards cannot have reported unacknowledged
-    // transactions (see source.ts).
+    // transactions (see binlog/source.ts).
     const { gtids } = await this.session.queryRow("SELECT @@GLOBAL.gtid_executed gtids");
     const { closed } = await this.session.queryRow("SELECT @@GLOBAL.super_read_only closed");
     if (Number(closed) !== 0 && !this.mayBeReadOnly)

@@ -92,7 +92,7 @@ describe("recovery window of a generated history", () => {
     const all = Array.from({ length: transactionCount }, (_, at) => at + 1);
     return {
       ...history,
-      standing: progress,
+      progress,
       since,
       all,
       window: computeRecoveryWindow(history.bases, buildArchiveOutline(progress), since),
@@ -118,7 +118,7 @@ describe("recovery window of a generated history", () => {
   test("pruning keeps every point in the retention period restorable", async () => {
     let prunedCount = 0;
     for (const seed of seeds) {
-      const { bases, segments, all, since, standing: progress, window } = generateCase(seed);
+      const { bases, segments, all, since, progress, window } = generateCase(seed);
       const kept = bases.filter(({ path }) => window.needs.includes(path));
       const oldest = kept.find(({ path }) => path === window.needs[0]);
       const read = (number: number) => Promise.resolve(segments[number - 1]);
@@ -134,11 +134,9 @@ describe("recovery window of a generated history", () => {
   });
 
   test("reports a gap until a backup contains the lost transactions", () => {
-    const {
-      bases,
-      window,
-      standing: progress,
-    } = generateCase(seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0);
+    const { bases, window, progress } = generateCase(
+      seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0,
+    );
     const { gap } = window;
     const later = {
       path: "later",

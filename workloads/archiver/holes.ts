@@ -100,7 +100,7 @@ export class ArchiveHoleFinder {
 
 interface MissingRange {
   readonly firstMissing: number;
-  /** The first segment after the range, which does not exist yet if the range includes `last`. */
+  /** The first segment after the range, which does not exist yet if the range includes `lastSegment`. */
   readonly nextSegment: number;
   readonly lastSegment: number;
 }

@@ -44,7 +44,7 @@ export class ArchiveMaintenance {
   private storedBackups: readonly StoredBaseBackup[] | undefined;
   private basesReadAtMs = -Infinity;
   private checkedAtMs = -Infinity;
-  /** `since` is fixed, so that pruning stays behind the window that was reported with the request. */
+  /** `retentionStart` is fixed, so that pruning stays behind the window that was reported with the request. */
   private pruneRequest: { readonly id: string; readonly retentionStart: Date } | undefined;
   private overdue: ArchiveState["overdue"];
   private readonly backupCache = new BaseBackupCache();

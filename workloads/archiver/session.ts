@@ -67,7 +67,7 @@ type SessionStart = Pick<ArchiveStartPoint, "archivedGtids" | "lostGtids" | "pre
 export class ArchiveSession {
   /** The archived transactions. */
   private archivedGtids: GtidSet;
-  /** The gap after `before`, until a segment has recorded it. */
+  /** The gap after `archivedGtids`, until a segment has recorded it. */
   private lostGtids: GtidSet;
   /** The last transaction before the next segment. */
   private previousCommit: CommitStamp | undefined;
@@ -91,7 +91,7 @@ export class ArchiveSession {
     return this.stream.serverUuid;
   }
 
-  /** `passed` lists transactions that the server need not send although they are not archived. */
+  /** `excludedGtids` lists transactions that the server need not send although they are not archived. */
   static async begin(
     options: ArchiveSessionOptions,
     progress: ArchiveProgress,

@@ -40,20 +40,20 @@ export const takePhysicalBackup = (
   runBackupOnce(config, dependencies, { read: readBackupManifest, create: copyAndStore });
 
 /** The steps that differ between backup methods. */
-interface BackupMethod<Of extends BackupJobConfig, Made> {
-  read(store: BackupObjectStore, path: string): Promise<Made | undefined>;
-  create(work: BackupAttempt<Of>): Promise<Made>;
+interface BackupMethod<Config extends BackupJobConfig, Manifest> {
+  read(store: BackupObjectStore, path: string): Promise<Manifest | undefined>;
+  create(work: BackupAttempt<Config>): Promise<Manifest>;
 }
 
 /**
  * Takes the backup unless an earlier attempt completed it. After a failure, removes its data from the scratch
  * folder and the store.
  */
-export async function runBackupOnce<Of extends BackupJobConfig, Made>(
-  config: Of,
+export async function runBackupOnce<Config extends BackupJobConfig, Manifest>(
+  config: Config,
   dependencies: BackupJobDependencies,
-  { read, create }: BackupMethod<Of, Made>,
-): Promise<Made> {
+  { read, create }: BackupMethod<Config, Manifest>,
+): Promise<Manifest> {
   const { store, signal } = dependencies;
   const { path, scratch } = config;
   const done = await read(store, path);
@@ -88,8 +88,8 @@ async function assertWritable(store: BackupObjectStore, path: string): Promise<v
   });
 }
 
-export interface BackupAttempt<Of extends BackupJobConfig = BackupJobConfig> {
-  readonly config: Of;
+export interface BackupAttempt<Config extends BackupJobConfig = BackupJobConfig> {
+  readonly config: Config;
   readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
   readonly account: Awaited<ReturnType<typeof readReplicationCredentials>>;
@@ -104,7 +104,7 @@ export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "option
   readonly dataAt: string;
 }
 
-/** Clones the source instance into `data`. */
+/** Clones the source instance into `datadir`. */
 export async function cloneBackupSource({
   config,
   dependencies,
@@ -159,14 +159,14 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
 }
 
 /** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
-export async function storeBackupManifest<Made extends BackupManifest | DumpManifest>(
-  manifest: Made,
+export async function storeBackupManifest<Manifest extends BackupManifest | DumpManifest>(
+  manifest: Manifest,
   {
     config: { path, isGuest },
     dependencies: { store, signal },
     key,
   }: UploadContext & { readonly config: Pick<BackupJobConfig, "isGuest"> },
-): Promise<Made> {
+): Promise<Manifest> {
   const parts = [...manifest.parts, ...(manifest.pageHashes ?? [])];
   const missing = describeMissingBackupParts(path, { parts }, await listStoreObjects(store, path));
   if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);

@@ -93,7 +93,7 @@ async function hasRunSince(endpoint: BinlogSourceEndpoint, time: string): Promis
   }
 }
 
-/** `wanted` must be in the server's binary logs. */
+/** `requested` must be in the server's binary logs. */
 async function* readStamps(
   endpoint: BinlogSourceEndpoint,
   executed: GtidSet,

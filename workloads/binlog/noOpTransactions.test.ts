@@ -86,7 +86,7 @@ describe("binary log file with a snapshot's last transaction", () => {
       all: logs("1-9"),
       before: "own:1-9",
     },
-  ])("$what", async ({ held, all, before }) => {
+  ])("$description", async ({ held, all, before }) => {
     expect(text(await findGtidsBeforeLastBinlog(all, own(held)))).toBe(before);
   });
 

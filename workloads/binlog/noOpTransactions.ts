@@ -24,7 +24,7 @@ import { ByteReader } from "./byteReader";
 import { BinlogStream, withBinlogFileIndex, type BinlogFileIndex, type BinlogSourceEndpoint } from "./source";
 
 /**
- * Completes `held`, the GTIDs that InnoDB has recorded, with the no-op transactions that belong to the same
+ * Completes `recorded`, the GTIDs that InnoDB has recorded, with the no-op transactions that belong to the same
  * data.
  * @throws Error if the member's binary logs are not sufficient to determine them
  */
@@ -45,7 +45,7 @@ export async function addNoOpTransactionGtids(
 }
 
 /**
- * Returns the GTIDs logged before the file that contains the last transaction of `held`, and those of `held`
+ * Returns the GTIDs logged before the file that contains the last transaction of `recorded`, and those of `recorded`
  * that no file contains. The server would end a stream that asked for one of these.
  */
 export async function findGtidsBeforeLastBinlog(logs: BinlogFileIndex, recorded: GtidSet): Promise<GtidSet> {

@@ -11,7 +11,7 @@ import { ByteReader } from "./byteReader";
 import type { EpochMicroseconds } from "./timestamp";
 
 export interface BinlogTransactionExtent extends ArchivedCommit {
-  /** The transaction's first byte. `end` is the byte after its last. */
+  /** The transaction's first byte. `endOffset` is the byte after its last. */
   readonly offset: number;
   readonly endOffset: number;
 }
@@ -43,7 +43,7 @@ export async function* readBinlogTransactions(
 /** GTIDs are merged in batches, because every merge copies the set. */
 const MERGE_BATCH_SIZE = 1_000;
 
-/** Collects the transactions before the first one for which `isBeyond` returns true. */
+/** Collects the transactions before the first one for which `isPastTarget` returns true. */
 export async function scanBinlogSegment(
   source: AsyncIterable<Buffer>,
   isPastTarget: (transaction: ArchivedCommit) => boolean,

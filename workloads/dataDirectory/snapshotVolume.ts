@@ -34,12 +34,12 @@ export const getVolumeDatadir = (volume: string): string => join(volume, basenam
  * @throws Error if mysqld fails or the data contains other transactions
  */
 export async function runCrashRecovery(
-  program: JobMysqldConfig,
+  mysqld: JobMysqldConfig,
   datadir: string,
   { options, gtids }: { readonly options: JobMysqldOptions; readonly gtids?: GtidText },
 ): Promise<void> {
   await removeDatadirEntries(datadir, (name) => !isIncludedInBackup(name) && !DOUBLEWRITE.test(name));
-  const server = await JobMysqld.start(program, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS });
+  const server = await JobMysqld.start(mysqld, datadir, { ...options, ...COPIED_DATA_MYSQLD_OPTIONS });
   try {
     if (gtids !== undefined) await addMissingGtids(server, parseGtidSet(gtids));
     await server.stop();
@@ -50,12 +50,12 @@ export async function runCrashRecovery(
 
 async function addMissingGtids(server: JobMysqld, gtids: GtidSet): Promise<void> {
   const [row] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
-  const held = parseGtidSet(String(row?.["gtids"]));
-  if (!containsGtidSet(gtids, held))
+  const executed = parseGtidSet(String(row?.["gtids"]));
+  if (!containsGtidSet(gtids, executed))
     throw new Error(
-      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtidSet(held, gtids))}`,
+      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtidSet(executed, gtids))}`,
     );
-  const rest = subtractGtidSet(gtids, held);
+  const rest = subtractGtidSet(gtids, executed);
   if (rest.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(rest)}'`);
 }
 

@@ -80,9 +80,9 @@ export async function readDatabaseRestoreRecord(
 export async function writeDatabaseRestoreRecord(
   query: SqlQueryFunction,
   id: string,
-  { swapState: state, record }: DatabaseRestoreState,
+  { swapState, record }: DatabaseRestoreState,
 ): Promise<void> {
-  const table = getRestoreRecordTable(id, state);
+  const table = getRestoreRecordTable(id, swapState);
   await query(`REPLACE INTO ${table} (id, text) VALUES (1, ${quoteString(JSON.stringify(record))})`);
 }
 

@@ -34,8 +34,7 @@ import type { BackupJobDependencies } from "../job/dependencies";
 /** A failover interrupts a load, which then starts again. */
 const MAX_LOAD_ATTEMPTS = 5;
 
-type RestoredSource = Pick<PhysicalRestoreResult, "path" | "gtids" | "restoredTo"> &
-  Pick<PhysicalRestoreResult, "manifest">;
+type RestoredSource = Pick<PhysicalRestoreResult, "path" | "gtids" | "restoredTo" | "manifest">;
 
 /** Loads the databases unless an earlier attempt has done so. A failure leaves no staged databases behind. */
 export async function stageRestoredDatabases(
@@ -61,15 +60,15 @@ export async function stageRestoredDatabases(
   const restored = await restoreEntireBackup(config, dependencies);
   // The newest backup or position may have moved on since an earlier Job loaded the databases.
   if (loaded) return { ...(loaded.origin ?? restored), manifest: restored.manifest };
-  const program = buildJobMysqldConfig(config, dependencies.signal);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal);
   const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
-  const { server } = await startDumpSourceServer(program, resolveRestoreDestination(config).datadir, options);
+  const { server } = await startDumpSourceServer(mysqld, resolveRestoreDestination(config).datadir, options);
   try {
     await loadStagedDatabases(server, address, {
       config,
       selection,
       dependencies,
-      restoredSource: restored,
+      restored,
     });
   } finally {
     await server.kill();
@@ -93,13 +92,13 @@ interface LoadContext {
   /** The selected tables, spelt as the cluster stores their names. */
   readonly selection: TableSelection | undefined;
   readonly dependencies: BackupJobDependencies;
-  readonly restoredSource: RestoredSource;
+  readonly restored: RestoredSource;
 }
 
 async function loadStagedDatabases(
   server: JobMysqld,
   address: PrimaryLogin,
-  { config, selection, dependencies, restoredSource: restored }: LoadContext,
+  { config, selection, dependencies, restored }: LoadContext,
 ): Promise<void> {
   const { id, room, bytesPerSecond, clients } = config;
   const { progress, signal } = dependencies;
@@ -110,10 +109,10 @@ async function loadStagedDatabases(
   const { path, gtids, restoredTo } = restored;
   const record = { ...objects, origin: { path, gtids, restoredTo } };
   const stagedNames = record.names.map((name) => buildStagingDatabaseName(id, "restored", name));
-  const pace = createByteRateLimiter(bytesPerSecond, signal);
+  const throttle = createByteRateLimiter(bytesPerSecond, signal);
   const statements = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of streamDatabaseDump({ server, signal, clients }, stagedNames)) {
-      await pace(chunk.length);
+      await throttle(chunk.length);
       progress.addBytes(chunk.length);
       yield chunk;
     }

@@ -115,17 +115,17 @@ export async function createStoredObjects(
 ): Promise<string[]> {
   let remaining = KINDS.flatMap((kind) => programs.filter((one) => one.kind === kind));
   for (;;) {
-    const refused: (readonly [StoredObjectDefinition, string])[] = [];
+    const rejected: (readonly [StoredObjectDefinition, string])[] = [];
     for (const program of remaining) {
       const reason = await tryCreate(query, program);
-      if (reason !== undefined) refused.push([program, reason]);
+      if (reason !== undefined) rejected.push([program, reason]);
     }
-    if (refused.length === 0 || refused.length === remaining.length) {
+    if (rejected.length === 0 || rejected.length === remaining.length) {
       // The last object's settings, such as NO_BACKSLASH_ESCAPES, would change the meaning of later literals.
       await query(SWAP_SESSION_SETUP_SQL);
-      return refused.map(([, reason]) => reason);
+      return rejected.map(([, reason]) => reason);
     }
-    remaining = refused.map(([program]) => program);
+    remaining = rejected.map(([program]) => program);
   }
 }
 

@@ -51,16 +51,16 @@ const LOCK_WAIT_TIMEOUT = 1205;
  */
 export async function swapDatabases(
   query: SqlQueryFunction,
-  wanted: DatabaseSwapRequest,
+  request: DatabaseSwapRequest,
 ): Promise<readonly string[]> {
-  const { id, newLiveSet } = wanted;
+  const { id, newLiveSet } = request;
   await query(SWAP_SESSION_SETUP_SQL);
   const to: DatabaseSwapState = newLiveSet === "restored" ? "served" : "ready";
   const found = await requireRecord(query, id);
-  if (found.swapState !== to) await moveTablesWithRetries(query, wanted, found.record);
+  if (found.swapState !== to) await moveTablesWithRetries(query, request, found.record);
   const now = await requireRecord(query, id);
   return now.record.unsettled
-    ? recreateSchemaObjects(query, wanted, now, getOppositeDatabaseSet(newLiveSet))
+    ? recreateSchemaObjects(query, request, now, getOppositeDatabaseSet(newLiveSet))
     : (now.record.refused ?? []);
 }
 
@@ -83,19 +83,19 @@ async function requireRecord(query: SqlQueryFunction, id: string): Promise<Datab
 
 async function moveTablesWithRetries(
   query: SqlQueryFunction,
-  wanted: DatabaseSwapRequest,
+  request: DatabaseSwapRequest,
   scope: RestoreScope,
 ): Promise<void> {
   // The record is read for each attempt, because an interrupted attempt saves the original schema objects in
   // it.
   for (
     let tries = 1;
-    !(await tryMoveTables(query, wanted, await requireRecord(query, wanted.id)));
+    !(await tryMoveTables(query, request, await requireRecord(query, request.id)));
     tries += 1
   ) {
     if (tries === MAX_ATTEMPTS)
       throw new Error(
-        `cannot swap the tables of ${scope.names.join(", ")}: ${await describeLockHolders(query, wanted, scope)}`,
+        `cannot swap the tables of ${scope.names.join(", ")}: ${await describeLockHolders(query, request, scope)}`,
       );
     await sleep(RETRY_DELAY_MS);
   }
@@ -132,17 +132,17 @@ async function describeLockHolders(
 /** @returns false if another session holds a lock on the tables or changed the schema concurrently */
 async function tryMoveTables(
   query: SqlQueryFunction,
-  wanted: DatabaseSwapRequest,
+  request: DatabaseSwapRequest,
   { swapState, record }: DatabaseRestoreState,
 ): Promise<boolean> {
-  const { id, newLiveSet } = wanted;
-  const observed = await observeSwap(query, wanted, record);
+  const { id, newLiveSet } = request;
+  const observed = await observeSwap(query, request, record);
   const current = {
     ...(await readSchemaObjects(query, record, observed.objects)),
     tables: observed.liveTables,
   };
-  await createDatabases(query, wanted, { databaseNames: record.names, incomingObjects: record[newLiveSet] });
-  const { locks, renames } = planTableRenames(observed.movedTables, wanted, record.names);
+  await createDatabases(query, request, { databaseNames: record.names, incomingObjects: record[newLiveSet] });
+  const { locks, renames } = planTableRenames(observed.movedTables, request, record.names);
   const dropped = observed.droppedTables.map(quoteTableName);
   const [own, other] = [
     getRestoreRecordTable(id, swapState),
@@ -154,7 +154,7 @@ async function tryMoveTables(
   try {
     await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
     await query(`LOCK TABLES ${allLocks.map((at) => `${at} WRITE`).join(", ")}`);
-    if (JSON.stringify(await observeSwap(query, wanted, record)) !== JSON.stringify(observed)) return false;
+    if (JSON.stringify(await observeSwap(query, request, record)) !== JSON.stringify(observed)) return false;
     // An interrupted attempt has already saved the schema objects, from when they were still complete.
     const updated = record.unsettled
       ? record
@@ -207,7 +207,7 @@ async function recreateSchemaObjects(
   lastInUse: StagingDatabaseRole,
 ): Promise<string[]> {
   const { names } = record;
-  const wanted = record[newLiveSet] ?? { programs: [], grants: [], databases: [] };
+  const incoming = record[newLiveSet] ?? { programs: [], grants: [], databases: [] };
   const { rows: existing, foreignKeys } = await listStoredObjects(query, record);
   const getKey = ({ kind, db, name }: SqlResultRow | StoredObjectDefinition): string =>
     JSON.stringify([kind, db, name]);
@@ -224,15 +224,15 @@ async function recreateSchemaObjects(
           }),
         ),
       );
-  for (const options of record.tables ? [] : wanted.databases)
+  for (const options of record.tables ? [] : incoming.databases)
     await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
-  const missing = wanted.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
+  const missing = incoming.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
   const refused = await createStoredObjects(query, missing);
   // A grant may refer to a routine or account that no longer exists.
   for (const grant of record[lastInUse]?.grants ?? []) await ignoreRejection(query(grant));
   await dropEmpty(
     query,
-    names.filter((name) => !wanted.databases.some((one) => one.name === name)),
+    names.filter((name) => !incoming.databases.some((one) => one.name === name)),
   );
   const { unsettled: _, ...settled } = record;
   await writeDatabaseRestoreRecord(query, id, { swapState, record: { ...settled, refused } });

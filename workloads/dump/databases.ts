@@ -18,7 +18,7 @@ export const filterUserDatabases = (rows: readonly SqlResultRow[]): DatabaseSize
     .filter(({ name }) => !isReservedDatabase(name));
 
 /**
- * Selects all databases if `wanted` is undefined. @throws Error listing the missing and the available
+ * Selects all databases if `requested` is undefined. @throws Error listing the missing and the available
  * databases
  */
 export function selectDatabases(

@@ -8,7 +8,7 @@ import { readTableDefinition } from "../../lib/sqlDump/table";
 
 /**
  * `rows`: everything in the databases.
- * `frame`: everything except rows.
+ * `definitions`: everything except rows.
  * `structure`: tables, views and routines, without rows, triggers or events.
  */
 export type DumpScope = "rows" | "definitions" | "structure";

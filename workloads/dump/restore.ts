@@ -181,11 +181,11 @@ async function* downloadStatements(
   { backup: { path, manifest }, config, dependencies, key }: LoadContext,
 ): AsyncGenerator<Buffer> {
   const { store, progress, signal } = dependencies;
-  const pace = createByteRateLimiter(config.bytesPerSecond, signal);
+  const throttle = createByteRateLimiter(config.bytesPerSecond, signal);
   const stored = async function* (): AsyncGenerator<Buffer> {
     const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, name));
     for await (const chunk of readBackupParts(getDumpFileParts(manifest, file), { get, key })) {
-      await pace(chunk.length);
+      await throttle(chunk.length);
       progress.addBytes(chunk.length);
       yield chunk;
     }

@@ -1,4 +1,4 @@
-/** Finds the statements of a logical backup (skeleton.ts, rows.ts) that may run in any order. */
+/** Finds the statements of a logical backup (lib/sqlDump/skeleton.ts) that may run in any order. */
 
 export interface DumpSection {
   readonly bytes: Buffer;

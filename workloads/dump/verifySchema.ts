@@ -1,6 +1,6 @@
 /**
  * Verifies a dump by loading everything except its rows, because MySQL does not always accept the definitions
- * that it prints. Rows are plain literals, which it does accept (literals.ts).
+ * that it prints. Rows are plain literals, which it does accept (lib/sqlDump/literals.ts).
  */
 import { join } from "node:path";
 import { rm } from "node:fs/promises";

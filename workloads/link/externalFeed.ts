@@ -46,7 +46,7 @@ const LEGACY_DUMP_SETTINGS =
 const pickReaderServerId = (): number => randomInt(2 ** 31, 2 ** 32 - 2);
 
 /**
- * An event that is being received. `left` counts the bytes still to arrive, and `gathered` buffers an
+ * An event that is being received. `remainingBytes` counts the bytes still to arrive, and `chunks` buffers an
  * inspected event.
  */
 interface PendingEvent {

@@ -19,7 +19,7 @@ import { BinlogSender } from "./sender";
 import { ClusterBinlogFeed } from "./clusterFeed";
 import { createLateWriteObserver } from "./sourceWatch";
 
-/** One less than the ID with which the source's log is read (source.ts). No member uses either ID. */
+/** One less than the ID with which the source's log is read (binlog/source.ts). No member uses either ID. */
 const SERVER_ID = 4_294_967_294;
 /** A replica does not retry after this error. It retries automatically after any other. */
 const PURGED = 1236;

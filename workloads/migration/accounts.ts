@@ -32,7 +32,7 @@ import { ignoreDeniedTable } from "./trial/dialect";
 export interface AccountMigrationPlan {
   readonly blockers: readonly string[];
   readonly notes: readonly string[];
-  /** The accounts that `made` creates, in the same order. */
+  /** The accounts that `createStatements` creates, in the same order. */
   readonly names: readonly string[];
   /**
    * The CREATE USER statements. They run before views and stored programs, which may name the accounts as

@@ -2,7 +2,7 @@
 import { tokeniseSql } from "../../api/mysql/sqlTokens";
 import type { ExternalObjectDefinition } from "./schema";
 
-/** `isSchedulerNew` means that the event scheduler runs in the cluster, but not on the source. */
+/** `enablesScheduler` means that the event scheduler runs in the cluster, but not on the source. */
 export function disableUnsafeEvents(
   programs: readonly ExternalObjectDefinition[],
   { enablesScheduler }: { readonly enablesScheduler: boolean },

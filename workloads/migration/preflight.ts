@@ -44,7 +44,7 @@ export interface MigrationTableFacts {
 export interface MigrationPreflightResult {
   readonly blockers: readonly string[];
   readonly notes: readonly string[];
-  /** The entries of `spec.config` that the obstacles and notes recommend. */
+  /** The entries of `spec.config` that the blockers and notes recommend. */
   readonly recommendedConfig?: Readonly<Record<string, string>>;
 }
 

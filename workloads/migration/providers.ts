@@ -3,7 +3,6 @@
 export interface ManagedMysqlProvider {
   /** Returns the instruction for changing settings, without a final full stop. */
   describeHowToSet(settings: string): string;
-  /** Instructions for enabling the binary log (`log`) and for retaining it long enough (`keep`). */
   readonly enableBinlogHint: string;
   readonly retentionHint: string;
 }

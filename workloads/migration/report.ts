@@ -15,7 +15,7 @@ import type { SchemaTrialResult } from "./trial/schemaTrial";
 
 export interface MigrationFindings extends MigrationPreflightResult {
   readonly fixes?: readonly string[];
-  /** The objects whose exclusion would remove an obstacle. */
+  /** The objects whose exclusion would remove a blocker. */
   readonly rejectedObjects?: readonly ExcludableObject[];
 }
 

@@ -146,7 +146,7 @@ export class ExternalServerSession {
     return this.isMariadb || (await this.queryRow("SELECT @@GLOBAL.gtid_mode mode"))["mode"] === "ON";
   }
 
-  /** Returns the position of the next transaction. `base` is the log's file name without its number. */
+  /** Returns the position of the next transaction. `baseName` is the log's file name without its number. */
   async readBinlogEnd(): Promise<ExternalBinlogPosition & { readonly baseName: string }> {
     const isOld = /^(5\.|8\.[01]\.)/.test(this.version);
     const { File: name, Position: at } = await this.queryRow(

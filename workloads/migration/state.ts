@@ -85,7 +85,7 @@ async function runCutoverChecks(
   source: ExternalLinkSource,
 ): Promise<Pick<ExternalServerState, "obstacles" | "notes" | "accounts">> {
   const { blockers, notes } = await runMigrationPreflight(server, source);
-  // An obstacle may be the lack of the privilege to read accounts.
+  // A blocker may be the lack of the privilege to read accounts.
   if (blockers.length > 0) return { obstacles: blockers, notes };
   const accounts = [];
   for (const name of source.destination.users ?? [])

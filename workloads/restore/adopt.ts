@@ -38,8 +38,8 @@ export async function adoptSnapshotVolume(
   const { data, options, snapshot } = config;
   const target = resolveRestoreDestination({ data });
   const path = `VolumeSnapshot ${snapshot}`;
-  const program = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
-  const summary = { path, version: await readMysqldBinaryVersion(program) };
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+  const summary = { path, version: await readMysqldBinaryVersion(mysqld) };
   const done = await readRestoreMarker(target);
   if (done?.path === path)
     return { ...summary, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
@@ -49,8 +49,8 @@ export async function adoptSnapshotVolume(
     throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
   dependencies.progress.startPhase("checking");
   await takeOverSnapshotVolume(data, partial, datadir);
-  await runCrashRecovery(program, partial, { options });
-  const { gtids, accounts } = await inspectDataDirectory(program, partial, options);
+  await runCrashRecovery(mysqld, partial, { options });
+  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, options);
   const dataBytes = (await listDataDirectory(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
   await commitRestoredDatadir(target, { path, clusterId: "", gtids, accounts });
   return { ...summary, gtids, dataBytes, accounts };

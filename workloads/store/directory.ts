@@ -156,7 +156,7 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
     const folder = dirname(target);
     const tryOnce = async () => {
       const firstCreated = await mkdir(folder, { recursive: true });
-      return { made: firstCreated, result: await name(target) };
+      return { firstCreated, result: await name(target) };
     };
     for (let attempt = 1; ; attempt++) {
       const done = await tryOnce().catch((error: unknown) => {
@@ -165,13 +165,13 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
         throw error;
       });
       if (done === undefined) continue;
-      await syncFolders(folder, done.made);
+      await syncFolders(folder, done.firstCreated);
       return done.result;
     }
   }
 }
 
-/** Syncs a folder and any new parents. `made` is the outermost new folder, so its parent is synced too. */
+/** Syncs a folder and any new parents. `firstCreated` is the outermost new folder, so its parent is synced too. */
 async function syncFolders(folder: string, firstCreated = ""): Promise<void> {
   await syncFolder(folder);
   if (folder.length >= firstCreated.length && firstCreated !== "")

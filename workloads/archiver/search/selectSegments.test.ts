@@ -25,8 +25,8 @@ const buildSegment = (number: number, more: Partial<ArchiveSegment> = {}): Archi
 test("selects every segment with a wanted transaction, across gaps and missing segments", async () => {
   const random = createSeededRandom(1);
   for (let round = 0; round < 60; round += 1) {
-    const { segments: pieces, transactionCount } = generateArchiveHistory(random);
-    const stored = pieces.filter((segment) => segment === pieces.at(-1) || random() > 0.1);
+    const { segments: all, transactionCount } = generateArchiveHistory(random);
+    const stored = all.filter((segment) => segment === all.at(-1) || random() > 0.1);
     const [since = 0, until = 0, skipped = 0] = [1, 2, 3].map(
       () => 1 + Math.floor(random() * transactionCount),
     );

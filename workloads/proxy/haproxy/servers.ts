@@ -48,8 +48,8 @@ export function planHaproxyCommands(input: HaproxySyncInput): readonly string[] 
   return PROXY_BACKENDS.flatMap((group) => [...planDisabling(input, group), ...planEnabling(input, group)]);
 }
 
-const isDesired = ({ backend, name }: HaproxyServer, wanted: DesiredBackends): boolean =>
-  wanted[backend].some(({ instance }) => instance === name);
+const isDesired = ({ backend, name }: HaproxyServer, desired: DesiredBackends): boolean =>
+  desired[backend].some(({ instance }) => instance === name);
 
 function planDisabling({ observed, desired }: HaproxySyncInput, group: ProxyBackendName): readonly string[] {
   const servers = observed.filter((server) => server.backend === group);

@@ -41,8 +41,8 @@ export class HaproxyBackendSync {
   }
 
   /** Returns immediately and applies the change in the background. */
-  setBackends(wanted: DesiredBackends): void {
-    this.desiredBackends = wanted;
+  setBackends(desired: DesiredBackends): void {
+    this.desiredBackends = desired;
     this.startSync();
   }
 

@@ -24,11 +24,11 @@ export class ProxysqlAdminConnection {
       password: await readFile(join(runDirectory, PROXYSQL_ADMIN_LOGIN.passwordFile), "utf8"),
       connectTimeout: TIMEOUT_MS,
     });
-    const gone = new Promise<void>((resolve) => {
+    const disconnected = new Promise<void>((resolve) => {
       connection.on("error", () => resolve());
       connection.on("end", () => resolve());
     });
-    return new ProxysqlAdminConnection(connection, gone);
+    return new ProxysqlAdminConnection(connection, disconnected);
   }
 
   /**

@@ -88,10 +88,10 @@ export class ProxysqlDriver implements ProxyDriver {
 
   /** @throws Error when the connection closes. */
   private async syncUntilDisconnected(admin: ProxysqlAdminConnection): Promise<never> {
-    const gone = admin.disconnected.then(() =>
+    const disconnected = admin.disconnected.then(() =>
       Promise.reject(new Error("the ProxySQL admin connection closed")),
     );
-    gone.catch(() => undefined);
+    disconnected.catch(() => undefined);
     this.insertHolds = new ProxysqlInsertHolds(admin, this.config.variables);
     for (;;) {
       const changed = new Promise<void>((resolve) => (this.wake = resolve));
@@ -99,7 +99,7 @@ export class ProxysqlDriver implements ProxyDriver {
       await this.insertHolds.sync(this.desiredState?.context.plansSwitchover === true, performance.now());
       await this.syncAccounts(admin);
       await this.syncCertificate(admin);
-      await Promise.race([gone, changed, sleep(POLL_INTERVAL_MS)]);
+      await Promise.race([disconnected, changed, sleep(POLL_INTERVAL_MS)]);
     }
   }
 

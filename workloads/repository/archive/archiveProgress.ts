@@ -84,7 +84,7 @@ async function readLastSegment(
 export const getGtidsBeforeSegment = ({ before, lost = "" }: ArchiveSegment): GtidSet =>
   unionGtidSets(parseGtidSet(before), parseGtidSet(lost));
 
-/** Omits gaps before the first segment, because `begins` already covers them. */
+/** Omits gaps before the first segment, because `gtidsBefore` already covers them. */
 export function buildArchiveOutline(progress: ArchiveProgress): BinlogArchiveOutline {
   const { firstSegment, lastSegment, lastCheckpoint: checkpoint, holes = [] } = progress;
   const gaps = lastSegment?.gaps?.filter(({ number }) => number > (firstSegment?.number ?? 0)) ?? [];

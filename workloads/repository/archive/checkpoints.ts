@@ -17,7 +17,7 @@ import { RetentionPolicyError, ObjectNotFoundError, type BackupObjectStore } fro
 /**
  * The checkpoint interval while nothing is committed. Each checkpoint costs a write, and a permanent object
  * in a versioned bucket. A restore waits longer than this for a target time that is not archived yet
- * (replay/planReplay.ts).
+ * (restore/replay/planReplay.ts).
  */
 const IDLE_CHECKPOINT_INTERVAL_MS = 90_000;
 

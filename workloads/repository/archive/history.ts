@@ -10,7 +10,7 @@ export interface ArchiveHistory {
   readonly segmentNumbers: readonly number[];
   readonly lastCheckpoint?: ArchiveCheckpoint;
   readSegment(index: number): Promise<ArchiveSegment>;
-  /** Reads a segment's data up to the first transaction for which `isBeyond` returns true. */
+  /** Reads a segment's data up to the first transaction for which `isPastTarget` returns true. */
   scan(
     segment: ArchiveSegment,
     isPastTarget: (transaction: ArchivedCommit) => boolean,

@@ -24,7 +24,7 @@ export interface PrimaryGtidState {
 
 export interface ArchiveStartPoint {
   readonly archivedGtids: GtidSet;
-  /** A gap after `before`, which the next segment records. */
+  /** A gap after `archivedGtids`, which the next segment records. */
   readonly lostGtids: GtidSet;
   /** Archived transactions that the primary does not have. If there are any, the timeline cannot continue. */
   readonly rolledBackGtids: GtidSet;
@@ -37,7 +37,7 @@ export interface ArchiveStartPoint {
 }
 
 /**
- * @param known the archived transactions, or undefined if the archive is empty
+ * @param archived the archived transactions, or undefined if the archive is empty
  * @param bases the GTID sets of the complete backups, oldest first
  */
 export function computeArchiveStartPoint(

@@ -152,7 +152,7 @@ interface Case {
   readonly to: RestoreTarget;
   readonly skip?: string;
   /** The expected number of transactions, size of the base backup, segment numbers and stop offset. */
-  readonly expected: readonly [count: number, base: number, pieces: readonly number[], end?: number];
+  readonly expected: readonly [count: number, base: number, segments: readonly number[], end?: number];
 }
 
 const CASES: readonly Case[] = [
@@ -225,7 +225,7 @@ const CASES: readonly Case[] = [
 
 test.each(CASES)(
   "plans a recovery to $name",
-  async ({ scenario = USUAL, to, skip, expected: [count, base, pieces, end] }) => {
+  async ({ scenario = USUAL, to, skip, expected: [count, base, segments, end] }) => {
     // For an empty archive, `reached.json` records the cluster's GTID set.
     const known =
       scenario.segments.length > 0
@@ -243,13 +243,13 @@ test.each(CASES)(
     expect({
       gtids: formatGtidSet(found.gtids),
       base: found.base.path,
-      pieces: found.segments.map(({ number }) => number),
+      segments: found.segments.map(({ number }) => number),
       end: found.stopOffset,
       skipped: formatGtidSet(found.skippedGtids),
     }).toEqual({
       gtids: formatGtids(scenario.transactions.slice(0, count)),
       base: `id/base/${base}`,
-      pieces,
+      segments,
       end,
       skipped: skip ?? "",
     });
@@ -262,7 +262,12 @@ test("reports the time of the last replayed commit as restoredTo", async () => {
   expect((await plan(USUAL, { latest: true })).restoredTo).toBe("2026-11-21T00:00:14.000000Z");
 });
 
-const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp, world?: Scenario])[] = [
+const REFUSED: readonly (readonly [
+  name: string,
+  to: RestoreTarget,
+  expectedMessage: RegExp,
+  scenario?: Scenario,
+])[] = [
   [
     "the target is after the end of the archive",
     time(4_000),

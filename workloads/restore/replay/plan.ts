@@ -181,9 +181,9 @@ async function planFrom(
   const backupGtids = parseGtidSet(base.manifest.gtids);
   const { stopOffset, lastCommit } = target;
   const isAhead = !containsGtidSet(target.gtids, backupGtids);
-  const about = lastCommit === undefined || isAhead ? {} : { restoredTo: formatCommitTime(lastCommit) };
+  const commitTime = lastCommit === undefined || isAhead ? {} : { restoredTo: formatCommitTime(lastCommit) };
   if (containsGtidSet(backupGtids, target.gtids))
-    return { base, gtids: backupGtids, segments: [], skippedGtids: EMPTY_GTID_SET, ...about };
+    return { base, gtids: backupGtids, segments: [], skippedGtids: EMPTY_GTID_SET, ...commitTime };
   const segments = await readSegments(
     history,
     await findFirstSegmentAfterBackup(history, backupGtids, target),
@@ -197,7 +197,7 @@ async function planFrom(
     segments,
     ...(stopOffset !== undefined && { stopOffset }),
     skippedGtids,
-    ...about,
+    ...commitTime,
   };
 }
 
@@ -228,11 +228,11 @@ const MAX_CONCURRENT_READS = 16;
 async function readSegments(history: ArchiveHistory, from: number, to: number): Promise<ArchiveSegment[]> {
   const segments: ArchiveSegment[] = [];
   for (let index = from; index < to; index += MAX_CONCURRENT_READS) {
-    const places = Array.from(
+    const indexes = Array.from(
       { length: Math.min(MAX_CONCURRENT_READS, to - index) },
       (_, each) => index + each,
     );
-    segments.push(...(await Promise.all(places.map((each) => history.readSegment(each)))));
+    segments.push(...(await Promise.all(indexes.map((each) => history.readSegment(each)))));
   }
   return segments;
 }

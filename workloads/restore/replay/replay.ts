@@ -73,9 +73,9 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
 }
 
 /** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */
-async function assertReadable(pieces: readonly ArchiveSegment[], mysqld: JobMysqldConfig): Promise<void> {
+async function assertReadable(segments: readonly ArchiveSegment[], mysqld: JobMysqldConfig): Promise<void> {
   const serverVersion = await readMysqldBinaryVersion(mysqld);
-  const newer = pieces.find(
+  const newer = segments.find(
     ({ version }) => compareSeries(getMysqlSeriesName(version), getMysqlSeriesName(serverVersion)) > 0,
   );
   if (newer)
@@ -136,8 +136,11 @@ async function downloadBatch(
 }
 
 /** Returns the segments' transactions, excluding any after the target. */
-function collectTargetGtids(pieces: readonly ArchiveSegment[], { gtids }: PointInTimeRecoveryPlan): GtidSet {
-  const all = pieces.map((segment) => parseGtidSet(segment.gtids)).reduce(unionGtidSets, EMPTY_GTID_SET);
+function collectTargetGtids(
+  segments: readonly ArchiveSegment[],
+  { gtids }: PointInTimeRecoveryPlan,
+): GtidSet {
+  const all = segments.map((segment) => parseGtidSet(segment.gtids)).reduce(unionGtidSets, EMPTY_GTID_SET);
   return subtractGtidSet(all, subtractGtidSet(all, gtids));
 }
 

@@ -85,7 +85,7 @@ async function resolveTime(
 }
 
 /**
- * Resolves a time at which the segment before `place` is known to have been the newest, so that the time stays
+ * Resolves a time at which the segment before `index` is known to have been the newest, so that the time stays
  * restorable whatever is missing after that segment.
  */
 async function resolveTimeBeforeGap(
