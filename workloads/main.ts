@@ -16,18 +16,19 @@ import type { BinlogGatewayConfig } from "../api/wire/binlogGateway";
 import type { CloneJobConfig } from "../api/wire/clone";
 import type { ReplicationLinkConfig, SourceWatchConfig } from "../api/wire/link";
 import type { MigrationJobConfig } from "../api/wire/externalServer";
-import type {
-  BackupJobConfig,
-  DatabaseRestoreConfig,
-  DumpJobConfig,
-  DumpManifest,
-  DatabaseSwapConfig,
-  InitJobConfig,
-  BackupJobResult,
-  BackupManifest,
-  RestoreJobConfig,
-  BackupStoreConfig,
-  CommonJobConfig,
+import {
+  type BackupJobConfig,
+  type DatabaseRestoreConfig,
+  type DumpJobConfig,
+  type DumpManifest,
+  type DatabaseSwapConfig,
+  type InitJobConfig,
+  type BackupJobResult,
+  type BackupManifest,
+  type RestoreJobConfig,
+  type BackupStoreConfig,
+  type CommonJobConfig,
+  JOB_COMMAND,
 } from "../api/wire/backups";
 import type { AdoptSnapshotConfig, SnapshotJobConfig } from "../api/wire/snapshots";
 import type { SchemaCheckJobConfig } from "../api/wire/upgradeCheck";
@@ -162,7 +163,10 @@ const STANDALONE_COMMANDS = {
     });
     return {};
   },
-  async "move-in"(config: MigrationJobConfig, dependencies: CommandDependencies): Promise<object> {
+  async [JOB_COMMAND.migrate](
+    config: MigrationJobConfig,
+    dependencies: CommandDependencies,
+  ): Promise<object> {
     await copyExternalServer(config, { ...dependencies, log });
     return {};
   },
@@ -172,7 +176,7 @@ const STANDALONE_COMMANDS = {
     runBootstrapCommand(() => adoptSnapshotVolume(config, dependencies)),
   "upgrade-check": (config: SchemaCheckJobConfig, { signal }: CommandDependencies) =>
     checkSchemaForUpgrade(config, { signal, log }),
-  exchange: (config: DatabaseSwapConfig, { signal }: CommandDependencies) =>
+  [JOB_COMMAND.swapDatabases]: (config: DatabaseSwapConfig, { signal }: CommandDependencies) =>
     runDatabaseSwapStep(config, signal),
   archive: (config: ArchiverConfig, { signal }: CommandDependencies) => archive(config, signal),
   async "binlog-gateway"(config: BinlogGatewayConfig, { signal }: CommandDependencies): Promise<object> {
@@ -188,7 +192,7 @@ const STANDALONE_COMMANDS = {
 } as const;
 
 const COMMANDS_WITHOUT_PROGRESS: readonly string[] = [
-  "exchange",
+  JOB_COMMAND.swapDatabases,
   "upgrade-check",
   "archive",
   "link",

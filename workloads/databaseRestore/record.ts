@@ -9,11 +9,13 @@ import type { RestoredDataMarker } from "../../api/wire/backups";
 import type { StoredObjectDefinition } from "./storedObjects";
 import type { SqlQueryFunction } from "./primary";
 
-/** The restored databases are either staged ("ready") or live ("served"). */
-export type DatabaseSwapState = "ready" | "served";
+/** Whether the restored databases are staged or live. The values end the name of the record's table. */
+export const SWAP_STATE = { staged: "ready", live: "served" } as const;
+export type DatabaseSwapState = (typeof SWAP_STATE)[keyof typeof SWAP_STATE];
 
 /** Everything in the databases that does not move with their tables. */
 export interface SchemaObjects {
+  /** The stored programs, views and foreign keys. */
   readonly programs: readonly StoredObjectDefinition[];
   /** The GRANT statements for routines. */
   readonly grants: readonly string[];
@@ -65,13 +67,13 @@ export async function readDatabaseRestoreRecord(
   query: SqlQueryFunction,
   id: string,
 ): Promise<DatabaseRestoreState | undefined> {
-  const names = (["ready", "served"] as const).map((state) => `restore_${id}_${state}`);
+  const names = Object.values(SWAP_STATE).map((state) => `restore_${id}_${state}`);
   const rows = await query(
     `SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name IN (${quoteStringList(names)})`,
   );
   const name = rows.map((row) => String(row["name"]))[0];
   if (name === undefined) return undefined;
-  const state = name === names[0] ? "ready" : "served";
+  const state = name === names[0] ? SWAP_STATE.staged : SWAP_STATE.live;
   const [row] = await query(`SELECT text text FROM ${getRestoreRecordTable(id, state)}`);
   // The table is empty if a Job was killed between creating and writing it.
   return row && { swapState: state, record: JSON.parse(String(row["text"])) as DatabaseRestoreRecord };
@@ -93,7 +95,7 @@ export async function createDatabaseRestoreRecord(
   record: DatabaseRestoreRecord,
 ): Promise<void> {
   await query(
-    `CREATE TABLE IF NOT EXISTS ${getRestoreRecordTable(id, "ready")} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,
+    `CREATE TABLE IF NOT EXISTS ${getRestoreRecordTable(id, SWAP_STATE.staged)} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,
   );
-  await writeDatabaseRestoreRecord(query, id, { swapState: "ready", record });
+  await writeDatabaseRestoreRecord(query, id, { swapState: SWAP_STATE.staged, record });
 }

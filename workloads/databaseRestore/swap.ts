@@ -28,7 +28,7 @@ import {
   type DatabaseRestoreState,
   type RestoreScope,
   type SchemaObjects,
-  type DatabaseSwapState,
+  SWAP_STATE,
 } from "./record";
 import {
   dropAttachedObjects,
@@ -55,7 +55,7 @@ export async function swapDatabases(
 ): Promise<readonly string[]> {
   const { id, newLiveSet } = request;
   await query(SWAP_SESSION_SETUP_SQL);
-  const to: DatabaseSwapState = newLiveSet === "restored" ? "served" : "ready";
+  const to = newLiveSet === "restored" ? SWAP_STATE.live : SWAP_STATE.staged;
   const found = await requireRecord(query, id);
   if (found.swapState !== to) await moveTablesWithRetries(query, request, found.record);
   const now = await requireRecord(query, id);
@@ -146,7 +146,7 @@ async function tryMoveTables(
   const dropped = observed.droppedTables.map(quoteTableName);
   const [own, other] = [
     getRestoreRecordTable(id, swapState),
-    getRestoreRecordTable(id, swapState === "ready" ? "served" : "ready"),
+    getRestoreRecordTable(id, swapState === SWAP_STATE.staged ? SWAP_STATE.live : SWAP_STATE.staged),
   ];
   const allLocks = [...locks, ...dropped, ...observed.linkedTables.map(quoteTableName), own];
   let areDropped = false;
@@ -277,6 +277,6 @@ export async function dropSetAsideDatabases(query: SqlQueryFunction, id: string)
     ...(await query(buildPrefixQuery(buildStagingDatabaseName(id, "restored", "")))),
   ])
     await query(`DROP DATABASE IF EXISTS ${quoteIdentifier(String(name))}`);
-  for (const swapState of ["ready", "served"] as const)
+  for (const swapState of Object.values(SWAP_STATE))
     await query(`DROP TABLE IF EXISTS ${getRestoreRecordTable(id, swapState)}`);
 }

@@ -2,11 +2,11 @@
  * The Job that finishes a restore of individual databases: it swaps them in, reverts or abandons them, or
  * deletes the previous databases.
  */
-import type { DatabaseSwapConfig } from "../../api/wire/backups";
+import { type DatabaseSwapConfig, SWAP_STEP } from "../../api/wire/backups";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { abandonDatabaseSwap, dropSetAsideDatabases, swapDatabases } from "./swap";
 import { isFailoverError, withPrimarySession, readPrimaryLogin, type SqlQueryFunction } from "./primary";
-import { readDatabaseRestoreRecord } from "./record";
+import { readDatabaseRestoreRecord, SWAP_STATE } from "./record";
 
 const MAX_ATTEMPTS = 10;
 
@@ -41,8 +41,8 @@ async function runStepWithLock(
 type Step = (query: SqlQueryFunction, id: string) => Promise<readonly string[]>;
 
 export const DATABASE_SWAP_STEPS: Readonly<Record<DatabaseSwapConfig["step"], Step>> = {
-  take: (query, id) => swapDatabases(query, { id, newLiveSet: "restored" }),
-  async revert(query, id) {
+  [SWAP_STEP.swapIn]: (query, id) => swapDatabases(query, { id, newLiveSet: "restored" }),
+  async [SWAP_STEP.revert](query, id) {
     // An earlier Job may have completed the revert without its result being recorded.
     const refused = (await readDatabaseRestoreRecord(query, id))
       ? await swapDatabases(query, { id, newLiveSet: "former" })
@@ -50,13 +50,13 @@ export const DATABASE_SWAP_STEPS: Readonly<Record<DatabaseSwapConfig["step"], St
     await dropSetAsideDatabases(query, id);
     return refused;
   },
-  async accept(query, id) {
+  async [SWAP_STEP.accept](query, id) {
     await dropSetAsideDatabases(query, id);
     return [];
   },
-  async giveUp(query, id) {
+  async [SWAP_STEP.abandon](query, id) {
     const found = await readDatabaseRestoreRecord(query, id);
-    if (found?.swapState === "served")
+    if (found?.swapState === SWAP_STATE.live)
       throw new Error("the restored databases are already in use: accept or revert the restore");
     // A swap was interrupted before the tables moved, so triggers may be missing.
     if (found?.record.unsettled) await abandonDatabaseSwap(query, id, found);

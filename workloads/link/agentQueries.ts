@@ -7,6 +7,7 @@ import {
   type LinkFeedStatus,
   type ReplicationLinkConfig,
   type LinkQuery,
+  LINK_SUBJECT,
 } from "../../api/wire/link";
 import { SELECT_GTID_EXECUTED } from "../../api/wire/externalServer";
 import { parseWireMessageJson } from "../../api/wire/schema";
@@ -73,15 +74,15 @@ export class LinkQueryHandler {
   private async dispatch(query: LinkQuery): Promise<object> {
     const { config, commitTracker } = this;
     const { readCommittedGtids } = commitTracker;
-    if (query.about === "feed") return this.describeFeed(query.withSource === true);
-    if (query.about === "far") {
+    if (query.about === LINK_SUBJECT.feed) return this.describeFeed(query.withSource === true);
+    if (query.about === LINK_SUBJECT.remotePrimary) {
       if ("outside" in config || !config.live)
         throw new Error("the replication link is not configured to connect to a remote primary");
       return readRemotePrimary(config.live, query);
     }
     if (!("outside" in config))
       throw new Error("the replication link is not configured to connect to an external server");
-    if (query.about === "outside") {
+    if (query.about === LINK_SUBJECT.externalState) {
       const state = await readExternalSourceState(config, {
         runsChecks: query.check,
         acceptSourceWrites: query.acceptSourceWrites,

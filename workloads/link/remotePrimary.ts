@@ -3,7 +3,7 @@
  * writes.
  */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
-import type { RemotePrimaryState, LinkQuery } from "../../api/wire/link";
+import { type RemotePrimaryState, type LinkQuery, type LINK_SUBJECT } from "../../api/wire/link";
 import {
   connectToBinlogSource,
   getWrappedMysqlErrno,
@@ -24,7 +24,7 @@ const SELECT_PROMOTION_REQUESTS =
 
 export async function readRemotePrimary(
   endpoint: BinlogSourceEndpoint,
-  { gtids: awaitedGtids, forMs }: Extract<LinkQuery, { about: "far" }>,
+  { gtids: awaitedGtids, forMs }: Extract<LinkQuery, { about: typeof LINK_SUBJECT.remotePrimary }>,
 ): Promise<RemotePrimaryState> {
   const session = await connectToBinlogSource({ ...endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS });
   try {

@@ -14,15 +14,13 @@ import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/t
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../dump/databases";
 import { ALL_DATABASES_GRANT_PATTERN, grantDatabasesToOwner } from "../dump/init";
 import { PARALLEL_LOAD_OPTIONS, createDatadirFromSql } from "../dump/createDatadir";
+import { EXTERNAL_SOURCE_PATH } from "../../api/wire/backups";
 import { createTriggers, prepareMigrationTarget } from "./prepareTarget";
 import { summariseMigrationReport } from "./report";
 import { buildRowCopySessionSql } from "./rows";
 import { ExternalServerSession } from "./server";
 import { copyTablesFromSnapshot } from "./parallelCopy";
 import { findFirstSchemaChange, readExternalSchema, type ExternalServerSchema } from "./schema";
-
-/** Recorded in the restore marker instead of a backup path. */
-const PATH = "outside";
 
 export interface MigrationCopyDependencies {
   readonly progress: JobProgressTracker;
@@ -37,7 +35,7 @@ export async function copyExternalServer(
 ): Promise<void> {
   const { data, options, outside, destination } = config;
   const target = resolveRestoreDestination({ data });
-  if ((await readRestoreMarker(target))?.path === PATH) return;
+  if ((await readRestoreMarker(target))?.path === EXTERNAL_SOURCE_PATH) return;
   await assertVolumeEmpty(data);
   const source = await ExternalServerSession.connectToAny(outside);
   try {
@@ -52,7 +50,7 @@ export async function copyExternalServer(
     const datadirOptions = {
       mysqld: buildJobMysqldConfig(config, dependencies.signal),
       options: { ...options, ...PARALLEL_LOAD_OPTIONS },
-      path: PATH,
+      path: EXTERNAL_SOURCE_PATH,
       clusterId: "",
       initStatements,
     };

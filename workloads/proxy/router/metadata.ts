@@ -21,8 +21,12 @@ interface RouterMember {
  * Router polls the first member, which must be this metadata server. It is listed as a primary, because those
  * come first, and is hidden from clients.
  */
-const listMembers = ({ asked, write, read }: RouterMetadataConfig): readonly RouterMember[] => [
-  { id: "asked", address: asked, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
+const listMembers = ({
+  asked: metadataAddress,
+  write,
+  read,
+}: RouterMetadataConfig): readonly RouterMember[] => [
+  { id: "asked", address: metadataAddress, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
   { id: "write", address: write, role: "PRIMARY", attributes: "{}" },
   { id: "read", address: read, role: "SECONDARY", attributes: "{}" },
 ];
@@ -33,7 +37,7 @@ type Answer = (members: readonly RouterMember[]) => RouterMetadataRows;
 export const MEMBER_ROLES_QUERY = /^\s*select member_id\b/i;
 
 /** The first matching pattern applies. Columns are in the order in which Router selects them. */
-const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
+const ANSWERS: readonly (readonly [pattern: RegExp, answer: Answer])[] = [
   // From schema version 2.3, Router would also query routing guidelines.
   [/\bschema_version\b/, () => [["2", "2", "0"]]],
   [/\bcount\(clusterset_id\)/, () => [["0"]]],
@@ -76,6 +80,6 @@ export function answerRouterMetadataQuery(
 ): RouterMetadataRows | undefined {
   const text = statement.trim().toLowerCase();
   if (!text.startsWith("select")) return undefined;
-  const found = ANSWERS.find(([asked]) => asked.test(text));
+  const found = ANSWERS.find(([pattern]) => pattern.test(text));
   return found?.[1](listMembers(config)) ?? [];
 }
