@@ -8,7 +8,7 @@ import { getMysqlSeriesName } from "../../api/mysql/versions";
 import type { SchemaCheckJobConfig, SchemaCheckResult } from "../../api/wire/upgradeCheck";
 import { withEmptyServer } from "../dump/createDatadir";
 import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
-import { quoteQualifiedName, readExternalSchema } from "../migration/schema";
+import { quoteObjectName, readExternalSchema } from "../migration/schema";
 import { fixSchema } from "../migration/schemaFixes";
 import { ExternalServerSession } from "../migration/server";
 import { tryPreparing, type DialectQuery } from "../migration/trial/dialect";
@@ -92,7 +92,7 @@ async function readSourceFacts(
 ): Promise<SourceFacts> {
   const brokenViews = new Set<string>();
   for (const { object } of failures) {
-    const name = quoteQualifiedName(object);
+    const name = quoteObjectName(object);
     if (object.kind === "VIEW" && (await tryPreparing(source, `SELECT * FROM ${name}`)) !== undefined)
       brokenViews.add(name);
   }

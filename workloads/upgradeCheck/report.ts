@@ -3,7 +3,7 @@
  * refuse to create, and the empty server lacks what an administrator has installed. Pure.
  */
 import type { SchemaCheckResult } from "../../api/wire/upgradeCheck";
-import { quoteQualifiedName, type ExternalServerSchema } from "../migration/schema";
+import { quoteObjectName, type ExternalServerSchema } from "../migration/schema";
 import {
   describeTrialFailure,
   formatRejection,
@@ -30,7 +30,7 @@ const NOT_INSTALLED: ReadonlySet<number> = new Set([1049, 1128, 1298, 1305, 3121
 
 /** Returns why the failure says nothing about the upgrade, or undefined if it does. */
 function explainInconclusive({ object, cause }: SchemaTrialFailure, facts: SourceFacts): string | undefined {
-  if (object.kind === "VIEW" && facts.brokenViews.has(quoteQualifiedName(object)))
+  if (object.kind === "VIEW" && facts.brokenViews.has(quoteObjectName(object)))
     return "the check cannot query it on the current version either";
   if (cause.kind === "dependent") return `it depends on the ${formatSchemaObject(cause.dependency)}`;
   if (cause.kind === "missingFunctions")
