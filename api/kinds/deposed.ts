@@ -7,7 +7,7 @@ import type { KubernetesMetadata } from "./metadata";
 
 export interface ForcedDemotion {
   readonly epoch: number;
-  /** The new writer's cluster ID. `by` is its name, in the format of `status.replicaOf.source`. */
+  /** The new writer's cluster ID. `writerName` is its name, in the format of `status.replicaOf.source`. */
   readonly writer: string;
   readonly writerName: string;
 }

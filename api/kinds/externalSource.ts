@@ -40,7 +40,7 @@ export const formatRemoteSourceName = ({ replicaOf }: Spec): string =>
   `${replicaOf?.clusterId}@${replicaOf?.endpoints ? formatExternalSourceName(replicaOf) : replicaOf?.store}`;
 
 /**
- * Returns undefined if the source is not a remote cluster. `isReached` is true if it has a network address.
+ * Returns undefined if the source is not a remote cluster. `hasAddress` is true if it has a network address.
  */
 export function parseRemoteSourceName(
   source = "",

@@ -29,7 +29,7 @@ interface DeclaredGrants {
 
 /**
  * Returns the privileges at the scopes where they are granted in MySQL. `databases` is passed to
- * `mergeOverlappingGrants`. Global grants are not rewritten if `withRoles` is set: MySQL also prefers an
+ * `mergeOverlappingGrants`. Global grants are not rewritten if `usesRoles` is set: MySQL also prefers an
  * exact name across an account and its roles, and would ignore what one of them holds through the pattern.
  */
 export function resolveEffectiveGrants(

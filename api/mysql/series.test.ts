@@ -16,7 +16,7 @@ test("the MySQL series are listed oldest first", () => {
 /** Includes a hypothetical series that is numbered by year. */
 const LATER: readonly MysqlSeries[] = [
   ...MYSQL_SERIES,
-  { name: "28.4", supported: true, endOfLife: "2036-04-30" },
+  { name: "28.4", supported: true, endOfLife: "2036-04-30", definerPrivileges: [], resetBinlogSql: "" },
 ];
 
 test.each<[string, string, string, readonly string[]]>([

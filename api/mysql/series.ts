@@ -19,7 +19,7 @@ export interface MysqlSeries {
   /** Whether an account that may set any definer may also set a nonexistent one, with at most a warning. */
   readonly allowsMissingDefiners?: boolean;
   /**
-   * Authentication plugins that later series removed. `by` is the option that enables one, if that is needed.
+   * Authentication plugins that later series removed. `enablingOption` is the option that enables one, if that is needed.
    */
   readonly legacyAuthPlugins?: Readonly<Record<string, { readonly enablingOption?: string }>>;
   /** The statement that deletes the server's binary logs and GTID history. */

@@ -127,7 +127,7 @@ export interface ChangePlanInput {
   readonly primary?: string | undefined;
 }
 
-/** Returns the steps from the observed state (`found`) to the desired state (`wanted`). */
+/** Returns the steps from the observed state to the desired state. */
 export function computeChangePlan(input: ChangePlanInput): readonly ChangePlanStep[] {
   const { observed, desired } = input;
   const hasPods = observed.stopped !== true && desired.stopped !== true;
@@ -166,15 +166,15 @@ function planStopOrStart({ observed, desired, primary }: ChangePlanInput): Chang
   return [{ action: "stop", waves: waves.map((wave) => wave.map(({ name }) => name)) }];
 }
 
-function planServices({ observed, desired: wanted }: ChangePlanInput): ChangePlanStep[] {
-  if (!observed.services || !wanted.services) return [];
-  const [present, desired] = [new Set(observed.services), new Set(wanted.services)];
+function planServices({ observed, desired }: ChangePlanInput): ChangePlanStep[] {
+  if (!observed.services || !desired.services) return [];
+  const [present, kept] = [new Set(observed.services), new Set(desired.services)];
   return [
-    ...wanted.services
+    ...desired.services
       .filter((service) => !present.has(service))
       .map((service): ChangePlanStep => ({ action: "createService", service })),
     ...observed.services
-      .filter((service) => !desired.has(service))
+      .filter((service) => !kept.has(service))
       .map((service): ChangePlanStep => ({ action: "deleteService", service })),
   ];
 }
@@ -217,9 +217,9 @@ interface MemberChange {
 /** Pairs the observed and desired state of each member that is neither added nor removed. */
 function listRemainingMembers({ observed, desired }: ChangePlanInput): readonly MemberChange[] {
   const present = new Map(observed.members?.map((member) => [member.name, member]));
-  return (desired.members ?? []).flatMap((is) => {
-    const was = present.get(is.name);
-    return was ? [{ observed: was, desired: is }] : [];
+  return (desired.members ?? []).flatMap((desiredMember) => {
+    const observedMember = present.get(desiredMember.name);
+    return observedMember ? [{ observed: observedMember, desired: desiredMember }] : [];
   });
 }
 
@@ -289,9 +289,9 @@ function planFieldChanges({ observed, desired }: ChangePlanInput): ChangePlanSte
 /** The weight is the only field of `overrides` that no other step covers. */
 const listWeightChanges = (before: Spec, after: Spec): FieldChange[] =>
   listInstanceOrdinals(after).flatMap((ordinal) => {
-    const [was, is] = [getInstanceWeight(before, ordinal), getInstanceWeight(after, ordinal)];
+    const [from, to] = [getInstanceWeight(before, ordinal), getInstanceWeight(after, ordinal)];
     const field = `weight of instance ${ordinal}`;
-    return was === is ? [] : [{ field, path: ["overrides"], before: was, after: is }];
+    return from === to ? [] : [{ field, path: ["overrides"], before: from, after: to }];
   });
 
 /** The schema's defaults. The API server fills them in, but specs from files and tests may omit them. */
@@ -303,9 +303,9 @@ export function listReadPoolChanges(
   after: Spec,
 ): readonly { readonly pool: string; readonly changes: readonly FieldChange[] }[] {
   return (after.readReplicas ?? []).flatMap((pool) => {
-    const was = findReadPool(before, pool.name);
-    if (was === undefined) return [];
-    const changes = listChangedFields({ ...POOL_DEFAULTS, ...was }, { ...POOL_DEFAULTS, ...pool });
+    const oldPool = findReadPool(before, pool.name);
+    if (oldPool === undefined) return [];
+    const changes = listChangedFields({ ...POOL_DEFAULTS, ...oldPool }, { ...POOL_DEFAULTS, ...pool });
     return [{ pool: pool.name, changes }];
   });
 }
@@ -327,8 +327,8 @@ function buildRollingSequence<Action extends string>(
   const leader = predictPrimary(input);
   const steps = planRollingRestart(members, { members: input.desired.members ?? [], primary: leader });
   return {
-    steps: steps.map(({ action: act, member }) => ({
-      action: act === "restart" ? kind : act,
+    steps: steps.map(({ action, member }) => ({
+      action: action === "restart" ? kind : action,
       name: member.name,
     })),
     leaderUnknown: leader === undefined && members.some(({ kind }) => kind === "voter"),

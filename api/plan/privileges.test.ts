@@ -79,7 +79,7 @@ const CASES: {
   },
 ];
 
-test.each(CASES)("$what", ({ grants, databases, expectedByScope }) => {
+test.each(CASES)("$title", ({ grants, databases, expectedByScope }) => {
   const { privileges } = resolvePrivileges(grants, { ...(databases && { databases }) });
   expect(Object.fromEntries([...privileges].map(([scope, names]) => [scope, [...names].join()]))).toEqual(
     expectedByScope,

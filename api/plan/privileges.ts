@@ -52,12 +52,14 @@ export function listRevokedPrivileges(
   before: readonly DesiredGrant[],
   after: readonly DesiredGrant[],
 ): RevokedPrivileges[] {
-  const [had, has] = [collectPrivileges(before, false), collectPrivileges(after, false)];
-  const lost = [...had.privileges].map(([grantScope, names]) => {
-    const left = [...has.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
+  const [oldGrants, newGrants] = [collectPrivileges(before, false), collectPrivileges(after, false)];
+  const lost = [...oldGrants.privileges].map(([grantScope, names]) => {
+    const left = [...newGrants.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
     return { place: grantScope, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
   });
-  const dynamic = [...had.dynamicPrivileges.keys()].filter((name) => !has.dynamicPrivileges.has(name));
+  const dynamic = [...oldGrants.dynamicPrivileges.keys()].filter(
+    (name) => !newGrants.dynamicPrivileges.has(name),
+  );
   return [...lost, { place: GLOBAL_SCOPE, names: dynamic }]
     .filter(({ names }) => names.length > 0)
     .map(({ place: grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));

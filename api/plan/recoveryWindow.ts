@@ -87,15 +87,15 @@ export function computeRecoveryWindow(
   const gaps = mergeHolesIntoGaps(outline);
   const byAge = sortByEndTime(bases);
   const durable = selectLastDurableBases(bases, new Date(checkpoint?.at ?? since));
-  const forkBefore = (stretch: number): ArchiveGap | undefined =>
+  const forkBefore = (period: number): ArchiveGap | undefined =>
     gaps
-      .slice(0, stretch)
+      .slice(0, period)
       .filter(({ fork }) => fork !== undefined)
       .at(-1);
-  const listBases = (stretch: number): readonly BaseBackup[] =>
-    byAge.filter((base) => backupStartedAfter(base, forkBefore(stretch)?.until ?? outline.timelineStartedAt));
+  const listBases = (period: number): readonly BaseBackup[] =>
+    byAge.filter((base) => backupStartedAfter(base, forkBefore(period)?.until ?? outline.timelineStartedAt));
   const ends = [...gaps.map(({ after }) => after), checkpoint?.at];
-  const stretches = ends.flatMap((to, at) => {
+  const periods = ends.flatMap((to, at) => {
     if (to === undefined) return [];
     const lost = gaps[at - 1]?.gtids ?? gtidsBefore;
     const leading = listBases(at).filter(
@@ -109,16 +109,16 @@ export function computeRecoveryWindow(
       covering.isGuest || covering.isSnapshot ? leading.filter((base) => durable.includes(base)) : [];
     return [{ to, needed: [first, covering, ...later] }];
   });
-  const last = stretches.at(-1);
+  const last = periods.at(-1);
   // No new backup can close a gap in an earlier timeline.
   const currentFork = forkBefore(gaps.length);
   const open = gaps
     .slice(currentFork ? gaps.indexOf(currentFork) : 0)
     .filter(({ gtids }) => !listBases(gaps.length).some((base) => containsTransactions(base, gtids)))
     .at(-1);
-  const needed = stretches
-    .filter((stretch) => stretch === last || parseTimeMs(stretch.to) >= since.getTime())
-    .flatMap((stretch) => stretch.needed);
+  const needed = periods
+    .filter((period) => period === last || parseTimeMs(period.to) >= since.getTime())
+    .flatMap((period) => period.needed);
   const hole = open && outline.holes?.find(({ number }) => number === open.number && !open.fork);
   return {
     ...(last && { from: last.needed[0]?.endedAt, to: last.to }),

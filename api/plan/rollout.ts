@@ -134,7 +134,7 @@ export interface RollingRestartStep<T extends RestartableMember> {
 
 /**
  * Returns every step of a rolling restart. The controller executes the first step that is due and then plans
- * again. `all` lists every member of the cluster.
+ * again. `members` lists every member of the cluster.
  */
 export function planRollingRestart<T extends RestartableMember>(
   outdated: readonly T[],

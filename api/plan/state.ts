@@ -83,7 +83,7 @@ export interface SpecChange {
 
 /**
  * Returns the state of a cluster that has converged on the old spec, and the state that the new spec
- * requests. `engine` resolves a spec's MySQL image. `minor` is 34 for Kubernetes 1.34, if known.
+ * requests. `resolveImage` resolves a spec's MySQL image. `kubernetesMinor` is 34 for Kubernetes 1.34, if known.
  */
 export function buildUpdatePlanInput(
   name: string,

@@ -28,10 +28,10 @@ export function findOpenWindow(windows: MaintenanceWindows = [], now: Date): Win
 
 /** Returns undefined if no window ever opens, for example on 30 February. */
 export function findNextWindow(windows: MaintenanceWindows = [], now: Date): WindowOccurrence | undefined {
-  const coming = windows.flatMap((window) =>
+  const upcoming = windows.flatMap((window) =>
     buildOccurrence(window, parseWindowSchedule(window)?.nextRun(now)),
   );
-  return coming.sort((a, b) => a.from.getTime() - b.from.getTime())[0];
+  return upcoming.sort((a, b) => a.from.getTime() - b.from.getTime())[0];
 }
 
 /** Returns undefined if no window has closed yet. */

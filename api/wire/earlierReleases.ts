@@ -25,8 +25,8 @@ export const agentSupportsScrypt = (status: Pick<MemberStatus, "readsScrypt">): 
 export const agentResetsRemovedOptions = ({ takesBack }: DynamicOptionsStatus): boolean => takesBack === true;
 
 /** 0.2.0 swaps the accounts along with the data. */
-export const agentKeepsAccountsOnRestore = (answer: InPlaceRestoreResponse): boolean =>
-  answer.keepsAccounts === true;
+export const agentKeepsAccountsOnRestore = (response: InPlaceRestoreResponse): boolean =>
+  response.keepsAccounts === true;
 
 /** Agents before 0.4.0 silently skip every Group Replication option when they set options online. */
 export const agentSetsGroupOptions = ({ agentVersion = "" }: Pick<MemberStatus, "agentVersion">): boolean =>

@@ -164,6 +164,6 @@ function describeMissingField(schema: object, issue: Issue): string {
 export const trueOrAbsentSchema = optional(
   pipe(
     booleanSchema,
-    transform((is): true | undefined => is || undefined),
+    transform((value): true | undefined => value || undefined),
   ),
 );

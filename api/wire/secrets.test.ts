@@ -8,13 +8,13 @@ import { DESIRED_ACCOUNTS_SCHEMA } from "./users";
 const HASH = `$A$005$${"x".repeat(63)}`;
 const SECRET = "hunter2";
 
-/** `fits` is a valid value, which shows that the rest of the message is valid. */
+/** `validValue` is a valid value, which shows that the rest of the message is valid. */
 const SECRET_FIELDS = [
   {
-    place: "a user's password hashes",
+    title: "a user's password hashes",
     field: "users[0].hashes",
     schema: DESIRED_ACCOUNTS_SCHEMA,
-    fits: [HASH],
+    validValue: [HASH],
     message: (hashes: unknown) => ({
       clusterId: "c",
       revision: "r",
@@ -37,10 +37,10 @@ const SECRET_FIELDS = [
     }),
   },
   {
-    place: "a login's password hashes",
+    title: "a login's password hashes",
     field: "logins[0].hashes",
     schema: DESIRED_ACCOUNTS_SCHEMA,
-    fits: [HASH],
+    validValue: [HASH],
     message: (hashes: unknown) => ({
       clusterId: "c",
       revision: "r",
@@ -50,23 +50,24 @@ const SECRET_FIELDS = [
     }),
   },
   {
-    place: "passwords",
+    title: "passwords",
     field: "passwords",
     schema: PASSWORDS_REQUEST_SCHEMA,
-    fits: { [HASH]: SECRET },
+    validValue: { [HASH]: SECRET },
     message: (passwords: unknown) => ({ clusterId: "c", passwords }),
   },
   {
-    place: "the recovery token",
+    title: "the recovery token",
     field: "token",
     schema: QUORUM_RECOVERY_REQUEST_SCHEMA,
-    fits: SECRET,
+    validValue: SECRET,
     message: (token: unknown) => ({ step: "execute", token, acceptDataLoss: true }),
   },
 ] as const;
 
-describe.each(SECRET_FIELDS)("$place", ({ field, schema, fits, message }) => {
-  test("accepts a valid value", () => expect(parseWireMessage(schema, message(fits))).toEqual(message(fits)));
+describe.each(SECRET_FIELDS)("$title", ({ field, schema, validValue, message }) => {
+  test("accepts a valid value", () =>
+    expect(parseWireMessage(schema, message(validValue))).toEqual(message(validValue)));
 
   test.each(
     [
@@ -74,9 +75,9 @@ describe.each(SECRET_FIELDS)("$place", ({ field, schema, fits, message }) => {
       [{ [SECRET]: HASH }, { [HASH]: [SECRET] }, { [SECRET]: SECRET }, [{ password: SECRET }]],
     ].flat(),
   )("does not echo %j in an error", (wrong) => {
-    const answer = parseWireMessage(schema, message(wrong));
-    if (typeof answer !== "string") return expect(answer).toEqual(message(wrong));
-    expect(answer).toMatch(`${field} must be `);
-    expect(answer).not.toMatch(/hunter2|xxx|\$A/);
+    const parsed = parseWireMessage(schema, message(wrong));
+    if (typeof parsed !== "string") return expect(parsed).toEqual(message(wrong));
+    expect(parsed).toMatch(`${field} must be `);
+    expect(parsed).not.toMatch(/hunter2|xxx|\$A/);
   });
 });

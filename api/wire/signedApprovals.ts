@@ -43,6 +43,6 @@ export function readSignedApprovals(
   const text = holder.metadata.annotations?.[ANNOTATION.approval] ?? "";
   const [, signature, payload = ""] = /^([0-9a-f]{64}) (.+)$/s.exec(text) ?? [];
   if (signature === undefined || key === undefined) return [];
-  const isGenuine = timingSafeEqual(Buffer.from(signature, "hex"), computeSignature(holder, payload, key));
-  return isGenuine ? (JSON.parse(payload) as AccessApproval[]) : [];
+  const isAuthentic = timingSafeEqual(Buffer.from(signature, "hex"), computeSignature(holder, payload, key));
+  return isAuthentic ? (JSON.parse(payload) as AccessApproval[]) : [];
 }

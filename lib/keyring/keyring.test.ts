@@ -82,11 +82,11 @@ describe("master keys", () => {
 
   test("removes the markers of an interrupted rotation, which mysqld could not resume", () => {
     const note = { user: "", data_type: "AES", data: "02000000000000000000000000000000", extension: [] };
-    const begun = {
+    const interrupted = {
       ...first,
       elements: [...first.elements, { ...note, data_id: `MySQLReplicationKey_${A}_new` }],
     };
-    expect(names(ensureServerKeys(begun, A))).toEqual(names(first));
+    expect(names(ensureServerKeys(interrupted, A))).toEqual(names(first));
   });
 });
 

@@ -63,7 +63,7 @@ export class ObjectApplyError extends AggregateError {
 export class KubeObjectApplier {
   private readonly lastApplied = new Map<string, { readonly hash: string; readonly atMs: number }>();
 
-  /** @param stored returns the object from a watch's cache. Objects that it does not return are fetched. */
+  /** @param getCached returns the object from a watch's cache. Objects that it does not return are fetched. */
   constructor(
     private readonly kube: Pick<KubeClient, "apply" | "get">,
     private readonly nowMs: () => number,

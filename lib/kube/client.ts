@@ -166,7 +166,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     })) as T;
   }
 
-  /** @param mostBytes the maximum size of the object */
+  /** @param maxBytes the maximum size of the object */
   async get<T extends KubeObject>(ref: KubeObjectRef, maxBytes?: number): Promise<T | undefined> {
     const call: ApiRequest = {
       method: "GET",
@@ -260,9 +260,9 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       body,
       action: `delete ${describeObjectRef(ref)}`,
     };
-    const gone = ignoreStatus(404, this.send(call));
+    const deletion = ignoreStatus(404, this.send(call));
     // If the UID is the only precondition, 409 means that the intended object is already gone.
-    await (uid === undefined || resourceVersion !== undefined ? gone : ignoreStatus(409, gone));
+    await (uid === undefined || resourceVersion !== undefined ? deletion : ignoreStatus(409, deletion));
   }
 
   page(query: KubeListQuery, pageOptions: Parameters<ListPageReader>[0]): Promise<KubeListPage> {
@@ -279,11 +279,11 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     const more = continueToken === undefined ? "" : `&continue=${encodeURIComponent(continueToken)}`;
     const path = `${buildKubeApiPath(query)}?${buildSelectorParams(query)}&limit=${limit}${more}`;
     const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadataList") };
-    const { kind: of, maxBytes } = query;
+    const { apiVersion, kind, maxBytes } = query;
     const { body } = await this.sendWithRetries({
       method: "GET",
       path,
-      action: `list ${of}`,
+      action: `list ${kind}`,
       maxBytes,
       ...accept,
     });
@@ -291,12 +291,11 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
       readonly items?: readonly KubeObject[];
     };
-    const { resourceVersion, continue: rest } = list.metadata;
-    const { apiVersion, kind } = query;
+    const { resourceVersion, continue: continueToken } = list.metadata;
     // List items have no apiVersion or kind, or those of PartialObjectMetadata.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
     const page = { items, resourceVersion, bytes: body.length };
-    return { ...page, ...(rest !== undefined && rest !== "" && { continueToken: rest }) };
+    return { ...page, ...(continueToken !== undefined && continueToken !== "" && { continueToken }) };
   }
 
   async watch(query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void> {
@@ -425,11 +424,11 @@ interface PreparedRequest {
 /** Runs a long request outside the pool, where it would occupy a connection for minutes. */
 async function withDedicatedConnection(
   options: https.RequestOptions,
-  act: (dedicated: https.RequestOptions) => Promise<void>,
+  request: (dedicated: https.RequestOptions) => Promise<void>,
 ): Promise<void> {
   const dedicated = options.agent ? createDedicatedHttpsAgent(options.agent as https.Agent) : undefined;
   try {
-    await act({ ...options, ...(dedicated && { agent: dedicated }) });
+    await request({ ...options, ...(dedicated && { agent: dedicated }) });
   } finally {
     dedicated?.destroy();
   }

@@ -269,7 +269,7 @@ describe("a running cluster", () => {
   test.each([
     ["deletes an instance's unlabelled data volume", undefined, 1, "is deleted"],
     ["keeps another cluster's volume and reports that", "other", 0, "is retained"],
-  ])("with scaleIn: delete, %s", async (_, owner, gone, expectedMessage) => {
+  ])("with scaleIn: delete, %s", async (_, owner, deleted, expectedMessage) => {
     await harness.createReadyCluster();
     harness.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
     harness.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
@@ -277,7 +277,7 @@ describe("a running cluster", () => {
     harness.agents.members.delete("shop-2");
     await harness.reconcile();
     expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1"]);
-    expect(harness.listDeleteCalls("PersistentVolumeClaim")).toHaveLength(gone);
+    expect(harness.listDeleteCalls("PersistentVolumeClaim")).toHaveLength(deleted);
     expect(harness.events("MemberRemoved").join()).toContain(`Its volume data-shop-2-0 ${expectedMessage}.`);
   });
 

@@ -28,7 +28,7 @@ export interface InformerHooks {
   onChange(object: KubeObject): void;
   /** Called when a relist finds a change that the watch missed. */
   onMissedChange?(query: KubeListQuery): void;
-  /** Called after `changed` when an object is deleted. */
+  /** Called after `onChange` when an object is deleted. */
   onDelete?(object: KubeObject): void;
   /** Called for each object of the initial list. */
   onInitialObject?(object: KubeObject): void;
@@ -204,9 +204,9 @@ export class KubeInformer {
     }
     this.resourceVersion = object.metadata.resourceVersion ?? this.resourceVersion;
     if (type === "BOOKMARK") return;
-    const whole = { ...object, apiVersion: this.query.apiVersion, kind: this.query.kind };
-    if (type === "DELETED") this.remove(buildKey(object.metadata.namespace, object.metadata.name), whole);
-    else this.put(whole, true);
+    const complete = { ...object, apiVersion: this.query.apiVersion, kind: this.query.kind };
+    if (type === "DELETED") this.remove(buildKey(object.metadata.namespace, object.metadata.name), complete);
+    else this.put(complete, true);
   }
 
   private put(object: KubeObject, shouldNotify: boolean): string {

@@ -5,7 +5,7 @@
 import type { KubeObject } from "./objects";
 import type { KubeListPage, KubeListQuery } from "./port";
 
-/** Reads at most `limit` objects, starting at the continue token `next`. */
+/** Reads at most `limit` objects, starting at `continueToken`. */
 export type ListPageReader = (options: {
   readonly limit: number;
   readonly continueToken?: string;
@@ -46,7 +46,7 @@ export async function readPageWithinSizeLimit(
 }
 
 /**
- * Reads all objects or the first `most`, trimming each as it arrives.
+ * Reads all objects or the first `maxItems`, trimming each as it arrives.
  * @throws ListTooLargeError if an untrimmed list exceeds the size limit.
  */
 export async function readAllPages(

@@ -40,7 +40,7 @@ export class NamespaceAccessTracker {
     return this.namespaces.map((namespace) => ({ namespace, isDenied: this.denials.has(namespace) }));
   }
 
-  /** Records that the request `what` was denied. */
+  /** Records that the request `action` was denied. */
   onDenied(namespace: string, action: string, error: unknown): void {
     const nowMs = this.nowMs();
     const denial = this.denials.get(namespace) ?? {
@@ -61,7 +61,7 @@ export class NamespaceAccessTracker {
     );
   }
 
-  /** Records that the request `what` succeeded. */
+  /** Records that the request `action` succeeded. */
   onGranted(namespace: string, action: string): void {
     const denial = this.denials.get(namespace);
     if (!denial?.deniedActions.delete(action) || denial.deniedActions.size > 0) return;

@@ -22,7 +22,7 @@ export interface KubeListQuery {
   readonly trim?: (object: KubeObject) => KubeObject;
 }
 
-/** `next` continues the list, and `resourceVersion` starts a watch. */
+/** `continueToken` continues the list, and `resourceVersion` starts a watch. */
 export interface KubeListPage {
   readonly items: readonly KubeObject[];
   readonly resourceVersion: string;
@@ -102,7 +102,7 @@ export interface KubeDeleteOptions {
   readonly resourceVersion?: string;
 }
 
-/** The API server rejected a request, or did not respond (`status` 0). `what` describes the request. */
+/** The API server rejected a request, or did not respond (`status` 0). `action` describes the request. */
 export class KubeError extends Error {
   constructor(
     readonly status: number,

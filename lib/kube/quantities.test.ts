@@ -84,9 +84,9 @@ test.each([
   ["1e3", "1k", true],
   ["1G", "1Gi", false],
   ["2", "1", false],
-])("compares a desired quantity of %s with a stored %s by value", (wanted, found, isSame) => {
-  expect(containsDesiredFields({ requests: { cpu: found } }, { requests: { cpu: wanted } })).toBe(isSame);
-  expect(containsDesiredFields({ divisor: found }, { divisor: wanted })).toBe(isSame);
+])("compares a desired quantity of %s with a stored %s by value", (desired, stored, isSame) => {
+  expect(containsDesiredFields({ requests: { cpu: stored } }, { requests: { cpu: desired } })).toBe(isSame);
+  expect(containsDesiredFields({ divisor: stored }, { divisor: desired })).toBe(isSame);
 });
 
 test("compares fields that are not quantities as text", () => {

@@ -78,7 +78,7 @@ interface TextStreamOptions {
   readonly idleLimitMs?: number | undefined;
 }
 
-/** @throws if the connection breaks, or the error that `refused` builds from an error response. */
+/** @throws if the connection breaks, or the error that `createError` builds from an error response. */
 export function streamTextLines(
   url: URL,
   options: https.RequestOptions,

@@ -12,7 +12,7 @@ const range = (from: number, to: number): GtidText => (to < from ? "" : `${UUID}
 export const getSampleCommitTime = (number: number): string => new Date(number * 1_000).toISOString();
 
 export interface SampleArchiveHistory {
-  /** Transactions 1 to `count`. */
+  /** Transactions 1 to `transactionCount`. */
   readonly transactionCount: number;
   readonly segments: readonly ArchiveSegment[];
   readonly lastCheckpoint: ArchiveCheckpoint;

@@ -53,10 +53,10 @@ export class FakeObjectStore {
         const { method = "", url = "", headers } = request;
         const received = { method, url, headers: headers as FakeStoreRequest["headers"], body };
         this.requests.push(received);
-        const answer = this.respond(received);
-        if (answer === undefined) return request.socket.destroy();
-        response.writeHead(answer.status, { "content-type": "application/xml", ...answer.headers });
-        return response.end(answer.body);
+        const reply = this.respond(received);
+        if (reply === undefined) return request.socket.destroy();
+        response.writeHead(reply.status, { "content-type": "application/xml", ...reply.headers });
+        return response.end(reply.body);
       });
     });
   }

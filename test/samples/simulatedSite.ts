@@ -7,7 +7,13 @@ import type { SqlRow } from "../../agent/mysqld/connections/session";
 import { SiteRoleManager } from "../../agent/replicaCluster/roleManager";
 import { isReadOnlyBySiteRole } from "../../agent/replicaCluster/rows";
 import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/replicaCluster/sql";
-import { parseWriterEpochLine, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
+import {
+  parseWriterEpochLine,
+  SITE_PHASE,
+  WRITER_CHANGE,
+  type WriterRoleResponse,
+  type WriterRoleRequest,
+} from "../../api/wire/site";
 
 export const SITE_A_CLUSTER_ID = "aaaaaaaa-0000-4000-8000-000000000001";
 export const SITE_B_CLUSTER_ID = "bbbbbbbb-0000-4000-8000-000000000002";
@@ -83,7 +89,7 @@ export class SimulatedSite {
   }
 
   replicateFrom(source: SimulatedSite): void {
-    if (!source.isUp || this.roleManager.status?.phase !== "follows") return;
+    if (!source.isUp || this.roleManager.status?.phase !== SITE_PHASE.replica) return;
     for (const [gtid, row] of source.transactions) this.transactions.set(gtid, row);
   }
 
@@ -112,7 +118,13 @@ export function simulateSites(): Readonly<Record<"a" | "b", SimulatedSite>> {
     new SimulatedSite(SITE_A_CLUSTER_ID, SITE_B_CLUSTER_ID),
     new SimulatedSite(SITE_B_CLUSTER_ID, SITE_A_CLUSTER_ID),
   ];
-  b.commit({ epoch: "0", writer: SITE_A_CLUSTER_ID, former: SITE_B_CLUSTER_ID, how: "given", gtids: "" });
+  b.commit({
+    epoch: "0",
+    writer: SITE_A_CLUSTER_ID,
+    former: SITE_B_CLUSTER_ID,
+    how: WRITER_CHANGE.switchover,
+    gtids: "",
+  });
   a.elect();
   b.elect();
   return { a, b };

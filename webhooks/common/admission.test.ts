@@ -41,14 +41,14 @@ describe.each(MINIMAL_RESOURCES)("$kind", ({ kind, spec }) => {
   test("rejects a resource from a namespace that the cluster does not allow", async () => {
     const text =
       "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.";
-    const answer = (...admitted: string[]) =>
+    const admit = (...admitted: string[]) =>
       getAdmissionMessages(admission, elsewhere, {
         reader: createFakeReader(buildPlatformCluster(admitted), nightly),
       });
-    expect(await answer()).toContain(text);
-    expect(await answer("sales")).toContain(text);
-    expect(await answer("retail")).not.toContain(text);
-    expect(await answer("*")).not.toContain(text);
+    expect(await admit()).toContain(text);
+    expect(await admit("sales")).toContain(text);
+    expect(await admit("retail")).not.toContain(text);
+    expect(await admit("*")).not.toContain(text);
   });
 
   test("warns if the cluster does not exist", async () => {

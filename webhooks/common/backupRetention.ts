@@ -6,7 +6,7 @@ import { createAdvice, type FieldPath, type ValidationProblem } from "../../api/
 export function warnShortPeriod(
   path: FieldPath,
   period: string | undefined,
-  describe: (spelled: string) => string,
+  describe: (formatted: string) => string,
 ): ValidationProblem[] {
   const [, count, unit] = /^(\d+)([sm])$/.exec(period ?? "") ?? [];
   if (period === undefined || count === undefined) return [];

@@ -28,8 +28,8 @@ const buildTenantResource = (
 const grant = (scope: string, ...privileges: string[]) => ({ grants: [{ scope, privileges }] });
 const preset = (scope: string, name: string) => ({ grants: [{ scope, preset: name }] });
 
-const buildDenial = (path: string, got: string, instead: string): string =>
-  `spec.${path}: requires a namespace that the cluster trusts; got ${got}. ${instead}, or add retail to trustedNamespaces of platform/shop.`;
+const buildDenial = (path: string, got: string, remedy: string): string =>
+  `spec.${path}: requires a namespace that the cluster trusts; got ${got}. ${remedy}, or add retail to trustedNamespaces of platform/shop.`;
 const scope = (got: string): string =>
   buildDenial("grants[0].scope", got, "Limit the scope to application databases");
 
@@ -52,7 +52,7 @@ const PRIVILEGED_REQUESTS: { kind?: string; spec: object; expectedMessage: strin
   },
 ];
 
-describe.each(PRIVILEGED_REQUESTS)("$says", ({ kind = "MySQLUser", spec, expectedMessage }) => {
+describe.each(PRIVILEGED_REQUESTS)("$expectedMessage", ({ kind = "MySQLUser", spec, expectedMessage }) => {
   const next = buildTenantResource(kind, spec);
   const review = (reader = admitted, object = next, previous?: PorpoiseResource) =>
     getAdmissionMessages(selectHandlers(kind), object, { reader, ...(previous && { previous }) });
@@ -121,24 +121,28 @@ test.each<{ kind?: string; spec: object }>([
 test.each(["MySQLUser", "MySQLDatabase"])(
   "returns only the access error for a %s from a disallowed namespace, and reads only the cluster",
   async (kind) => {
-    const theirs = buildSampleResource({
+    const otherResource = buildSampleResource({
       kind,
       spec: { cluster: "shop" },
       metadata: { namespace: "platform" },
     });
-    const there = createFakeReader(cluster({ allowedNamespaces: ["sales"] }), theirs);
+    const baseReader = createFakeReader(cluster({ allowedNamespaces: ["sales"] }), otherResource);
     const requests: string[] = [];
     const reader = {
-      get: async <T>(...[of, ...named]: Parameters<typeof there.get>) => (
-        requests.push(of),
-        there.get<T>(of, ...named)
+      get: async <T>(...[resourceKind, ...args]: Parameters<typeof baseReader.get>) => (
+        requests.push(resourceKind),
+        baseReader.get<T>(resourceKind, ...args)
       ),
-      list: async <T>(...[of, ...named]: Parameters<typeof there.list>) => (
-        requests.push(of),
-        there.list<T>(of, ...named)
+      list: async <T>(...[resourceKind, ...args]: Parameters<typeof baseReader.list>) => (
+        requests.push(resourceKind),
+        baseReader.list<T>(resourceKind, ...args)
       ),
     };
-    const next = buildTenantResource(kind, { adopt: true, name: theirs.metadata.name, encrypted: true });
+    const next = buildTenantResource(kind, {
+      adopt: true,
+      name: otherResource.metadata.name,
+      encrypted: true,
+    });
     expect(await getAdmissionMessages(selectHandlers(kind), next, { reader })).toEqual([
       "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
     ]);

@@ -15,7 +15,7 @@ test("creates the client lazily and limits the size of every read", async () => 
   await source.list("StorageClass", undefined);
   await source.list("MySQLOperation", "retail", "shop");
   expect(clientsCreated).toBe(1);
-  const limits = { most: 500, maxBytes: 1_048_576 };
+  const limits = { maxItems: 500, maxBytes: 1_048_576 };
   const apiVersion = "porpoise.dev/v1";
   expect(requests).toEqual([
     [{ apiVersion, kind: "MySQLCluster", namespace: "retail", name: "shop" }, 262_144],

@@ -117,8 +117,8 @@ export function createApiServerSource(createClient: () => AdmissionKubeClient): 
       const resourceAttributes = { group, resource: "mysqlclusters", verb: "patch", namespace, name };
       const spec = { user, uid, groups, extra, resourceAttributes };
       const review = { ...REVIEW, metadata: { name: "", namespace }, spec };
-      const answer = (await getClient().create?.(review)) as { status?: { allowed?: boolean } } | undefined;
-      return answer?.status?.allowed;
+      const response = (await getClient().create?.(review)) as { status?: { allowed?: boolean } } | undefined;
+      return response?.status?.allowed;
     },
   };
 }

@@ -29,12 +29,12 @@ function server(known: CachedObjectLister) {
 }
 
 test.each([
-  { admission: user, kind: "MySQLUser", what: "api@%" },
-  { admission: database, kind: "MySQLDatabase", what: "api" },
-])("rejects a second $kind for $what without a list request", async ({ admission, kind, what }) => {
+  { admission: user, kind: "MySQLUser", subject: "api@%" },
+  { admission: database, kind: "MySQLDatabase", subject: "api" },
+])("rejects a second $kind for $subject without a list request", async ({ admission, kind, subject }) => {
   const first = trimForAdmissionCache(stored(kind, "first", { name: "api", grants: [{ scope: "a.*" }] }));
-  const { lists, reader } = server((asked, namespace) =>
-    asked === kind && namespace === "retail" ? [first] : undefined,
+  const { lists, reader } = server((requestedKind, namespace) =>
+    requestedKind === kind && namespace === "retail" ? [first] : undefined,
   );
   const next = buildSampleResource({
     kind,
@@ -42,7 +42,7 @@ test.each([
     metadata: { name: "second" },
   });
   expect(await getAdmissionMessages(admission, next, { reader })).toEqual([
-    `spec.name: ${what} in cluster shop is already managed by ${kind} retail/first. Edit that resource instead.`,
+    `spec.name: ${subject} in cluster shop is already managed by ${kind} retail/first. Edit that resource instead.`,
   ]);
   expect(lists).toEqual([]);
 });

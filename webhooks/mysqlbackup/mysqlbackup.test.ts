@@ -54,11 +54,11 @@ describe("scratch volume", () => {
       reclaimPolicy,
     }) as never;
   const stores = [{ name: "main" }];
-  const keeps = buildRetailCluster({ storage: { storageClass: "keep" }, backup: { stores } });
+  const retaining = buildRetailCluster({ storage: { storageClass: "keep" }, backup: { stores } });
 
   test("warns if the StorageClass retains volumes", async () => {
     const reader = createFakeReader(
-      keeps,
+      retaining,
       storageClass("keep", "Retain"),
       storageClass("cold", "Delete", "sc1"),
     );
@@ -68,20 +68,20 @@ describe("scratch volume", () => {
   });
 
   test("does not warn if an equivalent StorageClass deletes volumes", async () => {
-    const reader = createFakeReader(keeps, storageClass("keep", "Retain"), storageClass("gp3", "Delete"));
+    const reader = createFakeReader(retaining, storageClass("keep", "Retain"), storageClass("gp3", "Delete"));
     expect(await getAdmissionMessages(backupAdmission, backup(), { reader })).toEqual([]);
   });
 });
 
 test("returns only the access error to a disallowed namespace", async () => {
   const own = { cluster: "shop", clusterNamespace: "platform", store: "main" };
-  const stranger = buildSampleResource({
+  const foreign = buildSampleResource({
     kind: "MySQLBackup",
     spec: { ...own, path: "monday" },
     metadata: { name: "x" },
   });
   const reader = createFakeReader(buildPlatformCluster([]));
-  expect(await getAdmissionMessages(backupAdmission, stranger, { reader })).toEqual([
+  expect(await getAdmissionMessages(backupAdmission, foreign, { reader })).toEqual([
     expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
   ]);
   const good = buildSampleResource({

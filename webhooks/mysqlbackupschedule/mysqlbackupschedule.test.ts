@@ -48,9 +48,9 @@ describe("cron expression", () => {
     ["0 2 5-1 * *", "From value is larger than to value: '5-1'"],
     ["50-10 * * * *", "From value is larger than to value: '50-10'"],
     ["0 2 * * 6-0", "From value is larger than to value: '6-0'"],
-  ])("rejects %s with the cron library's message", async (times, what) => {
+  ])("rejects %s with the cron library's message", async (times, problem) => {
     expect(await review({ schedule: times })).toEqual([
-      `spec.schedule: ${what}; got ${times}. Use a value such as 30 2 * * *.`,
+      `spec.schedule: ${problem}; got ${times}. Use a value such as 30 2 * * *.`,
     ]);
   });
 

@@ -40,8 +40,8 @@ function describeArchiveChange(next: MySQLCluster, previous: MySQLCluster | unde
   const [before, after] = [resolveArchive(previous), resolveArchive(next)];
   const [from, to] = [before?.store?.name ?? "the backup store", after?.store?.name ?? "the backup store"];
   if (!after) {
-    const stays = `the logs already in ${from} are kept until you delete them`;
-    return before ? [createPlanEntry(PATH, `binary logs are no longer archived; ${stays}`)] : [];
+    const retentionNote = `the logs already in ${from} are kept until you delete them`;
+    return before ? [createPlanEntry(PATH, `binary logs are no longer archived; ${retentionNote}`)] : [];
   }
   const keep = formatDuration(after.keepMs);
   if (!before) return describeArchiveStart(after, previous ?? next);

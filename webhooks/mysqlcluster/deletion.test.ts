@@ -21,8 +21,8 @@ const backups = (count: number, spec: object = {}, namespace = "retail"): Porpoi
       metadata: { name: `nightly-${i}`, namespace },
     }),
   );
-const reviewDeletion = (cluster: PorpoiseResource, ...there: PorpoiseResource[]) =>
-  getDeletionMessages(clusterAdmission, cluster, createFakeReader(cluster, ...there));
+const reviewDeletion = (cluster: PorpoiseResource, ...existing: PorpoiseResource[]) =>
+  getDeletionMessages(clusterAdmission, cluster, createFakeReader(cluster, ...existing));
 
 test("reports that volumes and backups are kept", async () => {
   expect(await reviewDeletion(buildRetailCluster(), ...backups(12))).toEqual([
@@ -76,13 +76,13 @@ test("announces a final backup, and requires a store for it", async () => {
 });
 
 test("counts backups in allowed namespaces, but not those of other clusters", async () => {
-  const abroad = backups(2, { clusterNamespace: "platform" }, "retail");
-  const stranger = backups(1, {}, "platform").map((one) => ({ ...one, spec: { cluster: "other" } }));
+  const crossNamespace = backups(2, { clusterNamespace: "platform" }, "retail");
+  const unrelated = backups(1, {}, "platform").map((one) => ({ ...one, spec: { cluster: "other" } }));
   expect(
     await reviewDeletion(
       buildPlatformCluster(["retail"]),
-      ...abroad,
-      ...stranger,
+      ...crossNamespace,
+      ...unrelated,
       ...backups(3, {}, "sales"),
     ),
   ).toEqual(["plan: delete: 3 instances; volumes and 2 backups are kept"]);

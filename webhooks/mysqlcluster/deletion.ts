@@ -27,17 +27,17 @@ export function reviewClusterDeletion(cluster: MySQLCluster, backups = 0): Valid
       `irreversible: ${volume} is lost with its pod, because the PVC was deleted while in use`,
     ),
   );
-  const stays = kept && `; ${kept} ${backups === 1 ? "is kept" : "are kept"}`;
+  const retentionNote = kept && `; ${kept} ${backups === 1 ? "is kept" : "are kept"}`;
   if (usesEphemeralStorage(spec))
     return [
-      createPlanEntry([], `${verb}: ${count} with all data${stays}`),
+      createPlanEntry([], `${verb}: ${count} with all data${retentionNote}`),
       ...planLostCommits(cluster, backups),
     ];
   if (deletion.volumes === "retain")
     return [createPlanEntry([], `${verb}: ${count}; volumes${kept && ` and ${kept}`} are kept`), ...lost];
   const deletedVolumes = instances === 1 ? "its volume" : "their volumes";
   return [
-    createPlanEntry([], `${verb}: ${count} and ${deletedVolumes}${stays}`),
+    createPlanEntry([], `${verb}: ${count} and ${deletedVolumes}${retentionNote}`),
     ...planLostCommits(cluster, backups),
   ];
 }

@@ -155,8 +155,10 @@ function validateMemoryFit(spec: DefaultedMySQLClusterSpec, sizeLimit: string): 
 /** MySQL clones only within a series. All but the latest 8.0 releases also require the same patch release. */
 function rejectIncompatibleVersion(next: MySQLCluster, previous: MySQLCluster): ValidationProblem[] {
   const [before, after] = [previous, next].map(({ spec }) => String(applyClusterDefaults(spec).version));
-  const [was, is] = [before, after].map((version = "") => parseMysqlVersion(version));
-  const isSame = was?.series === is?.series && (is?.series !== "8.0" || was?.patch === is?.patch);
+  const [oldVersion, newVersion] = [before, after].map((version = "") => parseMysqlVersion(version));
+  const isSame =
+    oldVersion?.series === newVersion?.series &&
+    (newVersion?.series !== "8.0" || oldVersion?.patch === newVersion?.patch);
   if (isSame) return [];
   const problem =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";

@@ -16,7 +16,7 @@ const OBJECTS: Readonly<Record<string, unknown>> = {
   "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } },
 };
 
-/** Returns a reader of these objects. `asked` logs its requests. */
+/** Returns a reader of these objects. `requests` logs its requests. */
 function createRecordingReader(): { readonly reader: AdmissionReader; readonly requests: string[] } {
   const requests: string[] = [];
   const reader: AdmissionReader = {

@@ -17,10 +17,10 @@ test.each([
   ["*:caching_sha2_password,,", true],
   ["CACHING_SHA2_PASSWORD,*", true],
   ["authentication_ldap_simple", true],
-])("validates authentication_policy %s (accepted: %s)", (authentication_policy, isFine) => {
+])("validates authentication_policy %s (accepted: %s)", (authentication_policy, isAccepted) => {
   const got = authentication_policy || '""';
   expect(validate({ config: { authentication_policy } })).toEqual(
-    isFine
+    isAccepted
       ? []
       : [
           `spec.config.authentication_policy: must name authentication plugins that this MySQL version provides; got ${got}. Set caching_sha2_password, or remove it.`,

@@ -67,7 +67,7 @@ function describeHours({ next, previous }: ClusterAdmissionChange, now: Date): V
   ];
 }
 
-/** Follows capabilities/scaling/scheduledStop/decide.ts, whose last decision is `state`. */
+/** Follows capabilities/scaling/scheduledStop/decide.ts, whose last decision is `hoursState`. */
 function predictOutage(
   hours: MaintenanceWindows,
   { hoursState, isStopped }: { readonly hoursState: string | undefined; readonly isStopped: boolean },

@@ -78,7 +78,7 @@ export function rejectReservedMountPaths(
     if (path === "/var/lib/mysql/") return [createAdvice([...at, i, "mountPath"], UNUSED_DATA_DIRECTORY)];
     const isReserved =
       SYSTEM_DIRECTORIES.includes(path.slice(0, -1)) ||
-      folders.some((ours) => path.startsWith(`${ours}/`) || `${ours}/`.startsWith(path));
+      folders.some((reserved) => path.startsWith(`${reserved}/`) || `${reserved}/`.startsWith(path));
     return isReserved ? [rejectReservedValue([...at, i, "mountPath"], mountPath)] : [];
   });
 }

@@ -41,10 +41,10 @@ function describeFields(
   { before, after }: SpecChange,
 ): ValidationProblem[] {
   return [...new Set(members.map(({ group }) => group))].flatMap((group) => {
-    const [was, is] = [resolveGroupSpec(before, group), resolveGroupSpec(after, group)];
+    const [oldSpec, newSpec] = [resolveGroupSpec(before, group), resolveGroupSpec(after, group)];
     const where = formatCount(members.filter((member) => member.group === group).length, "instance");
     const prefix = group === INSTANCES_GROUP ? "" : `readReplicas[${group}].`;
-    return listChangedFields({ resources: was.resources }, { resources: is.resources }).map(
+    return listChangedFields({ resources: oldSpec.resources }, { resources: newSpec.resources }).map(
       ({ field, path, before: from, after: to }) => {
         const follows = path.at(-1) === "memory" ? "; the buffer pool is resized too" : "";
         const text = `online: ${prefix}${field} ${formatFieldValue(from)} -> ${formatFieldValue(to)} on ${where}, in place${follows}`;

@@ -36,9 +36,11 @@ export function describeParallelRestarts(
 ): string[] {
   return readReplicas.flatMap((pool) => {
     const due = restarted.filter(({ group }) => group === pool.name).length;
-    const atOnce = Math.min(due, getPoolMaxUnavailable(pool));
-    return atOnce > 1
-      ? [`parallel: up to ${atOnce} of the ${pool.instances} replicas in pool ${pool.name} restart at once`]
+    const concurrent = Math.min(due, getPoolMaxUnavailable(pool));
+    return concurrent > 1
+      ? [
+          `parallel: up to ${concurrent} of the ${pool.instances} replicas in pool ${pool.name} restart at once`,
+        ]
       : [];
   });
 }

@@ -93,8 +93,8 @@ test("allows changing bootstrap.restore only after initialisation, with a warnin
       "advice: shop keeps its current data. spec.bootstrap.restore applies only if the cluster is recreated.",
     ]);
   expect(messages(buildRestored("nightly"), buildRestored("nightly"))).toEqual([]);
-  const begun = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
-  expect(messages(begun, buildShopCluster())).toEqual([
+  const restoring = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
+  expect(messages(restoring, buildShopCluster())).toEqual([
     "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   ]);
 });

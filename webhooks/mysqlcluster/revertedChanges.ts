@@ -9,7 +9,7 @@ import { getSpecRejection } from "../../api/kinds/acceptedSpec";
 
 /**
  * Drops the errors that arise only from changing a field that the controller rejected. The controller checks
- * such fields again, against the actual cluster. `always` returns the problems that do not depend on the
+ * such fields again, against the actual cluster. `validateAsNew` returns the problems that do not depend on the
  * previous spec.
  */
 export function dropErrorsForRevertedFields(
@@ -23,9 +23,11 @@ export function dropErrorsForRevertedFields(
   if (refused === undefined) return [...problems];
   const isRefused = ({ path }: ValidationProblem) =>
     refused.some((line) => line.startsWith(`${formatFieldPath(path)}: `));
-  const standing = new Set(validateAsNew().map(({ path }) => formatFieldPath(path)));
+  const remainingPaths = new Set(validateAsNew().map(({ path }) => formatFieldPath(path)));
   return problems.filter(
     (problem) =>
-      problem.severity !== "error" || !isRefused(problem) || standing.has(formatFieldPath(problem.path)),
+      problem.severity !== "error" ||
+      !isRefused(problem) ||
+      remainingPaths.has(formatFieldPath(problem.path)),
   );
 }

@@ -50,8 +50,8 @@ const validateCpu = (
   at: FieldPath,
   resources: { readonly requests?: Amounts; readonly limits?: Amounts } = {},
 ) =>
-  (["requests", "limits"] as const).flatMap((which) =>
-    validateFormat([...at, which, "cpu"], resources[which]?.cpu, CORES),
+  (["requests", "limits"] as const).flatMap((section) =>
+    validateFormat([...at, section, "cpu"], resources[section]?.cpu, CORES),
   );
 
 /** The API server accepts any value in these fields, regardless of the TypeScript type. */

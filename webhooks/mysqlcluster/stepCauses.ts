@@ -50,8 +50,10 @@ function listRestartCauses(
   const witness = group === WITNESS_GROUP ? listChangedFields(before.witness ?? {}, after.witness ?? {}) : [];
   const witnessFields = new Set(witness.map(({ field }) => field));
   const ordinal = group === INSTANCES_GROUP ? Number(/\d+$/.exec(name)?.[0]) : undefined;
-  const [was, is] = [before, after].map((spec) => selectGroupRestartFields(spec, group, ordinal));
-  const parts = listChangedFields(was ?? {}, is ?? {});
+  const [oldFields, newFields] = [before, after].map((spec) =>
+    selectGroupRestartFields(spec, group, ordinal),
+  );
+  const parts = listChangedFields(oldFields ?? {}, newFields ?? {});
   const fields = parts.map(({ field }) => {
     if (poolFields.has(field)) return `readReplicas[${group}].${field}`;
     // The witness inherits no resources.

@@ -31,7 +31,7 @@ const withFreeSpaceOnPrimary = (cluster: MySQLCluster, free: string): MySQLClust
   status: {
     ...cluster.status,
     primary: "shop-0",
-    members: [{ name: "shop-0", disk: { free, total: "200Gi" } }],
+    members: [{ name: "shop-0", role: "primary", ready: true, disk: { free, total: "200Gi" } }],
   },
 });
 const rows: Row[] = [

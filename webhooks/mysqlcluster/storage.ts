@@ -33,21 +33,21 @@ function validateGroupSize(
   if (previous === undefined) return [];
   const getSize = ({ spec }: typeof next) => resolveGroupSpec(applyClusterDefaults(spec), group).storage.size;
   const [before, after] = [getSize(previous), getSize(next)];
-  const [was, is] = [parseQuantity(before), parseQuantity(after)];
+  const [oldValue, newValue] = [parseQuantity(before), parseQuantity(after)];
   const known = listGroupVolumeSizes(previous, group);
   // Claims that are not bound yet are recreated with the new size.
   if (known.length === 0 && previous.status?.volumes !== undefined) return [];
-  const minActualBytes = known.length === 0 ? was : Math.min(...known);
-  if (is > was)
-    return is > minActualBytes && group === INSTANCES_GROUP ? requireExpandableClass(change, path) : [];
+  const minActualBytes = known.length === 0 ? oldValue : Math.min(...known);
+  if (newValue > oldValue)
+    return newValue > minActualBytes && group === INSTANCES_GROUP ? requireExpandableClass(change, path) : [];
   const changeText = `${before} -> ${after}`;
-  if (is === was || is >= minActualBytes) return [];
+  if (newValue === oldValue || newValue >= minActualBytes) return [];
   return validateVolumeShrink(change, {
     path,
     changeText,
     group,
-    requestedBytes: is,
-    ...(minActualBytes !== was && { minActualBytes }),
+    requestedBytes: newValue,
+    ...(minActualBytes !== oldValue && { minActualBytes }),
   });
 }
 
@@ -140,8 +140,10 @@ function findClassOverride(
   const index = overrides.findIndex(
     ({ ordinals }) => group === INSTANCES_GROUP && ordinals.includes(ordinal),
   );
-  const wanted = overrides[index]?.storage?.storageClass;
-  return wanted === undefined ? undefined : { field: `spec.overrides[${index}].storage`, wanted };
+  const desiredClass = overrides[index]?.storage?.storageClass;
+  return desiredClass === undefined
+    ? undefined
+    : { field: `spec.overrides[${index}].storage`, wanted: desiredClass };
 }
 
 /** An unfinished move could never finish without a dispensable instance. */
@@ -206,12 +208,16 @@ export function validatePoolStorage(change: ClusterAdmissionChange): ValidationP
   return (after.readReplicas ?? []).flatMap(({ name, storage }, i): ValidationProblem[] => {
     if (findReadPool(before, name) === undefined) return [];
     const at: FieldPath = ["spec", "readReplicas", i, "storage"];
-    const [was, is] = [before, after].map((spec) => resolveGroupSpec(spec, name).storage.storageClass);
+    const [oldValue, newValue] = [before, after].map(
+      (spec) => resolveGroupSpec(spec, name).storage.storageClass,
+    );
     // An inherited size is validated at spec.storage.size.
     const isOwn = storage?.size !== undefined || findReadPool(before, name)?.storage?.size !== undefined;
     return [
       ...(isOwn ? validateGroupSize(change, name, [...at, "size"]) : []),
-      ...(was === is || is !== undefined ? [] : [warnStorageClassRemoved([...at, "storageClass"])]),
+      ...(oldValue === newValue || newValue !== undefined
+        ? []
+        : [warnStorageClassRemoved([...at, "storageClass"])]),
     ];
   });
 }

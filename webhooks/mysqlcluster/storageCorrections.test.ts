@@ -90,7 +90,7 @@ test("a single instance with a class of its own is unaffected by the cluster's c
   expect(errors(spec("standard"), spec("fast"), bound("10Gi"))).toEqual([]);
 });
 
-test.each<MySQLClusterSpec>([
+test.each([
   { storage: { extra: [{ name: "own", size: "1Gi", mountPath: "/var/lib/mysql" }] } },
   {
     pod: {

@@ -49,14 +49,19 @@ function validateVolumeChange(
   const isSmaller = [before.size, ...(bound ?? []).map(({ has }) => has)].every(
     (size) => parseQuantity(one.size) < parseQuantity(size),
   );
-  const [was, is] = [before, one].map(({ storageClass = "default" }) => storageClass);
+  const [oldValue, newValue] = [before, one].map(({ storageClass = "default" }) => storageClass);
   return [
     ...(isSmaller
       ? [rejectField([...at, "size"], "cannot shrink", { got: `${before.size} -> ${one.size}`, remedy })]
       : []),
-    ...(was === is
+    ...(oldValue === newValue
       ? []
-      : [rejectField([...at, "storageClass"], "cannot be changed", { got: `${was} -> ${is}`, remedy })]),
+      : [
+          rejectField([...at, "storageClass"], "cannot be changed", {
+            got: `${oldValue} -> ${newValue}`,
+            remedy,
+          }),
+        ]),
   ];
 }
 
@@ -88,20 +93,22 @@ function rejectDuplicates(
 
 /** Describes added and removed volumes. Other lines of the plan cover mounts and expansion. */
 export function describeExtraVolumeChanges({ before, after }: SpecChange): ValidationProblem[] {
-  const [was, is] = [before, after].map((spec) => listExtraVolumes(applyClusterDefaults(spec).storage));
-  const reconfigured = (is ?? []).filter(({ name, storageClass }) =>
-    was?.some((one) => one.name === name && one.storageClass !== storageClass),
+  const [oldValue, newValue] = [before, after].map((spec) =>
+    listExtraVolumes(applyClusterDefaults(spec).storage),
   );
-  const subtractVolumes = (some: typeof was = [], others: typeof was = []) =>
+  const reconfigured = (newValue ?? []).filter(({ name, storageClass }) =>
+    oldValue?.some((one) => one.name === name && one.storageClass !== storageClass),
+  );
+  const subtractVolumes = (some: typeof oldValue = [], others: typeof oldValue = []) =>
     some.filter(({ name }) => !others.some((one) => one.name === name));
   return [
-    ...subtractVolumes(is, was).map(({ name, size }) =>
+    ...subtractVolumes(newValue, oldValue).map(({ name, size }) =>
       createPlanEntry(PATH, `add: volume ${name} of ${size} for each instance`),
     ),
     ...reconfigured.map(({ name }) =>
       createPlanEntry(PATH, `irreversible: volume ${name} keeps its StorageClass once it is bound`),
     ),
-    ...subtractVolumes(was, is).map(({ name }) =>
+    ...subtractVolumes(oldValue, newValue).map(({ name }) =>
       createAdvice(
         PATH,
         `volume ${name} is unmounted, but its PVCs are kept. Remove them with kubectl delete pvc ${name}-<instance>-0.`,

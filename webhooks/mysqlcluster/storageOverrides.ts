@@ -38,10 +38,10 @@ function validateOverrideChanges(change: ClusterAdmissionChange): ValidationProb
       overrides.flatMap(({ ordinals, storage }) => (storage === undefined ? [] : ordinals)),
     ),
   );
-  const stay = listInstanceOrdinals(after).filter(
+  const remaining = listInstanceOrdinals(after).filter(
     (one) => own.has(one) && listInstanceOrdinals(before).includes(one),
   );
-  const found = stay.flatMap((ordinal) => validateInstanceChange(change, ordinal));
+  const found = remaining.flatMap((ordinal) => validateInstanceChange(change, ordinal));
   const error = found.find(({ severity }) => severity === "error");
   return error ? [error] : found.slice(0, 1);
 }
@@ -49,20 +49,23 @@ function validateOverrideChanges(change: ClusterAdmissionChange): ValidationProb
 function validateInstanceChange(change: ClusterAdmissionChange, ordinal: number): ValidationProblem[] {
   const { next, previous } = change;
   const path: FieldPath = ["spec", "overrides"];
-  const [was, is] = [previous ?? next, next].map(
+  const [oldValue, newValue] = [previous ?? next, next].map(
     ({ spec }) => resolveGroupSpec(applyClusterDefaults(spec), INSTANCES_GROUP, ordinal).storage,
   ) as [Storage, Storage];
   const name = resourceNames.instance(next.metadata.name, ordinal);
   if (hasNoVolume(change, name)) return [];
-  const has = listDataVolumeStatuses(previous?.status).find(({ instance }) => instance === name)?.has;
-  const requestedBytes = parseQuantity(is.size);
-  const changeText = `${name} ${was.size} -> ${is.size}`;
-  if (requestedBytes < parseQuantity(was.size) && requestedBytes < parseQuantity(has ?? was.size))
+  const capacity = listDataVolumeStatuses(previous?.status).find(({ instance }) => instance === name)?.has;
+  const requestedBytes = parseQuantity(newValue.size);
+  const changeText = `${name} ${oldValue.size} -> ${newValue.size}`;
+  if (
+    requestedBytes < parseQuantity(oldValue.size) &&
+    requestedBytes < parseQuantity(capacity ?? oldValue.size)
+  )
     return validateVolumeShrink(change, { path, changeText, group: INSTANCES_GROUP, requestedBytes });
-  if (was.storageClass === is.storageClass) return [];
-  const moves = `${name} ${was.storageClass ?? "default"} -> ${is.storageClass ?? "default"}`;
-  if (is.storageClass === undefined) return [warnStorageClassRemoved(path)];
-  if (needsNoMove(change, name, is.storageClass)) return [];
+  if (oldValue.storageClass === newValue.storageClass) return [];
+  const moves = `${name} ${oldValue.storageClass ?? "default"} -> ${newValue.storageClass ?? "default"}`;
+  if (newValue.storageClass === undefined) return [warnStorageClassRemoved(path)];
+  if (needsNoMove(change, name, newValue.storageClass)) return [];
   if (countToleratedFailures(listDeclaredVoters(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or create a new cluster.";
   return [

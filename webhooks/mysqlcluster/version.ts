@@ -69,9 +69,11 @@ function validateUpgradePath(
 
 /** YAML parses an unquoted 8.0 as 8, which gets its own remedy. */
 function rejectUnknownVersion(got: string, known: readonly string[]): ValidationProblem {
-  const meant = known.find((series) => series === `${got}.0`);
+  const intended = known.find((series) => series === `${got}.0`);
   const remedy =
-    meant === undefined ? `Supported versions: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
+    intended === undefined
+      ? `Supported versions: ${known.join(", ")}.`
+      : `Write "${intended}", with the quotes.`;
   return rejectField(PATH, "is not a supported MySQL version", { got, remedy });
 }
 

@@ -25,7 +25,7 @@ test.each([
     name: "porpoise_state",
     expectedMessage: `spec.name: the name is reserved; got porpoise_state. ${AVOID}`,
   },
-])("$says", async ({ name, expectedMessage }) => {
+])("$expectedMessage", async ({ name, expectedMessage }) => {
   expect(await getAdmissionMessages(databaseAdmission, database({ name }))).toEqual([expectedMessage]);
 });
 

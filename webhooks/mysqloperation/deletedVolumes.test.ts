@@ -77,6 +77,6 @@ test.each(rows)("$name", async ({ spec, members, expectedMessages }) => {
     metadata: { name: "act" },
     spec: { cluster: "shop", ...spec },
   });
-  const answer = await getAdmissionMessages(operationAdmission, next, { reader });
-  expect(answer.filter((line) => line.startsWith("spec."))).toEqual(expectedMessages);
+  const messages = await getAdmissionMessages(operationAdmission, next, { reader });
+  expect(messages.filter((line) => line.startsWith("spec."))).toEqual(expectedMessages);
 });

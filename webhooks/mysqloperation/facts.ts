@@ -43,7 +43,7 @@ export async function readOperationAdmissionFacts(
 
 export type ClusterStatusMember = NonNullable<MySQLClusterStatus["members"]>[number];
 
-/** A cluster with its observed members (`members`) and its desired members (`wanted`). */
+/** A cluster with its observed members (`members`) and its desired members (`desiredMembers`). */
 export interface ClusterWithMembers {
   readonly cluster: MySQLCluster;
   readonly status: MySQLClusterStatus;

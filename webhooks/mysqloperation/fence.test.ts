@@ -58,18 +58,18 @@ test("allows unfencing a fenced instance, but not rebuilding it", async () => {
   const fences = { "shop-2": { by: "alice", since: "2026-11-21T12:00:00Z" } };
   const annotations = { "porpoise.dev/fenced": JSON.stringify(fences) };
   const reader = createFakeReader({ ...shop, metadata: { ...shop.metadata, annotations } });
-  const answer = (spec: object): Promise<string[]> =>
+  const admit = (spec: object): Promise<string[]> =>
     getAdmissionMessages(
       operationAdmission,
       buildSampleResource({ kind: "MySQLOperation", spec: { cluster: "shop", ...spec } }),
       { reader },
     );
-  const unfence = (...instances: string[]) => answer({ type: "unfence", unfence: { instances } });
+  const unfence = (...instances: string[]) => admit({ type: "unfence", unfence: { instances } });
   expect(await unfence("shop-2")).toEqual(["plan: unfence: mysqld on shop-2 starts and catches up"]);
   expect(await unfence("shop-0")).toEqual([
     "spec.unfence.instances: is not fenced; got shop-0. Choose shop-2.",
   ]);
-  expect(await answer({ type: "rebuild", rebuild: { instances: ["shop-2"] } })).toEqual([
+  expect(await admit({ type: "rebuild", rebuild: { instances: ["shop-2"] } })).toEqual([
     "spec.rebuild.instances: is fenced; got shop-2. Unfence it first.",
   ]);
 });

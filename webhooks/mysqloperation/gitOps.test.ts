@@ -40,11 +40,11 @@ test.each([
       name: string;
     };
     const next = buildSampleResource({ kind: "MySQLOperation", metadata, spec });
-    const answer = await getAdmissionMessages(operationAdmission, next, {
+    const messages = await getAdmissionMessages(operationAdmission, next, {
       reader: createFakeReader(buildRetailCluster()),
     });
     const advice = `advice: ${tool} will recreate this operation when it is deleted 7d after finishing, so it will run again. Remove it from Git and use kubectl create.`;
-    expect(answer.filter((line) => line.includes("will recreate this operation"))).toEqual(
+    expect(messages.filter((line) => line.includes("will recreate this operation"))).toEqual(
       tool === undefined ? [] : [advice],
     );
   },

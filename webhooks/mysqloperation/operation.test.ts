@@ -165,11 +165,11 @@ describe("rejects", () => {
     });
     expect(await getAdmissionMessages(operationAdmission, next, { reader })).toEqual([refusal]);
     // The response must not reveal the cluster's members.
-    const asking = { ...spec, type: "restart", restart: { instances: ["shop-7"] } };
+    const restartSpec = { ...spec, type: "restart", restart: { instances: ["shop-7"] } };
     expect(
       await getAdmissionMessages(
         operationAdmission,
-        buildSampleResource({ kind: "MySQLOperation", spec: asking }),
+        buildSampleResource({ kind: "MySQLOperation", spec: restartSpec }),
         { reader },
       ),
     ).toEqual([refusal]);
@@ -363,18 +363,18 @@ describe("an operation on a cluster in another namespace", () => {
   };
 
   test("is accepted only if the cluster exists and allows the namespace", async () => {
-    const answer = (reader: AdmissionReader) =>
+    const admit = (reader: AdmissionReader) =>
       getAdmissionMessages(operationAdmission, operation, { reader });
-    expect(await answer(createFakeReader())).toEqual([
+    expect(await admit(createFakeReader())).toEqual([
       "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
     ]);
-    expect(await answer(unavailableReader)).toEqual([
+    expect(await admit(unavailableReader)).toEqual([
       "spec.clusterNamespace: could not read cluster platform/web to check whether it allows namespace retail. Try again.",
     ]);
-    expect(await answer(createFakeReader(web(["sales"])))).toEqual([
+    expect(await admit(createFakeReader(web(["sales"])))).toEqual([
       "spec.clusterNamespace: platform/web does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/web.",
     ]);
-    expect(await answer(createFakeReader(web(["retail"])))).toEqual([]);
+    expect(await admit(createFakeReader(web(["retail"])))).toEqual([]);
   });
 
   test("can be cancelled even if the cluster no longer exists", async () => {

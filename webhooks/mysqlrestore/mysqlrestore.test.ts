@@ -93,7 +93,7 @@ describe("to.time", () => {
       time: "2026-02-30T00:00Z",
       expected: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. Check the day and month.",
     },
-  ])("$says", async ({ time, expected }) => {
+  ])("$expected", async ({ time, expected }) => {
     expect(await review(time)).toEqual([expected]);
   });
 

@@ -47,11 +47,11 @@ function describeFullRestore(next: MySQLRestore, { backup }: RestoreAdmissionFac
     restore: next.spec,
     backups: backup ? [backup] : [],
   });
-  const aside = "the current data is set aside until you accept or revert";
+  const retentionNote = "the current data is set aside until you accept or revert";
   return [
     createPlanEntry(
       ["spec"],
-      `restore: the data of ${name} is replaced with ${description}; ${aside}; clients are interrupted for a few seconds`,
+      `restore: the data of ${name} is replaced with ${description}; ${retentionNote}; clients are interrupted for a few seconds`,
     ),
   ];
 }

@@ -87,7 +87,7 @@ const DENIED: Case[] = [
 ];
 
 describe("MySQLUser validation", () => {
-  test.each(DENIED)("$says", async ({ spec, name = "shop-api", expectedMessage }) => {
+  test.each(DENIED)("$expectedMessage", async ({ spec, name = "shop-api", expectedMessage }) => {
     expect(await getAdmissionMessages(userAdmission, user(spec, { name }))).toEqual([expectedMessage]);
   });
 
@@ -137,7 +137,7 @@ test.each<{ title: string; spec: Spec }>([
   { title: "an escaped underscore", spec: grant("mysq\\_.*", "INSERT") },
   { title: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
   { title: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
-])("accepts $what", async ({ spec }) => {
+])("accepts $title", async ({ spec }) => {
   expect(await getAdmissionMessages(userAdmission, user(spec))).toEqual([]);
 });
 
@@ -159,13 +159,13 @@ describe("account ownership", () => {
       spec: { cluster: "shop", clusterNamespace: "platform", name: "api" },
       metadata: { name: "mine", namespace: "sales" },
     });
-    const theirs = buildSampleResource({
+    const otherUser = buildSampleResource({
       kind: "MySQLUser",
       spec: { cluster: "shop", clusterNamespace: "platform" },
       metadata: { name: "api" },
     });
     for (const admitted of [["retail", "sales"], ["*"]]) {
-      const reader = createFakeReader(buildPlatformCluster(admitted), theirs);
+      const reader = createFakeReader(buildPlatformCluster(admitted), otherUser);
       expect(await getAdmissionMessages(userAdmission, own, { reader })).toEqual([text]);
     }
   });
@@ -258,14 +258,11 @@ test.each<{ title: string; before: Spec; after: Spec; expectedMessages: string[]
     after: { ensure: "absent" },
     expectedMessages: ["plan: delete: account shop-api@% in MySQL"],
   },
-])(
-  "the plan lists the access that is lost by $what",
-  async ({ before, after, expectedMessages: expectedMessage }) => {
-    expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(
-      expectedMessage,
-    );
-  },
-);
+])("the plan lists the access that is lost by $title", async ({ before, after, expectedMessages }) => {
+  expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(
+    expectedMessages,
+  );
+});
 
 test("deleting a failed MySQLUser drops only the accounts that it created", async () => {
   const refused = { ...user({ name: "app" }), status: { phase: "Failed", hosts: [] } };

@@ -173,8 +173,11 @@ describe("a namespace that cannot be read", () => {
     const slow = createReader(
       (name) => new Promise((done) => setTimeout(done, 5_000, { metadata: { name } })),
     );
-    const silent = createReader(() => new Promise(() => undefined));
-    const results = Promise.all([review(plaintext, undefined, slow), review(plaintext, undefined, silent)]);
+    const unresponsive = createReader(() => new Promise(() => undefined));
+    const results = Promise.all([
+      review(plaintext, undefined, slow),
+      review(plaintext, undefined, unresponsive),
+    ]);
     await vi.runAllTimersAsync();
     vi.useRealTimers();
     expect(await results).toEqual([[], ["error tls"]]);

@@ -1,6 +1,6 @@
 /**
  * Fixtures for the requests that test/process/core/admission.test.ts sends to a real API server. In each case,
- * `says` is an exact line of the expected response.
+ * `expectedMessage` is an exact line of the expected response.
  */
 import { API_VERSION } from "../../../api/kinds/names";
 
@@ -22,7 +22,7 @@ export interface AdmissionCase {
   /** Objects that exist beforehand. A patch or deletion applies to the first. */
   readonly existing?: readonly ResourceFixture[];
   readonly create?: ResourceFixture;
-  /** Merged into the first of `there`. */
+  /** Merged into the first of `existing`. */
   readonly patch?: object;
   readonly remove?: true;
   /** Defaults to a separate namespace for this case. */

@@ -197,7 +197,7 @@ const BOOTSTRAPS: readonly AdmissionCase[] = [
 ];
 
 const backups = (spec: object) => clusterFixture({ backup: spec });
-const stored = (place: object) => backups({ stores: [{ name: "main", ...place }] });
+const stored = (location: object) => backups({ stores: [{ name: "main", ...location }] });
 const store = (spec: object, name = "trial"): ResourceFixture => ({ kind: "MySQLBackupStore", name, spec });
 
 /** Invalid backup locations, which are tested both in a cluster and in a MySQLBackupStore. */
@@ -240,9 +240,9 @@ const INVALID_LOCATIONS: readonly (readonly [place: object, field: string, wrong
 ];
 
 const STORES: readonly AdmissionCase[] = [
-  ...INVALID_LOCATIONS.flatMap(([place, field, wrong]) => [
-    buildRejection(stored(place), `spec.backup.stores.${field}: ${wrong}`),
-    buildRejection(store(place), `spec.${field}: ${wrong}`),
+  ...INVALID_LOCATIONS.flatMap(([location, field, wrong]) => [
+    buildRejection(stored(location), `spec.backup.stores.${field}: ${wrong}`),
+    buildRejection(store(location), `spec.${field}: ${wrong}`),
   ]),
   buildRejection(
     stored({ ref: { name: "shared" }, secretName: "keys" }),
