@@ -119,9 +119,7 @@ async function main(): Promise<void> {
   const completedSwap = await finishPendingDataSwap(
     env.paths,
     () => killMysqldViaSupervisor(env.paths.supervisorSocket),
-    {
-      afterMove: (order) => preserveDiscardedLogKeys(env, order, log),
-    },
+    { afterMove: (order) => preserveDiscardedLogKeys(env, order, log) },
   );
   if (completedSwap) log.warn(completedSwap, "swapped the data directory for an in-place restore");
   const store = await openAgentStateStore(env.paths.agentState, env.instance);

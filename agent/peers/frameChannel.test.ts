@@ -88,11 +88,7 @@ async function startAgent(
   const server = await listenWithMutualTls(
     createAgentApiApp(api as Partial<AgentApi> as AgentApi, isAgent),
     agents,
-    {
-      host: "127.0.0.1",
-      port: 0,
-      ...(hasWires && { peerHandlers: { isAgent, peers } }),
-    },
+    { host: "127.0.0.1", port: 0, ...(hasWires && { peerHandlers: { isAgent, peers } }) },
   );
   const close = () => (peers.close(), server.close());
   open.push({ close });

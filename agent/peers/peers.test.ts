@@ -388,13 +388,7 @@ test("mysqld connects to peers by address with an operator-managed CA, and other
     const addresses = createAddressCache(() => Promise.reject(new Error("no DNS here")));
     const shown = await createCertificateSource(signer.replace("/", "."), [], await createTestCa(signer));
     const options = { ownInstance: "shop-0", port: 1, timeoutMs: 1, keepAliveIntervalMs: 0 };
-    const peers = createPeerNetwork({
-      ...options,
-      certificates: shown,
-      addresses,
-      getHost,
-      log: silentLog,
-    });
+    const peers = createPeerNetwork({ ...options, certificates: shown, addresses, getHost, log: silentLog });
     open.push(peers);
     expect(peers.mysqldHost("shop-1")).toBe("shop-1.shop"); // No address is known yet.
     peers.learnAddresses({ "shop-1.bbbb": "10.0.0.1" });

@@ -16,10 +16,7 @@ const read = (rows: ReturnType<typeof row>[], more = {}) =>
   buildRemoteSiteResponse(
     { gtids: `${A}:1-7`, purged: "", rows, asks: [], isReadOnly: false, ...more },
     `${A}:1-9`,
-    {
-      localIds: [A],
-      remoteId: B,
-    },
+    { localIds: [A], remoteId: B },
   );
 
 test.each([

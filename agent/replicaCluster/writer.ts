@@ -50,11 +50,7 @@ export const buildSiteSwitchoverRow = (
   rows: readonly WriterHistoryRow[],
   from: string,
   to: string,
-): WriterHistoryRow => ({
-  epoch: getHighestSiteEpoch(rows) + 1,
-  writer: to,
-  former: from,
-});
+): WriterHistoryRow => ({ epoch: getHighestSiteEpoch(rows) + 1, writer: to, former: from });
 
 export const findLatestSiteRowByKind = (
   how: WriterHistoryRow["how"],

@@ -126,9 +126,7 @@ export class CorruptStateError extends Error {
     super(
       `state.json ${problem}. The agent cannot start, because without its term and vote it could vote twice. ` +
         "Restore the file or rebuild the instance",
-      {
-        cause,
-      },
+      { cause },
     );
   }
 }

@@ -47,10 +47,7 @@ test("the restore marker applies only until the member first joins a cluster", a
   const store = await openAgentStateStore(state, "shop-0");
   await store.save({ ...store.durable, term: 1 });
   expect([store.isRestored, (await openAgentStateStore(state, "shop-0")).isRestored]).toEqual([true, true]);
-  await store.save({
-    ...store.durable,
-    config: { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 },
-  });
+  await store.save({ ...store.durable, config: { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 } });
   expect([store.isRestored, await readdir(directory)]).toEqual([false, ["agent"]]);
   await store.save({ ...store.durable, config: undefined });
   expect((await openAgentStateStore(state, "shop-0")).isRestored).toBe(false);

@@ -8,10 +8,7 @@ import type { RaftCore } from "./agent";
 /** Wraps the real core, and changes its state or event before each step. */
 export const mutateCoreBeforeStep = (
   change: (state: RaftState, event: RaftEvent) => readonly [RaftState, RaftEvent],
-): RaftCore => ({
-  ...raft,
-  step: (state, event, input) => raft.step(...change(state, event), input),
-});
+): RaftCore => ({ ...raft, step: (state, event, input) => raft.step(...change(state, event), input) });
 
 /** Wraps the real core, and changes its new state after each step, including the state that it persists. */
 export const mutateCoreAfterStep = (

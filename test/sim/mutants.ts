@@ -38,12 +38,7 @@ const buildMutant = (
   name: InjectedBugName,
   expectedViolation: string,
   scenario?: SimulationScenario,
-): RaftMutant => ({
-  name,
-  expectedViolation,
-  scenario,
-  options: { bugs: new Set([name]) },
-});
+): RaftMutant => ({ name, expectedViolation, scenario, options: { bugs: new Set([name]) } });
 
 const core = membership.mutateCoreBeforeStep;
 

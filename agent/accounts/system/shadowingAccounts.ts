@@ -89,9 +89,7 @@ export function watchForShadowingAccounts(
       onError: (error) =>
         server.options.log(
           "failed to drop the accounts that shadow the replication account on the replicas",
-          {
-            error: getErrorMessage(error),
-          },
+          { error: getErrorMessage(error) },
         ),
     },
     server.limits.secretPollMs,

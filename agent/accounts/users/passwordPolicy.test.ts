@@ -29,10 +29,7 @@ const MARKED = { metadata: { porpoise_policy: true } };
 const POLICY_COLUMNS = {
   password_lifetime: 180,
   Password_reuse_history: 5,
-  User_attributes: {
-    ...MARKED,
-    Password_locking: { failed_login_attempts: 3, password_lock_time_days: 1 },
-  },
+  User_attributes: { ...MARKED, Password_locking: { failed_login_attempts: 3, password_lock_time_days: 1 } },
 };
 
 test("applies the password policy to an undeclared account, but not to the application account", () => {

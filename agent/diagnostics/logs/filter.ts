@@ -88,9 +88,4 @@ export const buildQueryLogNotice = (
   log: QueryLogKind,
   labels: Omit<QueryLogLabels, "log">,
   msg: string,
-): QueryLogLine => ({
-  log,
-  time: new Date().toISOString(),
-  ...labels,
-  msg,
-});
+): QueryLogLine => ({ log, time: new Date().toISOString(), ...labels, msg });

@@ -10,15 +10,7 @@ const column = (
   type: string,
   position: number | null = null,
   prefix: number | null = null,
-) => ({
-  name,
-  type,
-  whole: type,
-  extra: "",
-  position,
-  prefix,
-  bytes: "16384",
-});
+) => ({ name, type, whole: type, extra: "", position, prefix, bytes: "16384" });
 const shape = (...columns: ReturnType<typeof column>[]): TableShape => parseTableShape("app", "t", columns)!;
 const BY_ID = shape(column("id", "bigint", 1), column("f", "float"));
 const BY_TWO = shape(column("a", "varchar", 1), column("b", "binary", 2));

@@ -44,12 +44,7 @@ const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): 
 const asReceived = (
   account: GroupPeerReport,
   more: Partial<ReceivedGroupReport> = {},
-): ReceivedGroupReport => ({
-  ...account,
-  receivedAt: NOW - 200,
-  changedAt: NOW - 10_000,
-  ...more,
-});
+): ReceivedGroupReport => ({ ...account, receivedAt: NOW - 200, changedAt: NOW - 10_000, ...more });
 
 const next = (
   ownReport: GroupPeerReport,

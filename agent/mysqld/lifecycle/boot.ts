@@ -76,9 +76,7 @@ async function bootWithFallback(server: MysqldServer): Promise<void> {
       throw error;
     server.options.log(
       "mysqld failed to start with the options in spec.config; retrying with the last working options",
-      {
-        error: error.message,
-      },
+      { error: error.message },
     );
     await bootWithConfig(server, lastGood);
     const names = listChangedMysqlOptions(lastGood, wanted);
@@ -154,9 +152,7 @@ export async function bootMysqldForClone(server: MysqldServer): Promise<boolean>
     if (error instanceof KeyringUnavailableError) throw error; // The data is intact; only the user's key is missing.
     server.options.log(
       "mysqld failed to start on the data that a clone will replace; starting on an empty data directory",
-      {
-        error: getErrorMessage(error),
-      },
+      { error: getErrorMessage(error) },
     );
     await rm(aside, { recursive: true, force: true });
     await rename(datadir, aside);

@@ -68,9 +68,7 @@ async function startWithAioFallback(server: MysqldServer, ...extraArgs: readonly
     if (!(error instanceof MysqldExitedEarlyError && AIO_EXHAUSTED.test(error.message))) throw error;
     server.options.log(
       "the node has no asynchronous I/O slots left (fs.aio-max-nr); starting mysqld without native AIO",
-      {
-        why: error.message,
-      },
+      { why: error.message },
     );
     return start(server, [...extraArgs, DISABLE_NATIVE_AIO_FLAG]);
   });
@@ -98,9 +96,7 @@ async function restartWithRepairedAccounts(
 ): Promise<void> {
   server.options.log(
     "the agent cannot log in to mysqld; restarting mysqld to repair the agent's accounts from the Secret",
-    {
-      why,
-    },
+    { why },
   );
   const secrets = await server.options.secrets();
   const { system } = secrets;

@@ -114,10 +114,7 @@ export function onHelloMessage(
 ): RaftStepResult {
   const { config } = state.durable;
   if (config === undefined) {
-    const hellos = {
-      ...state.hellos,
-      [getInstanceName(from)]: { id: from, empty, dataless, at: input.now },
-    };
+    const hellos = { ...state.hellos, [getInstanceName(from)]: { id: from, empty, dataless, at: input.now } };
     return tryBootstrap({ ...state, hellos }, input);
   }
   if (config.voters.includes(from))

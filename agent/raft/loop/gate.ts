@@ -11,9 +11,5 @@ export interface PrimaryGate extends PrimaryGatePort {
 /** The gate starts closed. */
 export function createPrimaryGate(): PrimaryGate {
   let open = false;
-  return {
-    open: () => void (open = true),
-    close: () => void (open = false),
-    isOpen: () => open,
-  };
+  return { open: () => void (open = true), close: () => void (open = false), isOpen: () => open };
 }

@@ -440,10 +440,7 @@ test("only the leader reports the number of responsive voters", () => {
     quorum: { voters: 3, needed: 2, alive: 2 },
     configuration: { term: 3, version: 1, voters, witnesses: [], k: 1 },
   });
-  expect(buildStatus(voter({ role: follower() }))).toMatchObject({
-    leader: "shop-1.b",
-    quorum: undefined,
-  });
+  expect(buildStatus(voter({ role: follower() }))).toMatchObject({ leader: "shop-1.b", quorum: undefined });
 });
 
 test.each([

@@ -14,11 +14,7 @@ const applySamples = (...all: readonly string[]): BinlogGrowth | undefined =>
 
 test.each([
   { name: "nothing is written", samples: ["500", "500", "500-"], seconds: 0 },
-  {
-    name: "it hangs after many small commits",
-    samples: ["100", "120", "140-"],
-    seconds: 0,
-  },
+  { name: "it hangs after many small commits", samples: ["100", "120", "140-"], seconds: 0 },
   { name: "a 300 MB commit blocks all others", samples: ["100", "100", "250-", "400-", "400-"], seconds: 75 },
   { name: "a 300 MB commit began between two samples", samples: ["100", "400", "400-"], seconds: 75 },
   { name: "the large commit has completed", samples: ["100", "400-", "400", "400"], seconds: 0 },

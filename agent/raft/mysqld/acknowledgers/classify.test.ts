@@ -20,11 +20,7 @@ const sample = (
   semiSyncClients: number,
   threads: BinlogDumpThread[],
   uuids: string[] = [],
-): DumpThreadSample => ({
-  semiSyncClients,
-  threads,
-  replicas: uuids.map((uuid) => ({ serverId: 1, uuid })),
-});
+): DumpThreadSample => ({ semiSyncClients, threads, replicas: uuids.map((uuid) => ({ serverId: 1, uuid })) });
 const VOTER = member(1);
 const CLIENT = external(9);
 

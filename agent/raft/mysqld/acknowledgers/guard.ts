@@ -72,11 +72,7 @@ export class ExternalSemiSyncGuard {
   get report(): readonly ExternalAcknowledger[] | undefined {
     const recent = this.offences.filter(({ atMs }) => Date.now() - atMs < REPORT_LASTS_MS);
     if (recent.length === 0) return undefined;
-    return recent.map(({ user, host, atMs }) => ({
-      user,
-      host,
-      at: new Date(atMs).toISOString(),
-    }));
+    return recent.map(({ user, host, atMs }) => ({ user, host, at: new Date(atMs).toISOString() }));
   }
 
   /** Forgets all connection IDs, which a restarted mysqld uses again. */
