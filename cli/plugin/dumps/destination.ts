@@ -1,6 +1,6 @@
 /** Decides which database receives a dump, and redirects the dump's statements there. Pure. */
+import { quoteIdentifier } from "../../../api/mysql/quote";
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
-import { quoteIdentifier } from "../../../api/mysql/scopes";
 import { tokeniseSql, unquoteSqlName } from "../../../api/mysql/sqlTokens";
 import { StatementEditor } from "../../../lib/sqlDump/editor";
 import { isRowStatement, type SqlStatement } from "../../../lib/sqlDump/statements";

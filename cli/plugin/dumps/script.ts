@@ -1,5 +1,5 @@
 /** Builds what the mysql client receives during an import. Every statement stays on its line. Pure. */
-import { quoteIdentifier } from "../../../api/mysql/scopes";
+import { quoteIdentifier } from "../../../api/mysql/quote";
 import {
   createsStoredProgram,
   formatSqlPiece,
