@@ -19,9 +19,8 @@ import { ChaosProxy, type ProxiedRequest, type ApiRequestFault } from "./chaosPr
 const CLUSTERS = 5;
 const OUTAGE_MS = Number(process.env["OUTAGE_S"] || 60) * 1_000;
 const NAMESPACE = "bench-0";
-/** These timeouts are generous: they detect a hang, not slowness. */
+/** This timeout is generous: it detects a hang, not slowness. */
 const CONVERGE_MS = 180_000;
-const LONG_TIMEOUT = { timeout: 600_000 };
 
 let proxy: ChaosProxy;
 let installation: TestInstallation;
@@ -72,7 +71,7 @@ const waitForAllReady = () =>
     CONVERGE_MS,
   );
 
-test("creates clusters while one in eight API requests fails", LONG_TIMEOUT, async () => {
+test("creates clusters while one in eight API requests fails", async () => {
   const next = createSeededRandom(Number(process.env["SEED"] || 7));
   const faults: readonly ApiRequestFault[] = [
     { status: 409 },
@@ -103,7 +102,7 @@ test("creates clusters while one in eight API requests fails", LONG_TIMEOUT, asy
   }
 });
 
-test("reopens dropped watches and sees a change made in the meantime", LONG_TIMEOUT, async () => {
+test("reopens dropped watches and sees a change made in the meantime", async () => {
   await sleep(2_000);
   const since = Date.now();
   // The periodic resync would also find the change, but not within this deadline.
@@ -119,7 +118,7 @@ test("reopens dropped watches and sees a change made in the meantime", LONG_TIME
   expect(opened.length).toBeLessThan(60);
 });
 
-test("sends no request before the Retry-After delay has passed", LONG_TIMEOUT, async () => {
+test("sends no request before the Retry-After delay has passed", async () => {
   const from = Date.now();
   proxy.chooseFault = ({ isFromController, isWatch }) =>
     isFromController && !isWatch && Date.now() < from + 6_000
@@ -139,7 +138,7 @@ test("sends no request before the Retry-After delay has passed", LONG_TIMEOUT, a
   proxy.chooseFault = () => undefined;
 });
 
-test("backs off during an API server outage and catches up afterwards", LONG_TIMEOUT, async () => {
+test("backs off during an API server outage and catches up afterwards", async () => {
   const pid = installation.operator.controller?.pid;
   const before = proxy.refusedConnections;
   proxy.setOffline(true);
@@ -174,7 +173,7 @@ test("backs off during an API server outage and catches up afterwards", LONG_TIM
   await sleep(25_000);
 });
 
-test("becomes idle after the faults, with no object lost or duplicated", LONG_TIMEOUT, async () => {
+test("becomes idle after the faults, with no object lost or duplicated", async () => {
   // The controller bypasses its cache until the last watch has reconnected, up to 15 s after an outage.
   await waitUntil("every watch to reconnect", async () => proxy.controllerWatchCount >= openWatchCount);
   await sleep(6_000);

@@ -1,7 +1,7 @@
 /** The controller and admission wait for an unavailable API server at startup, without restarting. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import { installCrds, startApiServer, type TestApiServer } from "../kit/apiserver/start";
+import { startApiServerWithCrds, type TestApiServer } from "../kit/apiserver/start";
 import { ChaosProxy } from "./chaosProxy";
 
 /** Longer than the 3 s after which Pepr makes its only attempt to read its store. */
@@ -12,8 +12,7 @@ let proxy: ChaosProxy;
 let porpoise: OperatorProcesses | undefined;
 
 beforeEach(async () => {
-  api = await startApiServer();
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
   proxy = await ChaosProxy.start(api);
 });
 

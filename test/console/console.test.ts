@@ -7,11 +7,11 @@ import { startBrowser } from "./browser";
 import { findLowContrastTexts, findUnlabelledControls, findOverflowingElements } from "./layoutChecks";
 import {
   allowOnlyClusterReads,
-  loadTenantPermissions,
   openConsoleSession,
   type BrowserDisplayOptions,
   type ConsoleBrowserSession,
 } from "./session";
+import { isAllowedForTenant } from "../kit/plugin/tenant";
 
 let browser: Browser;
 beforeAll(async () => {
@@ -24,6 +24,18 @@ afterEach(async () => {
   await session.close();
   expect(session.browserErrors).toEqual([]);
 });
+
+async function open(display: BrowserDisplayOptions, route?: string): Promise<ConsoleBrowserSession> {
+  session = await openConsoleSession(browser, display);
+  if (route !== undefined) await session.navigate(route);
+  return session;
+}
+
+const findLayoutProblems = async (page: Page) => [
+  await findLowContrastTexts(page),
+  await findOverflowingElements(page),
+  await findUnlabelledControls(page),
+];
 
 const DESKTOP: BrowserDisplayOptions = { width: 1180, colorScheme: "light" };
 const PHONE: BrowserDisplayOptions = { width: 360, colorScheme: "dark" };
@@ -49,24 +61,17 @@ describe.each<readonly [string, BrowserDisplayOptions]>([
   ["dark theme on a phone", PHONE],
 ])("%s", (_, display) => {
   test("every page has enough contrast, fits the viewport and labels its controls", async () => {
-    session = await openConsoleSession(browser, display);
-    const { page } = session;
+    const { page } = await open(display);
     for (const [route, text] of PAGES) {
       await session.navigate(route);
       await page.getByText(text).first().waitFor();
-      expect([
-        route,
-        await findLowContrastTexts(page),
-        await findOverflowingElements(page),
-        await findUnlabelledControls(page),
-      ]).toEqual([route, [], [], []]);
+      expect(await findLayoutProblems(page), route).toEqual([[], [], []]);
     }
   });
 });
 
 test("the cluster page's layout does not shift while it loads", async () => {
-  session = await openConsoleSession(browser, DESKTOP);
-  const { page } = session;
+  const { page } = await open(DESKTOP);
   await page.addInitScript(() => {
     const seen = window as unknown as { layoutShift: number };
     seen.layoutShift = 0;
@@ -85,9 +90,7 @@ test("the cluster page's layout does not shift while it loads", async () => {
 });
 
 test("the cluster page shows the version and address without scrolling, and labels bars and axes", async () => {
-  session = await openConsoleSession(browser, DESKTOP);
-  const { page } = session;
-  await session.navigate(SHOP);
+  const { page } = await open(DESKTOP, SHOP);
   await page.getByText("27% of 10Gi used").first().waitFor();
   for (const text of ["MySQL 9.7.4", "shop-primary.retail.svc:3306"])
     expect((await page.getByText(text).first().boundingBox())?.y).toBeLessThan(200);
@@ -98,9 +101,10 @@ test("the cluster page shows the version and address without scrolling, and labe
 });
 
 test("the restore form shows every time in UTC, in one format and on one line", async () => {
-  session = await openConsoleSession(browser, { ...PHONE, timezoneId: "Asia/Tokyo" });
-  const { page } = session;
-  await session.navigate(`${SHOP}/restore?at=2026-11-20T09:41:00Z`);
+  const { page } = await open(
+    { ...PHONE, timezoneId: "Asia/Tokyo" },
+    `${SHOP}/restore?at=2026-11-20T09:41:00Z`,
+  );
   await page.getByText("from 2026-11-20 02:30:01Z plus transactions up to 2026-11-20 09:41:00Z").waitFor();
   expect(await page.getByLabel("Target time").inputValue()).toBe("2026-11-20 09:41:00Z");
   const times = await page
@@ -114,9 +118,7 @@ test.each([
   ["2026-11-20 08:15:30 +01:00", "2026-11-20T07:15:30Z"],
   ["2026-11-20 08:15:00 Europe/Berlin", "2026-11-20T07:15:00Z"],
 ])("the target time %s means %s, whatever the browser's time zone", async (typed, time) => {
-  session = await openConsoleSession(browser, { ...DESKTOP, timezoneId: "Asia/Tokyo" });
-  const { page, api } = session;
-  await session.navigate(`${SHOP}/restore`);
+  const { page, api } = await open({ ...DESKTOP, timezoneId: "Asia/Tokyo" }, `${SHOP}/restore`);
   await page.getByLabel("Target time").fill(typed);
   await page.getByRole("button", { name: "Restore" }).click();
   await page.getByText("In progress").waitFor();
@@ -126,24 +128,17 @@ test.each([
 });
 
 test("the sessions and the most expensive queries load on request", async () => {
-  session = await openConsoleSession(browser, PHONE);
-  const { page } = session;
-  await session.navigate(SHOP);
+  const { page } = await open(PHONE, SHOP);
   await page.getByRole("button", { name: "Load sessions" }).click();
   await page.getByText("idle in transaction").waitFor();
   await page.getByRole("button", { name: "Load queries" }).click();
   await page.getByText("71% of total time: 12,310 calls, average 98 ms").waitFor();
-  expect([
-    await findLowContrastTexts(page),
-    await findOverflowingElements(page),
-    await findUnlabelledControls(page),
-  ]).toEqual([[], [], []]);
+  expect(await findLayoutProblems(page)).toEqual([[], [], []]);
 });
 
 /** Browsers treat a page on another port of this machine as same-site. */
 test("a page on another port can neither read nor write, even if it knows the console's URL", async () => {
-  session = await openConsoleSession(browser, DESKTOP);
-  const { page, api } = session;
+  const { page, api } = await open(DESKTOP);
   await page.getByText("storefront").waitFor();
   const consoleUrl = page.url().replace(/#.*/, "");
   const other = createServer(
@@ -188,8 +183,7 @@ async function tabTo(page: Page, name: string): Promise<void> {
 
 describe("a user with full permissions", () => {
   test("completes a switchover using only the keyboard", async () => {
-    session = await openConsoleSession(browser, DESKTOP);
-    const { page, api } = session;
+    const { page, api } = await open(DESKTOP);
     await page.getByText("storefront").waitFor();
     await tabTo(page, "shop");
     await page.keyboard.press("Enter");
@@ -209,8 +203,7 @@ describe("a user with full permissions", () => {
   });
 
   test("creates a cluster", async () => {
-    session = await openConsoleSession(browser, PHONE);
-    const { page, api } = session;
+    const { page, api } = await open(PHONE);
     await page.getByRole("link", { name: "New cluster" }).click();
     await page.getByLabel("Cluster name").fill("shop");
     await page.getByRole("alert").getByText("already exists").waitFor();
@@ -226,9 +219,7 @@ describe("a user with full permissions", () => {
   });
 
   test("edits a cluster and sees which changes need a restart", async () => {
-    session = await openConsoleSession(browser, DESKTOP);
-    const { page, api } = session;
-    await session.navigate(`${SHOP}/change`);
+    const { page, api } = await open(DESKTOP, `${SHOP}/change`);
     await page.getByLabel("Volume size per instance").fill("1Gi");
     await page.getByText(/volumes cannot shrink/).waitFor();
     await page.getByLabel("Volume size per instance").fill("10Gi");
@@ -244,9 +235,7 @@ describe("a user with full permissions", () => {
   });
 
   test("takes a logical backup of two databases", async () => {
-    session = await openConsoleSession(browser, PHONE);
-    const { page, api } = session;
-    await session.navigate(`${SHOP}/backup`);
+    const { page, api } = await open(PHONE, `${SHOP}/backup`);
     await page.getByLabel(/^Logical backup/).check();
     await page.getByRole("textbox", { name: "Databases" }).fill("orders, customers");
     await page.getByText("- customers").waitFor();
@@ -256,9 +245,7 @@ describe("a user with full permissions", () => {
   });
 
   test("restores a time from the recovery window into a new cluster", async () => {
-    session = await openConsoleSession(browser, DESKTOP);
-    const { page, api } = session;
-    await session.navigate(SHOP);
+    const { page, api } = await open(DESKTOP, SHOP);
     const bar = page.getByLabel("Point in time to restore");
     await bar.click({ position: { x: 400, y: 15 } });
     await page.keyboard.press("ArrowLeft");
@@ -272,9 +259,7 @@ describe("a user with full permissions", () => {
   });
 
   test("confirms an in-place restore and reverts it", async () => {
-    session = await openConsoleSession(browser, DESKTOP);
-    const { page, api } = session;
-    await session.navigate(`${SHOP}/restore`);
+    const { page, api } = await open(DESKTOP, `${SHOP}/restore`);
     await page.getByLabel(/^In place, replacing/).check();
     await page.getByText("Type shop to confirm that").waitFor();
     expect(await page.getByRole("button", { name: "Restore" }).isDisabled()).toBe(true);
@@ -294,9 +279,8 @@ describe("a user with full permissions", () => {
 
 describe("with limited permissions", () => {
   test("a tenant sees the cluster page with notices about what is missing", async () => {
-    session = await openConsoleSession(browser, DESKTOP);
-    session.api.isAllowed = loadTenantPermissions();
-    const { page } = session;
+    const { page, api } = await open(DESKTOP);
+    api.isAllowed = isAllowedForTenant;
     await session.navigate(SHOP);
     await page.getByText("You do not have permission to get pods/proxy").waitFor();
     await page.getByText("Not shown. events: you do not have permission to list Events.").waitFor();
@@ -304,9 +288,8 @@ describe("with limited permissions", () => {
   });
 
   test("a read-only user learns what is hidden and whom to ask for permission", async () => {
-    session = await openConsoleSession(browser, PHONE);
-    session.api.isAllowed = allowOnlyClusterReads;
-    const { page } = session;
+    const { page, api } = await open(PHONE);
+    api.isAllowed = allowOnlyClusterReads;
     await session.navigate(SHOP);
     await page.getByText(/Not shown\. operations: you do not have permission/).waitFor();
     expect(await page.getByText(/no backup yet|No activity yet/i).count()).toBe(0);

@@ -1,7 +1,4 @@
 /** Starts the console with a fake API server and opens it in a browser. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { loadAll } from "js-yaml";
 import type { Browser, Page } from "playwright-core";
 import { startConsole } from "../../cli/console/server/app";
 import { AdmissionWarningCollector } from "../../cli/console/server/warnings";
@@ -71,29 +68,6 @@ export async function openConsoleSession(
       await context.close();
       await serving.close();
     },
-  };
-}
-
-interface Role {
-  readonly rules?: readonly {
-    readonly apiGroups: readonly string[];
-    readonly resources: readonly string[];
-    readonly verbs: readonly string[];
-  }[];
-}
-
-/** Allows the requests that examples/policies/tenant.yaml allows. */
-export function loadTenantPermissions(): FakeConsoleKubeApi["isAllowed"] {
-  const file = join(__dirname, "..", "..", "examples", "policies", "tenant.yaml");
-  const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
-  return (verb, resource) => {
-    const [group = "", name = ""] = resource.startsWith("porpoise.dev/")
-      ? resource.split("/")
-      : ["", resource];
-    return rules.some(
-      ({ apiGroups, resources, verbs }) =>
-        apiGroups.includes(group) && resources.includes(name) && verbs.includes(verb),
-    );
   };
 }
 

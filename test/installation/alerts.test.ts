@@ -12,19 +12,12 @@ import type { HttpKubeClient } from "../../lib/kube/client";
 import type { KubeObject } from "../../lib/kube/objects";
 import { getPkiFilePaths } from "../../sandbox/pki";
 import { buildOperatorRbac } from "../../cli/install/serviceAccounts";
-import { parseInstallOptions } from "../../cli/install/options";
-import { buildInstallManifests } from "../../cli/install/buildManifests";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, type TestApiServer } from "../kit/apiserver/start";
 import { AlertTestHarness, type AlertTrigger } from "../kit/monitoring/alertHarness";
 import { sleep } from "../kit/waits";
 import { ChaosProxy } from "../chaos/chaosProxy";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { buildSampleManifests } from "./support";
 
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
@@ -41,16 +34,13 @@ let harness: AlertTestHarness;
 const clearing: (() => Promise<void>)[] = [];
 
 beforeAll(async () => {
-  api = await startApiServer();
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
+  kube = api.createClient();
   for (const name of NAMESPACES)
     await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   proxy = await ChaosProxy.start(api);
-  const options = parseInstallOptions({});
-  const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
   const env = { PORPOISE_NAMESPACES: NAMESPACES.join(), PORPOISE_WEBHOOK_CERTIFICATE: "external" };
-  const parts = { startsController: true, startsWebhooks: true, manifests: buildInstallManifests(input) };
+  const parts = { startsController: true, startsWebhooks: true, manifests: buildSampleManifests() };
   porpoise = await startOperatorProcesses(api.kubeconfig, { ...parts, env, serverUrl: proxy.url });
   const { metricsUrl, admissionMetricsUrl } = porpoise;
   const at = [metricsUrl, admissionMetricsUrl].map((url) => new URL(url).host);
@@ -93,8 +83,6 @@ function signalAdmission(signal: "SIGSTOP" | "SIGCONT"): void {
   if (porpoise.admission) process.kill(porpoise.admission.pid, signal);
 }
 
-const triggerAndResolve = async (name: string, cause: AlertTrigger): Promise<void> =>
-  harness.expectFiresAndResolves(name, cause);
 const triggerAndResolveLater = async (name: string, cause: AlertTrigger): Promise<void> =>
   void clearing.push(await harness.expectFires(name, cause));
 const clearProxyFault = async (): Promise<void> => void (proxy.chooseFault = () => undefined);
@@ -126,7 +114,7 @@ test("PorpoiseAdmissionFails fires when admission hangs and a change is rejected
   }));
 
 test("PorpoiseChangesWait fires when every write is delayed by ten seconds", () =>
-  triggerAndResolve("PorpoiseChangesWait", {
+  harness.expectFiresAndResolves("PorpoiseChangesWait", {
     async inject() {
       proxy.chooseFault = ({ isFromController, method }) =>
         isFromController && method !== "GET" ? { delayMs: 10_000 } : undefined;
@@ -137,7 +125,7 @@ test("PorpoiseChangesWait fires when every write is delayed by ten seconds", () 
   }));
 
 test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted", () =>
-  triggerAndResolve("PorpoiseNamespaceRefused", {
+  harness.expectFiresAndResolves("PorpoiseNamespaceRefused", {
     inject: () =>
       kube.delete({
         apiVersion: "rbac.authorization.k8s.io/v1",
@@ -151,13 +139,13 @@ test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted",
   }));
 
 test("PorpoiseWebhookCertificateEnds fires when the certificate is not renewed", () =>
-  triggerAndResolve("PorpoiseWebhookCertificateEnds", {
+  harness.expectFiresAndResolves("PorpoiseWebhookCertificateEnds", {
     inject: () => serveCertificate(15),
     revert: () => serveCertificate(90),
   }));
 
 test("PorpoiseControllerDeaf fires when a gateway drops every watch", () =>
-  triggerAndResolve("PorpoiseControllerDeaf", {
+  harness.expectFiresAndResolves("PorpoiseControllerDeaf", {
     async inject() {
       proxy.chooseFault = ({ isWatch }) => (isWatch ? { cut: true } : undefined);
       proxy.dropWatches();

@@ -37,12 +37,7 @@ import { type KubeObject, toObjectRef, type Secret } from "../../lib/kube/object
 import { decodeSecretValue } from "../../capabilities/core/cluster/secrets/secrets";
 import { getPkiFilePaths } from "../../sandbox/pki";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, createKubeClientFromFile, type TestApiServer } from "../kit/apiserver/start";
 import { startAdmissionProbe } from "../kit/apiserver/admissionProbe";
 import { waitUntil, sleep } from "../kit/waits";
 
@@ -54,9 +49,8 @@ let porpoise: OperatorProcesses | undefined;
 const cleanups: (() => void)[] = [];
 
 beforeEach(async () => {
-  api = await startApiServer();
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
+  kube = api.createClient();
 });
 
 afterEach(async () => {
@@ -140,7 +134,7 @@ const configurations = async () => {
 
 async function trust(...authorities: string[]): Promise<void> {
   const caBundle = Buffer.from(joinPemCertificates(authorities)).toString("base64");
-  const manager = createKubeClientFromFile(api.kubeconfig, CERTIFICATE_FIELD_MANAGER);
+  const manager = api.createClient(CERTIFICATE_FIELD_MANAGER);
   for (const { apiVersion, kind, webhooks } of await configurations()) {
     const ours = webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } }));
     await manager.apply({

@@ -8,16 +8,12 @@ import { API_VERSION } from "../../api/kinds/names";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import type { Secret } from "../../lib/kube/objects";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  runKubectlWithConfig,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, runKubectlWithConfig, type TestApiServer } from "../kit/apiserver/start";
 import { waitUntil } from "../kit/waits";
 
 const TIMEOUT_MS = 60_000;
+const eventually = (description: string, condition: () => boolean | Promise<boolean>) =>
+  waitUntil(description, condition, TIMEOUT_MS);
 const APPROVAL = "porpoise.dev/approval";
 /** The tenant may edit Porpoise's kinds in west; the group admins may in both namespaces. */
 const TENANT = ["--as=tenant"];
@@ -38,7 +34,6 @@ function cluster(key: string, spec: object, annotations = {}) {
 }
 
 const inEast = (name: string) => ({ cluster: name, namespace: "east" });
-const run = (...args: string[]) => runKubectlWithConfig(api.kubeconfig, args);
 const apply = (user: readonly string[], object: object, ...flags: string[]) =>
   runKubectlWithConfig(
     api.kubeconfig,
@@ -50,25 +45,24 @@ const read = (key: string) => kube.get<MySQLCluster>(buildRef(key));
 const secret = (key: string) => kube.get<Secret>(buildRef(key, "Secret"));
 const rootPassword = async (key: string) => (await secret(`${key}-root`))?.data?.["password"];
 const untilLinked = (key: string) =>
-  waitUntil(`the link Secret of ${key}`, async () => Boolean(await secret(`${key}-link`)), TIMEOUT_MS);
+  eventually(`the link Secret of ${key}`, async () => Boolean(await secret(`${key}-link`)));
 
 async function expectNoAccess(key: string, source: string): Promise<void> {
   const isDecided = async () =>
     Boolean(await secret(`${key}-link`)) ||
     (await read(key))?.status?.replicaOf?.message?.includes(`${source} to trust namespace west`) === true;
-  await waitUntil(`the decision about ${key}`, isDecided, TIMEOUT_MS);
+  await eventually(`the decision about ${key}`, isDecided);
   expect((await secret(`${key}-link`))?.metadata.name).toBeUndefined();
   expect(await rootPassword(key)).not.toBe(await rootPassword(source));
 }
 
 beforeAll(async () => {
-  api = await startApiServer();
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
-  await run("create", "clusterrole", "mysql", "--verb=*", "--resource=mysqlclusters,mysqloperations");
+  api = await startApiServerWithCrds();
+  kube = api.createClient();
+  await api.kubectl("create", "clusterrole", "mysql", "--verb=*", "--resource=mysqlclusters,mysqloperations");
   for (const [namespace, ...users] of [["east"], ["west", "--user=tenant"]] as const) {
-    await run("create", "namespace", namespace);
-    await run(
+    await api.kubectl("create", "namespace", namespace);
+    await api.kubectl(
       "-n",
       namespace,
       "create",
@@ -148,7 +142,7 @@ test("refuses a signed approval that a tenant submits", async () => {
 test("authorises a replica cluster that predates its source by its author, not by later editors", async () => {
   await apply(DBA, cluster("west/by-dba", { replicaOf: inEast("late") }));
   await apply(TENANT, cluster("west/by-tenant", { replicaOf: inEast("late") }));
-  await run(...DBA, "-n", "west", "label", "mysqlcluster", "by-tenant", "team=web");
+  await api.kubectl(...DBA, "-n", "west", "label", "mysqlcluster", "by-tenant", "team=web");
   await apply(DBA, cluster("east/late", { allowedNamespaces: ["west"] }));
   await untilLinked("west/by-dba");
   await expectNoAccess("west/by-tenant", "east/late");
@@ -157,24 +151,22 @@ test("authorises a replica cluster that predates its source by its author, not b
 test("gives a revoked replica cluster nothing when its namespace is listed again, until a new approval", async () => {
   const list = (...allowedNamespaces: string[]) => apply(DBA, cluster("east/orders", { allowedNamespaces }));
   const renew = (user: readonly string[]) =>
-    run(...user, "-n", "west", "annotate", "mysqlcluster", "orders", "porpoise.dev/renew-approval=1");
+    api.kubectl(...user, "-n", "west", "annotate", "mysqlcluster", "orders", "porpoise.dev/renew-approval=1");
   await list("west");
   await apply(DBA, cluster("west/orders", { replicaOf: inEast("orders") }));
   await untilLinked("west/orders");
-  await waitUntil(
+  await eventually(
     "the approval is in use",
     async () => (await read("west/orders"))?.status?.access?.approvals?.[0]?.grants !== undefined,
-    TIMEOUT_MS,
   );
 
   await list();
   const password = Buffer.from("changed after the revocation").toString("base64");
   await kube.patch(buildRef("east/orders-root", "Secret"), { data: { password } });
   await list("*");
-  await waitUntil(
+  await eventually(
     "the status asks for a new approval",
     async () => (await read("west/orders"))?.status?.replicaOf?.message?.includes("a new approval") === true,
-    TIMEOUT_MS,
   );
   expect((await secret("west/orders-link"))?.metadata.name).toBeUndefined();
   expect(await rootPassword("west/orders")).not.toBe(password);
@@ -207,8 +199,8 @@ test("lets only the controller change the deposed annotation", async () => {
   await apply(TENANT, cluster("west/lost", { paused: true }));
   const annotate = ["-n", "west", "annotate", "mysqlcluster", "lost"];
   const deposed = "porpoise.dev/deposed=east/shop 3e11fa47-71ca-41e1-9e33-c80aa9429562 1";
-  await expect(run(...TENANT, ...annotate, deposed)).rejects.toThrow("only the controller");
+  await expect(api.kubectl(...TENANT, ...annotate, deposed)).rejects.toThrow("only the controller");
   await runKubectlWithConfig(porpoise.kubeconfig, [...annotate, deposed]);
-  await run(...TENANT, ...annotate, "porpoise.dev/deposed-");
+  await api.kubectl(...TENANT, ...annotate, "porpoise.dev/deposed-");
   expect((await read("west/lost"))?.metadata.annotations).toHaveProperty(["porpoise.dev/deposed"]);
 });

@@ -4,23 +4,14 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../lib/kube/objects";
-import config from "../../package.json";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { writeFileWithParents, runHostCommand } from "../../scripts/lib/run";
 import { diagnoseWebhooks } from "../../cli/porpoise/installation/doctor";
-import { parseInstallOptions } from "../../cli/install/options";
-import { buildInstallManifests } from "../../cli/install/buildManifests";
 import { findFreePorts } from "../kit/apiserver/backgroundProcess";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  runKubectlWithConfig,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, type TestApiServer } from "../kit/apiserver/start";
 import { createTestCa } from "../kit/certificates";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { buildSampleManifests } from "./support";
 
 let api: TestApiServer;
 let porpoise: OperatorProcesses;
@@ -42,21 +33,14 @@ interface Configuration extends KubeObject {
 let installed: Configuration;
 
 beforeAll(async () => {
-  api = await startApiServer();
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
   // The webhook port is an installation option.
-  const manifests = buildInstallManifests({
-    generated: readSamplePeprBuild(),
-    crds: [],
-    rbac: config.pepr,
-    revision: "",
-    options: parseInstallOptions({}),
-  });
+  const manifests = buildSampleManifests();
   const env = { PORPOISE_WEBHOOK_PORT: "10250" };
   porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, manifests, env });
-  installed = (await createKubeClientFromFile(api.kubeconfig).get<Configuration>(CONFIGURATION))!;
+  installed = (await api.createClient().get<Configuration>(CONFIGURATION))!;
   // Give the Service an endpoint, or the doctor would always report that it has none.
-  await createKubeClientFromFile(api.kubeconfig).apply({
+  await api.createClient().apply({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
     metadata: {
@@ -87,7 +71,7 @@ async function patchWebhookClientConfig(change: {
     timeoutSeconds: 1,
     clientConfig: { ...webhook.clientConfig, ...change },
   }));
-  await createKubeClientFromFile(api.kubeconfig).patch(CONFIGURATION, { webhooks });
+  await api.createClient().patch(CONFIGURATION, { webhooks });
 }
 
 const doctor = (kubeconfig = api.kubeconfig): Promise<string> =>
@@ -99,17 +83,11 @@ const doctor = (kubeconfig = api.kubeconfig): Promise<string> =>
 
 test("doctor passes a MySQLCluster through the webhooks without creating it", async () => {
   expect(await doctor()).toContain("a test MySQLCluster passed a dry run");
-  expect(await runKubectlWithConfig(api.kubeconfig, ["get", "mysqlclusters", "-A", "-o", "name"])).toBe("");
+  expect(await api.kubectl("get", "mysqlclusters", "-A", "-o", "name")).toBe("");
 });
 
 test("doctor reports a missing permission to create MySQLClusters", async () => {
-  const token = await runKubectlWithConfig(api.kubeconfig, [
-    "-n",
-    "pepr-system",
-    "create",
-    "token",
-    "pepr-porpoise",
-  ]);
+  const token = await api.kubectl("-n", "pepr-system", "create", "token", "pepr-porpoise");
   const own = JSON.parse(readFileSync(api.kubeconfig, "utf8")) as { users: { user: object }[] };
   const file = join(dirname(api.kubeconfig), "nobody.kubeconfig");
   const users = own.users.map((user) => ({ ...user, user: { token: token.trim() } }));
@@ -139,18 +117,14 @@ describe("doctor reports", () => {
   ])("%s", async (_what, buildChange, expected) => {
     await patchWebhookClientConfig(await buildChange());
     const output: string[] = [];
-    const blocker = await diagnoseWebhooks(
-      createKubeClientFromFile(api.kubeconfig),
-      (line) => void output.push(line),
-      4_000,
-    );
+    const blocker = await diagnoseWebhooks(api.createClient(), (line) => void output.push(line), 4_000);
     expect(blocker?.problem).toContain(expected);
     expect(output.join("\n")).toContain(`waiting for the webhooks: ${expected}`);
   });
 
   test("no problem once the webhook configuration is restored", async () => {
     await patchWebhookClientConfig({});
-    expect(await diagnoseWebhooks(createKubeClientFromFile(api.kubeconfig), () => undefined)).toBeUndefined();
+    expect(await diagnoseWebhooks(api.createClient(), () => undefined)).toBeUndefined();
   });
 });
 

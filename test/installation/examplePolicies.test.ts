@@ -15,17 +15,13 @@ import type { KubeObject } from "../../lib/kube/objects";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../kit/controller/fakes";
-import {
-  installCrds,
-  runKubectlWithConfig,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, runKubectlWithConfig, type TestApiServer } from "../kit/apiserver/start";
 import { waitUntil } from "../kit/waits";
 
 /** Generous enough for two busy cores. */
 const TIMEOUT_MS = 150_000;
+const eventually = (description: string, condition: () => boolean | Promise<boolean>) =>
+  waitUntil(description, condition, TIMEOUT_MS);
 const namespace = "retail";
 const CONTROLLER = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
 
@@ -40,16 +36,14 @@ interface Workload extends KubeObject {
 const examples = (name: string): KubeObject[] =>
   loadAll(readFileSync(join(CHECKOUT_ROOT, "examples", "policies", name), "utf8")) as KubeObject[];
 
-/** Dry-runs a request as the account. Returns "accepted" or the error. */
-const dryRunAs = (account: string, verb: "create" | "replace", object: object): Promise<string> =>
+/** Dry-runs a request with the impersonation flags. Returns "accepted" or the error. */
+const dryRun = (flags: readonly string[], verb: string, object: object): Promise<string> =>
   runKubectlWithConfig(
     api.kubeconfig,
-    [verb, "--dry-run=server", `--as=${account}`, "-f", "-"],
+    [verb, "--dry-run=server", ...flags, "-f", "-"],
     JSON.stringify(object),
-  ).then(
-    () => "accepted",
-    (error: unknown) => String(error),
-  );
+  ).then(() => "accepted", String);
+const dryRunAs = (account: string, verb: string, object: object) => dryRun([`--as=${account}`], verb, object);
 
 /** Returns a StatefulSet that the controller created, under an unused name. */
 async function copyStatefulSet(): Promise<Workload> {
@@ -65,18 +59,17 @@ const withPodSpec = (set: Workload, change: object): Workload => ({
 });
 
 beforeAll(async () => {
-  api = await startApiServer();
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
+  kube = api.createClient();
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const file of ["tenant.yaml", "controller.yaml", "endpointslices.yaml", "accounts.yaml"])
     for (const object of examples(file)) await kube.apply(object);
   porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
-  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
+  kube = api.createClient(); // The API server has closed the idle connections.
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "probe", namespace }, type: "probe" };
   const isEnforced = async () =>
     (await dryRunAs(CONTROLLER, "create", secret)).includes("porpoise-controller-secrets");
-  await waitUntil("the policies", isEnforced, TIMEOUT_MS);
+  await eventually("the policies", isEnforced);
   const spec = { readReplicas: [{ name: "reports" }] };
   const shop = { apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name: "shop", namespace }, spec };
   await kube.apply(shop);
@@ -89,7 +82,7 @@ afterAll(async () => {
 
 test("the example policies allow the controller to create a cluster", async () => {
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
-  await waitUntil("its StatefulSets", async () => (await kube.list(query)).length === 4, TIMEOUT_MS);
+  await eventually("its StatefulSets", async () => (await kube.list(query)).length === 4);
   expect(await dryRunAs(CONTROLLER, "create", await copyStatefulSet())).toBe("accepted");
 });
 
@@ -132,25 +125,15 @@ describe("the controller's service account cannot create a StatefulSet", () => {
 
   test("for an account that may read Secrets", async () => {
     const at = ["-n", namespace];
-    await runKubectlWithConfig(api.kubeconfig, [...at, "create", "serviceaccount", "vault"]);
-    await runKubectlWithConfig(api.kubeconfig, [
-      ...at,
-      "create",
-      "role",
-      "vault",
-      "--verb=get",
-      "--resource=secrets",
-    ]);
+    await api.kubectl(...at, "create", "serviceaccount", "vault");
+    await api.kubectl(...at, "create", "role", "vault", "--verb=get", "--resource=secrets");
     const bind = ["create", "rolebinding", "vault", "--role=vault", `--serviceaccount=${namespace}:vault`];
-    await runKubectlWithConfig(api.kubeconfig, [...at, ...bind]);
+    await api.kubectl(...at, ...bind);
     const { metadata, ...set } = withPodSpec(await copyStatefulSet(), { serviceAccountName: "vault" });
     const labels = { ...metadata.labels, "porpoise.dev/cluster": "vault" };
     const posing = { ...set, metadata: { ...metadata, name: "vault-0", labels } };
-    await waitUntil(
-      "the refusal",
-      async () =>
-        (await dryRunAs(CONTROLLER, "create", posing)).includes("must not have permission to read Secrets"),
-      TIMEOUT_MS,
+    await eventually("the refusal", async () =>
+      (await dryRunAs(CONTROLLER, "create", posing)).includes("must not have permission to read Secrets"),
     );
   });
 });
@@ -171,11 +154,7 @@ describe("backup Jobs", () => {
     const spec = { s3: { bucket: "nobody-looks", endpoint: "http://127.0.0.1:1" } };
     await kube.apply({ apiVersion: API_VERSION, kind: "MySQLBackupStore", metadata, spec } as KubeObject);
     const query = { apiVersion: "batch/v1", kind: "Job", namespace };
-    await waitUntil(
-      "the store's health check Job",
-      async () => (await kube.list(query)).length > 0,
-      TIMEOUT_MS,
-    );
+    await eventually("the store's health check Job", async () => (await kube.list(query)).length > 0);
     expect(await dryRunAs(CONTROLLER, "create", await copyJob())).toBe("accepted");
   });
 
@@ -238,15 +217,11 @@ test("the proxy DaemonSet is allowed, but not with a host's network", async () =
 test("the controller's service account cannot change a pod's image", async () => {
   const metadata = { name: "other", namespace };
   const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { containers: [{ name: "x", image: "x" }] } };
-  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", "default"]).catch(
-    () => undefined,
-  );
+  await api.kubectl("-n", namespace, "create", "serviceaccount", "default").catch(() => undefined);
   await kube.apply(pod);
   const patch = ["-n", namespace, "patch", "pod", "other", "--dry-run=server", `--as=${CONTROLLER}`];
   const change = '{"spec":{"containers":[{"name":"x","image":"y"}]}}';
-  await expect(runKubectlWithConfig(api.kubeconfig, [...patch, "-p", change])).rejects.toThrow(
-    "may not modify pods",
-  );
+  await expect(api.kubectl(...patch, "-p", change)).rejects.toThrow("may not modify pods");
 });
 
 const slice = (name: string, service: string) => ({
@@ -295,22 +270,12 @@ describe("custom service accounts for pods", () => {
   });
   const cloud = { pod: { serviceAccountName: "cloud" } };
   const tenant = ["--as=ann", "--as-group=retail-developers", "--as-group=system:authenticated"];
-  const dryRunAsTenant = (verb: string, object: object): Promise<string> =>
-    runKubectlWithConfig(
-      api.kubeconfig,
-      [verb, "--dry-run=server", ...tenant, "-f", "-"],
-      JSON.stringify(object),
-    ).then(
-      () => "accepted",
-      (error: unknown) => String(error),
-    );
+  const dryRunAsTenant = (verb: string, object: object) => dryRun(tenant, verb, object);
 
   test("can be set only by users who can create pods", async () => {
     const refusal = "cloud requires permission to create pods";
-    await waitUntil(
-      "the policy",
-      async () => (await dryRunAsTenant("create", buildCluster("web", cloud))).includes(refusal),
-      TIMEOUT_MS,
+    await eventually("the policy", async () =>
+      (await dryRunAsTenant("create", buildCluster("web", cloud))).includes(refusal),
     );
     expect(await dryRunAsTenant("create", buildCluster("web", {}))).toBe("accepted");
     expect(
@@ -323,48 +288,23 @@ describe("custom service accounts for pods", () => {
       kind: "MySQLBackupStore",
     };
     expect(await dryRunAsTenant("create", store)).toContain(refusal);
-    await runKubectlWithConfig(api.kubeconfig, [
-      ...at,
-      "create",
-      "role",
-      "pods",
-      "--verb=create",
-      "--resource=pods",
-    ]);
-    await runKubectlWithConfig(api.kubeconfig, [
-      ...at,
-      "create",
-      "rolebinding",
-      "pods",
-      "--role=pods",
-      "--user=ann",
-    ]);
-    await waitUntil(
+    await api.kubectl(...at, "create", "role", "pods", "--verb=create", "--resource=pods");
+    await api.kubectl(...at, "create", "rolebinding", "pods", "--role=pods", "--user=ann");
+    await eventually(
       "the permission to take effect",
       async () => (await dryRunAsTenant("create", buildCluster("web", cloud))) === "accepted",
-      TIMEOUT_MS,
     );
-    await runKubectlWithConfig(api.kubeconfig, [...at, "delete", "rolebinding", "pods"]);
+    await api.kubectl(...at, "delete", "rolebinding", "pods");
   });
 
   test("work under the policies and can write only their cluster's EndpointSlices", async () => {
-    await runKubectlWithConfig(api.kubeconfig, [...at, "create", "serviceaccount", "cloud"]);
+    await api.kubectl(...at, "create", "serviceaccount", "cloud");
     const change = JSON.stringify({ spec: cloud });
-    await runKubectlWithConfig(api.kubeconfig, [
-      ...at,
-      "patch",
-      "mysqlcluster",
-      "shop",
-      "--type=merge",
-      "-p",
-      change,
-    ]);
+    await api.kubectl(...at, "patch", "mysqlcluster", "shop", "--type=merge", "-p", change);
     const isRunBy = ({ spec }: Workload) => spec.template.spec["serviceAccountName"] === "cloud";
     const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
-    await waitUntil(
-      "a StatefulSet to use the service account",
-      async () => (await kube.list<Workload>(query)).some(isRunBy),
-      TIMEOUT_MS,
+    await eventually("a StatefulSet to use the service account", async () =>
+      (await kube.list<Workload>(query)).some(isRunBy),
     );
     const account = `system:serviceaccount:${namespace}:cloud`;
     expect(await dryRunAs(account, "create", slice("shop-primary", "shop-primary"))).toBe("accepted");
@@ -372,10 +312,9 @@ describe("custom service accounts for pods", () => {
       "only the EndpointSlices of that cluster's Services",
     );
     // A user who cannot create pods can still change the cluster's other fields.
-    await waitUntil(
+    await eventually(
       "the permission to be revoked",
       async () => (await dryRunAsTenant("create", buildCluster("web", cloud))) !== "accepted",
-      TIMEOUT_MS,
     );
     expect(await dryRunAsTenant("apply", buildCluster("shop", { ...cloud, instances: 5 }))).toBe("accepted");
   });

@@ -4,13 +4,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  createKubeClientFromFile,
-  installCrds,
-  runKubectlWithConfig,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, runKubectlWithConfig, type TestApiServer } from "../kit/apiserver/start";
 import { waitUntil } from "../kit/waits";
 
 const TIMEOUT_MS = 120_000;
@@ -43,13 +37,12 @@ async function apply(namespace: string, spec: object, kind = "MySQLCluster"): Pr
 
 async function startOperator(): Promise<void> {
   porpoise ??= await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, startsController: true });
-  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
+  kube = api.createClient(); // The API server has closed the idle connections.
 }
 
 beforeAll(async () => {
-  api = await startApiServer({ controllers: ["namespace-controller"] });
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds({ controllers: ["namespace-controller"] });
+  kube = api.createClient();
 });
 
 afterAll(async () => {
@@ -82,7 +75,7 @@ async function expectPoolToBeEditable(namespace: string): Promise<void> {
 test("a pool that an earlier release scaled can be edited and removed after the upgrade", async () => {
   await apply("earlier", REPORTS);
   const readReplicas = [{ name: "reports", instances: 2, delay: "0s" }];
-  await createKubeClientFromFile(api.kubeconfig, "porpoise").patch(getRef("earlier"), {
+  await api.createClient("porpoise").patch(getRef("earlier"), {
     spec: { readReplicas },
   });
   await expect(apply("earlier", {})).rejects.toThrow("spec.readReplicas in body must be of type array");

@@ -6,18 +6,11 @@ import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
 import { runHostCommand } from "../../scripts/lib/run";
-import { packBundlesForConfigMaps } from "../../scripts/images/packages";
-import { readCrds } from "../../scripts/build";
 import { writeHelmChart } from "../../scripts/chart";
-import type { InstallOptions } from "../../cli/install/manifest";
 import { parseInstallOptions } from "../../cli/install/options";
-import {
-  buildInstallManifests,
-  isWebhookConfiguration,
-  type KubernetesManifest,
-} from "../../cli/install/buildManifests";
+import { isWebhookConfiguration, type KubernetesManifest } from "../../cli/install/buildManifests";
 import { installHelm } from "../kit/gitOps/installHelm";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { buildSampleManifestsWithBundle } from "./support";
 
 /** Building Helm takes a few minutes on two cores. */
 const BUILD_MS = 900_000;
@@ -26,21 +19,13 @@ let helm: string;
 let directory: string;
 const chart = (): string => join(directory, "porpoise");
 
-const manifestsFor = (options: InstallOptions): KubernetesManifest[] =>
-  buildInstallManifests({
-    generated: readSamplePeprBuild(),
-    crds: readCrds(),
-    rbac: config.pepr,
-    revision: "of a test",
-    packages: [packBundlesForConfigMaps("module", { "pepr-porpoise.js": Buffer.from("run()") })],
-    options,
-  });
-const parseOptions = (environment: Record<string, string> = {}) => parseInstallOptions(environment);
+const manifestsFor = (environment: Record<string, string> = {}) =>
+  buildSampleManifestsWithBundle(parseInstallOptions(environment));
 
 beforeAll(async () => {
   helm = await installHelm(3);
   directory = mkdtempSync(join(tmpdir(), "porpoise-chart-"));
-  writeHelmChart(chart(), manifestsFor, config);
+  writeHelmChart(chart(), buildSampleManifestsWithBundle, config);
 }, BUILD_MS);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -68,7 +53,7 @@ describe("the Helm chart", () => {
   });
 
   test("matches the plain manifest except for the bundle ConfigMaps, which are applied separately", async () => {
-    const plain = manifestsFor(parseOptions()).filter(({ kind }) => kind !== "ConfigMap");
+    const plain = manifestsFor().filter(({ kind }) => kind !== "ConfigMap");
     expect(byKey(await render({ namespace: { create: true } }))).toEqual(byKey(plain));
   });
 
@@ -83,7 +68,7 @@ describe("the Helm chart", () => {
       webhook: { port: 10250 },
       openshift: true,
     };
-    const options = parseOptions({
+    const plain = manifestsFor({
       PORPOISE_NAMESPACES: "retail,shop",
       PORPOISE_IMAGE: "registry.example:5000/db/porpoise:7",
       PORPOISE_MYSQL_IMAGE: "registry.example:5000/db/mysql",
@@ -93,7 +78,7 @@ describe("the Helm chart", () => {
       PORPOISE_WEBHOOK_PORT: "10250",
       PORPOISE_OPENSHIFT: "true",
     });
-    expect(byKey(await render(values))).toEqual(byKey(manifestsFor(options)));
+    expect(byKey(await render(values))).toEqual(byKey(plain));
   });
 
   test("omits optional objects that are disabled", async () => {
@@ -173,7 +158,7 @@ describe("the Helm chart", () => {
       namespace: { create: true },
       image: { repository: "registry.example:5000/db/porpoise", digest },
     });
-    expect(byKey(rendered)).toEqual(byKey(manifestsFor(parseOptions({ PORPOISE_IMAGE: image }))));
+    expect(byKey(rendered)).toEqual(byKey(manifestsFor({ PORPOISE_IMAGE: image })));
   });
 
   test.each([

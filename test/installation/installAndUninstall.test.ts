@@ -4,38 +4,23 @@
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { dump } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { getSandboxBinaryPath } from "../../sandbox/binaries";
 import { runHostCommand } from "../../scripts/lib/run";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
-import { readCrds } from "../../scripts/build";
 import { writeHelmChart } from "../../scripts/chart";
-import type { InstallOptions } from "../../cli/install/manifest";
 import { parseInstallOptions } from "../../cli/install/options";
-import { buildInstallManifests, type KubernetesManifest } from "../../cli/install/buildManifests";
+import type { KubernetesManifest } from "../../cli/install/buildManifests";
 import { runKubectlWithConfig, startApiServer, type TestApiServer } from "../kit/apiserver/start";
 import { installHelm } from "../kit/gitOps/installHelm";
 import { readDocCommands } from "../samples/docCommands";
-import { readSamplePeprBuild } from "../samples/peprBuild";
 import { waitUntil } from "../kit/waits";
+import { buildSampleManifests, formatManifests, runDocumentedCommand } from "./support";
 
 const BUILD_MS = 900_000;
 let api: TestApiServer;
 let helm: string;
 let directory: string;
-
-const buildManifests = (options: InstallOptions): KubernetesManifest[] =>
-  buildInstallManifests({
-    generated: readSamplePeprBuild(),
-    crds: readCrds(),
-    rbac: config.pepr,
-    revision: "of a test",
-    options,
-  });
-const manifestsFor = (environment: Record<string, string>): KubernetesManifest[] =>
-  buildManifests(parseInstallOptions(environment));
 
 beforeAll(async () => {
   helm = await installHelm(3);
@@ -45,13 +30,11 @@ beforeAll(async () => {
 
 afterAll(() => api?.stop());
 
-const runKubectl = (...args: string[]): Promise<string> => runKubectlWithConfig(api.kubeconfig, args);
-
 async function apply(environment: Record<string, string> = {}): Promise<KubernetesManifest[]> {
-  const manifests = manifestsFor(environment);
+  const manifests = buildSampleManifests(parseInstallOptions(environment));
   const file = join(directory, "porpoise.yaml");
-  writeFileSync(file, manifests.map((manifest) => dump(manifest, { noRefs: true })).join("---\n"));
-  await runKubectl("apply", "--server-side", "--force-conflicts", "-f", file);
+  writeFileSync(file, formatManifests(manifests));
+  await api.kubectl("apply", "--server-side", "--force-conflicts", "-f", file);
   return manifests;
 }
 
@@ -61,7 +44,7 @@ async function listInstalledObjects(): Promise<string[]> {
     "poddisruptionbudget,resourcequota,deployment,mutatingwebhookconfiguration,validatingwebhookconfiguration",
   ].join();
   const selector = ["-l", "app.kubernetes.io/part-of=porpoise"];
-  return (await runKubectl("get", kinds, "-A", ...selector, "-o", "name"))
+  return (await api.kubectl("get", kinds, "-A", ...selector, "-o", "name"))
     .split("\n")
     .filter((name) => name !== "");
 }
@@ -76,18 +59,7 @@ const uninstall = (clusters?: string): Promise<string> =>
 /** Runs the commands of a marked block that contain the text `only`. */
 async function runDocumentedBlock(mark: string, only = ""): Promise<void> {
   for (const line of readDocCommands(mark).filter((one) => one.includes(only)))
-    await runHostCommand(
-      "bash",
-      ["--norc", "-euo", "pipefail", "-c", line.replaceAll("-n retail", "-n default")],
-      {
-        env: {
-          HOME: directory,
-          KUBECONFIG: api.kubeconfig,
-          PATH: `${dirname(getSandboxBinaryPath("kubectl"))}:${process.env["PATH"] ?? ""}`,
-        },
-        timeoutMs: 120_000,
-      },
-    );
+    await runDocumentedCommand(api, line.replaceAll("-n retail", "-n default"));
 }
 
 describe("installation", () => {
@@ -102,7 +74,7 @@ describe("installation", () => {
   test("the operator's namespace enforces the restricted Pod Security Standard", async () => {
     // The manual runs this command after every installation method.
     await runDocumentedBlock("kubectl", "pod-security");
-    const [admission] = manifestsFor({}).filter(({ kind }) => kind === "Deployment");
+    const [admission] = buildSampleManifests().filter(({ kind }) => kind === "Deployment");
     const { template } = admission["spec"] as { template: { spec: { containers: object[] } } };
     const pod = (spec: object) =>
       JSON.stringify({
@@ -115,7 +87,7 @@ describe("installation", () => {
       runKubectlWithConfig(api.kubeconfig, ["create", "--dry-run=server", "-f", "-"], pod(spec));
     // No scheduler or token controller runs here, and these fields do not affect the result.
     const own = { ...template.spec, priorityClassName: undefined, serviceAccountName: undefined };
-    await runKubectl("-n", "pepr-system", "create", "serviceaccount", "default").catch(() => undefined);
+    await api.kubectl("-n", "pepr-system", "create", "serviceaccount", "default").catch(() => undefined);
     expect(await create(own)).toContain("pod/p created");
     const [container] = own.containers;
     const root = { ...container, securityContext: { runAsUser: 0 } };
@@ -124,7 +96,7 @@ describe("installation", () => {
 
   test("Helm adopts the objects, and helm uninstall keeps the CRDs", async () => {
     const chart = join(directory, "chart");
-    writeHelmChart(chart, buildManifests, config);
+    writeHelmChart(chart, (options) => buildSampleManifests(options), config);
     const where = ["--namespace", "pepr-system"];
     const call = (...args: string[]) =>
       runHostCommand(helm, args, {
@@ -148,7 +120,7 @@ describe("installation", () => {
       (name) => !/^(customresourcedefinition|namespace)/.test(name),
     );
     expect(left).toEqual([]);
-    expect(await runKubectl("get", "crd", "-o", "name")).toContain("mysqlclusters.porpoise.dev");
+    expect(await api.kubectl("get", "crd", "-o", "name")).toContain("mysqlclusters.porpoise.dev");
     await call(...install);
     expect(await listInstalledObjects()).toEqual(before);
     await call("uninstall", "porpoise", ...where);
@@ -156,7 +128,7 @@ describe("installation", () => {
 
   test("uninstall refuses while clusters exist, and keeps them and the CRDs with CLUSTERS=keep", async () => {
     await apply({ PORPOISE_NAMESPACES: "default" });
-    await runKubectl(
+    await api.kubectl(
       "delete",
       "mutatingwebhookconfigurations,validatingwebhookconfigurations",
       "pepr-porpoise",
@@ -175,29 +147,29 @@ describe("installation", () => {
     expect(printed).toContain("To keep: MySQLCluster default/shop");
     await waitUntil(
       "the namespace to be deleted",
-      async () => !(await runKubectl("get", "namespace", "-o", "name")).includes("pepr"),
+      async () => !(await api.kubectl("get", "namespace", "-o", "name")).includes("pepr"),
       60_000,
     );
     expect(
       (await listInstalledObjects()).filter((name) => !name.startsWith("customresourcedefinition")),
     ).toEqual([]);
-    expect(await runKubectl("-n", "default", "get", "mysqlcluster", "-o", "name")).toContain("/shop");
+    expect(await api.kubectl("-n", "default", "get", "mysqlcluster", "-o", "name")).toContain("/shop");
   });
 
   test("the documented kubectl commands remove everything except the CRDs, and then the CRDs", async () => {
-    await runKubectl("-n", "default", "delete", "mysqlcluster", "shop");
+    await api.kubectl("-n", "default", "delete", "mysqlcluster", "shop");
     await apply({ PORPOISE_NAMESPACES: "default" });
     await runDocumentedBlock("remove");
     await runDocumentedBlock("leave");
     const left = await listInstalledObjects();
     expect(left.filter((name) => !name.startsWith("customresourcedefinition"))).toEqual([]);
     await runDocumentedBlock("kinds");
-    expect(await runKubectl("get", "crd", "-o", "name")).not.toContain("porpoise.dev");
+    expect(await api.kubectl("get", "crd", "-o", "name")).not.toContain("porpoise.dev");
   });
 
   test("without clusters, uninstall needs no confirmation and explains how to delete the CRDs", async () => {
     await apply();
-    await runKubectl(
+    await api.kubectl(
       "delete",
       "mutatingwebhookconfigurations,validatingwebhookconfigurations",
       "pepr-porpoise",

@@ -16,17 +16,13 @@ import type { KubeObject, KubeObjectRef } from "../../lib/kube/objects";
 import type { EndpointSlice } from "../../capabilities/network/services/staleEndpoint";
 import { getPkiFilePaths } from "../../sandbox/pki";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  runKubectlWithConfig,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, runKubectlWithConfig, type TestApiServer } from "../kit/apiserver/start";
 import { waitUntil } from "../kit/waits";
 
 /** Allows for a busy machine and the 30 s resync interval. */
 const TIMEOUT_MS = 150_000;
+const eventually = (description: string, condition: () => boolean | Promise<boolean>) =>
+  waitUntil(description, condition, TIMEOUT_MS);
 const namespace = "retail";
 
 const POLICY = {
@@ -84,17 +80,16 @@ const refTo = (apiVersion: string, kind: string, name: string): KubeObjectRef =>
 const sliceRef = (name: string): KubeObjectRef => refTo("discovery.k8s.io/v1", "EndpointSlice", name);
 
 beforeAll(async () => {
-  api = await startApiServer({ admissionPlugins: ["OwnerReferencesPermissionEnforcement"] });
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds({ admissionPlugins: ["OwnerReferencesPermissionEnforcement"] });
+  kube = api.createClient();
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   for (const object of [POLICY, BINDING]) await kube.apply(object);
   await untilRestricted();
   porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
-  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
+  kube = api.createClient(); // The API server has closed the idle connections.
   await kube.apply(shop);
   const binding = refTo("rbac.authorization.k8s.io/v1", "RoleBinding", "shop");
-  await waitUntil("the pods' RoleBinding", async () => (await kube.get(binding)) !== undefined, TIMEOUT_MS);
+  await eventually("the pods' RoleBinding", async () => (await kube.get(binding)) !== undefined);
   publishTarget = await createTargetForAccount("shop");
   writer = new ConditionalSliceWriter(publishTarget.slices);
 }, 600_000);
@@ -108,16 +103,11 @@ afterAll(async () => {
 /** A policy takes effect shortly after it is stored. */
 async function untilRestricted(): Promise<void> {
   const account = "bystander";
-  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", account]);
+  await api.kubectl("-n", namespace, "create", "serviceaccount", account);
   const grant = ["create", "role", account, "--verb=create", "--resource=endpointslices.discovery.k8s.io"];
-  await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, ...grant]);
+  await api.kubectl("-n", namespace, ...grant);
   const bind = ["create", "rolebinding", account, `--role=${account}`];
-  await runKubectlWithConfig(api.kubeconfig, [
-    "-n",
-    namespace,
-    ...bind,
-    `--serviceaccount=${namespace}:${account}`,
-  ]);
+  await api.kubectl("-n", namespace, ...bind, `--serviceaccount=${namespace}:${account}`);
   const slice = JSON.stringify({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -131,14 +121,14 @@ async function untilRestricted(): Promise<void> {
       () => false,
       (error: unknown) => String(error).includes("endpoint address is not allowed"),
     );
-  await waitUntil("the policy", refused, TIMEOUT_MS);
+  await eventually("the policy", refused);
 }
 
 /** Creates the Kubernetes client that an agent with this service account would use. */
 async function createTargetForAccount(account: string): Promise<EndpointPublishTarget> {
   const directory = join(api.directory, "service-account");
   await mkdir(directory);
-  const token = await runKubectlWithConfig(api.kubeconfig, ["-n", namespace, "create", "token", account]);
+  const token = await api.kubectl("-n", namespace, "create", "token", account);
   await writeFile(join(directory, "token"), token);
   await writeFile(join(directory, "ca.crt"), await readFile(getPkiFilePaths(api.directory).cert("ca")));
   const { hostname: host, port } = new URL(api.url);
@@ -192,26 +182,16 @@ test("the controller removes only the addresses of deleted pods", async () => {
   const both = request("replicas", 2, ["shop-0", "shop-1"]);
   expect(await writer.write(both)).toEqual({ result: "written" });
   expect(await writer.write(request("primary", 3, ["shop-0"]))).toEqual({ result: "written" });
-  await waitUntil(
+  await eventually(
     "only the existing pod's address to remain",
     async () => (await addresses("shop-replicas")).join() === "10.0.0.1",
-    TIMEOUT_MS,
   );
   expect(await addresses("shop-primary")).toEqual(["10.0.0.1"]);
   const since = Date.now();
-  await runKubectlWithConfig(api.kubeconfig, [
-    "-n",
-    namespace,
-    "delete",
-    "pod",
-    pod.name,
-    "--force",
-    "--grace-period=0",
-  ]);
-  await waitUntil(
+  await api.kubectl("-n", namespace, "delete", "pod", pod.name, "--force", "--grace-period=0");
+  await eventually(
     "both Services to have no endpoints",
     async () => [...(await addresses("shop-replicas")), ...(await addresses("shop-primary"))].length === 0,
-    TIMEOUT_MS,
   );
   // The pod's deletion event must trigger the removal, rather than the next resync.
   expect(Date.now() - since).toBeLessThan(20_000);
@@ -220,10 +200,9 @@ test("the controller removes only the addresses of deleted pods", async () => {
 test("a restarted controller removes the addresses of pods that were deleted while it was down", async () => {
   expect(await writer.write(request("primary", 4, ["shop-0"]))).toEqual({ result: "written" });
   await porpoise.restartController(); // This falls within the old controller's 3 s grace period.
-  await waitUntil(
+  await eventually(
     "the Service to have no endpoints",
     async () => (await addresses("shop-primary")).length === 0,
-    TIMEOUT_MS,
   );
 });
 
@@ -243,5 +222,5 @@ test("objects restored from a Kubernetes backup get their owner references back"
       .filter((object) => object?.metadata.ownerReferences === undefined)
       .map((object) => object?.kind);
   };
-  await waitUntil("the owner references", async () => (await ownerless()).length === 0, TIMEOUT_MS);
+  await eventually("the owner references", async () => (await ownerless()).length === 0);
 });

@@ -1,20 +1,13 @@
 /** Installing and removing Porpoise must not affect another Pepr module in the same namespace. */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { dump } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import config from "../../package.json";
-import { getSandboxBinaryPath } from "../../sandbox/binaries";
-import { runHostCommand } from "../../scripts/lib/run";
-import { readCrds } from "../../scripts/build";
 import { parseInstallOptions } from "../../cli/install/options";
-import { buildInstallManifests } from "../../cli/install/buildManifests";
 import { runKubectlWithConfig, startApiServer, type TestApiServer } from "../kit/apiserver/start";
 import { readDocCommands } from "../samples/docCommands";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { buildSampleManifests, formatManifests, runDocumentedCommand } from "./support";
 
 let api: TestApiServer;
-const runKubectl = (...args: string[]): Promise<string> => runKubectlWithConfig(api.kubeconfig, args);
 const create = (object: object): Promise<string> =>
   runKubectlWithConfig(api.kubeconfig, ["-n", "pepr-system", "create", "-f", "-"], JSON.stringify(object));
 
@@ -26,12 +19,7 @@ afterAll(() => api?.stop());
 /** Runs commands from docs/install.md. */
 async function runShell(lines: readonly string[]): Promise<void> {
   expect(lines.length).toBeGreaterThan(0);
-  const home = dirname(api.kubeconfig);
-  const path = `${dirname(getSandboxBinaryPath("kubectl"))}:${process.env["PATH"] ?? ""}`;
-  for (const line of lines)
-    await runHostCommand("bash", ["--norc", "-euo", "pipefail", "-c", line], {
-      env: { HOME: home, KUBECONFIG: api.kubeconfig, PATH: path },
-    });
+  for (const line of lines) await runDocumentedCommand(api, line);
 }
 
 /** Like the pods that Pepr generates, this one has no seccomp profile. */
@@ -41,16 +29,10 @@ const pod = {
 const labels = { app: "pepr-uds-core" };
 
 test("another Pepr module can still create pods after installation, and survives the documented removal", async () => {
-  const manifests = buildInstallManifests({
-    generated: readSamplePeprBuild(),
-    crds: readCrds(),
-    rbac: config.pepr,
-    revision: "of a test",
-    options: parseInstallOptions({ PORPOISE_OPENSHIFT: "true" }),
-  });
+  const manifests = buildSampleManifests(parseInstallOptions({ PORPOISE_OPENSHIFT: "true" }));
   const file = join(dirname(api.kubeconfig), "porpoise.yaml");
-  writeFileSync(file, manifests.map((manifest) => dump(manifest, { noRefs: true })).join("---\n"));
-  await runKubectl("create", "namespace", "pepr-system");
+  writeFileSync(file, formatManifests(manifests));
+  await api.kubectl("create", "namespace", "pepr-system");
   await create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
   await create({
     apiVersion: "apps/v1",
@@ -59,14 +41,14 @@ test("another Pepr module can still create pods after installation, and survives
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
   });
 
-  await runKubectl("apply", "--server-side", "--force-conflicts", "-f", file);
+  await api.kubectl("apply", "--server-side", "--force-conflicts", "-f", file);
   await runShell(readDocCommands("kubectl").filter((line) => line.includes("pod-security")));
   await create({ apiVersion: "v1", kind: "Pod", metadata: { name: "pepr-uds-core-1" }, spec: pod });
 
   await runShell(readDocCommands("remove"));
   const kinds =
     "deployments,services,serviceaccounts,roles,rolebindings,networkpolicies,poddisruptionbudgets";
-  const left = await runKubectl(
+  const left = await api.kubectl(
     "-n",
     "pepr-system",
     "get",
@@ -79,7 +61,7 @@ test("another Pepr module can still create pods after installation, and survives
     "pod/pepr-uds-core-1",
     "serviceaccount/default",
   ]);
-  expect(await runKubectl("get", "namespace", "pepr-system", "-o", "jsonpath={.status.phase}")).toBe(
+  expect(await api.kubectl("get", "namespace", "pepr-system", "-o", "jsonpath={.status.phase}")).toBe(
     "Active",
   );
 });

@@ -14,6 +14,7 @@ import { trimKubeClientPlugin } from "../../cli/plugin/trimKubeClient";
 import type { KubeObject } from "../../lib/kube/objects";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { TestInstallation } from "../kit/apiserver/installation";
+import type { PluginCommandResult } from "../kit/plugin/program";
 
 const TIMEOUT_MS = 150_000;
 const namespace = "retail";
@@ -37,13 +38,7 @@ beforeAll(async () => {
 
 afterAll(() => installation?.stop());
 
-interface CommandResult {
-  readonly out: string;
-  readonly err: string;
-  readonly code: number;
-}
-
-async function runAsTenant(...line: readonly string[]): Promise<CommandResult> {
+async function runAsTenant(...line: readonly string[]): Promise<PluginCommandResult> {
   const who = ["--as=ann", "--as-group=retail-developers", `--kubeconfig=${installation.api.kubeconfig}`];
   const [verb = "", ...args] = line;
   const run = promisify(execFile)(process.execPath, [

@@ -8,12 +8,7 @@ import type { HttpKubeClient } from "../../lib/kube/client";
 import type { StatefulSet } from "../../lib/kube/objects";
 import { startMeshWebhook, type MeshWebhook } from "../kit/apiserver/meshWebhook";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServerWithCrds, type TestApiServer } from "../kit/apiserver/start";
 import { waitUntil } from "../kit/waits";
 
 const TIMEOUT_MS = 150_000;
@@ -63,14 +58,13 @@ const pod = {
 };
 
 beforeAll(async () => {
-  api = await startApiServer();
-  kube = createKubeClientFromFile(api.kubeconfig);
-  await installCrds(api.kubeconfig);
+  api = await startApiServerWithCrds();
+  kube = api.createClient();
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   mesh = await startMeshWebhook({ host: "127.0.0.1", namespace, image: "mesh:1" });
   await kube.apply(mesh.configuration);
   porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true });
-  kube = createKubeClientFromFile(api.kubeconfig); // The API server has closed the idle connections.
+  kube = api.createClient(); // The API server has closed the idle connections.
 }, 600_000);
 
 afterAll(async () => {

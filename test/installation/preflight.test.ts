@@ -15,12 +15,7 @@ import { HttpKubeClient } from "../../lib/kube/client";
 import { findPersistentApiRejection } from "../../lib/kube/errors";
 import type { KubeObject, Pod, StatefulSet } from "../../lib/kube/objects";
 import config from "../../package.json";
-import {
-  createKubeClientFromFile,
-  runKubectlWithConfig,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
+import { startApiServer, type TestApiServer } from "../kit/apiserver/start";
 import { ClusterTestHarness } from "../kit/controller/clusterHarness";
 import { buildSampleCluster, buildSampleMemberStatus } from "../kit/controller/fakes";
 import { waitUntil } from "../kit/waits";
@@ -38,19 +33,13 @@ const create = (kind: string, metadata: KubeObject["metadata"], rest: object = {
 
 beforeAll(async () => {
   api = await startApiServer({ admissionPlugins: ["OwnerReferencesPermissionEnforcement"] });
-  admin = createKubeClientFromFile(api.kubeconfig);
+  admin = api.createClient();
   const policies = readFileSync(join(__dirname, "../../examples/policies/controller.yaml"), "utf8");
   for (const policy of loadAll(policies)) await admin.apply(policy as KubeObject);
   await create("Namespace", { name: ACCOUNT.namespace });
   await create("ServiceAccount", { name: ACCOUNT.name, namespace: ACCOUNT.namespace });
   await create("ClusterRole", { name: "controller" }, { apiVersion: `${RBAC}/v1`, rules: config.pepr.rbac });
-  const token = await runKubectlWithConfig(api.kubeconfig, [
-    "create",
-    "token",
-    ACCOUNT.name,
-    "-n",
-    ACCOUNT.namespace,
-  ]);
+  const token = await api.kubectl("create", "token", ACCOUNT.name, "-n", ACCOUNT.namespace);
   const kubeconfig = new KubeConfig();
   kubeconfig.loadFromFile(api.kubeconfig);
   kubeconfig.users = kubeconfig.users.map(({ name }) => ({ name, token: token.trim() }));

@@ -15,9 +15,8 @@ import { buildOperatorRbac, groupRbacRulesByScope } from "../../cli/install/serv
 import type { RbacRule } from "../../cli/install/rbacRules";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
 import {
-  installCrds,
+  startApiServerWithCrds,
   runKubectlWithConfig,
-  startApiServer,
   type TestApiServer,
   type AuditEvent,
 } from "../kit/apiserver/start";
@@ -31,6 +30,8 @@ import { UNEXERCISED_PERMISSIONS } from "./unexercisedPermissions";
 
 /** Generous enough for two busy cores. */
 const TIMEOUT_MS = 150_000;
+const eventually = (description: string, condition: () => boolean | Promise<boolean>) =>
+  waitUntil(description, condition, TIMEOUT_MS);
 
 /** Returns each permission as "group/resource[/subresource] verb". */
 function expandRules(rules: readonly RbacRule[]): Set<string> {
@@ -151,10 +152,9 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
     ...buildObject({ ...CLUSTER, kind: "MySQLOperation", name: "again" }),
     spec: { cluster: "shop", type: "restart", ttl: "5s", timeout: "60s", restart: { instances: ["shop-2"] } },
   } as KubeObject);
-  await waitUntil(
+  await eventually(
     "the operation to expire",
     async () => !(await names("MySQLOperation", API_VERSION)).includes("again"),
-    TIMEOUT_MS,
   );
 
   await exerciseBackupLifecycle({ kube, namespace: CLUSTER.namespace, timeoutMs: TIMEOUT_MS });
@@ -163,21 +163,15 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
   for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(buildCertManagerCrd(kind));
   await apply({ ...fullSpec, tls: { issuer: { name: "company" } } });
   const certificate = { ...CLUSTER, apiVersion: CERT_MANAGER, kind: "Certificate", name: "shop-issued" };
-  await waitUntil("the Certificate", async () => (await kube.get(certificate)) !== undefined, TIMEOUT_MS);
+  await eventually("the Certificate", async () => (await kube.get(certificate)) !== undefined);
   await kube.patch(certificate, { status: { conditions: [{ type: "Issuing", status: "True" }] } });
   const isRequestLookup = ({ objectRef }: AuditEvent): boolean =>
     objectRef?.resource === "certificaterequests";
-  await waitUntil(
-    "the CertificateRequest to be read",
-    () => installation.api.readAuditLog().some(isRequestLookup),
-    TIMEOUT_MS,
+  await eventually("the CertificateRequest to be read", () =>
+    installation.api.readAuditLog().some(isRequestLookup),
   );
   await apply(fullSpec);
-  await waitUntil(
-    "the Certificate to be deleted",
-    async () => (await kube.get(certificate)) === undefined,
-    TIMEOUT_MS,
-  );
+  await eventually("the Certificate to be deleted", async () => (await kube.get(certificate)) === undefined);
 
   // A restore of a missing backup stays Pending and can be deleted.
   const restore = { ...CLUSTER, kind: "MySQLRestore", name: "back" };
@@ -186,13 +180,12 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
     metadata: { ...buildObject(restore).metadata, finalizers: [CLEANUP_FINALIZER] },
     spec: { cluster: "shop", backup: "nobody-made-it", confirm: "shop" },
   } as KubeObject);
-  await waitUntil(
+  await eventually(
     "the restore to wait",
     async () => (await kube.get<MySQLRestore & KubeObject>(restore))?.status?.phase === "Pending",
-    TIMEOUT_MS,
   );
   await kube.delete(restore);
-  await waitUntil("the restore to be deleted", async () => !(await kube.get(restore)), TIMEOUT_MS);
+  await eventually("the restore to be deleted", async () => !(await kube.get(restore)));
 
   // Remove the pool, whose EndpointSlice the primary's agent would have written, and scale to one instance,
   // which needs no disruption budget.
@@ -208,31 +201,26 @@ async function exerciseClusterLifecycle(installation: TestInstallation): Promise
     endpoints: [],
   } as KubeObject);
   await apply({ instances: 1, deletion });
-  await waitUntil(
+  await eventually(
     "the scale-in and the deletion of the pool's EndpointSlice",
     async () =>
       (await names("StatefulSet", "apps/v1")).length === 1 &&
       !(await names("EndpointSlice", "discovery.k8s.io/v1")).includes("shop-reports"),
-    TIMEOUT_MS,
   );
 
   await kube.delete(CLUSTER);
   const there = { namespace: CLUSTER.namespace, apiVersion: "v1" };
-  await waitUntil(
-    "the cluster to be deleted",
-    async () => {
-      // This API server has neither a garbage collector nor a PVC protection controller.
-      if ((await names("StatefulSet", "apps/v1")).length === 0)
-        for (const name of await names("Pod")) await kube.delete({ ...there, kind: "Pod", name });
-      for (const { metadata } of await kube.list<KubeObject>({ ...there, kind: "PersistentVolumeClaim" })) {
-        const ref = { ...there, kind: "PersistentVolumeClaim", name: metadata.name };
-        if (metadata.deletionTimestamp !== undefined)
-          await kube.patch(ref, { metadata: { finalizers: [] } }).catch(() => undefined);
-      }
-      return (await kube.get(CLUSTER)) === undefined;
-    },
-    TIMEOUT_MS,
-  );
+  await eventually("the cluster to be deleted", async () => {
+    // This API server has neither a garbage collector nor a PVC protection controller.
+    if ((await names("StatefulSet", "apps/v1")).length === 0)
+      for (const name of await names("Pod")) await kube.delete({ ...there, kind: "Pod", name });
+    for (const { metadata } of await kube.list<KubeObject>({ ...there, kind: "PersistentVolumeClaim" })) {
+      const ref = { ...there, kind: "PersistentVolumeClaim", name: metadata.name };
+      if (metadata.deletionTimestamp !== undefined)
+        await kube.patch(ref, { metadata: { finalizers: [] } }).catch(() => undefined);
+    }
+    return (await kube.get(CLUSTER)) === undefined;
+  });
 }
 
 /**
@@ -247,13 +235,12 @@ async function exerciseUsersAndDatabases({ kube }: TestInstallation): Promise<vo
     await kube.apply({ ...rest, metadata: held, spec: { cluster: "shop" } } as KubeObject);
     const reasons = async () =>
       (await kube.get<AccountResource>(ref))?.status?.conditions?.map((condition) => condition.reason);
-    await waitUntil(
+    await eventually(
       `the ${kind} to report ClusterMissing`,
       async () => (await reasons())?.[0] === "ClusterMissing",
-      TIMEOUT_MS,
     );
     await kube.delete(ref);
-    await waitUntil(`the ${kind} to be deleted`, async () => (await kube.get(ref)) === undefined, TIMEOUT_MS);
+    await eventually(`the ${kind} to be deleted`, async () => (await kube.get(ref)) === undefined);
   }
 }
 
@@ -266,8 +253,7 @@ describe("admission", () => {
   let porpoise: OperatorProcesses;
 
   beforeAll(async () => {
-    api = await startApiServer({ audit: true });
-    await installCrds(api.kubeconfig);
+    api = await startApiServerWithCrds({ audit: true });
     const sendRequest = createApiRequestSender(api.kubeconfig);
     const cases = [...WEBHOOK_REJECTION_CASES, ...ADMISSION_WARNING_CASES];
     for (const one of cases) await prepare(sendRequest, one, cases);
@@ -350,10 +336,8 @@ describe("a controller that watches one namespace", () => {
   const shop = (namespace: string) => JSON.stringify({ ...buildObject({ ...CLUSTER, namespace }), spec: {} });
 
   beforeAll(async () => {
-    api = await startApiServer({ audit: true });
-    await installCrds(api.kubeconfig);
-    for (const name of ["retail", "outside"])
-      await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", name]);
+    api = await startApiServerWithCrds({ audit: true });
+    for (const name of ["retail", "outside"]) await api.kubectl("create", "namespace", name);
     porpoise = await startOperatorProcesses(api.kubeconfig, { startsController: true, env });
     for (const name of ["retail", "outside"])
       await runKubectlWithConfig(api.kubeconfig, ["apply", "-f", "-"], shop(name));
@@ -365,11 +349,11 @@ describe("a controller that watches one namespace", () => {
   });
 
   const json = async (...args: string[]): Promise<unknown> =>
-    JSON.parse(await runKubectlWithConfig(api.kubeconfig, [...args, "-o", "json"]));
+    JSON.parse(await api.kubectl(...args, "-o", "json"));
 
   test("reconciles a cluster in that namespace", async () => {
     const sets = () => json("-n", "retail", "get", "statefulsets") as Promise<{ items: unknown[] }>;
-    await waitUntil("its StatefulSets", async () => (await sets()).items.length === 3, TIMEOUT_MS);
+    await eventually("its StatefulSets", async () => (await sets()).items.length === 3);
   });
 
   test("neither reads nor changes a cluster in another namespace", async () => {
@@ -399,13 +383,15 @@ describe("a controller that watches one namespace", () => {
 
   test("has no permissions in other namespaces", async () => {
     const may = (verb: string, what: string, namespace: string) =>
-      runKubectlWithConfig(api.kubeconfig, [
-        ...["auth", "can-i", verb, what, "-n", namespace],
-        ...["--as", "system:serviceaccount:pepr-system:pepr-porpoise-watcher"],
-      ]).then(
-        (answer) => answer.trim(),
-        () => "no",
-      );
+      api
+        .kubectl(
+          ...["auth", "can-i", verb, what, "-n", namespace],
+          ...["--as", "system:serviceaccount:pepr-system:pepr-porpoise-watcher"],
+        )
+        .then(
+          (answer) => answer.trim(),
+          () => "no",
+        );
     expect(await may("delete", "pods", "retail")).toBe("yes");
     expect(await may("delete", "pods", "outside")).toBe("no");
     expect(await may("get", "secrets", "outside")).toBe("no");

@@ -7,35 +7,21 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, dirname, join } from "node:path";
-import { dump } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
-import { buildInstallManifests, type KubernetesManifest } from "../../cli/install/buildManifests";
-import type { InstallOptions } from "../../cli/install/manifest";
 import { parseInstallOptions } from "../../cli/install/options";
 import { getSandboxBinaryPath } from "../../sandbox/binaries";
 import { readCrds } from "../../scripts/build";
 import { writeHelmChart } from "../../scripts/chart";
-import { packBundlesForConfigMaps } from "../../scripts/images/packages";
 import { runHostCommand } from "../../scripts/lib/run";
 import { writeChartArchive } from "../../scripts/release/chartArchive";
 import { getReleaseFileNames } from "../../scripts/release/check";
 import { startApiServer, type TestApiServer } from "../kit/apiserver/start";
 import { installHelm } from "../kit/gitOps/installHelm";
 import { readDocCommands } from "../samples/docCommands";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { buildSampleManifestsWithBundle, formatManifests } from "./support";
 
 const IMAGE = "registry.example/porpoise:7";
-
-const buildManifests = (options: InstallOptions): KubernetesManifest[] =>
-  buildInstallManifests({
-    generated: readSamplePeprBuild(),
-    crds: readCrds(),
-    rbac: config.pepr,
-    revision: "of a test",
-    packages: [packBundlesForConfigMaps("module", { "pepr-porpoise.js": Buffer.from("run()") })],
-    options,
-  });
 
 describe.each([3, 4] as const)("the release's chart archive with Helm %i", (major) => {
   let api: TestApiServer;
@@ -71,10 +57,10 @@ describe.each([3, 4] as const)("the release's chart archive with Helm %i", (majo
     const [dist, chart] = [join(api.directory, "dist"), join(api.directory, "chart")];
     const files = getReleaseFileNames(config.version);
     mkdirSync(dist);
-    writeHelmChart(chart, buildManifests, config);
+    writeHelmChart(chart, buildSampleManifestsWithBundle, config);
     writeChartArchive(chart, join(dist, files.chart));
-    const documents = buildManifests(parseInstallOptions({})).map((one) => dump(one, { noRefs: true }));
-    writeFileSync(join(dist, files.manifest), documents.join("---\n"));
+    const manifests = buildSampleManifestsWithBundle(parseInstallOptions({}));
+    writeFileSync(join(dist, files.manifest), formatManifests(manifests));
     await once(repository.listen(0, "127.0.0.1"), "listening");
     const { port } = repository.address() as AddressInfo;
     await runShell(`helm repo index dist && helm repo add catalogue http://127.0.0.1:${port}`);

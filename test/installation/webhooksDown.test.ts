@@ -6,18 +6,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
 import type { HttpKubeClient } from "../../lib/kube/client";
 import type { KubeObject } from "../../lib/kube/objects";
-import { parseInstallOptions } from "../../cli/install/options";
-import { buildInstallManifests } from "../../cli/install/buildManifests";
-import config from "../../package.json";
 import { startOperatorProcesses, type OperatorProcesses } from "../kit/apiserver/module";
-import {
-  installCrds,
-  createKubeClientFromFile,
-  runKubectlWithConfig,
-  startApiServer,
-  type TestApiServer,
-} from "../kit/apiserver/start";
-import { readSamplePeprBuild } from "../samples/peprBuild";
+import { startApiServerWithCrds, createKubeClientFromFile, type TestApiServer } from "../kit/apiserver/start";
+import { buildSampleManifests } from "./support";
 
 let api: TestApiServer;
 let porpoise: OperatorProcesses;
@@ -29,13 +20,10 @@ const ref = (name: string) => ({ apiVersion: API_VERSION, kind: "MySQLCluster", 
 const patch = (as: HttpKubeClient, name: string, change: object) => as.patch<KubeObject>(ref(name), change);
 
 beforeAll(async () => {
-  api = await startApiServer();
-  await installCrds(api.kubeconfig);
-  admin = createKubeClientFromFile(api.kubeconfig);
-  await runKubectlWithConfig(api.kubeconfig, ["create", "namespace", "retail"]);
-  const options = parseInstallOptions({});
-  const input = { generated: readSamplePeprBuild(), crds: [], rbac: config.pepr, revision: "", options };
-  const manifests = buildInstallManifests(input);
+  api = await startApiServerWithCrds();
+  admin = api.createClient();
+  await api.kubectl("create", "namespace", "retail");
+  const manifests = buildSampleManifests();
   porpoise = await startOperatorProcesses(api.kubeconfig, { startsWebhooks: true, manifests });
   controller = createKubeClientFromFile(porpoise.kubeconfig, "porpoise");
   for (const name of ["shop", "leaving"])
@@ -94,13 +82,5 @@ describe("with no admission pod", () => {
 async function controllerDeletes(name: string): Promise<void> {
   const account = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
   const who = ["--as", account, "--as-group", "system:masters"];
-  await runKubectlWithConfig(api.kubeconfig, [
-    "-n",
-    "retail",
-    "delete",
-    "mysqlcluster",
-    name,
-    "--wait=false",
-    ...who,
-  ]);
+  await api.kubectl("-n", "retail", "delete", "mysqlcluster", name, "--wait=false", ...who);
 }

@@ -16,6 +16,7 @@ import { startConsole } from "./app";
 import type { RunningConsoleServer } from "./server";
 import { AdmissionWarningCollector } from "./warnings";
 
+const warnings = new AdmissionWarningCollector();
 let api: FakeCliKubeApi;
 let serving: RunningConsoleServer;
 let origin: string;
@@ -49,6 +50,7 @@ const page = { type: "text/html", text: "<p>page</p>" };
 const get = (what: string) => sendRequest(`${origin}${path}${what}`, { cookie });
 const post = (what: string, body: unknown) =>
   sendRequest(`${origin}${path}${what}`, { cookie, origin }, JSON.stringify(body));
+const readJson = async <T>(response: Promise<HttpResponse>) => JSON.parse((await response).text) as T;
 const buildRequest = (
   action: string,
   fields: ConsoleActionRequest["fields"] = {},
@@ -72,7 +74,6 @@ const STATEMENTS = Array.from({ length: 12 }, (_, seconds) => ({
 }));
 
 beforeAll(async () => {
-  const warnings = new AdmissionWarningCollector();
   const connection = {
     get api() {
       return api;
@@ -94,14 +95,12 @@ beforeAll(async () => {
   origin = new URL(serving.loginUrl).origin;
   path = headers.location ?? "";
   cookie = headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
-  resetApi = () => {
-    api = new FakeCliKubeApi();
-    api.onWarning = warnings.onWarning;
-    api.put(buildSampleCluster());
-  };
 });
-let resetApi: () => void;
-beforeEach(() => resetApi());
+beforeEach(() => {
+  api = new FakeCliKubeApi();
+  api.onWarning = warnings.onWarning;
+  api.put(buildSampleCluster());
+});
 afterAll(() => serving.close());
 
 test("the browser's login URL works once, and the printed URL works repeatedly", async () => {
@@ -126,9 +125,9 @@ describe("a user who cannot list all namespaces", () => {
     expect((await get("api/overview")).status).toBe(403);
     let asked = 0;
     api.isAllowed = () => asked++ > 0;
-    const { limitationNotice, namespace, clusters } = JSON.parse(
-      (await get("api/overview")).text,
-    ) as ClusterListResponse;
+    const { limitationNotice, namespace, clusters } = await readJson<ClusterListResponse>(
+      get("api/overview"),
+    );
     expect([limitationNotice, namespace]).toEqual([
       expect.stringContaining("You do not have permission to list"),
       "retail",
@@ -140,23 +139,23 @@ describe("a user who cannot list all namespaces", () => {
 describe("a console action", () => {
   test("can be dry-run, applied and cancelled", async () => {
     api.warnings = ["plan: switchover"];
-    const trial = JSON.parse(
-      (await post("api/try", buildRequest("switchover", { to: "shop-1" }))).text,
-    ) as DryRunResponse;
+    const trial = await readJson<DryRunResponse>(
+      post("api/try", buildRequest("switchover", { to: "shop-1" })),
+    );
     expect(trial.warnings).toEqual(["plan: switchover"]);
     expect(trial.yaml).toContain("to: shop-1");
     expect(api.all("MySQLOperation")).toEqual([]);
-    const done = JSON.parse(
-      (await post("api/do", buildRequest("switchover", { to: "shop-1" }))).text,
-    ) as AppliedResourceRef;
+    const done = await readJson<AppliedResourceRef>(
+      post("api/do", buildRequest("switchover", { to: "shop-1" })),
+    );
     expect(done).toEqual({
       kind: "MySQLOperation",
       namespace: "retail",
       name: "shop-switchover-20261121120000",
     });
-    const response = JSON.parse(
-      (await get(`api/act?${new URLSearchParams({ ...done })}`)).text,
-    ) as ActionProgressResponse;
+    const response = await readJson<ActionProgressResponse>(
+      get(`api/act?${new URLSearchParams({ ...done })}`),
+    );
     expect(response).toMatchObject({ step: "Queued", cluster: "shop", followUpActions: ["cancel"] });
     expect((await post("api/do", buildRequest("cancel", {}, done.name))).status).toBe(200);
     expect(api.all("MySQLOperation")).toMatchObject([{ spec: { cancel: true } }]);

@@ -4,6 +4,7 @@ import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+import { buildSucceededBackup } from "../../../test/kit/plugin/sampleActions";
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
@@ -12,15 +13,16 @@ beforeEach(() => {
   cli = new CliTestHarness();
   cli.environment["TZ"] = "Europe/Berlin";
   cli.api.put(buildSampleCluster());
+  putBackup("nightly", "2026-11-21T02:30:00Z");
+});
+
+function putBackup(name: string, endTime: string, gtid?: string): void {
   const backup: MySQLBackup = {
-    apiVersion: "porpoise.dev/v1",
-    kind: "MySQLBackup",
-    metadata: { name: "nightly", namespace: "retail" },
-    spec: { cluster: "shop" },
-    status: { phase: "Succeeded", endTime: "2026-11-21T02:30:00Z" },
+    ...buildSucceededBackup(name, endTime),
+    status: { phase: "Succeeded", endTime, gtid },
   };
   cli.api.put(backup);
-});
+}
 
 const restores = (): MySQLRestore[] => cli.api.all("MySQLRestore") as MySQLRestore[];
 const becomes = (status: MySQLRestoreStatus) => (): void => {
@@ -93,14 +95,6 @@ describe("restore --table", () => {
 });
 
 describe("restore --skip", () => {
-  const putBackup = (name: string, endTime: string, gtid: string): void =>
-    void cli.api.put({
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLBackup",
-      metadata: { name, namespace: "retail" },
-      spec: { cluster: "shop" },
-      status: { phase: "Succeeded", endTime, gtid },
-    } as MySQLBackup);
   const restoreLatest = (...flags: string[]) =>
     cli.runCommand("restore", "shop", "--to=latest", "--yes", "--no-wait", ...flags);
   beforeEach(() => {

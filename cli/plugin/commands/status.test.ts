@@ -1,34 +1,16 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { load, loadAll } from "js-yaml";
+import { load } from "js-yaml";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 import type { ClusterWithRelatedResources } from "../status/clusterResources";
+import { isAllowedForTenant } from "../../../test/kit/plugin/tenant";
 
 const healthy = load(
   readFileSync(join(__dirname, "..", "status", "testdata", "healthy.yaml"), "utf8"),
 ) as ClusterWithRelatedResources;
 const { cluster } = healthy;
-
-interface Role extends KubeObject {
-  readonly rules?: readonly {
-    readonly apiGroups: readonly string[];
-    readonly resources: readonly string[];
-    readonly verbs: readonly string[];
-  }[];
-}
-
-/** Returns true if the role in examples/policies/tenant.yaml allows the request. */
-function isAllowedForTenant(verb: string, resource: string): boolean {
-  const file = join(__dirname, "..", "..", "..", "examples", "policies", "tenant.yaml");
-  const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
-  const [group, name] = resource.includes("/") ? resource.split("/") : ["", resource];
-  return rules.some(
-    ({ apiGroups, resources, verbs }) =>
-      apiGroups.includes(group ?? "") && resources.includes(name ?? "") && verbs.includes(verb),
-  );
-}
 
 let cli: CliTestHarness;
 beforeEach(() => {

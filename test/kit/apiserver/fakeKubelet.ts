@@ -7,6 +7,7 @@
 import { createServer as createHttps } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:net";
+import { json } from "node:stream/consumers";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { DesiredAccounts, DesiredDatabase, DesiredUser } from "../../../api/wire/users";
@@ -92,7 +93,7 @@ async function handleAgentRequest(request: IncomingMessage, response: ServerResp
   const respond = (body: object): void => void response.end(JSON.stringify(body));
   if (request.method === "GET" && request.url === "/v1/status") return respond(buildMemberStatus(host));
   if (request.method === "PUT" && request.url === "/v1/intent") {
-    const intent = JSON.parse(await readBody(request)) as ClusterIntent;
+    const intent = (await json(request)) as ClusterIntent;
     intents.set(host, intent);
     await publishPrimary(host, request.socket.localAddress ?? "");
     const { cluster, namespace } = parseHostName(host);
@@ -105,7 +106,7 @@ async function handleAgentRequest(request: IncomingMessage, response: ServerResp
     return respond({ generation: intent.generation });
   }
   if (request.url === "/v1/accounts") {
-    if (request.method === "PUT") accounts.set(host, JSON.parse(await readBody(request)) as DesiredAccounts);
+    if (request.method === "PUT") accounts.set(host, (await json(request)) as DesiredAccounts);
     return respond(buildAccountsReport(accounts.get(host)));
   }
   response.writeHead(404).end("{}");
@@ -153,12 +154,6 @@ async function publishPrimary(host: string, ip: string): Promise<void> {
     ],
   };
   await kube.apply(slice);
-}
-
-async function readBody(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks).toString();
 }
 
 /** Reports the first instance as the primary, and all members except learners as voters. */

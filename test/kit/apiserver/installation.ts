@@ -10,13 +10,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { HttpKubeClient } from "../../../lib/kube/client";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { bundlePeprModule, startOperatorProcesses, type OperatorProcesses } from "./module";
-import {
-  installCrds,
-  createKubeClientFromFile,
-  startApiServer,
-  type TestApiServer,
-  type AuditEvent,
-} from "./start";
+import { startApiServerWithCrds, type TestApiServer, type AuditEvent } from "./start";
 import { readProcessUsage, type ProcessResourceUsage } from "../cluster/usage";
 import { waitFor } from "../waits";
 import type { FakeKubeletMessage } from "./fakeKubeletMessage";
@@ -85,10 +79,9 @@ export class TestInstallation {
     size: number,
     { startProxy, releaseCommit }: TestInstallationOptions = {},
   ): Promise<TestInstallation> {
-    const api = await startApiServer({ audit: true, controllers: ["statefulset-controller"] });
+    const api = await startApiServerWithCrds({ audit: true, controllers: ["statefulset-controller"] });
     try {
-      await installCrds(api.kubeconfig);
-      const kube = createKubeClientFromFile(api.kubeconfig, "bench");
+      const kube = api.createClient("bench");
       for (let index = 0; index < size; index += CLUSTERS_PER_NAMESPACE)
         await kube.apply({
           apiVersion: "v1",

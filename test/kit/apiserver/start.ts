@@ -4,10 +4,9 @@
  * seconds. Several servers can run concurrently, and none needs the sandbox or its lock.
  *
  * ```ts
- * const api = await startApiServer();
- * await installCrds(api.kubeconfig);
+ * const api = await startApiServerWithCrds();
  * const operator = await startOperatorProcesses(api.kubeconfig, { startsController: true });
- * const kube = createKubeClientFromFile(api.kubeconfig);
+ * const kube = api.createClient();
  * // ...
  * await operator.stop();
  * await api.stop();
@@ -48,6 +47,10 @@ export interface TestApiServer {
   readonly pids: { readonly apiserver: number; readonly etcd: number };
   /** Returns the requests so far. The list is empty unless the `audit` option is set. */
   readonly readAuditLog: () => AuditEvent[];
+  /** Runs kubectl as the administrator. */
+  readonly kubectl: (...args: string[]) => Promise<string>;
+  /** Creates a client with the administrator's credentials. */
+  readonly createClient: (fieldManager?: string) => HttpKubeClient;
   readonly stop: () => Promise<void>;
 }
 
@@ -107,6 +110,15 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Te
   }
 }
 
+export async function startApiServerWithCrds(options?: ApiServerOptions): Promise<TestApiServer> {
+  const api = await startApiServer(options);
+  await installCrds(api.kubeconfig).catch(async (error: unknown) => {
+    await api.stop();
+    throw error;
+  });
+  return api;
+}
+
 async function startOnce(options: ApiServerOptions): Promise<TestApiServer> {
   const directory = mkdtempSync(join(tmpdir(), `${DIRECTORY_PREFIX}${process.pid}-`));
   const [port = 0, client = 0, peer = 0, manager = 0] = await findFreePorts(4);
@@ -145,8 +157,16 @@ async function startOnce(options: ApiServerOptions): Promise<TestApiServer> {
         "kube-controller-manager",
         buildControllerManagerCommand(directory, manager, options.controllers),
       );
-    const pids = { apiserver: apiserver.pid, etcd: etcd.pid };
-    return { kubeconfig, url, directory, pids, readAuditLog: () => readAudit(directory), stop };
+    return {
+      kubeconfig,
+      url,
+      directory,
+      pids: { apiserver: apiserver.pid, etcd: etcd.pid },
+      readAuditLog: () => readAudit(directory),
+      kubectl: (...args) => runKubectlWithConfig(kubeconfig, args),
+      createClient: (fieldManager) => createKubeClientFromFile(kubeconfig, fieldManager),
+      stop,
+    };
   } catch (error) {
     await stop();
     throw error;
