@@ -5,8 +5,9 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { AppliedResourceRef, DryRunResponse, ConsoleActionRequest } from "../model/actions";
 import type { FormValues, FormState } from "./fields";
 import { MainContent, MessageText, NoticeBanner, ErrorBanner } from "./components";
-import { buildRouteLink } from "./routes";
+import { type ConsoleRoute, buildRouteLink } from "./routes";
 import { callConsoleApi, type ConsoleRequestError } from "./client";
+import type { ClusterDetailsResponse } from "../model/wire";
 
 /** The delay between the last keystroke and the dry run. */
 const DEBOUNCE_MS = 350;
@@ -39,6 +40,11 @@ function useDryRun(request: ConsoleActionRequest): DryRunState & { readonly isFr
     };
   }, [requestJson]);
   return { ...tried, isFresh: tried.requestJson === requestJson };
+}
+
+export interface ClusterFormProps {
+  readonly facts: ClusterDetailsResponse;
+  readonly route: ConsoleRoute;
 }
 
 export interface ActionFormProps {

@@ -27,6 +27,8 @@ import { SessionsSection } from "./sessions";
 import { TopQueriesSection } from "./topQueries";
 import { ClusterTimeline } from "./timeline";
 
+type SectionProps = { readonly facts: ClusterDetailsResponse };
+
 export function ClusterPage({ route }: { readonly route: ConsoleRoute }): JSX.Element {
   const { namespace, name } = route;
   const queryString = buildQueryString({ namespace, name });
@@ -57,7 +59,7 @@ export function ClusterPage({ route }: { readonly route: ConsoleRoute }): JSX.El
   );
 }
 
-function Phase({ facts: { cluster } }: { readonly facts: ClusterDetailsResponse }): JSX.Element {
+function Phase({ facts: { cluster } }: SectionProps): JSX.Element {
   const { phase, ready, quorum } = cluster.status ?? {};
   return (
     <p class="phase">
@@ -81,10 +83,7 @@ const ACTION_LABELS = { change: "Edit", switchover: "Switch over", backup: "Back
 function ClusterSections({
   facts,
   history,
-}: {
-  readonly facts: ClusterDetailsResponse;
-  readonly history: readonly LiveClusterMetrics[];
-}): JSX.Element {
+}: SectionProps & { readonly history: readonly LiveClusterMetrics[] }): JSX.Element {
   const { cluster, nowMs } = facts;
   return (
     <>
@@ -135,7 +134,7 @@ const formatArchiveLag = ({ cluster }: ClusterDetailsResponse): string | undefin
   return lag === undefined ? undefined : `archive lag ${lag}`;
 };
 
-function Progress({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element | null {
+function Progress({ facts }: SectionProps): JSX.Element | null {
   const progress = listClusterProgress(facts.cluster);
   if (progress.length === 0) return null;
   return (
@@ -145,11 +144,7 @@ function Progress({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.El
   );
 }
 
-function Problems({
-  facts: { cluster, nowMs },
-}: {
-  readonly facts: ClusterDetailsResponse;
-}): JSX.Element | null {
+function Problems({ facts: { cluster, nowMs } }: SectionProps): JSX.Element | null {
   const problems = listClusterProblems(cluster);
   if (problems.length === 0) return null;
   return (
@@ -171,11 +166,7 @@ function Problems({
   );
 }
 
-function Details({
-  facts: { cluster, schedules, nowMs },
-}: {
-  readonly facts: ClusterDetailsResponse;
-}): JSX.Element {
+function Details({ facts: { cluster, schedules, nowMs } }: SectionProps): JSX.Element {
   const { endpoints, commits, version, image, tls, secrets } = cluster.status ?? {};
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
     ["Primary endpoint", endpoints?.primary],
@@ -203,7 +194,7 @@ function Details({
   );
 }
 
-function HiddenResources({ facts }: { readonly facts: ClusterDetailsResponse }): JSX.Element | null {
+function HiddenResources({ facts }: SectionProps): JSX.Element | null {
   const { operations, restores, backups, schedules, events } = facts;
   const hidden = Object.entries({ operations, restores, backups, schedules, events }).flatMap(
     ([name, listing]) => ("hidden" in listing ? [`${name}: ${listing.hidden}`] : []),

@@ -1,6 +1,6 @@
 /** The form for a new cluster. It has the same fields as the prompts of `kubectl porpoise create`. */
 import type { JSX } from "preact";
-import { CREATE_CLUSTER_PROMPTS, type CreateClusterField } from "../../plugin/create/cluster";
+import { CREATE_CLUSTER_PROMPTS } from "../../plugin/create/cluster";
 import type { ClusterListResponse } from "../model/wire";
 import { TextField } from "./fields";
 import { MainContent, LoadingIndicator } from "./components";
@@ -15,10 +15,7 @@ export function CreateClusterForm(): JSX.Element {
         <LoadingIndicator />
       </MainContent>
     );
-  const questions = Object.entries(CREATE_CLUSTER_PROMPTS) as [
-    CreateClusterField,
-    (typeof CREATE_CLUSTER_PROMPTS)[CreateClusterField],
-  ][];
+  const questions = Object.entries(CREATE_CLUSTER_PROMPTS);
   const defaults = questions.map(([name, { defaultValue }]) => [name, defaultValue]);
   return (
     <ActionFormPage

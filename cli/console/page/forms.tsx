@@ -9,12 +9,7 @@ import { MainContent, ErrorBanner, LoadingIndicator } from "./components";
 import { buildClusterPageLink, type ConsoleRoute } from "./routes";
 import { buildQueryString, usePolling } from "./client";
 import { RestoreForm } from "./restore";
-import { ActionFormPage, createActionRequestBuilder } from "./actionForm";
-
-export interface ClusterFormProps {
-  readonly facts: ClusterDetailsResponse;
-  readonly route: ConsoleRoute;
-}
+import { type ClusterFormProps, ActionFormPage, createActionRequestBuilder } from "./actionForm";
 
 const FORMS: Readonly<Record<string, (props: ClusterFormProps) => JSX.Element>> = {
   change: EditClusterForm,

@@ -14,15 +14,10 @@ import type { ClusterDetailsResponse } from "../model/wire";
 import type { ConsoleActionRequest } from "../model/actions";
 import { RadioGroup, TextField, type FormValues, type FormState } from "./fields";
 import { Timestamp } from "./components";
-import { buildClusterPageLink, type ConsoleRoute } from "./routes";
-import { ActionFormPage, createActionRequestBuilder } from "./actionForm";
+import { buildClusterPageLink } from "./routes";
+import { type ClusterFormProps, ActionFormPage, createActionRequestBuilder } from "./actionForm";
 
-interface RestoreFormProps {
-  readonly facts: ClusterDetailsResponse;
-  readonly route: ConsoleRoute;
-}
-
-export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
+export function RestoreForm({ facts, route }: ClusterFormProps): JSX.Element {
   const { cluster, nowMs } = facts;
   const range = buildRecoveryWindow(facts);
   const pitrRange = range?.pitrRange;
@@ -37,10 +32,8 @@ export function RestoreForm({ facts, route }: RestoreFormProps): JSX.Element {
   };
   const buildRequest = (fields: FormValues): ConsoleActionRequest => {
     const { from, moment: time = "", backup: chosen = "", ...others } = fields;
-    return createActionRequestBuilder(
-      cluster,
-      "restore",
-    )({ ...others, ...(from === "moment" ? { time } : { backup: chosen }) });
+    const source: FormValues = from === "moment" ? { time } : { backup: chosen };
+    return createActionRequestBuilder(cluster, "restore")({ ...others, ...source });
   };
   return (
     <ActionFormPage

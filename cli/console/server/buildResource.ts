@@ -44,14 +44,10 @@ export async function buildResourceChange(
   { action, namespace, name, fields }: ConsoleActionRequest,
 ): Promise<ResourceCreateOrPatch> {
   const buildRef = (kind: string): KubeObjectRef => ({ apiVersion: API_VERSION, kind, namespace, name });
-  if (action === "create")
-    return {
-      object: buildClusterFromAnswers(
-        readClusterAnswers(name, fields),
-        namespace,
-        readField(fields, "storageClass"),
-      ),
-    };
+  if (action === "create") {
+    const answers = readClusterAnswers(name, fields);
+    return { object: buildClusterFromAnswers(answers, namespace, readField(fields, "storageClass")) };
+  }
   if (action === "cancel") return { ref: buildRef(MYSQLOPERATION_KIND), patch: { spec: { cancel: true } } };
   if (action === "accept" || action === "revert")
     return { ref: buildRef(MYSQLRESTORE_KIND), patch: { spec: { conclude: action } } };
@@ -64,13 +60,8 @@ export async function buildResourceChange(
   const nowMs = dependencies.nowMs();
   if (action === "switchover") {
     const to = readField(fields, "to");
-    return {
-      object: buildOperationResource(
-        cluster,
-        { type: "switchover", ...(to && { switchover: { to } }) },
-        nowMs,
-      ),
-    };
+    const details = { type: "switchover", ...(to && { switchover: { to } }) } as const;
+    return { object: buildOperationResource(cluster, details, nowMs) };
   }
   if (action === "backup") {
     const problem = checkBackupStoreExists(cluster, readField(fields, "store"));

@@ -44,16 +44,17 @@ export async function startConsoleServer(
   router: ConsoleApiRouter,
   port = 0,
 ): Promise<RunningConsoleServer> {
-  const [pathPrefix, sessionKey, token, singleUseToken] = [
-    generateSecret(),
-    generateSecret(),
-    generateSecret(),
-    generateSecret(),
-  ];
-  const authSecrets = { port, pathPrefix, sessionKey, token, singleUseToken };
+  const [token, singleUseToken] = [generateSecret(), generateSecret()];
+  const authSecrets = {
+    port,
+    pathPrefix: generateSecret(),
+    sessionKey: generateSecret(),
+    token,
+    singleUseToken,
+  };
   const state: ServerState = { authSecrets, files, router };
   const server = createServer((request, response) => {
-    handleRequest({ request, response }, state).catch((error: unknown) =>
+    handleRequest(request, response, state).catch((error: unknown) =>
       sendJson(response, getHttpStatus(error), buildErrorResponse(error)),
     );
   });
@@ -74,18 +75,17 @@ export async function startConsoleServer(
 
 const generateSecret = (): string => randomBytes(24).toString("base64url");
 
-interface HttpExchange {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
-}
-
 interface ServerState {
   readonly authSecrets: { -readonly [part in keyof ConsoleAuthSecrets]: ConsoleAuthSecrets[part] };
   readonly files: ConsolePageFiles;
   readonly router: ConsoleApiRouter;
 }
 
-async function handleRequest({ request, response }: HttpExchange, state: ServerState): Promise<void> {
+async function handleRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  state: ServerState,
+): Promise<void> {
   const { method = "GET", url = "/", headers } = request;
   const auth = authenticateConsoleRequest({ method, url, headers }, state.authSecrets);
   if (auth.kind === "denied") return send(response, 403, "text/plain", `${auth.reason}\n`);

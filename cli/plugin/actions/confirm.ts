@@ -1,5 +1,5 @@
 /** Confirmation prompts for destructive commands. */
-import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
+import { CliError, createUsageError } from "../framework/errors";
 import type { FlagDefinitions } from "../framework/flags";
 import type { CommandInvocation, CliHost } from "../framework/command";
 
@@ -35,6 +35,5 @@ export async function confirmByTypingName(
   const answer = await call.host.prompt(`Type ${name} to confirm: `);
   if (answer === undefined && !call.host.signal.aborted)
     throw createUsageError("cannot ask for confirmation without a terminal; pass --yes to proceed");
-  if (answer?.trim() !== name)
-    throw new CliError("not confirmed; nothing was changed", CLI_EXIT_CODES.failed);
+  if (answer?.trim() !== name) throw new CliError("not confirmed; nothing was changed");
 }

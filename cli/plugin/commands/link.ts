@@ -3,7 +3,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { deriveLinkLogin, deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { Secret } from "../../../lib/kube/objects";
 import { resolveClusterArgument } from "../framework/clusters";
-import { CLI_EXIT_CODES, CliError } from "../framework/errors";
+import { CliError } from "../framework/errors";
 import { defineCommand } from "../framework/command";
 
 /** Maps each key of the Secret for `replicaOf.secretName` to its source Secret and key. */
@@ -46,26 +46,18 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
     if (restricted && status?.linkAccount === undefined)
       throw new CliError(
         `${clusterName} has no link account yet. Update its agents with spec.update.agent: now.`,
-        CLI_EXIT_CODES.failed,
       );
     const { api } = await call.connect();
     const found = new Map<string, Secret | undefined>();
-    for (const [source, getSecretName] of Object.entries(SECRETS))
-      found.set(
-        source,
-        await api.get<Secret>({
-          apiVersion: "v1",
-          kind: "Secret",
-          namespace,
-          name: getSecretName(clusterName),
-        }),
-      );
+    for (const [source, getSecretName] of Object.entries(SECRETS)) {
+      const ref = { apiVersion: "v1", kind: "Secret", namespace, name: getSecretName(clusterName) };
+      found.set(source, await api.get<Secret>(ref));
+    }
     const data = Object.entries(KEYS).flatMap(([key, [source, sourceKey]]): [string, string][] => {
       const value = found.get(source)?.data?.[sourceKey];
       if (value === undefined)
         throw new CliError(
           `Secret ${SECRETS[source](clusterName)} has no key ${sourceKey} yet. Try again when the cluster is ready.`,
-          CLI_EXIT_CODES.failed,
         );
       if (!restricted || key !== "password") return [[key, value]];
       const password = Buffer.from(value, "base64").toString();

@@ -1,6 +1,5 @@
 import { deriveLogOutputSettings } from "../../../api/plan/logs";
 import { resolveClusterArgument } from "../framework/clusters";
-import { parseDurationFlagMs } from "../framework/commandLine";
 import { createUsageError } from "../framework/errors";
 import type { FlagDefinitions, FlagValues } from "../framework/flags";
 import { defineCommand } from "../framework/command";
@@ -11,7 +10,7 @@ import {
   type LogComponent,
   type MemberLogLine,
 } from "../logs/lines";
-import { followMemberLogs, listKnownMemberNames, readMemberLogs } from "../logs/read";
+import { buildSinceQuery, followMemberLogs, listKnownMemberNames, readMemberLogs } from "../logs/read";
 
 const FLAGS = {
   follow: { type: "boolean", short: "f", help: "Stream new log lines, across pod restarts." },
@@ -93,11 +92,9 @@ const isStatementLog = (component: LogComponent): component is "slow" | "general
 function buildLogQuery({ previous, since, tail }: FlagValues<typeof FLAGS>): Record<string, string> {
   if (tail !== undefined && !/^\d+$/.test(tail))
     throw createUsageError(`--tail must be a number of lines; got ${tail}`);
-  const seconds =
-    since === undefined ? undefined : Math.max(1, Math.ceil(parseDurationFlagMs("since", since) / 1_000));
   return {
     ...(previous && { previous: "true" }),
-    ...(seconds !== undefined && { sinceSeconds: String(seconds) }),
+    ...buildSinceQuery(since),
     ...(tail !== undefined && { tailLines: tail }),
   };
 }

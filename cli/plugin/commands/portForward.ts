@@ -2,7 +2,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import type { KubeObject } from "../../../lib/kube/objects";
+import type { Secret } from "../../../lib/kube/objects";
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand, type CommandInvocation } from "../framework/command";
 import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
@@ -94,14 +94,8 @@ async function printConnectionDetails(
 ): Promise<void> {
   const { api } = await call.connect();
   const secret = resourceNames.appSecret(metadata.name);
-  const stored = await api
-    .get<KubeObject & { data?: Record<string, string> }>({
-      apiVersion: "v1",
-      kind: "Secret",
-      namespace: metadata.namespace,
-      name: secret,
-    })
-    .catch(() => undefined);
+  const ref = { apiVersion: "v1", kind: "Secret", namespace: metadata.namespace, name: secret };
+  const stored = await api.get<Secret>(ref).catch(() => undefined);
   const read = (key: string, fallback = "app"): string =>
     Buffer.from(stored?.data?.[key] ?? "", "base64").toString() || fallback;
   const [user, database] = [

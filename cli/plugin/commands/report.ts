@@ -1,9 +1,9 @@
 import { resolveClusterArgument } from "../framework/clusters";
-import { parseDurationFlagMs } from "../framework/commandLine";
 import { createUsageError } from "../framework/errors";
 import { formatUtcTimestamp } from "../framework/times";
 import type { FlagDefinitions } from "../framework/flags";
 import { defineCommand } from "../framework/command";
+import { buildSinceQuery } from "../logs/read";
 
 const FLAGS = {
   file: {
@@ -40,11 +40,9 @@ kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
     const cluster = await resolveClusterArgument(call, call.args[0]);
     const { since, file } = call.flags;
     const nowMs = call.host.nowMs();
-    const seconds =
-      since === undefined ? undefined : Math.max(1, Math.ceil(parseDurationFlagMs("since", since) / 1_000));
     const logs = {
       tailLines: MAX_LINES_PER_LOG,
-      ...(seconds !== undefined && { sinceSeconds: String(seconds) }),
+      ...buildSinceQuery(since),
     };
 
     const { collectDiagnostics } = await import("../report/collect");

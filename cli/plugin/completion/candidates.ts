@@ -1,6 +1,6 @@
 /** Computes the completion candidates at the cursor. */
 import { MYSQL_OPTION_NAMES } from "../../../api/mysql/options";
-import { GLOBAL_FLAGS, type FlagDefinition, type FlagDefinitions } from "../framework/flags";
+import { findFlag, GLOBAL_FLAGS, type FlagDefinition, type FlagDefinitions } from "../framework/flags";
 import type { CliCommand, PositionalArgument } from "../framework/command";
 
 /** A kind of name that must be looked up in the API server or the kubeconfig. */
@@ -46,12 +46,6 @@ const takesNextWord = ({ type, optionalValue }: FlagDefinition): boolean =>
 
 const listVisibleCommands = (commands: readonly CliCommand[]): CompletionCandidates["suggestions"] =>
   commands.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help] as const);
-
-function findFlag(word: string, flags: FlagDefinitions): readonly [string, FlagDefinition] | undefined {
-  return Object.entries(flags).find(
-    ([name, { short }]) => word === `--${name}` || (short !== undefined && word === `-${short}`),
-  );
-}
 
 /** A flag's value placeholder determines which names are looked up. */
 const LOOKUP_PLACEHOLDERS: readonly string[] = [

@@ -15,17 +15,8 @@ import { fillDumpSkeleton } from "../../../lib/sqlDump/skeleton";
 import { formatSqlPiece } from "../../../lib/sqlDump/statements";
 import { readTableDefinition } from "../../../lib/sqlDump/table";
 import { CliError, createUsageError, toCliError } from "../framework/errors";
-import { QUERY_CLIENT_FLAGS, QueryClient, type PodClient, type PodClientStarter } from "./podClient";
-import { formatBytes, type TransferProgress } from "./progress";
-
-export interface ExportRequest {
-  readonly file: string;
-  /** The value of --database. */
-  readonly database: string | undefined;
-  readonly startClient: PodClientStarter;
-  readonly progress: TransferProgress;
-  readonly signal: AbortSignal;
-}
+import { type TransferRequest, QUERY_CLIENT_FLAGS, QueryClient, type PodClient } from "./podClient";
+import { formatBytes } from "./progress";
 
 export interface ExportResult {
   readonly database: string;
@@ -54,7 +45,7 @@ export function assertExportPath(file: string): void {
 }
 
 /** The file gets its name only when it is complete. @throws CliError */
-export async function exportDump(request: ExportRequest): Promise<ExportResult> {
+export async function exportDump(request: TransferRequest): Promise<ExportResult> {
   const { file, signal } = request;
   const partial = `${file}.${process.pid}.partial`;
   const result = { database: "", tables: 0, bytes: 0 };
@@ -81,7 +72,7 @@ export async function exportDump(request: ExportRequest): Promise<ExportResult> 
 }
 
 async function* streamDump(
-  { database: requested, startClient, progress }: ExportRequest,
+  { database: requested, startClient, progress }: TransferRequest,
   result: { -readonly [Key in keyof ExportResult]: ExportResult[Key] },
 ): AsyncGenerator<Buffer> {
   const definitions = new QueryClient(await startClient("mysql", [...QUERY_CLIENT_FLAGS, "--binary-mode"]));

@@ -8,19 +8,10 @@ import { InvalidSqlFileError } from "../../../lib/sqlDump/sqlText";
 import { CliError, toCliError } from "../framework/errors";
 import { selectDestination, type DatabaseRename } from "./destination";
 import { readDumpFile } from "./file";
-import { QUERY_CLIENT_FLAGS, QueryClient, type PodClientStarter } from "./podClient";
-import { formatBytes, type TransferProgress } from "./progress";
+import { type TransferRequest, QUERY_CLIENT_FLAGS, QueryClient } from "./podClient";
+import { formatBytes } from "./progress";
 import { buildSessionSetup, END_MARKER, ImportScript, LINE_MARKER } from "./script";
 import { DumpSurvey } from "./survey";
-
-export interface ImportRequest {
-  readonly file: string;
-  /** The value of --database. */
-  readonly database: string | undefined;
-  readonly startClient: PodClientStarter;
-  readonly progress: TransferProgress;
-  readonly signal: AbortSignal;
-}
 
 export interface ImportResult {
   readonly databases: readonly string[];
@@ -34,7 +25,7 @@ const SETUP_LINES = 3;
 const CHANGED_VALUE_WARNING = /^Warning \(Code (1264|1265|1292|1366|1406)\): /;
 
 /** @throws CliError that says what was loaded */
-export async function importDump(request: ImportRequest): Promise<ImportResult> {
+export async function importDump(request: TransferRequest): Promise<ImportResult> {
   const { file, progress } = request;
   const survey = await checkFile(request);
   const flags = [...VERBATIM_FLAGS, ...QUERY_CLIENT_FLAGS, "--quick", "--show-warnings"];
@@ -74,7 +65,7 @@ export async function importDump(request: ImportRequest): Promise<ImportResult> 
   return { databases, statements: survey.statements, bytes: survey.bytes };
 }
 
-async function checkFile({ file, progress, signal }: ImportRequest): Promise<DumpSurvey> {
+async function checkFile({ file, progress, signal }: TransferRequest): Promise<DumpSurvey> {
   const survey = new DumpSurvey();
   progress.show(`Checking ${file}`);
   try {
@@ -95,7 +86,7 @@ async function checkFile({ file, progress, signal }: ImportRequest): Promise<Dum
 }
 
 async function load(
-  request: ImportRequest,
+  request: TransferRequest,
   session: QueryClient,
   script: ImportScript,
   totalBytes: number,
@@ -135,7 +126,7 @@ async function load(
 
 /** @param reachedLine the client has confirmed everything before this line */
 async function explainFailure(
-  { file, progress, signal }: ImportRequest,
+  { file, progress, signal }: TransferRequest,
   error: unknown,
   reachedLine: number,
 ): Promise<CliError> {

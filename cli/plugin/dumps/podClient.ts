@@ -7,6 +7,7 @@ import { buildKubectlConnectionFlags } from "../framework/kubectl";
 import { createKubectlError, spawnKubectl } from "../framework/kubectlProcess";
 import { connectWithAccount, type ACCOUNT_FLAG } from "../sql/account";
 import { buildMysqlClientCommand, selectSqlSessionTarget } from "../sql/session";
+import type { TransferProgress } from "./progress";
 
 export interface PodClient {
   /** Resolves once the data has been passed on, to false if the client has exited. */
@@ -21,6 +22,16 @@ export type PodClientStarter = (
   program: "mysql" | "mysqldump",
   args: readonly string[],
 ) => Promise<PodClient>;
+
+/** The input of an import or export. */
+export interface TransferRequest {
+  readonly file: string;
+  /** The value of --database. */
+  readonly database: string | undefined;
+  readonly startClient: PodClientStarter;
+  readonly progress: TransferProgress;
+  readonly signal: AbortSignal;
+}
 
 /** `kubectl exec` can hang if its input is left unread, so the script reports the exit code and reads the rest. */
 const WRAPPER = '"$@"; echo "client exit code $?" >&2; exec cat >/dev/null';

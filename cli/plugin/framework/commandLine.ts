@@ -3,21 +3,10 @@ import { parseArgs, type ParseArgsConfig } from "node:util";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { createUsageError } from "./errors";
-import {
-  GLOBAL_FLAGS,
-  type GlobalFlagValues,
-  type FlagDefinition,
-  type FlagDefinitions,
-  type FlagValues,
-} from "./flags";
-import type { CliCommand } from "./command";
+import { findFlag, GLOBAL_FLAGS, type FlagDefinition, type FlagDefinitions, type FlagValues } from "./flags";
+import type { CliCommand, CommandInvocation } from "./command";
 
-export interface ParsedCommandLine {
-  readonly args: readonly string[];
-  readonly trailingArgs: readonly string[];
-  readonly globalFlags: GlobalFlagValues;
-  readonly flags: FlagValues<FlagDefinitions>;
-}
+type ParsedCommandLine = Pick<CommandInvocation, "args" | "trailingArgs" | "globalFlags" | "flags">;
 
 /** Global flags may precede the command name, as in kubectl. Any other line is returned unchanged. */
 export function moveCommandNameFirst(line: readonly string[]): readonly string[] {
@@ -76,10 +65,8 @@ function splitArguments(
 /** Rewrites forms that kubectl accepts and parseArgs does not: `--watch=false`, `-v=6`, a bare `--dry-run`. */
 function normaliseFlags(flags: FlagDefinitions, line: readonly string[]): string[] {
   return line.flatMap((word) => {
-    const [, flag, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const found = Object.entries(flags).find(
-      ([name, { short }]) => flag === `--${name}` || (short !== undefined && flag === `-${short}`),
-    );
+    const [, flag = "", value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const found = findFlag(flag, flags);
     if (!found) return [word];
     const [name, { type, optionalValue }] = found;
     if (optionalValue) return value === "false" || value === "none" ? [] : [`--${name}=${value ?? "true"}`];

@@ -1,5 +1,5 @@
 /** Runs kubectl for features that are not worth reimplementing, such as terminals in pods. */
-import { CLI_EXIT_CODES, CliError } from "./errors";
+import { CliError } from "./errors";
 import type { GlobalFlagValues } from "./flags";
 import type { CapturedProcessOutput, CommandInvocation, CliHost, StreamingProcess } from "./command";
 
@@ -60,9 +60,6 @@ export async function explainMissingKubectl<T>(result: Promise<T>): Promise<T> {
     return await result;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    throw new CliError(
-      "kubectl was not found on the PATH; install it, because this command runs it",
-      CLI_EXIT_CODES.failed,
-    );
+    throw new CliError("kubectl was not found on the PATH; install it, because this command runs it");
   }
 }

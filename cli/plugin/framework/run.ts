@@ -13,31 +13,17 @@ export async function runCommandLine(line: readonly string[], host: CliHost): Pr
     if (name === undefined || name === "--help" || name === "-h")
       return printHelp(formatProgramHelp(host.program, host.commands), host);
     const command = findCommandByName(name, host);
-    const { args, trailingArgs, globalFlags, flags } = parseCommandLine(command, others);
+    const parsed = parseCommandLine(command, others);
+    const { globalFlags, flags } = parsed;
     if (globalFlags.help) return printHelp(formatCommandHelp(host.program, command), host);
-    const colourise = selectColouriser(host.out, host.environment);
-    const output = new CommandOutput(
-      host.out,
-      host.err,
-      globalFlags.output as OutputFormat | undefined,
-      colourise,
-    );
+    const output = createOutput(host, globalFlags.output as OutputFormat | undefined);
     let connection: Promise<KubeconfigConnection> | undefined;
     const connect = (): Promise<KubeconfigConnection> =>
       (connection ??= host.connect(globalFlags, (text) => output.printNotice(text)));
     const waitTimeout: unknown = flags["wait-timeout"];
     const waitLimitMs =
       typeof waitTimeout === "string" ? parseDurationFlagMs("wait-timeout", waitTimeout) : undefined;
-    const call: CommandInvocation = {
-      args,
-      trailingArgs,
-      flags,
-      globalFlags,
-      output,
-      host,
-      connect,
-      waitLimitMs,
-    };
+    const call: CommandInvocation = { ...parsed, output, host, connect, waitLimitMs };
     const code = (await command.run(call)) ?? CLI_EXIT_CODES.done;
     return host.signal.aborted ? CLI_EXIT_CODES.interrupted : code;
   } catch (error) {
@@ -45,13 +31,14 @@ export async function runCommandLine(line: readonly string[], host: CliHost): Pr
   }
 }
 
+const createOutput = ({ out, err, environment }: CliHost, format?: OutputFormat): CommandOutput =>
+  new CommandOutput(out, err, format, selectColouriser(out, environment));
+
 function reportError(error: unknown, host: CliHost): number {
   if (host.signal.aborted) return CLI_EXIT_CODES.interrupted;
   const { message, exitCode } = toCliError(error);
   const colourise = selectColouriser(host.err, host.environment);
-  new CommandOutput(host.out, host.err, undefined, colourise).printNotice(
-    `${colourise("bad", "error:")} ${message.replace(/\s*\n\s*/g, "; ")}`,
-  );
+  createOutput(host).printNotice(`${colourise("bad", "error:")} ${message.replace(/\s*\n\s*/g, "; ")}`);
   return exitCode;
 }
 
@@ -74,8 +61,6 @@ export function findCommandByName(
 }
 
 function printHelp(lines: readonly string[], host: CliHost): number {
-  new CommandOutput(host.out, host.err, undefined, selectColouriser(host.out, host.environment)).printLines(
-    lines,
-  );
+  createOutput(host).printLines(lines);
   return CLI_EXIT_CODES.done;
 }

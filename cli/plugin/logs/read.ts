@@ -6,6 +6,7 @@ import { KubeError } from "../../../lib/kube/port";
 import { toCliError } from "../framework/errors";
 import type { CliKubeClient, CliHost } from "../framework/command";
 import { isLaterTimestamp, parsePodLogLine, mergeLogsByTime, type MemberLogLine } from "./lines";
+import { parseDurationFlagMs } from "../framework/commandLine";
 
 export interface PodLogSource {
   readonly api: Pick<CliKubeClient, "streamPodLog">;
@@ -106,3 +107,9 @@ export async function followMemberLogs(
   };
   await Promise.all([...lastTimestamps.keys()].map(follow));
 }
+
+/** Returns the log parameter for the value of --since. */
+export const buildSinceQuery = (since: string | undefined): Record<string, string> =>
+  since === undefined
+    ? {}
+    : { sinceSeconds: String(Math.max(1, Math.ceil(parseDurationFlagMs("since", since) / 1_000))) };

@@ -2,6 +2,7 @@
 import { parseQuantityNanos } from "../../../api/kinds/quantity";
 import { createUsageError } from "../../plugin/framework/errors";
 import type { FlagDefinitions, FlagValues } from "../../plugin/framework/flags";
+import type { NamespacedName } from "../../plugin/actions/names";
 
 const DEFAULT_VOLUME_SIZE = "10Gi";
 
@@ -56,11 +57,6 @@ export interface AcceptanceOptions {
   readonly pullSecret?: NamespacedName;
   readonly store?: NamespacedName;
   readonly skip: readonly string[];
-}
-
-export interface NamespacedName {
-  readonly namespace: string;
-  readonly name: string;
 }
 
 const NAMESPACE = "[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?";

@@ -3,22 +3,22 @@ import type { V1Deployment, V1StorageClass } from "@kubernetes/client-node";
 import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";
 import { readInstallationImages, resolveComponentImage } from "../../../api/mysql/images";
 import type { KubeObject, Secret, TypedKubeObject } from "../../../lib/kube/objects";
-import {
-  CONTROLLER_DEPLOYMENT_NAME,
-  OPERATOR_NAMESPACE,
-  type KubernetesManifest,
-} from "../../install/manifest";
+import { CONTROLLER_DEPLOYMENT_NAME, type KubernetesManifest } from "../../install/manifest";
 import { buildNonRootBinding } from "../../install/openshift";
 import { buildRunningProgress, buildSucceededProgress } from "../../plugin/actions/progress";
 import { CliError } from "../../plugin/framework/errors";
 import { captureKubectlOutput } from "../../plugin/framework/kubectl";
 import { diagnoseWebhooks } from "../installation/doctor";
-import { formatOperatorRelease, getReleaseFromDeployment } from "../installation/release";
+import {
+  fetchOperatorDeployment,
+  formatOperatorRelease,
+  getReleaseFromDeployment,
+} from "../installation/release";
 import { findMissingCsiDriver } from "../quickstart/checks";
 import { describeKubernetesNodes, inspectKubernetesCluster } from "../quickstart/inspect";
-import type { NamespacedName } from "./options";
 import { CheckFailure } from "./report";
 import { waitForOutcome, type AcceptanceRun } from "./testRun";
+import type { NamespacedName } from "../../plugin/actions/names";
 
 const ACCEPTANCE_NAMESPACE_LABEL = "porpoise.dev/acceptance-test";
 export const POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce";
@@ -26,12 +26,10 @@ export const POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce";
 export async function checkOperator({ api, call, state }: AcceptanceRun): Promise<string> {
   // Later checks need kubectl, so its absence is reported before anything is created.
   await captureKubectlOutput(call.host, ["version", "--client"], "");
-  const controller = await api.get<TypedKubeObject<V1Deployment>>({
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    namespace: OPERATOR_NAMESPACE,
-    name: CONTROLLER_DEPLOYMENT_NAME,
-  });
+  const controller = await fetchOperatorDeployment<TypedKubeObject<V1Deployment>>(
+    api,
+    CONTROLLER_DEPLOYMENT_NAME,
+  );
   if (!controller) throw new CheckFailure("Porpoise is not installed", "Run porpoise install.");
   if (!controller.status?.availableReplicas) throw new CliError("The controller's pod is not ready");
   const variables = controller.spec?.template.spec?.containers[0]?.env ?? [];

@@ -16,7 +16,6 @@ import {
   getConditionMessage,
 } from "../../plugin/actions/progress";
 import { CliError } from "../../plugin/framework/errors";
-import type { NamespacedName } from "./options";
 import {
   copySecret,
   listPullSecrets,
@@ -26,6 +25,7 @@ import {
 } from "./platform";
 import { CheckFailure } from "./report";
 import { waitForOutcome, type AcceptanceRun } from "./testRun";
+import type { NamespacedName } from "../../plugin/actions/names";
 
 export const TEST_STORE_NAME = "acceptance";
 const STORE_TYPE = { apiVersion: API_VERSION, kind: MYSQLBACKUPSTORE_KIND } as const;

@@ -24,6 +24,7 @@ import { waitForPendingDeletions } from "./pendingDeletions";
 import { pruneObsoleteObjects } from "./prune";
 import { waitForDeploymentRollout } from "./rollout";
 import { pollWithTimeout } from "./poll";
+import { fetchOperatorDeployment } from "./release";
 
 const TRUST_TIMEOUT_MS = 60_000;
 
@@ -63,13 +64,7 @@ export async function inheritInstalledSettings(
   desired: InstallOptions,
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<InstallOptions> {
-  const ref = {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    namespace: OPERATOR_NAMESPACE,
-    name: PEPR_MODULE_NAME,
-  };
-  const installed = await kube.get<KubernetesManifest & KubeObject>(ref);
+  const installed = await fetchOperatorDeployment(kube, PEPR_MODULE_NAME);
   if (!installed) return desired;
   const isNamed = (variable: string): boolean => environment[variable] !== undefined;
   const webhookPort = isNamed("PORPOISE_WEBHOOK_PORT") ? undefined : findWebhookPort(installed);

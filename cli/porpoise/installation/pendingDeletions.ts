@@ -10,12 +10,20 @@ import { pollWithTimeout } from "./poll";
 
 const TIMEOUT_MS = 120_000;
 
+export interface CrdSpec {
+  readonly group: string;
+  readonly names: { readonly kind: string };
+  readonly versions: readonly { readonly name: string; readonly storage: boolean }[];
+}
+
+/** Returns the query that lists a CRD's objects. */
+export const buildCrdQuery = ({ group, names, versions }: CrdSpec) => ({
+  apiVersion: `${group}/${versions.find(({ storage }) => storage)?.name ?? "v1"}`,
+  kind: names.kind,
+});
+
 interface CrdOrNamespace extends KubeObject {
-  readonly spec?: {
-    readonly group: string;
-    readonly names: { readonly kind: string };
-    readonly versions: readonly { readonly name: string; readonly storage: boolean }[];
-  };
+  readonly spec?: CrdSpec;
 }
 
 /** @throws after the timeout, naming the objects that block the deletion */
@@ -62,9 +70,7 @@ async function describeBlockers(
   { metadata, spec }: CrdOrNamespace,
 ): Promise<string[]> {
   if (!spec?.names) return [];
-  const version = spec.versions.find(({ storage }) => storage)?.name ?? "v1";
-  const query = { apiVersion: `${spec.group}/${version}`, kind: spec.names.kind };
-  const objects = await kube.list<KubeObject>(query).catch(() => []);
+  const objects = await kube.list<KubeObject>(buildCrdQuery(spec)).catch(() => []);
   return objects
     .filter((one) => (one.metadata.finalizers ?? []).length > 0)
     .map((one) => {

@@ -28,17 +28,17 @@ export function getReleaseFromDeployment(controller: KubernetesManifest): Operat
   };
 }
 
+export const fetchOperatorDeployment = <T extends KubeObject = KubernetesManifest & KubeObject>(
+  kube: Pick<KubeClient, "get">,
+  name: string,
+): Promise<T | undefined> =>
+  kube.get<T>({ apiVersion: "apps/v1", kind: "Deployment", namespace: OPERATOR_NAMESPACE, name });
+
 /** Returns undefined if Porpoise is not installed. */
 export async function fetchInstalledRelease(
   kube: Pick<KubeClient, "get">,
 ): Promise<OperatorRelease | undefined> {
-  const ref = {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    namespace: OPERATOR_NAMESPACE,
-    name: CONTROLLER_DEPLOYMENT_NAME,
-  };
-  const found = await kube.get<KubernetesManifest & KubeObject>(ref);
+  const found = await fetchOperatorDeployment(kube, CONTROLLER_DEPLOYMENT_NAME);
   return found && getReleaseFromDeployment(found);
 }
 

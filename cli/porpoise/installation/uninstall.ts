@@ -19,6 +19,7 @@ import {
 } from "../../install/manifest";
 import { type KubeClient, KubeError } from "../../../lib/kube/port";
 import type { ProgressPrinter } from "./apply";
+import { buildCrdQuery, type CrdSpec } from "./pendingDeletions";
 
 type Kind = readonly [apiVersion: string, kind: string];
 
@@ -55,14 +56,6 @@ const KINDS_THAT_KEEP_NAMESPACE: readonly Kind[] = [
   ["v1", "PersistentVolumeClaim"],
   ["v1", "Service"],
 ];
-
-interface Crd extends KubeObject {
-  readonly spec: {
-    readonly group: string;
-    readonly names: { readonly kind: string; readonly plural: string };
-    readonly versions: readonly { readonly name: string; readonly storage: boolean }[];
-  };
-}
 
 export interface InstallationInventory {
   /** Objects of the installation, in the order of their removal. */
@@ -134,13 +127,15 @@ export async function readInstallationInventory(
 ): Promise<InstallationInventory> {
   const installed = await listOperatorObjects(kube);
   const crds = (
-    await kube.list<Crd>({ apiVersion: CRD[0], kind: CRD[1], labels: PART_OF_PORPOISE_LABEL })
+    await kube.list<KubeObject & { readonly spec: CrdSpec }>({
+      apiVersion: CRD[0],
+      kind: CRD[1],
+      labels: PART_OF_PORPOISE_LABEL,
+    })
   ).filter(({ spec }) => spec.group === "porpoise.dev");
   const kinds = [];
   for (const { metadata, spec } of crds) {
-    const version = spec.versions.find(({ storage }) => storage)?.name ?? "v1";
-    const query = { apiVersion: `${spec.group}/${version}`, kind: spec.names.kind };
-    const objects = (await kube.list<KubeObject>(query)).map(
+    const objects = (await kube.list<KubeObject>(buildCrdQuery(spec))).map(
       (object) => `${object.metadata.namespace ?? ""}/${object.metadata.name}`,
     );
     kinds.push({ crd: metadata.name, kind: spec.names.kind, objects });
