@@ -15,7 +15,6 @@ export interface PrimaryFaultScenario {
 /** A Kubernetes cluster in which Porpoise is installed and the clients can run. */
 export interface QuickstartCluster {
   readonly cluster: ClusterRef;
-  /** How long to wait for the MySQLCluster to become Ready. */
   readonly readyTimeoutMs: number;
   readonly faultScenarios: readonly PrimaryFaultScenario[];
 }

@@ -22,7 +22,6 @@ export function formatFailoverRow(title: string, incident: FaultImpact): string[
   ];
 }
 
-/** Describes how the old primary rejoined the cluster. */
 export function describeRejoinMethod({
   rejoin: { method, discardedGtids },
 }: Pick<FaultImpact, "rejoin">): string {

@@ -48,7 +48,6 @@ function buildApiServerCommand(): string[] {
 export function buildApiServerFlags(options: {
   readonly ip: string;
   readonly port: number;
-  /** The URL of etcd. */
   readonly etcd: string;
   readonly files: PkiFilePaths;
 }): string[] {

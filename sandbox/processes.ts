@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { SANDBOX_CONTROL_PLANE, SANDBOX_NODES, getSandboxPaths } from "./config";
 import { isProcessAlive } from "../scripts/lib/fileLock";
 
-/** A process as /proc describes it. */
 export interface HostProcess {
   readonly pid: number;
   readonly comm: string;

@@ -12,7 +12,6 @@ const buildWebhookError = (answer: string) =>
   'Internal error occurred: failed calling webhook "pepr-porpoise.pepr.dev": failed to call webhook: Post ' +
   `"https://pepr-porpoise.pepr-system.svc:443/mutate/porpoise?timeout=10s": ${answer}`;
 
-/** Builds Porpoise's network policies for these options. */
 const buildPolicies = (environment: Record<string, string> = {}) =>
   buildOperatorNetworkPolicies(
     parseInstallOptions(environment),

@@ -53,7 +53,6 @@ const UNREACHABLE_ERROR =
 const NO_ENDPOINT_ERROR = /no endpoints available|connection refused|service "[^"]*" not found/;
 const TLS_ERROR = /x509|certificate|tls:/;
 
-/** Explains why the dry run of a MySQLCluster failed. */
 export function diagnoseWebhookFailure(
   { status, reason }: ApiServerRejection,
   network: WebhookNetworkState,

@@ -33,7 +33,6 @@ export interface InstallOptions extends ImageChartValues {
   readonly apiServerPorts: readonly number[];
   /** CIDR ranges from which the API server calls the webhooks. An empty list allows any address. */
   readonly apiServerAddresses: readonly string[];
-  /** The port on which the admission pods serve the webhooks. */
   readonly webhookPort: number;
   /** Grants the permission that OpenShift requires for pods with a fixed user ID. */
   readonly openshift: boolean;

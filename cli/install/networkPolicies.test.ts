@@ -23,7 +23,6 @@ interface Flow {
   readonly protocol?: "UDP";
   /** The peer's labels. Absent if the peer is not a pod, such as a node, the API server or the internet. */
   readonly peerLabels?: Readonly<Record<string, string>>;
-  /** The peer's namespace. */
   readonly namespace?: string;
   /** The address of a peer that is not a pod. */
   readonly address?: string;

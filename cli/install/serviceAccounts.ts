@@ -53,7 +53,6 @@ export const PEPR_STORE_PERMISSIONS: readonly RbacPermission[] = [
 export interface RbacRulesByScope {
   /** Rules for cluster-scoped resources. */
   readonly cluster: readonly RbacRule[];
-  /** Rules for the namespaces that Porpoise watches. */
   readonly watchedNamespaces: readonly RbacRule[];
   /** Rules for the installation's own objects in pepr-system. */
   readonly operatorNamespace: readonly RbacRule[];

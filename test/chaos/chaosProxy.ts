@@ -26,7 +26,6 @@ export class ChaosProxy {
   /** Chooses the fault for a request, or returns undefined to forward it unchanged. */
   chooseFault: (request: Omit<ProxiedRequest, "fault">) => ApiRequestFault | undefined = () => undefined;
   readonly requests: ProxiedRequest[] = [];
-  /** The number of connections refused during simulated outages. */
   refusedConnections = 0;
   private isOffline = false;
   private readonly sockets = new Set<Socket>();
@@ -73,7 +72,6 @@ export class ChaosProxy {
     return count;
   }
 
-  /** The number of watches that the controller's client has open. */
   get controllerWatchCount(): number {
     return [...this.watches.values()].filter((isFromController) => isFromController).length;
   }

@@ -85,7 +85,6 @@ export async function exerciseBackupLifecycle({ kube, namespace, timeoutMs }: Ba
   });
 }
 
-/** Creates the pod of a Job with a successful result. */
 async function completeJob(
   { kube, namespace }: BackupCluster,
   { metadata: { name, uid } }: KubeObject,

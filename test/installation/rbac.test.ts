@@ -65,7 +65,6 @@ const listDeniedRequests = (events: readonly AuditEvent[]): string[] => [
   ),
 ];
 
-/** Returns an account's permissions in all scopes. */
 function listPermissions(account: "admission" | "controller"): Set<string> {
   const { rbac, rbacAdmission } = config.pepr;
   const { cluster, watchedNamespaces, operatorNamespace } = groupRbacRulesByScope(
@@ -293,7 +292,6 @@ describe("admission", () => {
 const getCaseNamespace = (one: AdmissionCase, cases: readonly AdmissionCase[]): string =>
   one.namespace ?? `case-${cases.indexOf(one)}`;
 
-/** Creates the objects that an admission test case depends on. */
 async function prepare(
   sendRequest: SendApiServerRequest,
   one: AdmissionCase,
@@ -311,7 +309,6 @@ async function prepare(
     });
 }
 
-/** Sends the test case's request as a dry run. */
 async function dryRunCase(
   sendRequest: SendApiServerRequest,
   one: AdmissionCase,

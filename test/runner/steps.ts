@@ -13,7 +13,6 @@ import { summariseFailedTestLogs } from "./failedTestLogs";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { runWithTimeLimit, type CommandWithArgs } from "./run";
 
-/** A step passes or fails, and has one line in the summary. */
 export interface TestStep {
   readonly name: string;
   /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */

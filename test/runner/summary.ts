@@ -12,7 +12,6 @@ export interface TestStepOutcome extends TestCounts {
   readonly skipped?: readonly string[];
 }
 
-/** A line of the summary. */
 export interface TestStepResult extends TestStepOutcome {
   readonly name: string;
   readonly minutes: number;
@@ -72,7 +71,6 @@ export function formatTestSummary(results: readonly TestStepResult[], minutes: n
 const formatStart = ({ startMinute }: TestStepResult): string =>
   startMinute === undefined ? "" : ` from ${startMinute.toFixed(1).padStart(4)}`;
 
-/** Formats the last line of every test command. */
 export function formatTestTotals(all: readonly TestStepOutcome[]): string {
   const sum = (pick: (counts: TestStepOutcome) => number): number =>
     all.reduce((total, one) => total + pick(one), 0);

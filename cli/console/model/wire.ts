@@ -7,7 +7,6 @@ export interface ClusterListResponse {
   readonly nowMs: number;
   /** The namespace shown. If absent, all namespaces are shown. */
   readonly namespace?: string;
-  /** The default namespace for a new cluster. */
   readonly defaultNamespace: string;
   /** Explains why only one namespace is shown. */
   readonly limitationNotice?: string;

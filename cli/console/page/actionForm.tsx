@@ -49,7 +49,6 @@ export interface ClusterFormProps {
 
 export interface ActionFormProps {
   readonly title: string;
-  /** The label of the submit button. */
   readonly submitLabel: string;
   readonly description: string;
   readonly backLink: string;

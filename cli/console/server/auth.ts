@@ -29,7 +29,6 @@ export interface ConsoleHttpRequest {
 
 export type ConsoleAuthResult =
   | { readonly kind: "authenticated"; readonly path: string; readonly query: URLSearchParams }
-  /** A login with a token in the URL. */
   | {
       readonly kind: "login";
       readonly cookie: string;

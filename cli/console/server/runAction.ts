@@ -18,7 +18,6 @@ import type { ActionProgressResponse, AppliedResourceRef, DryRunResponse } from 
 import type { ConsoleDependencies } from "./readHandlers";
 import { buildResourceChange, parseActionRequest, type ResourceCreateOrPatch } from "./buildResource";
 
-/** Returns true if the API server rejected the submitted object. */
 const isRejection = (error: unknown): error is KubeError =>
   error instanceof KubeError && [400, 403, 409, 422].includes(error.status);
 

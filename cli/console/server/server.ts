@@ -31,7 +31,6 @@ export type ConsoleApiRouter = (
 ) => Promise<object> | undefined;
 
 export interface RunningConsoleServer {
-  /** The login URL to print for the user. */
   readonly loginUrl: string;
   /** The single-use login URL for the command that opens the browser. */
   readonly browserUrl: string;

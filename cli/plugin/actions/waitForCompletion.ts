@@ -26,7 +26,6 @@ const MAX_API_OUTAGE_MS = 5 * 60_000;
 const API_UNAVAILABLE = buildRunningProgress("the API server is not responding; retrying");
 
 export interface CompletedAction<T> {
-  /** The final state of the resource. */
   readonly finalObject: T | undefined;
   readonly result: string;
 }

@@ -7,20 +7,17 @@ import { isRowStatement, type SqlStatement } from "../../../lib/sqlDump/statemen
 import { createUsageError } from "../framework/errors";
 
 export interface DestinationRequest {
-  /** The databases that the dump names. */
   readonly dumpDatabases: readonly string[];
   /** The value of --database. */
   readonly requestedDatabase: string | undefined;
   /** The application's database. Undefined for root, which may use and create any database. */
   readonly applicationDatabase: string | undefined;
-  /** The existing databases that the account can use. */
   readonly accessibleDatabases: readonly string[];
 }
 
 export interface ImportDestination {
   /** The session's default database. */
   readonly database: string | undefined;
-  /** The database in the dump that `database` replaces. */
   readonly replacedDatabase?: string;
 }
 

@@ -31,9 +31,7 @@ export interface CliCommand<S extends FlagDefinitions = FlagDefinitions> {
   readonly name: string;
   /** A one-line summary, without a final full stop. */
   readonly help: string;
-  /** The positional arguments. */
   readonly args?: readonly PositionalArgument[];
-  /** The command's own flags. */
   readonly flags: S;
   /** The placeholder for the arguments after `--`. If absent, none are accepted. */
   readonly trailingArgsName?: string;
@@ -55,9 +53,7 @@ export const defineCommand = <const S extends FlagDefinitions>(definition: CliCo
 export interface CliKubeClient extends KubeClient, Pick<KubeWatchSource, "page" | "watch"> {
   /** A server-side dry run of `create`. Returns the object as it would be stored. */
   dryRunCreate<T extends KubeObject>(object: T): Promise<T>;
-  /** A server-side dry run of `patch`. */
   dryRunPatch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T>;
-  /** A server-side dry run of `delete`. */
   dryRunDelete(ref: KubeObjectRef): Promise<void>;
   streamPodLog(
     pod: KubeObjectRef,
@@ -70,18 +66,15 @@ export interface CliKubeClient extends KubeClient, Pick<KubeWatchSource, "page" 
   readText(path: string, timeoutMs?: number): Promise<string>;
 }
 
-/** A Kubernetes client with the selected namespace and context. */
 export interface KubeconfigConnection {
   readonly api: CliKubeClient;
   /** The value of -n, otherwise the context's namespace, otherwise "default". */
   readonly namespace: string;
   readonly context: string;
-  /** All contexts in the kubeconfig. */
   readonly contexts: readonly string[];
 }
 
 export interface CommandInvocation<S extends FlagDefinitions = FlagDefinitions> {
-  /** The positional arguments. */
   readonly args: readonly string[];
   /** The arguments after `--`. */
   readonly trailingArgs: readonly string[];
@@ -143,6 +136,5 @@ export interface CliHost {
   /** @param onWarning receives admission warnings */
   connect(globalFlags: GlobalFlagValues, onWarning: (text: string) => void): Promise<KubeconfigConnection>;
   readonly program: CliProgram;
-  /** The available commands, for help and completion. */
   readonly commands: readonly CliCommand[];
 }

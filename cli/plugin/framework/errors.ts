@@ -7,12 +7,9 @@ export const CLI_EXIT_CODES = {
   done: 0,
   /** The action failed, or the object that was checked is unhealthy. */
   failed: 1,
-  /** The command line is wrong. */
   usage: 2,
-  /** Kubernetes denied the request. */
   forbidden: 3,
   absent: 4,
-  /** The API server is unreachable or temporarily unavailable. */
   unavailable: 5,
   /** The wait timed out. Any action already started continues. */
   timedOut: 6,

@@ -14,7 +14,6 @@ export interface FlagDefinition {
   readonly choices?: readonly string[];
   /** The value is optional and follows `=`. The bare flag means "true"; "false" and "none" mean absent. */
   readonly optionalValue?: true;
-  /** May be given several times. */
   readonly multiple?: true;
 }
 
@@ -41,7 +40,6 @@ export function findFlag(
 export const OUTPUT_FORMATS = ["wide", "yaml", "json", "name"] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
-/** The standard kubectl flags. */
 export const GLOBAL_FLAGS = {
   namespace: {
     type: "string",

@@ -8,7 +8,6 @@ const MAX_ERROR_LENGTH = 8_000;
 
 export interface KubectlProcess {
   readonly child: ChildProcessWithoutNullStreams;
-  /** Resolves when kubectl has exited. */
   readonly exited: Promise<void>;
   /** The end of standard error so far. */
   stderr(): string;

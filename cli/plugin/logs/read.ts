@@ -17,7 +17,6 @@ export interface PodLogSource {
 
 export interface MergedMemberLogs {
   readonly lines: readonly MemberLogLine[];
-  /** An error message for each member whose log could not be read. */
   readonly readErrors: readonly string[];
 }
 

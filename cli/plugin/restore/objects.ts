@@ -37,7 +37,6 @@ const buildSourceFields = ({ backup, to, skipGtids }: BackupAndRecoveryTarget) =
   ...(skipGtids !== undefined && { skipGtids }),
 });
 
-/** Restores into the existing cluster. */
 export function buildInPlaceRestore(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
   { databases, tables = [], into, ...origin }: BackupAndRecoveryTarget & RestoreSelection,
@@ -119,7 +118,6 @@ export function getRestoreProgress({ spec, status = {} }: MySQLRestore): ActionP
   );
 }
 
-/** Reports the progress of accepting or reverting a restore. */
 export function getRestoreConclusionProgress({ spec, status = {} }: MySQLRestore): ActionProgress {
   const { phase = "" } = status;
   if (phase === "Failed")

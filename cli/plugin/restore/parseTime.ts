@@ -101,7 +101,6 @@ function parseAbsoluteTime(
 
 interface TimeOfDay extends Pick<WallClockTime, "hour" | "minute" | "second" | "ms"> {
   readonly micros: string;
-  /** The rest of the input. */
   readonly remainingText: string;
 }
 

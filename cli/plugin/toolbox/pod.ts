@@ -12,7 +12,6 @@ export const DEFAULT_TOOLBOX_IMAGE = "debian:sid-slim";
 
 export interface ToolboxPodOptions {
   readonly cluster: MySQLCluster;
-  /** The name of the Secret with the username and password. */
   readonly secret: string;
   /** A custom image that already contains the tools. */
   readonly image: string | undefined;

@@ -9,7 +9,6 @@ const HEAD = ["SHARE", "TIME", "CALLS", "AVG", "ROWS/CALL", "ERRORS", "DIGEST", 
 
 export interface QueryTableOptions {
   readonly statements: readonly StatementCost[];
-  /** The total time of all statements. */
   readonly totalSeconds: number;
   /** The terminal's width. If undefined, lines are not truncated. */
   readonly columns: number | undefined;

@@ -39,7 +39,6 @@ export class ClusterSearch {
     this.startedAtMs = call.host.nowMs();
   }
 
-  /** The bytes of binary log that have been read. */
   get bytes(): number {
     return this.searches.reduce((sum, { search }) => sum + search.bytes, 0);
   }

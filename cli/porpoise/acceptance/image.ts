@@ -18,7 +18,6 @@ interface ImageFile {
   readonly purpose: string;
   /** The cluster and this test work without the file. */
   readonly isOptional?: true;
-  /** The first series that needs the file. */
   readonly firstSeries?: string;
 }
 

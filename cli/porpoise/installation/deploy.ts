@@ -99,7 +99,6 @@ async function assertWebhooksReachable(kube: InstallerKubeClient, print: Progres
   if (diagnosis) print(diagnosis.problem);
 }
 
-/** The installed webhook configurations. */
 async function readWebhooks(kube: Pick<KubeClient, "get">): Promise<KubernetesManifest[]> {
   const ref = { apiVersion: "admissionregistration.k8s.io/v1", name: PEPR_MODULE_NAME };
   const found = await Promise.all(

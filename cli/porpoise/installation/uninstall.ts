@@ -93,7 +93,6 @@ export function formatUninstallPlan({ installed, kinds, volumes }: InstallationI
   ];
 }
 
-/** Returns the reason not to uninstall, if there is one. */
 export function findUninstallBlocker(
   { kinds }: InstallationInventory,
   clusters: string | undefined,

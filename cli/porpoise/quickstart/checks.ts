@@ -11,10 +11,8 @@ export interface KubernetesClusterInfo {
     readonly isDefault: boolean;
     readonly provisioner?: string;
   }[];
-  /** The names of the CSIDriver objects. */
   readonly csiDrivers: readonly string[];
   readonly isOpenShift: boolean;
-  /** The quickstart's namespace, if it exists. */
   readonly namespace?: { readonly isFromQuickstart: boolean };
 }
 

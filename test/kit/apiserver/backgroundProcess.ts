@@ -9,7 +9,6 @@ import { sleep } from "../waits";
 export interface BackgroundProcess {
   readonly name: string;
   readonly pid: number;
-  /** The path of the log file. */
   readonly logFile: string;
   /** Returns the exit code, signal or spawn error, or undefined while the process is running. */
   readonly getExitStatus: () => string | undefined;

@@ -54,7 +54,6 @@ export interface InstallationUsageSample {
   readonly nodes: ProcessResourceUsage;
   readonly agentRequests: number;
   readonly sampledAtMs: number;
-  /** The size of the audit log in bytes. */
   readonly auditLogBytes: number;
 }
 

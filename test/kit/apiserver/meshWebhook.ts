@@ -13,7 +13,6 @@ export interface MeshWebhookOptions {
   /** An address of this machine that the API server can reach. */
   readonly host: string;
   readonly namespace: string;
-  /** The image of the injected container. */
   readonly image: string;
 }
 

@@ -51,9 +51,7 @@ export interface OperatorProcesses {
   readonly admission?: BackgroundProcess;
   /** The kubeconfig of the controller's ServiceAccount. */
   readonly kubeconfig: string;
-  /** The URL of the controller's metrics. */
   readonly metricsUrl: string;
-  /** The URL of the admission server's metrics. */
   readonly admissionMetricsUrl: string;
   /** Stops the controller with the signal and starts a new one. */
   readonly restartController: (signal?: NodeJS.Signals) => Promise<BackgroundProcess>;

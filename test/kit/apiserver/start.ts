@@ -59,7 +59,6 @@ export interface ApiServerOptions {
   readonly audit?: boolean;
   /** Runs kube-controller-manager with exactly these controllers, such as "garbage-collector-controller". */
   readonly controllers?: readonly string[];
-  /** Admission plugins to enable in addition to the defaults. */
   readonly admissionPlugins?: readonly string[];
 }
 

@@ -39,7 +39,6 @@ export class FakeCliKubeApi extends FakeKube implements CliKubeClient {
   isAllowed: (verb: string, resource: string) => boolean = () => true;
   /** Log lines by pod and container, such as "shop-0-0/mysql". */
   readonly logs = new Map<string, readonly string[]>();
-  /** Responses for raw paths such as /version. */
   readonly responsesByPath = new Map<string, unknown>();
   /** The admission warnings to return for subsequent writes. */
   warnings: readonly string[] = [];
@@ -154,7 +153,6 @@ class CapturedOutput implements CliOutputStream {
   }
 }
 
-/** Runs commands and returns their output and exit code. */
 export class CliTestHarness {
   readonly api: FakeCliKubeApi;
   readonly environment: Record<string, string> = {};
@@ -173,11 +171,9 @@ export class CliTestHarness {
     return { lines, ended: Promise.resolve(result), stop: () => undefined };
   };
   readonly files = new Map<string, Buffer>();
-  /** The user's replies to prompts, in order. */
   promptReplies: string[] = [];
   /** Each question, preceded by everything that was printed before it. */
   readonly prompts: string[] = [];
-  /** The global flags of the most recent connection. */
   globalFlags: GlobalFlagValues | undefined;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   isAtTerminal = false;
