@@ -108,9 +108,7 @@ export async function loadImageArchive(file: string): Promise<void> {
         runHostCommand(
           "ctr",
           ["-a", getContainerdSocketPath(node.name), "-n", "k8s.io", "images", "import", file],
-          {
-            timeoutMs: 300_000,
-          },
+          { timeoutMs: 300_000 },
         ),
       ),
     ),
@@ -124,9 +122,7 @@ export async function tagImageOnNodes(image: string, name: string): Promise<void
       runHostCommand(
         "ctr",
         ["-a", getContainerdSocketPath(node.name), "-n", "k8s.io", "images", "tag", "--force", image, name],
-        {
-          timeoutMs: 60_000,
-        },
+        { timeoutMs: 60_000 },
       ),
     ),
   );

@@ -74,10 +74,7 @@ async function loadImage([file]: string[]): Promise<void> {
 
 const IMAGE_WRITERS: Readonly<
   Record<string, (file: string, architecture?: CpuArchitecture) => Promise<void>>
-> = {
-  porpoise: savePorpoiseImage,
-  mysql: saveMysqlImage,
-};
+> = { porpoise: savePorpoiseImage, mysql: saveMysqlImage };
 
 async function saveImage([file, image = "porpoise", architecture = "amd64"]: string[]): Promise<void> {
   const write = IMAGE_WRITERS[image];

@@ -57,9 +57,7 @@ export async function findReleaseProblems(folder: string, version: string): Prom
 function readManifestVersions(folder: string, version: string): string[] {
   const objects = loadAll(
     readFileSync(join(folder, getReleaseFileNames(version).manifest), "utf8"),
-  ) as readonly {
-    readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };
-  }[];
+  ) as readonly { readonly metadata?: { readonly labels?: Readonly<Record<string, string>> } }[];
   const versions = objects.flatMap(({ metadata }) => metadata?.labels?.["app.kubernetes.io/version"] ?? []);
   return versions.length > 0 ? versions : ["no version"];
 }

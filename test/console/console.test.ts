@@ -213,9 +213,7 @@ describe("a user with full permissions", () => {
     await page.getByText("add: ledger-0, ledger-1, ledger-2").waitFor();
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByText("In progress").waitFor();
-    expect(api.find("MySQLCluster retail/ledger")).toMatchObject({
-      spec: { storage: { size: "200Gi" } },
-    });
+    expect(api.find("MySQLCluster retail/ledger")).toMatchObject({ spec: { storage: { size: "200Gi" } } });
   });
 
   test("edits a cluster and sees which changes need a restart", async () => {

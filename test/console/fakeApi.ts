@@ -168,12 +168,7 @@ function buildNightlyBackup(ms: number): KubeObject {
     kind: "MySQLBackup",
     metadata: { name, namespace: "retail", creationTimestamp: at("02:30:00") },
     spec: { cluster: "shop" },
-    status: {
-      phase: "Succeeded",
-      size: "1.2Gi",
-      startTime: at("02:30:01"),
-      endTime: at("02:31:10"),
-    },
+    status: { phase: "Succeeded", size: "1.2Gi", startTime: at("02:30:01"), endTime: at("02:31:10") },
   } as KubeObject;
 }
 

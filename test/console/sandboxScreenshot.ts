@@ -126,10 +126,7 @@ async function runWithConsole(work: (url: string) => Promise<void>): Promise<voi
   const child = spawn(
     target.kubectl,
     ["porpoise", "console", CLUSTER.name, "-n", CLUSTER.namespace, "--no-open"],
-    {
-      env: { ...process.env, KUBECONFIG: target.kubeconfig, PATH },
-      stdio: ["ignore", "pipe", "inherit"],
-    },
+    { env: { ...process.env, KUBECONFIG: target.kubeconfig, PATH }, stdio: ["ignore", "pipe", "inherit"] },
   );
   try {
     const [output] = (await once(child.stdout, "data", { signal: AbortSignal.timeout(60_000) })) as [Buffer];

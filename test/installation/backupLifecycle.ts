@@ -111,14 +111,7 @@ async function completeJob(
   const message = JSON.stringify({ path: PATH, version: "9.7.4", dataBytes: 1, storedBytes: 1 });
   const terminated = { exitCode: 0, message };
   const containerStatuses = [
-    {
-      name: "backup",
-      image: "none",
-      imageID: "",
-      ready: false,
-      restartCount: 0,
-      state: { terminated },
-    },
+    { name: "backup", image: "none", imageID: "", ready: false, restartCount: 0, state: { terminated } },
   ];
   await kube.patchStatus(pod, { phase: "Succeeded", containerStatuses });
 }

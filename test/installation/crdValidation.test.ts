@@ -29,9 +29,7 @@ const buildCrdWithRule = (rule: string): string =>
           schema: {
             openAPIV3Schema: {
               type: "object",
-              properties: {
-                name: { type: "string", maxLength: 9, "x-kubernetes-validations": [{ rule }] },
-              },
+              properties: { name: { type: "string", maxLength: 9, "x-kubernetes-validations": [{ rule }] } },
             },
           },
         },

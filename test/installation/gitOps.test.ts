@@ -75,9 +75,7 @@ async function expectPoolToBeEditable(namespace: string): Promise<void> {
 test("a pool that an earlier release scaled can be edited and removed after the upgrade", async () => {
   await apply("earlier", REPORTS);
   const readReplicas = [{ name: "reports", instances: 2, delay: "0s" }];
-  await api.createClient("porpoise").patch(getRef("earlier"), {
-    spec: { readReplicas },
-  });
+  await api.createClient("porpoise").patch(getRef("earlier"), { spec: { readReplicas } });
   await expect(apply("earlier", {})).rejects.toThrow("spec.readReplicas in body must be of type array");
   await startOperator();
   await expectPoolToBeEditable("earlier");

@@ -23,9 +23,7 @@ async function runShell(lines: readonly string[]): Promise<void> {
 }
 
 /** Like the pods that Pepr generates, this one has no seccomp profile. */
-const pod = {
-  containers: [{ name: "server", image: "uds-core", securityContext: { runAsNonRoot: true } }],
-};
+const pod = { containers: [{ name: "server", image: "uds-core", securityContext: { runAsNonRoot: true } }] };
 const labels = { app: "pepr-uds-core" };
 
 test("another Pepr module can still create pods after installation, and survives the documented removal", async () => {

@@ -104,12 +104,7 @@ function BackupForm({ facts: { cluster } }: ClusterFormProps): JSX.Element {
           />
           {form.fields["method"] === "dump" && (
             <TextField
-              {...{
-                ...form,
-                name: "databases",
-                label: "Databases",
-                hint: "Leave empty for all databases.",
-              }}
+              {...{ ...form, name: "databases", label: "Databases", hint: "Leave empty for all databases." }}
             />
           )}
           {stores.length > 1 && (

@@ -55,12 +55,7 @@ const buildRequest = (
   action: string,
   fields: ConsoleActionRequest["fields"] = {},
   name = "shop",
-): ConsoleActionRequest => ({
-  action,
-  namespace: "retail",
-  name,
-  fields,
-});
+): ConsoleActionRequest => ({ action, namespace: "retail", name, fields });
 
 const STATEMENTS = Array.from({ length: 12 }, (_, seconds) => ({
   digest: String(seconds),
@@ -219,10 +214,7 @@ describe("a console action", () => {
     const { status, text } = await post("api/do", buildRequest("switchover"));
     expect([status, JSON.parse(text)]).toEqual([
       403,
-      {
-        forbidden: true,
-        message: expect.stringContaining("Ask your Kubernetes administrator") as string,
-      },
+      { forbidden: true, message: expect.stringContaining("Ask your Kubernetes administrator") as string },
     ]);
   });
 });

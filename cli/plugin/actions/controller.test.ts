@@ -16,12 +16,7 @@ import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness"
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
-const FETCHING = {
-  phase: "fetching",
-  bytes: 2 ** 30,
-  totalBytes: 2 ** 31,
-  bytesPerSecond: 2 ** 24,
-} as const;
+const FETCHING = { phase: "fetching", bytes: 2 ** 30, totalBytes: 2 ** 31, bytesPerSecond: 2 ** 24 } as const;
 
 /** Adds the metadata that the API server sets on creation. */
 function addServerMetadata<T extends KubeObject>(object: T, nowMs: number): T {

@@ -50,12 +50,7 @@ export function buildOperationResource(
     apiVersion: API_VERSION,
     kind: MYSQLOPERATION_KIND,
     metadata: { name: `${name}-${details.type}-${formatNameTimestamp(nowMs)}`, namespace },
-    spec: {
-      cluster: name,
-      ...details,
-      ...(timeout !== undefined && { timeout }),
-      ...(force && { force }),
-    },
+    spec: { cluster: name, ...details, ...(timeout !== undefined && { timeout }), ...(force && { force }) },
   };
 }
 

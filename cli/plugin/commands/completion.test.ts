@@ -69,9 +69,7 @@ test("the bash script passes the command line to the plugin and reads its candid
   const { stdout, stderr } = spawnSync(
     "bash",
     ["-c", `${words}\n${COMPLETION_SCRIPTS.bash}\n${typed}\n${shown}`],
-    {
-      encoding: "utf8",
-    },
+    { encoding: "utf8" },
   );
   expect([stderr, stdout]).toEqual(["", "__complete -- status --output js|status|"]);
 });

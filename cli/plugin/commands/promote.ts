@@ -16,10 +16,7 @@ export const promoteCommand = defineCommand({
       type: "boolean",
       help: "Complete a migration even though clients may still write to the read-only source.",
     },
-    check: {
-      type: "boolean",
-      help: "Only list what would block the promotion or stop working after it.",
-    },
+    check: { type: "boolean", help: "Only list what would block the promotion or stop working after it." },
     ...OPERATION_FLAGS,
   },
   examples: `

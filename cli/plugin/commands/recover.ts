@@ -74,10 +74,7 @@ kubectl porpoise recover shop`,
     if ("refusal" in done) throw new CliError(`${best.instance} rejected the recovery: ${done.refusal}`);
     if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
     const getProgress = (one: MySQLCluster): ActionProgress => getRecoveryProgress(one, done.clusterId);
-    const ended = await waitForCompletion(call, cluster, {
-      getProgress,
-      timeoutMs: SHORT_WAIT_LIMIT_MS,
-    });
+    const ended = await waitForCompletion(call, cluster, { getProgress, timeoutMs: SHORT_WAIT_LIMIT_MS });
     if (ended) call.output.printLines([ended.result]);
     return CLI_EXIT_CODES.done;
   },

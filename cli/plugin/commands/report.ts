@@ -40,10 +40,7 @@ kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
     const cluster = await resolveClusterArgument(call, call.args[0]);
     const { since, file } = call.flags;
     const nowMs = call.host.nowMs();
-    const logs = {
-      tailLines: MAX_LINES_PER_LOG,
-      ...buildSinceQuery(since),
-    };
+    const logs = { tailLines: MAX_LINES_PER_LOG, ...buildSinceQuery(since) };
 
     const { collectDiagnostics } = await import("../report/collect");
     const { buildReportArchive } = await import("../report/archive");

@@ -24,10 +24,7 @@ beforeEach(() => {
     { name: "shop-0", role: "primary", ready: true },
     { name: "shop-1", role: "replica", ready: true },
   ];
-  cli.api.put({
-    ...buildSampleCluster(),
-    status: { phase: "Ready", primary: "shop-0", members },
-  } as never);
+  cli.api.put({ ...buildSampleCluster(), status: { phase: "Ready", primary: "shop-0", members } } as never);
   const statements = [
     cost("12345678", { seconds: 30, text: `SELECT *\n  FROM \u001b[2Jorders ${"x".repeat(200)}` }),
     cost("abcdefab", { rowsExamined: 5_000_000, errors: 3 }),

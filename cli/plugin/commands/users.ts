@@ -50,10 +50,7 @@ const FLAGS = {
     multiple: true,
     help: "For create: host that the user may connect from.",
   },
-  at: {
-    ...OPERATION_FLAGS.at,
-    help: "For rotate: start immediately, or in the next maintenance window.",
-  },
+  at: { ...OPERATION_FLAGS.at, help: "For rotate: start immediately, or in the next maintenance window." },
   ...YES_FLAG,
   ...ACTION_FLAGS,
 } as const;

@@ -11,10 +11,7 @@ const { instances, storage, resources } = MySQLClusterDefaults;
 /** The prompts, in order. Each can also be answered on the command line. */
 export const CREATE_CLUSTER_PROMPTS = {
   name: { label: "Cluster name", defaultValue: "mysql" },
-  instances: {
-    label: "Number of instances (3 tolerate the loss of one)",
-    defaultValue: String(instances),
-  },
+  instances: { label: "Number of instances (3 tolerate the loss of one)", defaultValue: String(instances) },
   storage: { label: "Volume size per instance", defaultValue: storage.size },
   memory: {
     label: "Memory per instance (half is used for the buffer pool)",

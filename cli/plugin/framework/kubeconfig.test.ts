@@ -54,10 +54,7 @@ const connect = (...line: readonly string[]) =>
   connectWithKubeconfig(
     parseCommandLine(helpCommand, [`--kubeconfig=${file}`, ...line]).globalFlags,
     {},
-    {
-      ...KUBECTL_PLUGIN_PROGRAM,
-      onWarning: (text) => void warnings.push(text),
-    },
+    { ...KUBECTL_PLUGIN_PROGRAM, onWarning: (text) => void warnings.push(text) },
   );
 
 test("the connection uses the current context unless flags override it", async () => {

@@ -18,10 +18,7 @@ const members: MySQLClusterStatus["members"] = [
 let cli: CliTestHarness;
 beforeEach(() => {
   cli = new CliTestHarness();
-  cli.api.put({
-    ...buildSampleCluster(),
-    status: { phase: "Ready", primary: "shop-0", members },
-  } as never);
+  cli.api.put({ ...buildSampleCluster(), status: { phase: "Ready", primary: "shop-0", members } } as never);
 });
 
 /** Splits the recorded kubectl call into its own arguments and those of the client script. */

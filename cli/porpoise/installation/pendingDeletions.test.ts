@@ -8,11 +8,7 @@ const kind = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
   metadata: { name: "mysqlclusters.porpoise.dev" },
-  spec: {
-    group: "porpoise.dev",
-    names: { kind: "MySQLCluster" },
-    versions: [{ name: "v1", storage: true }],
-  },
+  spec: { group: "porpoise.dev", names: { kind: "MySQLCluster" }, versions: [{ name: "v1", storage: true }] },
 } satisfies KubernetesManifest;
 
 test("install waits for a terminating namespace, with a timeout", async () => {
