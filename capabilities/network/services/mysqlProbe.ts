@@ -8,8 +8,10 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { readSocketBytes } from "../../../utils/readSocketBytes";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
+import { PacketConnection } from "../../../lib/mysqlProtocol/connection";
+import { FULL_AUTHENTICATION_REQUEST, parseErrorPacket } from "../../../lib/mysqlProtocol/messages";
+import { combineCapabilities, MYSQL_COMMAND, RESPONSE } from "../../../lib/mysqlProtocol/packets";
 
 export interface MysqlProbeLogin {
   readonly username: string;
@@ -37,12 +39,7 @@ const MAX_PACKET_BYTES = 4_096;
 /** An authentication switch, the request for the password, and the result. */
 const MAX_LOGIN_RESPONSES = 3;
 
-/** The first byte of a server's packet. */
-const PACKET = { ok: 0x00, greeting: 0x0a, switchAuthentication: 0xfe, error: 0xff } as const;
-const PASSWORD_REQUEST = Buffer.of(0x01, 0x04);
-const COM_QUIT = Buffer.of(0x01);
-/** CLIENT_PROTOCOL_41, CLIENT_SSL, CLIENT_SECURE_CONNECTION and CLIENT_PLUGIN_AUTH. */
-const CAPABILITIES = 0x200 | 0x800 | 0x8000 | 0x80000;
+const CAPABILITIES = combineCapabilities("protocol41", "tls", "secureConnection", "pluginAuth");
 const UTF8MB4_GENERAL_CI = 45;
 /** A hash that does not match makes caching_sha2_password ask for the password, which TLS protects. */
 const EMPTY_SCRAMBLE = Buffer.alloc(32);
@@ -56,8 +53,8 @@ export async function probeMysql(
   try {
     const [kind] = await connection.read();
     // A server that is at its connection limit sends an error instead of the greeting.
-    if (kind === PACKET.error) return { isReachable: true };
-    if (kind !== PACKET.greeting) throw new Error("the response is not from MySQL");
+    if (kind === RESPONSE.error) return { isReachable: true };
+    if (kind !== RESPONSE.greeting) throw new Error("the response is not from MySQL");
     isReachable = true;
     connection.timer.refresh();
     await logInAndQuit(connection, login);
@@ -88,27 +85,29 @@ async function logInAndQuit(connection: ProbeConnection, login: MysqlProbeLogin)
   );
   for (let count = 0; count < MAX_LOGIN_RESPONSES; count += 1) {
     const response = await connection.read();
-    if (response[0] === PACKET.ok) return connection.quit();
+    if (response[0] === RESPONSE.ok) return connection.quit();
     // The error's text is left out, because the server is not trusted with the status.
-    if (response[0] === PACKET.error) throw new Error(`MySQL error ${response.readUInt16LE(1)}`);
-    if (response[0] === PACKET.switchAuthentication) connection.write(EMPTY_SCRAMBLE);
-    else if (response.equals(PASSWORD_REQUEST)) connection.write(Buffer.from(`${login.password}\0`));
+    if (response[0] === RESPONSE.error) throw new Error(`MySQL error ${parseErrorPacket(response).errno}`);
+    if (response[0] === RESPONSE.switchAuthentication) connection.write(EMPTY_SCRAMBLE);
+    else if (response.equals(FULL_AUTHENTICATION_REQUEST))
+      connection.write(Buffer.from(`${login.password}\0`));
     else break;
   }
   throw new Error("the server's response is unexpected");
 }
 
-class ProbeConnection {
+function checkLength(length: number): void {
+  if (length > MAX_PACKET_BYTES) throw new Error("the response is not from MySQL");
+}
+
+class ProbeConnection extends PacketConnection {
   /** The first socket error or timeout, which explains the failure of the pending read. */
   failure: string | undefined;
   readonly timer: NodeJS.Timeout;
   private readonly timeout = new AbortController();
-  private sequence = 0;
 
-  constructor(
-    private socket: Socket,
-    timeoutMs: number,
-  ) {
+  constructor(socket: Socket, timeoutMs: number) {
+    super(socket, { checkLength });
     this.recordErrors();
     this.timer = setTimeout(() => {
       const what = this.socket.connecting ? "the connection attempt" : "the wait for MySQL's response";
@@ -118,18 +117,8 @@ class ProbeConnection {
     }, timeoutMs);
   }
 
-  async read(): Promise<Buffer> {
-    const header = await readSocketBytes(this.socket, 4);
-    const length = header.readUIntLE(0, 3);
-    if (length > MAX_PACKET_BYTES) throw new Error("the response is not from MySQL");
-    this.sequence = header.readUInt8(3) + 1;
-    return readSocketBytes(this.socket, length);
-  }
-
   write(payload: Buffer): void {
-    const header = Buffer.of(0, 0, 0, this.sequence++);
-    header.writeUIntLE(payload.length, 0, 3);
-    this.socket.write(Buffer.concat([header, payload]));
+    this.socket.write(this.frame(payload));
   }
 
   async startTls(expectedCertificate: string): Promise<void> {
@@ -144,8 +133,8 @@ class ProbeConnection {
 
   /** Waits for the server to close the connection, because a reset could count in `Aborted_clients`. */
   async quit(): Promise<void> {
-    this.sequence = 0;
-    this.write(COM_QUIT);
+    this.sequenceId = 0;
+    this.write(Buffer.of(MYSQL_COMMAND.quit));
     await this.read().catch(() => undefined);
   }
 
