@@ -10,6 +10,8 @@ import { resourceNames } from "../../api/kinds/names";
 import { describeReadOnlyBypassers } from "../../api/wire/externalServer";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import {
+  SITE_PHASE,
+  WRITER_ACTION,
   PROMOTION_REQUEST_TTL_MS,
   type WriterRoleResponse,
   type WriterRoleRequest,
@@ -32,6 +34,8 @@ import { describePossibleDataLoss } from "./lostSite";
 import type { OperationStatus, OperationStepState } from "./status";
 
 const CUTOVER_STEP = "cut over";
+/** The key in `status.before` for the external server's name. */
+const SOURCE_KEY = "outside";
 /** How long a check waits for the transactions that the source had when the check began. */
 const CATCH_UP_MS = 5_000;
 /** The longest GTID set that is printed in full. */
@@ -50,10 +54,12 @@ const buildStep = (phase: OperationStepState["phase"], risk?: string): readonly 
 const getRecordedRisk = (situation: OperationSituation): string | undefined =>
   findRecordedStep(situation, CUTOVER_STEP)?.message;
 const getSourceName = (situation: OperationSituation): string =>
-  getPreOperationValue(situation, "outside") ?? "";
-const acceptsWrites = ({ members }: OperationSituation): boolean => members.leader?.site?.phase === "writes";
+  getPreOperationValue(situation, SOURCE_KEY) ?? "";
+const acceptsWrites = ({ members }: OperationSituation): boolean =>
+  members.leader?.site?.phase === SITE_PHASE.writer;
 
-export const isMigrationCutover = ({ before }: OperationStatus): boolean => before?.["outside"] !== undefined;
+export const isMigrationCutover = ({ before }: OperationStatus): boolean =>
+  before?.[SOURCE_KEY] !== undefined;
 
 export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   begin({ cluster, members }) {
@@ -61,7 +67,7 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
       return { waitsFor: "the initial copy to finish and a primary to be elected" };
     return {
       steps: buildStep("Pending"),
-      before: { outside: formatExternalSourceName(cluster.spec.replicaOf) },
+      before: { [SOURCE_KEY]: formatExternalSourceName(cluster.spec.replicaOf) },
     };
   },
   decideNext(situation) {
@@ -130,7 +136,7 @@ async function tryStartingWatch(
   { sendToPrimary }: CutoverContext,
 ): Promise<string> {
   try {
-    const { base, gtids } = await sendToPrimary({ do: "await", gtids: "", forMs: 0 });
+    const { base, gtids } = await sendToPrimary({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
     const missing = await startSourceWatch(context, base ?? gtids);
     return missing === undefined
       ? `Job ${resourceNames.sourceWatch(context.name)} watches that server for writes for ${SOURCE_WATCH_HOURS} hours.`
@@ -154,12 +160,12 @@ async function executeEffect(
   if (effect === "force") return forceCutover(cutover);
   const { acceptSourceWrites } = situation.operation.spec.promote ?? {};
   const response = await sendToPrimary({
-    do: "cutOver",
+    do: WRITER_ACTION.cutOver,
     forMs: effect === "wait" ? PROMOTION_REQUEST_TTL_MS : 0,
     ...(acceptSourceWrites === true && { acceptSourceWrites }),
   });
   const { status, outside } = response;
-  if (effect === "stop" && status.phase === "follows")
+  if (effect === "stop" && status.phase === SITE_PHASE.replica)
     return { steps: buildStep("Skipped"), finalOutcome: buildAbortedOutcome(situation) };
   const { bypassers = [] } = outside ?? {};
   const warning =
@@ -178,7 +184,7 @@ function describeWait(
   { status, outside, missing }: WriterRoleResponse,
   situation: OperationSituation,
 ): string {
-  if (status.phase !== "follows") return "the primary to open for writes";
+  if (status.phase !== SITE_PHASE.replica) return "the primary to open for writes";
   if (status.problem !== undefined) return `replication to resume: ${status.problem}`;
   if (outside?.open !== undefined) return outside.open;
   const { object } = outside?.lastChange ?? {};
@@ -213,9 +219,13 @@ async function checkReadiness({
   situation,
   sendToPrimary,
 }: CutoverContext): Promise<OperationDecision<Effect>> {
-  const { outside, status: before } = await sendToPrimary({ do: "ask", check: true });
+  const { outside, status: before } = await sendToPrimary({ do: WRITER_ACTION.queryExternal, check: true });
   const { obstacles = [], notes = [], open, gtids = "" } = outside ?? {};
-  const { status, gtids: executed } = await sendToPrimary({ do: "await", gtids, forMs: CATCH_UP_MS });
+  const { status, gtids: executed } = await sendToPrimary({
+    do: WRITER_ACTION.awaitGtids,
+    gtids,
+    forMs: CATCH_UP_MS,
+  });
   const problem = status.problem ?? before.problem;
   const problems = [
     ...(problem === undefined ? [] : [`Replication is not running: ${problem}.`]),
@@ -257,8 +267,8 @@ async function forceCutover({
     steps: buildStep("Skipped"),
     finalOutcome: buildFailedOutcome(reason, "Refused"),
   });
-  const { status, outside, gtids } = await sendToPrimary({ do: "ask", check: false });
-  if (status.phase !== "follows" || !members.leader)
+  const { status, outside, gtids } = await sendToPrimary({ do: WRITER_ACTION.queryExternal, check: false });
+  if (status.phase !== SITE_PHASE.replica || !members.leader)
     return waitFor("the primary to open for writes", getRecordedRisk(situation));
   if (outside?.isWritable === true)
     return refused(
@@ -275,7 +285,7 @@ async function forceCutover({
     return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);
   }
   if (getRecordedRisk(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
-  const taken = await sendToPrimary({ do: "take", epoch: status.epoch + 1 });
+  const taken = await sendToPrimary({ do: WRITER_ACTION.forcePromotion, epoch: status.epoch + 1 });
   return waitFor(
     taken.missing === 0
       ? "the primary to open for writes"

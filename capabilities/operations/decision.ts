@@ -118,6 +118,9 @@ export function buildTimeoutOutcome(
   );
 }
 
+/** The key in `status.before` under which a rotation records its request time. */
+export const REQUESTED_AT_KEY = "asked";
+
 /** Returns a value from `status.before`, which records the state before the operation. */
 export function getPreOperationValue({ operation }: OperationSituation, key: string): string | undefined {
   return operation.status?.before?.[key];

@@ -36,6 +36,7 @@ import {
 } from "./lostSite";
 import type { OperationStatus, OperationStepState } from "./status";
 import { findCompetingWriter } from "./thirdWriter";
+import { SITE_PHASE, WRITER_ACTION } from "../../api/wire/site";
 
 const ASSESS_LOSS_STEP = "ask what may be lost";
 const TAKEOVER_STEP = "depose the other, and take the writes";
@@ -50,7 +51,7 @@ interface Facts {
   /** Which third cluster may be the writer, with the remedy. */
   readonly thirdWriter: string | undefined;
 }
-type Effect = "take" | "swapRoles";
+type Effect = "takeOver" | "swapRoles";
 type PromotionSituation = OperationSituation & Facts;
 
 const buildSteps = (
@@ -87,7 +88,11 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
     const { phase, epoch = 0, writer } = members.leader?.site ?? {};
     const source = getSourceName(situation);
     if (!members.leader) return { waitsFor: "this cluster to have a primary" };
-    if ((phase !== "follows" && phase !== "returns") || writer === undefined || source === "")
+    if (
+      (phase !== SITE_PHASE.replica && phase !== SITE_PHASE.rejoining) ||
+      writer === undefined ||
+      source === ""
+    )
       return {
         waitsFor: "this cluster to become a replica (it already accepts writes, or has never replicated)",
       };
@@ -111,7 +116,7 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
           finalOutcome: buildCancelledOutcome("Cancelled. No data was discarded."),
         },
   applyEffect: (context, situation, effect) =>
-    effect === "take" ? executeTakeover(context, situation) : swapReplicaOf(context, situation),
+    effect === "takeOver" ? executeTakeover(context, situation) : swapReplicaOf(context, situation),
 };
 
 function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect> {
@@ -151,7 +156,7 @@ function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect
   }
   const loss = describePossibleDataLoss(leader, sourceState, now);
   if (operation.spec.promote?.acceptDataLoss === true)
-    return { steps: buildSteps("Succeeded", "Running", loss), effect: "take" };
+    return { steps: buildSteps("Succeeded", "Running", loss), effect: "takeOver" };
   const remedy = `Bring ${source} back, or retry with acceptDataLoss: true.`;
   return reject(`${name} can be promoted. Possible data loss: ${loss} ${remedy}`, loss);
 }
@@ -162,8 +167,8 @@ const getRecordedLoss = (situation: OperationSituation): string | undefined =>
 function decideTakeover(situation: PromotionSituation): OperationDecision<Effect> {
   const { phase, taken } = situation.members.leader?.site ?? {};
   const loss = getRecordedLoss(situation);
-  if (phase !== "writes" || taken?.epoch !== getTakeoverEpoch(situation))
-    return { steps: buildSteps("Succeeded", "Running", loss), effect: "take" };
+  if (phase !== SITE_PHASE.writer || taken?.epoch !== getTakeoverEpoch(situation))
+    return { steps: buildSteps("Succeeded", "Running", loss), effect: "takeOver" };
   const { name, namespace } = situation.cluster.metadata;
   const finalOutcome = buildSucceededOutcome(
     `Promoted ${namespace}/${name}: it now accepts writes. Possible data loss: ${loss ?? ""}`,
@@ -204,7 +209,7 @@ async function executeTakeover(
   const leader = members.leader && createOwnPrimaryClient(context, members.leader.name);
   if (!leader) return waitFor("this cluster to have a primary");
   try {
-    const { missing } = await leader.order({ do: "take", epoch });
+    const { missing } = await leader.order({ do: WRITER_ACTION.forcePromotion, epoch });
     return waitFor(
       missing === 0
         ? "the primary to open for writes"
@@ -228,7 +233,7 @@ async function recordTakeover(
     return undefined;
   const record = (value: string | null) =>
     context.kube.patch(buildClusterRef(context), {
-      metadata: { annotations: { [ANNOTATION.tookOver]: value } },
+      metadata: { annotations: { [ANNOTATION.forcedPromotion]: value } },
     });
   await record(formatForcedTakeover({ formerWriterId: getFormerWriterId(situation), epoch }));
   // Each promotion writes its record before it reads the others', so two cannot miss each other.

@@ -6,7 +6,7 @@ import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import { parseRemoteSourceName } from "../../api/kinds/externalSource";
-import type { WriterRoleResponse } from "../../api/wire/site";
+import { SITE_PHASE, WRITER_ACTION, type WriterRoleResponse } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { formatCount } from "../../utils/formatCount";
 import { listWritablePrimaries } from "../core/cluster/members/leadership";
@@ -35,7 +35,7 @@ export async function probeRemoteSourceCluster(
   const { name, intent } = context.observed.sourceCluster ?? {};
   if (!parseRemoteSourceName(name)) return { memberStatuses: [] };
   const own = intent?.isFar === true && leader ? createOwnPrimaryClient(context, leader.name) : undefined;
-  const far = await own?.order({ do: "far", gtids: "", forMs: 0 }).catch(() => undefined);
+  const far = await own?.order({ do: WRITER_ACTION.awaitRemote, gtids: "", forMs: 0 }).catch(() => undefined);
   return { memberStatuses: [], remoteResponse: far ?? {} };
 }
 
@@ -78,14 +78,17 @@ export function findForcedPromotionRejection(
   if (!listClusterIds(cluster).includes(writer))
     return `This cluster's data comes from cluster ID ${writer}, but ${sourceName} has a different ID. Set spec.replicaOf to the original source, or delete ${sourceName}.`;
   const [primary] = listWritablePrimaries(memberStatuses);
-  const phase = primary?.site?.phase ?? "writes";
-  return primary === undefined || phase === "follows" || phase === "returns" || phase === "unconfirmed"
+  const phase = primary?.site?.phase ?? SITE_PHASE.writer;
+  return primary === undefined ||
+    phase === SITE_PHASE.replica ||
+    phase === SITE_PHASE.rejoining ||
+    phase === SITE_PHASE.unconfirmed
     ? undefined
     : `${sourceName} is reachable, and its primary ${primary.name} accepts writes. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
 }
 
 const findRemoteRejection = (far: SourceClusterState["remoteResponse"]): string | undefined =>
-  far?.status?.phase === "writes"
+  far?.status?.phase === SITE_PHASE.writer
     ? "The source cluster is reachable and accepts writes. Use a planned promotion, which loses no data, or stop the source first."
     : undefined;
 

@@ -23,6 +23,7 @@ import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
 import type { OperationStatus, OperationStepState } from "./status";
 import { isPromotionCheck, promotionCheckProcedure } from "./promotionCheck";
 import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
+import { SITE_PHASE } from "../../api/wire/site";
 
 const SWAP_ROLES_STEP = "move spec.replicaOf";
 const OPEN_STEP = "take the writes";
@@ -86,7 +87,7 @@ function refersToThirdCluster(cluster: MySQLCluster, expected: MySQLCluster): bo
 }
 
 const acceptsWrites = ({ members: { leader } }: OperationSituation): boolean =>
-  leader?.site?.phase === "writes";
+  leader?.site?.phase === SITE_PHASE.writer;
 const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
 
 const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
@@ -99,7 +100,7 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
       return { waitsFor: "spec.replicaOf to be set (this is not a replica cluster)" };
     const { state = "", message = state } = cluster.status?.replicaOf ?? {};
     // The status may be stale. A cluster that still accepts writes has to become a replica first.
-    const isFollower = members.leader?.site?.phase === "follows";
+    const isFollower = members.leader?.site?.phase === SITE_PHASE.replica;
     if (state !== "Following" || !isFollower)
       return { waitsFor: `this cluster to replicate from ${source}: ${message.replace(/\.$/, "")}` };
     if (situation.blocker !== undefined) return { waitsFor: situation.blocker };

@@ -25,6 +25,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationStatus, OperationStepState } from "./status";
+import { SITE_PHASE } from "../../api/wire/site";
 
 const CHECK_STEP = "check the promotion";
 /** The result of an operation holds 4,000 characters, including the notes. */
@@ -59,7 +60,7 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
   begin: () => ({ steps: buildStep("Pending"), before: {} }),
   decideNext(situation) {
     const name = formatQualifiedName(situation.cluster);
-    if (situation.members.leader?.site?.phase === "writes")
+    if (situation.members.leader?.site?.phase === SITE_PHASE.writer)
       return {
         steps: buildStep("Skipped"),
         finalOutcome: buildFailedOutcome(

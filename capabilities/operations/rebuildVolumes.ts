@@ -120,7 +120,7 @@ export async function wipeInstanceVolume(
   if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(claimRef, claim);
   if (backupName !== undefined) {
     const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
-    const annotations = { [ANNOTATION.fillFrom]: backupName };
+    const annotations = { [ANNOTATION.populateFrom]: backupName };
     await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
     applier.forget({ ...set, metadata: { name, namespace } });
   } else if (pod !== undefined) {

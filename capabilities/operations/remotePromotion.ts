@@ -4,7 +4,7 @@
  * Neither spec changes.
  */
 import { getErrorMessage } from "../../utils/errorMessage";
-import { PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
+import { SITE_PHASE, WRITER_ACTION, PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
 import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
   getPreOperationValue,
@@ -15,19 +15,23 @@ import {
 } from "./decision";
 import type { OperationStatus, OperationStepState } from "./status";
 
+/** The key in `status.before` for the remote cluster's name. */
+const SOURCE_KEY = "far";
+
 const buildStep = (phase: OperationStepState["phase"]): readonly OperationStepState[] => [
   { name: "ask for the writes", phase },
 ];
-const acceptsWrites = ({ members }: OperationSituation): boolean => members.leader?.site?.phase === "writes";
+const acceptsWrites = ({ members }: OperationSituation): boolean =>
+  members.leader?.site?.phase === SITE_PHASE.writer;
 
-export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.["far"] !== undefined;
+export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.[SOURCE_KEY] !== undefined;
 
 export const remotePromotionProcedure: OperationProcedure<object, "request" | "stop"> = {
   begin({ cluster, members }) {
     const { source = "the other cluster", state = "", message = state } = cluster.status?.replicaOf ?? {};
     const { phase, archive } = members.leader?.site ?? {};
-    return state === "Following" && phase === "follows" && archive === undefined
-      ? { steps: buildStep("Pending"), before: { far: source } }
+    return state === "Following" && phase === SITE_PHASE.replica && archive === undefined
+      ? { steps: buildStep("Pending"), before: { [SOURCE_KEY]: source } }
       : {
           waitsFor: `this cluster to replicate from the primary of ${source}: ${message.replace(/\.$/, "")}`,
         };
@@ -35,7 +39,7 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
   decideNext(situation) {
     const [{ name, namespace }, source] = [
       situation.cluster.metadata,
-      getPreOperationValue(situation, "far"),
+      getPreOperationValue(situation, SOURCE_KEY),
     ];
     if (acceptsWrites(situation))
       return {
@@ -61,7 +65,10 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
   async applyEffect(context, { members: { leader } }, effect) {
     const primary = leader && createOwnPrimaryClient(context, leader.name);
     try {
-      await primary?.order({ do: "want", forMs: effect === "request" ? PROMOTION_REQUEST_TTL_MS : 0 });
+      await primary?.order({
+        do: WRITER_ACTION.requestWriterRole,
+        forMs: effect === "request" ? PROMOTION_REQUEST_TTL_MS : 0,
+      });
       return undefined;
     } catch (error) {
       return effect === "request"

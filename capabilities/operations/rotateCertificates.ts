@@ -4,6 +4,7 @@
  */
 import { formatRfc3339 } from "../../lib/kube/time";
 import {
+  REQUESTED_AT_KEY,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -27,9 +28,6 @@ interface RenewCertificates {
   readonly target: "ca" | "certificates";
   readonly requestedAt: string;
 }
-
-/** A key in `status.before`. */
-const REQUESTED_AT_KEY = "asked";
 
 const getRotationTarget = ({ operation }: OperationSituation): "ca" | "certificates" =>
   operation.spec.rotate?.what === "ca" ? "ca" : "certificates";

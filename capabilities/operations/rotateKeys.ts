@@ -8,6 +8,7 @@ import { toObjectRef } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
 import type { ObservedInstance } from "../core/cluster/instance";
 import {
+  REQUESTED_AT_KEY,
   getPreOperationValue,
   buildSucceededOutcome,
   type OperationDecision,
@@ -15,9 +16,6 @@ import {
   type OperationSituation,
 } from "./decision";
 import { restartProcedure } from "./restart";
-
-/** A key in `status.before`. The other keys belong to the restart procedure. */
-const REQUESTED_AT_KEY = "asked";
 
 interface RenewKeys {
   readonly action: "renewKeys";
@@ -75,7 +73,7 @@ const joinNames = (members: readonly ObservedInstance[]): string =>
 const listDataInstances = ({ members }: OperationSituation): readonly ObservedInstance[] =>
   members.all.filter(({ kind }) => kind !== "witness");
 
-/** Presents the operation as a restart of every member that holds data. */
+/** Presents the operation as a restart of every member that holds data, with only a restart's keys. */
 function asRestart(situation: OperationSituation): OperationSituation {
   const { operation } = situation;
   const { [REQUESTED_AT_KEY]: _, ...before } = operation.status?.before ?? {};

@@ -13,6 +13,7 @@ import { formatCount } from "../../utils/formatCount";
 import { createAllowedNamespaceCheck } from "../core/records/store";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  REQUESTED_AT_KEY,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -24,8 +25,6 @@ import {
 import type { DefaultedOperation } from "./status";
 
 const STEP = "replace the passwords";
-/** A key in `status.before`. */
-const REQUESTED_AT_KEY = "asked";
 
 type RotatedUser = MySQLUser & KubeObject;
 

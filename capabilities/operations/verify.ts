@@ -23,6 +23,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationStepState } from "./status";
+import { SITE_PHASE } from "../../api/wire/site";
 
 const COMPARE_STEP = "compare";
 /** Further findings are only counted. */
@@ -97,7 +98,8 @@ function buildVerifyRequest({
   cluster,
   members,
 }: OperationSituation): DataVerificationRequest {
-  const outside = replicatesFromExternalServer(cluster.spec) && members.leader?.site?.phase === "follows";
+  const outside =
+    replicatesFromExternalServer(cluster.spec) && members.leader?.site?.phase === SITE_PHASE.replica;
   const { databases = outside ? cluster.spec.replicaOf?.databases : undefined } = spec.verify ?? {};
   const excludedTables = cluster.spec.replicaOf?.exclude?.tables;
   return {

@@ -142,7 +142,7 @@ async function buildRefillTarget(
 /** Removes the annotation, so that the next reconciliation scales the StatefulSet up again. */
 async function releaseInstance(context: ReconcileContext, name: string): Promise<string> {
   const ref = buildStatefulSetRef(context, name);
-  await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.fillFrom]: null } } });
+  await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.populateFrom]: null } } });
   context.applier.forget({ ...ref, metadata: { name, namespace: context.namespace } });
   return "The pod is about to start.";
 }

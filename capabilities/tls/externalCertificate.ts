@@ -87,7 +87,7 @@ async function advanceRollout(
 
 function readServedCertificate(stored: Secret, authorities: readonly string[], now: Date): ServedCertificate {
   const { annotations = {} } = stored.metadata;
-  const until = Date.parse(annotations[ANNOTATION.certificateEnds] ?? "");
+  const until = Date.parse(annotations[ANNOTATION.certificateExpiry] ?? "");
   const published = splitPemCertificates(decodeSecretValue(stored, CLIENT_CA_BUNDLE_KEY));
   return {
     certificate: decodeSecretValue(stored, "tls.crt"),
@@ -172,7 +172,7 @@ function buildTlsSecret(
     [CLIENT_CA_BUNDLE_KEY]: joinPemCertificates(step.publishedCas),
   };
   const ends = keepsFormer
-    ? stored.metadata.annotations?.[ANNOTATION.certificateEnds]
+    ? stored.metadata.annotations?.[ANNOTATION.certificateExpiry]
     : formatRfc3339(external.notAfter);
   return buildSecret(context, stored.metadata.name, values, {
     // Before the first primary exists, clients get all CAs from the start and need no waiting period.
@@ -180,7 +180,7 @@ function buildTlsSecret(
     ...(isNew && {
       [ANNOTATION.certificate]: cluster.spec.tls.secretName ?? resourceNames.issued(context.name),
     }),
-    ...(isNew && ends !== undefined && { [ANNOTATION.certificateEnds]: ends }),
+    ...(isNew && ends !== undefined && { [ANNOTATION.certificateExpiry]: ends }),
   });
 }
 

@@ -7,7 +7,7 @@ import { parseDurationMs } from "../../api/kinds/duration";
 import { usesExternalCertificate } from "../../api/plan/effectiveOptions";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { CA_COMMON_NAME_PREFIX, resourceNames } from "../../api/kinds/names";
-import { type ReconcileContext } from "../core/reconciler/context";
+import type { ReconcileContext } from "../core/reconciler/context";
 import { findForeignObject, type ForeignObject } from "../../lib/kube/foreign";
 import {
   ensureSecret,

@@ -28,6 +28,7 @@ import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReconcileContext } from "../../core/reconciler/context";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 export interface LeaderAgentAccess {
   /** The instance name. */
@@ -194,7 +195,8 @@ function describeSiteRole({
   );
   if (!sourceCluster || isExternalSourceName(sourceCluster.name)) return { loginKey };
   const { phase } = members.leader?.site ?? {};
-  const isReplica = phase === "follows" || phase === "returns" || sourceCluster.intent.begins === true;
+  const isReplica =
+    phase === SITE_PHASE.replica || phase === SITE_PHASE.rejoining || sourceCluster.intent.begins === true;
   return {
     loginKey,
     source: isReplica ? sourceCluster.name : undefined,

@@ -117,7 +117,7 @@ function reportWait(
 /** A cluster must never start on a partly restored volume, even if the restore is removed from the spec. */
 export async function rejectPartlyRestoredVolume(context: ReconcileContext): Promise<FirstVolumeFacts> {
   const ref = getDataClaimRef(context, getFirstInstanceName(context));
-  if (getVolumeFillState(await context.kube.get<KubeObject>(ref)) !== "begun") return {};
+  if (getVolumeFillState(await context.kube.get<KubeObject>(ref)) !== "partial") return {};
   const { name } = context;
   return reportFailure(
     `Volume ${ref.name} contains an incomplete restore, but spec.bootstrap.restore was removed. Add the field again, or delete cluster ${name} and the volume.`,

@@ -4,7 +4,12 @@
  * Job is needed.
  */
 import type { V1Volume } from "@kubernetes/client-node";
-import type { InitJobConfig, InitSqlSource } from "../../../api/wire/backups";
+import {
+  EXTERNAL_SOURCE_PATH,
+  JOB_COMMAND,
+  type InitJobConfig,
+  type InitSqlSource,
+} from "../../../api/wire/backups";
 import {
   bootstrapsFromExternalServer,
   bootstrapsWithSql,
@@ -92,9 +97,9 @@ async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLo
     options: selectSchemaAffectingOptions(observed.options ?? {}),
   };
   return {
-    command: "move-in",
+    command: JOB_COMMAND.migrate,
     config,
-    contentsId: "outside",
+    contentsId: EXTERNAL_SOURCE_PATH,
     resolvedStore: { location: {} },
     secrets: found.volumes,
     activity: `Copying the databases of ${formatExternalSourceName(source)}`,

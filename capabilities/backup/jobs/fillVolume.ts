@@ -9,7 +9,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
-import { buildDataClaimTemplate } from "../../core/cluster/volumes/dataClaim";
+import { FILL_IN_PROGRESS, buildDataClaimTemplate } from "../../core/cluster/volumes/dataClaim";
 import { withDefaultResourceLimits, buildMysqlResources } from "../../core/cluster/pods/resources";
 import {
   buildDataVolumeRequest,
@@ -91,14 +91,10 @@ export type VolumeFillProgress =
       readonly wasCheckOnly?: true;
     };
 
-const BEGUN = "begun";
 const TRIAL_VOLUME = "trial";
 
-/**
- * "none" means that there is no claim, "foreign" that this module did not create it, and "begun" that it is
- * partly filled.
- */
-export type VolumeFillState = "none" | "foreign" | "begun" | "filled";
+/** "none" means that there is no claim, and "foreign" that this module did not create it. */
+export type VolumeFillState = "none" | "foreign" | "partial" | "filled";
 
 export const getDataClaimRef = (
   { namespace }: Pick<ReconcileContext, "namespace">,
@@ -114,7 +110,7 @@ export function getVolumeFillState(claim: KubeObject | undefined): VolumeFillSta
   if (!claim) return "none";
   const mark = claim.metadata.annotations?.[ANNOTATION.restored];
   if (mark === undefined) return "foreign";
-  return mark === BEGUN ? "begun" : "filled";
+  return mark === FILL_IN_PROGRESS ? "partial" : "filled";
 }
 
 type JobIdentity = Pick<BackupJobInput, "name" | "namespace" | "labels">;
@@ -128,7 +124,7 @@ export const getVolumeFillJobRef = (
   labels: buildClusterLabels(name, component),
 });
 
-/** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "begun". */
+/** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "partial". */
 export async function reconcileVolumeFill(
   context: ReconcileContext,
   target: VolumeFillTarget,
@@ -156,7 +152,7 @@ async function startJob(
   const template = buildClaim(cluster, source);
   const own = { ...template.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
   const { apiVersion, kind, ...claim } = getDataClaimRef(context, instance);
-  const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: BEGUN } };
+  const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: FILL_IN_PROGRESS } };
   // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
   const existing = await kube.get<KubeObject>(getDataClaimRef(context, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
@@ -258,7 +254,7 @@ function buildFailure({ metadata, spec }: Job, cause: string): VolumeFillProgres
 /** Deletes only a claim that this module created and that no instance has used. */
 async function deletePartlyFilledClaim(context: ReconcileContext, instance: string): Promise<void> {
   const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
-  if (claim && getVolumeFillState(claim) === "begun")
+  if (claim && getVolumeFillState(claim) === "partial")
     await context.kube.delete(getDataClaimRef(context, instance), claim.metadata.uid);
 }
 

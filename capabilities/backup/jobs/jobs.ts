@@ -28,6 +28,7 @@ import { buildJobKeyringSettings } from "./encryption";
 import { buildBackupPodOptions, type JobPlacement } from "./placement";
 import { applyConfiguredMemoryLimit } from "./resources";
 import { addStoreVolumeAffinity, buildStoreClaimLabel } from "./sameNode";
+import { JOB_COMMAND } from "../../../api/wire/backups";
 
 export type Job = TypedKubeObject<V1Job>;
 
@@ -81,9 +82,9 @@ export interface BackupCommandInput {
     | "restore"
     | "restore-test"
     | "databases"
-    | "exchange"
+    | typeof JOB_COMMAND.swapDatabases
     | "init"
-    | "move-in"
+    | typeof JOB_COMMAND.migrate
     | "watch-source"
     | "clone"
     | "upgrade-check"
@@ -183,7 +184,7 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
   const { cluster, settings, resources, memberPlacement, dataVolume, dataPath } = engine;
   const { affinity, pod }: JobPlacement = memberPlacement ?? buildBackupPodOptions(cluster);
   // Swapping databases reads no data, and must not depend on a key provider.
-  const encryption = input.command === "exchange" ? undefined : cluster.spec.encryption;
+  const encryption = input.command === JOB_COMMAND.swapDatabases ? undefined : cluster.spec.encryption;
   const keyring = buildJobKeyringSettings(encryption);
   const backupKey = "key" in input.config ? cluster.spec.backup?.encryption : undefined;
   const provider = selectKeyProvider(cluster.spec, [encryption?.keyring, backupKey]);

@@ -1,5 +1,5 @@
 /** Runs the small Job that swaps restored databases in, or reverts, accepts or abandons them. */
-import type { DatabaseSwapConfig, DatabaseSwapResult } from "../../../api/wire/backups";
+import { JOB_COMMAND, type DatabaseSwapConfig, type DatabaseSwapResult } from "../../../api/wire/backups";
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
@@ -66,7 +66,7 @@ async function createStepJob(
   const input: BackupJobInput = {
     ...at,
     config,
-    command: "exchange",
+    command: JOB_COMMAND.swapDatabases,
     deadlineSeconds: DEADLINE_SECONDS,
     owner: getRestoreJobOwner(restore, cluster),
   };

@@ -3,7 +3,7 @@
  * current ones, and the two sets are then swapped. The pre-restore data remains until the restore is concluded.
  * No member swaps its data directory.
  */
-import type { DatabaseRestoreConfig } from "../../../api/wire/backups";
+import { SWAP_STEP, type DatabaseRestoreConfig } from "../../../api/wire/backups";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import {
   describeRestoredCopies,
@@ -158,7 +158,7 @@ function findLeastFreeSpace(instances: readonly ObservedInstance[]): DatabaseRes
 
 async function swapInDatabases(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
-  const progress = await runDatabaseSwapStep(context, restore, "take");
+  const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.swapIn);
   if (progress.kind === "inProgress") return recordRestoreWait(store, restore, progress.waitsFor);
   if (progress.kind === "failed")
     return void (await writeRecordStatus(
@@ -196,7 +196,7 @@ async function recordSwap(
       ? `${restored}. The pre-restore data is kept until spec.conclude is set.`
       : `${restored} into database ${into}. The live data is unchanged.`;
   await emitRecordEvent(store, written, "Succeeded", message);
-  await removeDatabaseSwapJob(context, restore, "take");
+  await removeDatabaseSwapJob(context, restore, SWAP_STEP.swapIn);
   return written;
 }
 
@@ -238,7 +238,7 @@ async function cleanUpAndFail(
   restore: MySQLRestore,
   failure: string,
 ): Promise<void> {
-  const progress = await runDatabaseSwapStep(context, restore, "giveUp");
+  const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.abandon);
   if (progress.kind !== "done" && !isOverdue(context, restore.status?.swap?.closedTime))
     return recordRestoreWait(
       store,
@@ -249,7 +249,7 @@ async function cleanUpAndFail(
   const left = progress.kind === "done" ? "" : ` ${describeLeftovers(restore)}`;
   const message = `Failed to restore ${describeRestoreScope(restore.spec)}: ${ensureFullStop(failure)} The current data is unchanged.${left}`;
   await finishRestore(store, restore, { phase: "Failed", message });
-  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
+  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, SWAP_STEP.abandon);
 }
 
 const describeLeftovers = ({ metadata }: MySQLRestore): string =>
@@ -272,14 +272,14 @@ export async function cleanUpDeletedDatabaseRestore(
   if (phase === "AwaitingConclusion" || startTime === undefined)
     return removeLoginAndFinalizer(work, restore);
   await removeRestoreJob(context, restore);
-  const taking = await checkDatabaseSwapStep(context, restore, "take");
+  const taking = await checkDatabaseSwapStep(context, restore, SWAP_STEP.swapIn);
   if (taking?.kind === "done")
     return removeLoginAndFinalizer(work, await recordSwap(work, restore, taking.failedObjects));
   const isOver = isOverdue(context, restore.metadata.deletionTimestamp);
   if (taking?.kind === "inProgress" && !isOver) return;
-  const progress = await runDatabaseSwapStep(context, restore, "giveUp");
+  const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.abandon);
   if (progress.kind !== "done" && !isOver) return;
-  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, "giveUp");
+  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, SWAP_STEP.abandon);
   else await emitRecordEvent(store, restore, "Failed", describeLeftovers(restore));
   await removeLoginAndFinalizer(work, restore);
 }

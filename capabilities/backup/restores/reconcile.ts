@@ -4,7 +4,12 @@
  */
 import { agentKeepsAccountsOnRestore } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
-import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../../api/wire/restore";
+import {
+  type InactiveData,
+  INACTIVE_DATA,
+  type InPlaceRestoreResponse,
+  type InPlaceRestoreRequest,
+} from "../../../api/wire/restore";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
@@ -145,7 +150,7 @@ async function continuePreparing({ context, store }: RestoreContext, restore: My
   const progress = await prepareRestoredData(context, restore);
   if (progress.kind === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
   if (progress.kind === "failed") {
-    await discardData(context, restore, "prepared");
+    await discardData(context, restore, INACTIVE_DATA.restored);
     await removeRestoreJob(context, restore);
     const message = `Failed to prepare the restored data: ${ensureFullStop(progress.cause)} The current data is unchanged.`;
     return finishRestore(store, restore, { phase: "Failed", message });
@@ -167,7 +172,7 @@ async function conclude(work: RestoreContext, restore: MySQLRestore): Promise<vo
   if (restore.spec.conclude === "revert")
     return executeSwapStep(work, restore, decideStepBeforeDataSwap(buildSwapInput(context, restore)));
   if (restore.spec.conclude !== "accept") return;
-  const problem = await discardData(context, restore, "former");
+  const problem = await discardData(context, restore, INACTIVE_DATA.previous);
   if (problem !== undefined)
     return recordRestoreWait(store, restore, `${instance} to delete the pre-restore data: ${problem}`);
   const message = `Accepted the restore and deleted the pre-restore data on ${instance}.`;
@@ -212,7 +217,7 @@ async function executeSwapStep(
 
 async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { instance = "", swap: { clusterId = "" } = {} } = restore.status ?? {};
-  const follows = restore.spec.followed === true && selectDataToSwapIn(restore) === "prepared";
+  const follows = restore.spec.followed === true && selectDataToSwapIn(restore) === INACTIVE_DATA.restored;
   const answer = await sendToAgent(context, restore, {
     step: "swap",
     take: selectDataToSwapIn(restore),
@@ -234,7 +239,7 @@ async function warnIfAccountsWereRestored(
   restore: MySQLRestore,
   answer: InPlaceRestoreResponse,
 ): Promise<void> {
-  if (agentKeepsAccountsOnRestore(answer) || selectDataToSwapIn(restore) === "former") return;
+  if (agentKeepsAccountsOnRestore(answer) || selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return;
   const { instance = "" } = restore.status ?? {};
   const message =
     `${instance} runs an agent from an earlier release, so accounts and passwords were also restored from the backup. ` +
@@ -244,7 +249,7 @@ async function warnIfAccountsWereRestored(
 
 async function completeSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { restoredTo = "", instance = "", swap } = restore.status ?? {};
-  if (selectDataToSwapIn(restore) === "prepared") {
+  if (selectDataToSwapIn(restore) === INACTIVE_DATA.restored) {
     const origin = await describeRestoreOrigin(context, restore);
     const written = await writeRecordStatus(
       store,
@@ -254,7 +259,7 @@ async function completeSwap({ context, store }: RestoreContext, restore: MySQLRe
     const message = `The cluster is serving the restored data${origin} as of ${restoredTo}. ${instance} keeps the pre-restore data until spec.conclude is set.`;
     return emitRecordEvent(store, written, "Succeeded", message);
   }
-  const problem = await discardData(context, restore, "former");
+  const problem = await discardData(context, restore, INACTIVE_DATA.previous);
   if (problem !== undefined)
     return recordRestoreWait(store, restore, `${instance} to delete the restored data: ${problem}`);
   const back = "The cluster is serving the pre-restore data again";
@@ -289,7 +294,7 @@ async function requestSwitchover(
 async function discardData(
   context: ReconcileContext,
   restore: MySQLRestore,
-  what: "prepared" | "former",
+  what: InactiveData,
 ): Promise<string | undefined> {
   const answer = await sendToAgent(context, restore, { step: "discard", what });
   if ("unreachable" in answer) return answer.unreachable;
@@ -332,7 +337,7 @@ async function cleanUpDeletedRestore(
     return advanceRestore({ context, store, dependencies }, restore);
   if (phase === "Preparing" || phase === "Replaying") {
     await removeRestoreJob(context, restore);
-    await discardData(context, restore, "prepared");
+    await discardData(context, restore, INACTIVE_DATA.restored);
   }
   await releaseDeletedRestore(store, restore);
 }
@@ -350,6 +355,9 @@ function findBlockingActivity(context: ReconcileContext, isUrgent = false): stri
 function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataSwapInput {
   const { clusterId, members, now, observed } = context;
   const { instances = [] } = observed;
-  const blockingActivity = findBlockingActivity(context, selectDataToSwapIn(restore) === "former");
+  const blockingActivity = findBlockingActivity(
+    context,
+    selectDataToSwapIn(restore) === INACTIVE_DATA.previous,
+  );
   return { restore, clusterId, instances, members, now, blockingActivity };
 }

@@ -9,6 +9,7 @@ import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
+import { type InactiveData, INACTIVE_DATA } from "../../../api/wire/restore";
 
 export interface DataSwapInput {
   readonly restore: MySQLRestore;
@@ -47,9 +48,11 @@ export const RESTORE_UNRESPONSIVE_TIMEOUT_MS = 300_000;
 /** Allows for crash recovery and an election. A longer outage is not transient. */
 const OPEN_TIMEOUT_MS = 600_000;
 
-/** Returns "former", the pre-restore data, if the user reverted the restore or it failed. */
-export const selectDataToSwapIn = ({ spec, status }: MySQLRestore): "prepared" | "former" =>
-  spec.conclude === "revert" || status?.swap?.failure !== undefined ? "former" : "prepared";
+/** Returns the pre-restore data if the user reverted the restore or it failed. */
+export const selectDataToSwapIn = ({ spec, status }: MySQLRestore): InactiveData =>
+  spec.conclude === "revert" || status?.swap?.failure !== undefined
+    ? INACTIVE_DATA.previous
+    : INACTIVE_DATA.restored;
 
 /** Returns whether the members must be told that none of them may become the primary. */
 export const isClosedForDataSwap = ({ status }: MySQLRestore, clusterId: string): boolean =>
@@ -77,7 +80,7 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(`${joinNames(silent)} to respond, because every instance must acknowledge the data swap`);
   const old = electable.filter(({ member }) => member === undefined || !agentReportsClosedState(member));
   if (old.length > 0) return wait(`${joinNames(old)} to be upgraded to the current agent version`);
-  if (selectDataToSwapIn(restore) === "former") return { action: "close" };
+  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
 }
@@ -130,7 +133,7 @@ function decideWhileOpening(
   { name, phase, cause }: MemberStatus,
 ): DataSwapStep {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  if (selectDataToSwapIn(restore) === "former" || sinceMs < OPEN_TIMEOUT_MS)
+  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous || sinceMs < OPEN_TIMEOUT_MS)
     return wait(`${name} to start serving: ${phase}`);
   const reason = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
   return { action: "rollBack", reason };

@@ -5,7 +5,12 @@ import {
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
 import { API_VERSION, resourceNames } from "../../../api/kinds/names";
-import type { WriterRoleResponse, WriterRoleRequest } from "../../../api/wire/site";
+import {
+  SITE_PHASE,
+  WRITER_ACTION,
+  type WriterRoleResponse,
+  type WriterRoleRequest,
+} from "../../../api/wire/site";
 import type { Pod, Secret } from "../../../lib/kube/objects";
 import { decodeSecretValue } from "../cluster/secrets/secrets";
 import type { ReconcileContext } from "../reconciler/context";
@@ -53,10 +58,10 @@ export const createRemotePrimaryClient = (
   { whileAsking = false } = {},
 ): SitePrimaryClient => ({
   async order(request) {
-    if (request.do !== "await")
+    if (request.do !== WRITER_ACTION.awaitGtids)
       throw new Error("cannot send commands to a MySQLCluster in another Kubernetes cluster");
-    const response = await own.order({ ...request, do: "far" });
-    if (whileAsking && response.status.phase === "follows" && response.asks !== true)
+    const response = await own.order({ ...request, do: WRITER_ACTION.awaitRemote });
+    if (whileAsking && response.status.phase === SITE_PHASE.replica && response.asks !== true)
       throw new Error("the remote cluster no longer requests promotion");
     return response;
   },

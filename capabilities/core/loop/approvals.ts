@@ -126,7 +126,7 @@ function isNeeded(cluster: MySQLCluster, request: AccessApproval, other: MySQLCl
   const isRequested = listAccessRequests(cluster).some((one) => isSameAccessRequest(one, request));
   if (request.action === "clone") return isRequested && annotations[ANNOTATION.initialised] !== "true";
   // A lost site may still come back, and must then be deposed.
-  if (isRequested || annotations[ANNOTATION.tookOver] !== undefined) return true;
+  if (isRequested || annotations[ANNOTATION.forcedPromotion] !== undefined) return true;
   const reverse = { action: request.action, cluster: formatQualifiedName(cluster) };
   return other !== undefined && listAccessRequests(other).some((one) => isSameAccessRequest(one, reverse));
 }

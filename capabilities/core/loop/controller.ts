@@ -1,7 +1,7 @@
 /** The controller's main loop: the work queue and the periodic resync. All dependencies are injected. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import { type ControllerLogger } from "../../../lib/kube/log";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import type { ControllerMetrics } from "../metrics/metrics";
 import { SWITCHOVER_PAUSE_MS } from "../reconciler/requeueDelays";
 import { WorkQueue, type WorkQueueOptions } from "../queue/queue";

@@ -36,7 +36,7 @@ export async function pinMysqlImageRepository(
 ): Promise<DefaultedCluster> {
   if (!settings.pinsMysqlRepository || readPinnedMysqlRepository(cluster) !== undefined) return cluster;
   const { mysqlRepository = settings.images.engine } = settings;
-  const annotations = { [ANNOTATION.engine]: mysqlRepository };
+  const annotations = { [ANNOTATION.mysqlRepository]: mysqlRepository };
   return toDefaultedCluster(
     await kube.patch<MySQLCluster>(toObjectRef(cluster), { metadata: { annotations } }),
   );

@@ -58,6 +58,7 @@ import { formatCount } from "../../../utils/formatCount";
 import { expectAbsentObjects } from "../../../lib/kube/apply";
 import type { ReconcileContext } from "../reconciler/context";
 import { withSharedStatefulSetList } from "./sharedStatefulSetList";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 /** Throws the reconcilers' errors only after writing the status, so that the work queue retries. */
 export async function reconcileCluster(
@@ -211,7 +212,7 @@ function hasPrimary({ instances = [] }: Partial<ObservedClusterState>, ids: Clus
 
 /** The member must replicate from another cluster, but has not recorded that in its data yet (agent/replicaCluster). */
 const isUninitialisedStandby = ({ site }: MemberStatus): boolean =>
-  site?.phase === "follows" && site.writer === undefined;
+  site?.phase === SITE_PHASE.replica && site.writer === undefined;
 
 /**
  * Adopts the new cluster ID after a recovery from quorum loss or an in-place restore. The next reconcile

@@ -118,7 +118,7 @@ function classifyPatch({ kind, name }: KubeObjectRef, change: object): string | 
 
 /** The pods of a stopping cluster shut down together, which counts as one disruption. */
 function classifyStatefulSetPatch(name: string, { metadata, spec }: Patch): string | undefined {
-  if (typeof metadata?.annotations?.[ANNOTATION.fillFrom] === "string") return describeRemoval(name);
+  if (typeof metadata?.annotations?.[ANNOTATION.populateFrom] === "string") return describeRemoval(name);
   return spec?.replicas === 0 ? "the shutdown of pods" : undefined;
 }
 

@@ -50,6 +50,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     reads: ["instances", "bootstrapProgress"],
     writes: ["instances", "claimProblem"],
   },
+  // Decides whether a data swap forbids a primary.
   exchange: { writes: ["inPlaceRestore"] },
   members: {
     after: ["claims", "exchange"],
@@ -70,13 +71,16 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     reads: ["templateHolds", "credentials", "instances", "inPlaceRestore"],
     writes: ["volumes", "replacedVolumes", "growsWhileSuspended"],
   },
+  // Serves an externally issued certificate, and tracks rotations.
   certified: {
     after: ["members"],
     reads: ["tls", "instances"],
     writes: ["certificateRotation", "externalCertificate"],
   },
   endpoints: { after: ["members"], reads: ["instances"], writes: ["publishError", "primaryProbe"] },
+  // Reconciles MySQLUsers and MySQLDatabases.
   declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances", "sourceCluster"] },
+  // Populates the volumes of instances that are rebuilt from a backup.
   filling: { after: ["templates"], reads: ["instances"], writes: ["volumePopulation"] },
   upgradeCheck: {
     after: ["members"],
@@ -114,7 +118,8 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   proxy: { after: ["restores"], reads: ["inPlaceRestore"], writes: ["proxies"] },
   binlog: { after: ["tls", "network"], writes: ["binlogService"] },
 
-  // These remove or restart pods, so requested operations go first. Scale-in needs the pools' current sizes.
+  // These remove or restart pods, so requested operations go first. Scale-in (`retirement`) needs the
+  // pools' current sizes, `hours` is the scheduled stop, and `preference` moves to the preferred primary.
   retirement: { after: ["pools", "restores"], reads: ["instances", "inPlaceRestore"], writes: ["scaleIn"] },
   resources: { after: ["operations"], reads: ["instances"], writes: ["resizes"] },
   hours: {

@@ -4,7 +4,7 @@
  */
 import { API_VERSION } from "../../../api/kinds/names";
 import { isUnknownKindError, isForbiddenError } from "../../../lib/kube/errors";
-import { type ControllerLogger } from "../../../lib/kube/log";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { WorkQueue, type ReconcileResult } from "../queue/queue";

@@ -1,7 +1,7 @@
 /** Periodically lists all records of a kind, because watches can miss events and expiry causes none. */
 import { API_VERSION } from "../../../api/kinds/names";
 import type { ValidationProblem } from "../../../api/kinds/problem";
-import { type ControllerLogger } from "../../../lib/kube/log";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { takeRoundRobinByNamespace } from "./roundRobin";
 import type { ClusterRecordResource } from "./kind";

@@ -25,6 +25,7 @@ import { isRollingRestartActive, describeScalingWait } from "./scaling";
 import { isAwaitingInitialAccounts } from "./progress";
 import { isClusterStarting } from "./stopped";
 import { findSecretBlockingQuorum, isQuorumHiddenByCertificates } from "./certificateMismatch";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster" | "members"> {
   /** A request that the API server rejected in this reconcile. */
@@ -117,7 +118,7 @@ function getPhaseWithPrimary(
     return "Updating";
   if (members.ready.length < members.all.length) return "Degraded";
   const { refusesWrites, site } = members.leader ?? {};
-  const follows = site !== undefined && site.phase !== "writes";
+  const follows = site !== undefined && site.phase !== SITE_PHASE.writer;
   return refusesWrites === true || follows ? "ReadOnly" : "Ready";
 }
 

@@ -39,6 +39,7 @@ import {
   findSecretBlockingQuorum,
   isQuorumHiddenByCertificates,
 } from "../../core/status/certificateMismatch";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 export function buildMemberConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   return [
@@ -68,8 +69,8 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
   if (writers.length === 0) return explainMissingPrimary(facts);
   const waiting = buildZoneWaitCondition(facts);
   if (waiting) return waiting;
-  const [follower] = writers.filter(({ site }) => site !== undefined && site.phase !== "writes");
-  if (follower?.site?.phase === "unconfirmed")
+  const [follower] = writers.filter(({ site }) => site !== undefined && site.phase !== SITE_PHASE.writer);
+  if (follower?.site?.phase === SITE_PHASE.unconfirmed)
     return falseCondition(
       "Available",
       "ReadOnly",

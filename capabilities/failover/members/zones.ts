@@ -1,5 +1,5 @@
 /** Derives the conditions for `spec.failover.zones` from the primary's report. */
-import type { ZoneDurabilityStatus } from "../../../api/wire/memberStatus";
+import { ZONE_DURABILITY, type ZoneDurabilityStatus } from "../../../api/wire/memberStatus";
 import {
   falseCondition,
   type ClusterStatusContext,
@@ -9,16 +9,16 @@ import {
 const MESSAGE_BY_STATE: Readonly<
   Record<ZoneDurabilityStatus["is"], (members: string, primaryZone: string) => string>
 > = {
-  kept: () => "",
-  begins: (members) =>
+  [ZONE_DURABILITY.enforced]: () => "",
+  [ZONE_DURABILITY.starting]: (members) =>
     members === ""
       ? "Commits will be replicated to a second zone shortly."
       : `Commits may be stored in only one zone until replication is reconfigured on ${members}. Agents from older releases do not support spec.failover.zones: set spec.update.agent: now to update them.`,
-  waits: (members, primaryZone) =>
+  [ZONE_DURABILITY.waiting]: (members, primaryZone) =>
     `Writes are blocked until replication resumes on ${members}, because spec.failover.zones is required and no other instance is outside ${primaryZone}. Set it to preferred to allow writes.`,
-  suspended: (members, primaryZone) =>
+  [ZONE_DURABILITY.suspended]: (members, primaryZone) =>
     `Replication to ${members} is interrupted, so new commits are stored only in ${primaryZone} and would be lost with it.`,
-  impossible: () =>
+  [ZONE_DURABILITY.impossible]: () =>
     "spec.failover.zones requests commits in two zones, but no voting instance is known to be outside the primary's zone. Schedule one in another zone. Pods have zone labels from Kubernetes 1.35.",
 };
 
@@ -33,8 +33,11 @@ function describeZoneProblem({
 }: ClusterStatusContext): string | undefined {
   const { leader } = members;
   if (cluster.spec.failover.zones === undefined || !leader) return undefined;
-  const { is, members: memberNames } = leader.secondZone ?? { is: "begins", members: [leader.name] };
-  if (is === "kept" || !isKnown(is)) return undefined;
+  const { is, members: memberNames } = leader.secondZone ?? {
+    is: ZONE_DURABILITY.starting,
+    members: [leader.name],
+  };
+  if (is === ZONE_DURABILITY.enforced || !isKnown(is)) return undefined;
   const zone = instances.find(({ name }) => name === leader.name)?.pod?.zone;
   return MESSAGE_BY_STATE[is](
     memberNames.join(", "),
@@ -44,7 +47,7 @@ function describeZoneProblem({
 
 /** Returns a finding if writes are blocked until another zone is available. */
 export function buildZoneWaitCondition(facts: ClusterStatusContext): ConditionFinding | undefined {
-  if (facts.members.leader?.secondZone?.is !== "waits") return undefined;
+  if (facts.members.leader?.secondZone?.is !== ZONE_DURABILITY.waiting) return undefined;
   const text = describeZoneProblem(facts);
   return text === undefined ? undefined : falseCondition("Available", "OneZone", text);
 }

@@ -15,6 +15,7 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findPeerSiteLeader } from "./peer";
+import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
 
 const MAX_GTID_TEXT_LENGTH = 200;
 /** A primary commits a heartbeat row every five seconds. */
@@ -28,7 +29,11 @@ export async function findSiteDivergence(
   replicaGtids: string,
   source: SitePrimaryClient,
 ): Promise<string | undefined> {
-  const { gtids, clusterUuids = [] } = await source.order({ do: "await", gtids: "", forMs: 0 });
+  const { gtids, clusterUuids = [] } = await source.order({
+    do: WRITER_ACTION.awaitGtids,
+    gtids: "",
+    forMs: 0,
+  });
   const extra = subtractGtidSet(parseGtidSet(replicaGtids), parseGtidSet(gtids));
   const lost = filterGtidSet(extra, (uuid) => clusterUuids.includes(uuid));
   if (lost.size === 0) return undefined;
@@ -42,7 +47,7 @@ export async function checkSiteDivergence(
   leader: MemberStatus,
 ): Promise<Partial<ObservedClusterState>> {
   const { name, site, executed } = leader;
-  if (site?.phase !== "follows" || executed === undefined) return {};
+  if (site?.phase !== SITE_PHASE.replica || executed === undefined) return {};
   // A broken channel is reported already, and asking a lost site would only delay its replacement.
   if (site.problem !== undefined || site.archive || (site.silentMs ?? 0) > MAX_SOURCE_SILENCE_MS) return {};
   const source = await findPeerSiteLeader(context, name);

@@ -20,6 +20,7 @@ import { switchOverSites, describeIncompleteSiteSwitchover } from "./siteSwitcho
 import { rejoinDeposedCluster } from "./rejoin";
 import { readLocalPeerCluster } from "./sourceCluster";
 import { deposeWriterIfReplaced, establishSiteRole, recordSiteRole } from "./role";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 /** Runs after the members reconciler. */
 export async function reconcileSiteRole(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
@@ -28,7 +29,8 @@ export async function reconcileSiteRole(context: ReconcileContext): Promise<Part
   if (!leader) return {};
   if (leader.site) await recordSiteRole(context, leader.site);
   if (readForcedDemotion(cluster)) return rejoinDeposedCluster(context);
-  if (leader.site?.phase === "unconfirmed") return establishSiteRole(context, leader.name, leader.site);
+  if (leader.site?.phase === SITE_PHASE.unconfirmed)
+    return establishSiteRole(context, leader.name, leader.site);
   return observed.sourceCluster?.intent.isFar === true
     ? reconcileRemoteSite(context)
     : reconcileLocalSite(context, leader);
@@ -47,7 +49,7 @@ async function reconcileLocalSite(
     : checkSiteDivergence(context, leader);
 }
 
-const isWriter = ({ site }: MemberStatus): boolean => site === undefined || site.phase === "writes";
+const isWriter = ({ site }: MemberStatus): boolean => site === undefined || site.phase === SITE_PHASE.writer;
 
 async function attemptSwitchover(
   context: ReconcileContext,

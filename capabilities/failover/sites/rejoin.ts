@@ -17,6 +17,7 @@ import {
   type SitePrimaryClient,
 } from "../../core/lookups/siteClients";
 import { listUnreadyInstances, advanceSiteRejoin, type WriterSite } from "./rejoinProtocol";
+import { SITE_PHASE } from "../../../api/wire/site";
 
 export async function rejoinDeposedCluster(
   context: ReconcileContext,
@@ -30,7 +31,8 @@ export async function rejoinDeposedCluster(
     return {};
   }
   // The ID is unknown if the other cluster does not exist or does not trust this one.
-  if (leader.site?.phase !== "returns" || observed.sourceCluster?.intent.clusterId === undefined) return {};
+  if (leader.site?.phase !== SITE_PHASE.rejoining || observed.sourceCluster?.intent.clusterId === undefined)
+    return {};
   const siteSwitchoverWait = await attemptRejoin(context, createOwnPrimaryClient(context, leader.name), {
     writerName,
     epoch,

@@ -8,6 +8,7 @@ import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import { formatCount } from "../../../utils/formatCount";
 import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { MARK_GTIDS_TIMEOUT_MS } from "./siteSwitchover";
+import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
 
 export interface RejoiningSite {
   readonly leader: SitePrimaryClient;
@@ -40,16 +41,16 @@ export async function advanceSiteRejoin(
     gtids,
     purged = "",
     base = "",
-  } = await writer.leader.order({ do: "await", gtids: "", forMs: 0 });
+  } = await writer.leader.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
   const { epoch = -1, former = "" } = status.taken ?? {};
   // Until the takeover is complete, the writer may still receive transactions from the deposed cluster.
-  if (status.phase !== "writes" || epoch !== returning.epoch || !returning.ids.includes(former))
+  if (status.phase !== SITE_PHASE.writer || epoch !== returning.epoch || !returning.ids.includes(former))
     return {
       waitsFor:
         "the promoted cluster to accept writes. If it never will, force the promotion of this cluster",
     };
   const { toNote = [], needsCopy: needsClone } = await returning.leader.order({
-    do: "return",
+    do: WRITER_ACTION.rejoin,
     gtids,
     purged,
     base,
@@ -76,7 +77,11 @@ export async function markDiscardedGtidsExecuted(
   if (toNote.length > 0 && writer.unreadyMembers.length > 0)
     return `${writer.unreadyMembers.join(", ")} in the promoted cluster to become ready or be removed`;
   for (const set of toNote) {
-    const { missing } = await writer.leader.order({ do: "note", gtids: set, forMs: MARK_GTIDS_TIMEOUT_MS });
+    const { missing } = await writer.leader.order({
+      do: WRITER_ACTION.markExecuted,
+      gtids: set,
+      forMs: MARK_GTIDS_TIMEOUT_MS,
+    });
     if (missing > 0)
       return `the promoted cluster to mark ${formatCount(missing, "more discarded transaction")} as executed`;
   }

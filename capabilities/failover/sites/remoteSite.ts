@@ -6,7 +6,12 @@
 import { formatForcedDemotion } from "../../../api/kinds/deposed";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { PROMOTION_REQUEST_TTL_MS, type SiteReplicationStatus } from "../../../api/wire/site";
+import {
+  SITE_PHASE,
+  WRITER_ACTION,
+  PROMOTION_REQUEST_TTL_MS,
+  type SiteReplicationStatus,
+} from "../../../api/wire/site";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
@@ -38,15 +43,15 @@ async function advanceRoleChange(
   const { cluster, kube, observed } = context;
   const { name: writerName = "" } = observed.sourceCluster ?? {};
   const { phase, epoch, writer = "", far } = site;
-  if (phase === "follows" && cluster.spec.replicaOf === undefined)
-    await localPrimary.order({ do: "want", forMs: PROMOTION_REQUEST_TTL_MS });
-  if (phase === "returns") {
+  if (phase === SITE_PHASE.replica && cluster.spec.replicaOf === undefined)
+    await localPrimary.order({ do: WRITER_ACTION.requestWriterRole, forMs: PROMOTION_REQUEST_TTL_MS });
+  if (phase === SITE_PHASE.rejoining) {
     // The leader has discovered that this cluster was deposed. Any later leader must know that before it
     // opens.
     const annotations = { [ANNOTATION.deposed]: formatForcedDemotion({ epoch, writer, writerName }) };
     await kube.patch(buildClusterRef(context), { metadata: { annotations } });
   }
-  return phase === "writes" && cluster.spec.replicaOf
+  return phase === SITE_PHASE.writer && cluster.spec.replicaOf
     ? reconcileAsWriter(context, localPrimary, far)
     : undefined;
 }
@@ -57,7 +62,7 @@ async function reconcileAsWriter(
   far: SiteReplicationStatus["far"],
 ): Promise<string | undefined> {
   const { name: by = "", intent } = context.observed.sourceCluster ?? {};
-  if (far?.phase === "returns") return assistRejoin(context, localPrimary);
+  if (far?.phase === SITE_PHASE.rejoining) return assistRejoin(context, localPrimary);
   if (far?.asks !== true) return undefined;
   const to = {
     leader: createRemotePrimaryClient(localPrimary, { whileAsking: true }),
@@ -71,7 +76,7 @@ async function assistRejoin(
   localPrimary: SitePrimaryClient,
 ): Promise<string | undefined> {
   const { toNote = [] } = await createRemotePrimaryClient(localPrimary).order({
-    do: "await",
+    do: WRITER_ACTION.awaitGtids,
     gtids: "",
     forMs: 0,
   });

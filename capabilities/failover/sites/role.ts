@@ -5,6 +5,8 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { formatWriterEpoch, readMinimumWriterEpoch, readForcedTakeover } from "../../../api/kinds/siteRole";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import {
+  SITE_PHASE,
+  WRITER_ACTION,
   detectForcedDemotion,
   type DemotionNotice,
   type SiteReplicationStatus,
@@ -21,12 +23,12 @@ export async function recordSiteRole(
   { phase, epoch, writer }: SiteReplicationStatus,
 ): Promise<void> {
   const recorded = readMinimumWriterEpoch(context.cluster);
-  if (phase === "writes" && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
-  if ((phase !== "follows" && phase !== "returns") || writer === undefined) return;
+  if (phase === SITE_PHASE.writer && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
+  if ((phase !== SITE_PHASE.replica && phase !== SITE_PHASE.rejoining) || writer === undefined) return;
   if (recorded === Infinity || recorded <= epoch)
     await annotate(context, ANNOTATION.writerEpoch, formatWriterEpoch(epoch + 1));
   if (epoch > (readForcedTakeover(context.cluster)?.epoch ?? Infinity))
-    await annotate(context, ANNOTATION.tookOver, null);
+    await annotate(context, ANNOTATION.forcedPromotion, null);
 }
 
 /** Opens an unconfirmed leader, deposes it, or reports why it stays read-only. */
@@ -60,7 +62,7 @@ export async function establishSiteRole(
     case "writer":
       try {
         await createOwnPrimaryClient(context, leader)?.order({
-          do: "reopen",
+          do: WRITER_ACTION.resumeWrites,
           confirmedEpoch: localStatus.epoch,
         });
         return { siteSwitchoverWait: "This cluster is confirmed as the writer and is opening." };
@@ -95,7 +97,9 @@ async function readPeer(
   leader: string,
 ): Promise<SiteReplicationStatus | undefined> {
   const peer = await findPeerSiteLeader(context, leader);
-  const answer = await peer?.order({ do: "await", gtids: "", forMs: 0 }).catch(() => undefined);
+  const answer = await peer
+    ?.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 })
+    .catch(() => undefined);
   return answer?.status;
 }
 

@@ -8,6 +8,7 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatCount } from "../../../utils/formatCount";
 import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findSiteDivergence } from "./divergence";
+import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
 
 export type SiteSwitchoverResult =
   | { readonly kind: "done" }
@@ -44,15 +45,19 @@ export async function switchOverSites(
   }
   let targetOnlyGtids: string;
   try {
-    const { gtids } = await from.order({ do: "close", forMs: MAX_WRITE_PAUSE_MS });
-    const { missing, gtids: targetGtids } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    const { gtids } = await from.order({ do: WRITER_ACTION.pauseWrites, forMs: MAX_WRITE_PAUSE_MS });
+    const { missing, gtids: targetGtids } = await to.order({
+      do: WRITER_ACTION.awaitGtids,
+      gtids,
+      forMs: CATCH_UP_MS,
+    });
     targetOnlyGtids = formatGtidSet(subtractGtidSet(parseGtidSet(targetGtids), parseGtidSet(gtids)));
     if (missing > 0)
       throw new Error(
         `the target was still missing ${formatCount(missing, "transaction")} after ${CATCH_UP_MS / 1_000} s`,
       );
   } catch (error) {
-    await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
+    await from.order({ do: WRITER_ACTION.resumeWrites }).catch(() => undefined); // The writer also reopens automatically.
     return { kind: "aborted", reason: getErrorMessage(error) };
   }
   return appointWriter(from, { leader: to, clusterId }, targetOnlyGtids);
@@ -64,9 +69,13 @@ async function appointWriter(
   targetOnlyGtids: string,
 ): Promise<SiteSwitchoverResult> {
   try {
-    const { gtids } = await from.order({ do: "give", to: clusterId, own: targetOnlyGtids });
-    const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
-    return status.phase === "writes"
+    const { gtids } = await from.order({
+      do: WRITER_ACTION.transferWriterRole,
+      to: clusterId,
+      own: targetOnlyGtids,
+    });
+    const { status } = await to.order({ do: WRITER_ACTION.awaitGtids, gtids, forMs: CATCH_UP_MS });
+    return status.phase === SITE_PHASE.writer
       ? { kind: "done" }
       : { kind: "unconfirmed", reason: "the target has not opened for writes yet" };
   } catch (error) {
@@ -84,14 +93,14 @@ async function checkTargetLag(
 ): Promise<SiteSwitchoverResult | undefined> {
   const missingCounts: number[] = [];
   for (let attempt = 0; attempt < MAX_LAG_CHECKS; attempt++) {
-    const { gtids } = await from.order({ do: "await", gtids: "", forMs: 0 });
+    const { gtids } = await from.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
     const {
       status,
       missing,
       purged = "",
       gtids: executed,
-    } = await to.order({ do: "await", gtids, forMs: MAX_SITE_SWITCHOVER_LAG_MS });
-    if (status.phase !== "follows")
+    } = await to.order({ do: WRITER_ACTION.awaitGtids, gtids, forMs: MAX_SITE_SWITCHOVER_LAG_MS });
+    if (status.phase !== SITE_PHASE.replica)
       throw new Error(`the target is not replicating (its site phase is "${status.phase}")`);
     if (missing === 0) {
       const divergence = await findSiteDivergence(executed, from);
@@ -112,7 +121,7 @@ async function checkTargetLag(
 async function markPurgedGtidsExecuted(from: SitePrimaryClient, purged: GtidSet): Promise<undefined> {
   if (purged.size === 0) return;
   const { missing } = await from.order({
-    do: "note",
+    do: WRITER_ACTION.markExecuted,
     gtids: formatGtidSet(purged),
     forMs: MARK_GTIDS_TIMEOUT_MS,
   });

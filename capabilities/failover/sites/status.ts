@@ -8,7 +8,7 @@ import {
 } from "../../../api/kinds/externalSource";
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
-import type { SiteReplicationStatus } from "../../../api/wire/site";
+import { SITE_PHASE, type SiteReplicationStatus } from "../../../api/wire/site";
 import { formatCount } from "../../../utils/formatCount";
 import { getMaxReplicaLagMs } from "../../core/cluster/cluster";
 import {
@@ -25,7 +25,8 @@ type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<ClusterStatus> {
   const { cluster, members } = facts;
   const localStatus = members.leader?.site;
-  const follows = localStatus === undefined ? mayStillBeReplica(facts) : localStatus.phase !== "writes";
+  const follows =
+    localStatus === undefined ? mayStillBeReplica(facts) : localStatus.phase !== SITE_PHASE.writer;
   if (cluster.spec.replicaOf === undefined && !follows && !readForcedDemotion(cluster)) return {};
   const missing = countMissingTransactions(facts);
   const source = getSourceName(facts);
@@ -71,7 +72,7 @@ function reportDiscardedTransactions({
 }: ClusterStatusContext): Pick<ReplicaOfStatus, "givenUp"> {
   const { givenUp: before } = cluster.status?.replicaOf ?? {};
   const { phase, problem, givenUp: reported } = leader?.site ?? {};
-  const duringClone = phase === "returns" && problem !== undefined ? problem : before;
+  const duringClone = phase === SITE_PHASE.rejoining && problem !== undefined ? problem : before;
   const givenUp = observed.inPlaceRestore?.isFromSource ? duringClone : leader ? reported : before;
   return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
 }
@@ -80,11 +81,12 @@ function determineState(facts: ClusterStatusContext, missing: number): ReplicaOf
   const { members, observed } = facts;
   const localStatus = members.leader?.site;
   if (localStatus === undefined) return "Waiting";
-  if (observed.siteProblem !== undefined && localStatus.phase !== "writes") return "Stalled";
-  if (localStatus.phase === "unconfirmed") return "Waiting";
-  if (localStatus.phase === "returns") return localStatus.problem === undefined ? "Returning" : "Stalled";
-  if (localStatus.phase === "writes") return "Writing";
-  if (localStatus.phase !== "follows") return "HandingOver";
+  if (observed.siteProblem !== undefined && localStatus.phase !== SITE_PHASE.writer) return "Stalled";
+  if (localStatus.phase === SITE_PHASE.unconfirmed) return "Waiting";
+  if (localStatus.phase === SITE_PHASE.rejoining)
+    return localStatus.problem === undefined ? "Returning" : "Stalled";
+  if (localStatus.phase === SITE_PHASE.writer) return "Writing";
+  if (localStatus.phase !== SITE_PHASE.replica) return "HandingOver";
   return describeLinkStart(facts) === undefined
     ? determineReplicaState(facts, localStatus, missing)
     : "Waiting";
@@ -93,7 +95,7 @@ function determineState(facts: ClusterStatusContext, missing: number): ReplicaOf
 /** A switchover can finish before the former writer's link has started, so connection errors are expected. */
 function describeLinkStart({ members, observed }: ClusterStatusContext): string | undefined {
   const { phase, problem, hasApplierError } = members.leader?.site ?? {};
-  if (observed.sourceCluster?.isLinkStarting !== true || phase !== "follows") return undefined;
+  if (observed.sourceCluster?.isLinkStarting !== true || phase !== SITE_PHASE.replica) return undefined;
   return problem === undefined || hasApplierError === true
     ? undefined
     : `Waiting for the replication link to start. Last attempt: ${problem}.`;
@@ -103,7 +105,7 @@ function describeLinkStart({ members, observed }: ClusterStatusContext): string 
 function hasJustTakenOver({ cluster, members }: ClusterStatusContext): boolean {
   const { phase, epoch, taken } = members.leader?.site ?? {};
   const { state = "Writing" } = cluster.status?.replicaOf ?? {};
-  return phase === "writes" && taken?.epoch === epoch && state !== "Writing";
+  return phase === SITE_PHASE.writer && taken?.epoch === epoch && state !== "Writing";
 }
 
 function determineReplicaState(
@@ -140,12 +142,12 @@ function buildMessage(facts: ClusterStatusContext, missing: number): string | un
   const { phase, problem } = members.leader?.site ?? {};
   const reported = describeBlocker(observed) ?? describeLinkStart(facts) ?? problem;
   if (reported !== undefined) return reported;
-  if (phase === "returns")
+  if (phase === SITE_PHASE.rejoining)
     return `Discarding the transactions that ${getSourceName(facts)} does not have, in order to rejoin as its replica.`;
   if (phase === undefined && readForcedDemotion(cluster))
     return `${getSourceName(facts)} was promoted by force. This cluster will become its replica once it has a primary again.`;
-  if (phase === "writes") return describeWriter(facts);
-  return phase === "follows" ? describeReplica(facts, missing) : undefined;
+  if (phase === SITE_PHASE.writer) return describeWriter(facts);
+  return phase === SITE_PHASE.replica ? describeReplica(facts, missing) : undefined;
 }
 
 function describeBlocker({
@@ -192,9 +194,9 @@ const ARCHIVE_LAG_TOLERANCE_MS = 300_000;
 export function buildReplicaClusterConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const localStatus = facts.members.leader?.site;
   const { siteProblem } = facts.observed;
-  if (siteProblem !== undefined && localStatus && localStatus.phase !== "writes")
+  if (siteProblem !== undefined && localStatus && localStatus.phase !== SITE_PHASE.writer)
     return [falseCondition("Replicating", "Broken", siteProblem)];
-  if (localStatus?.phase !== "follows" && localStatus?.phase !== "returns") return [];
+  if (localStatus?.phase !== SITE_PHASE.replica && localStatus?.phase !== SITE_PHASE.rejoining) return [];
   const source = getSourceName(facts) ?? "the other cluster";
   if (localStatus.problem !== undefined) return reportProblem(facts, localStatus, source);
   const { lagMs = 0 } = localStatus;

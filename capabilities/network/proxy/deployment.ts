@@ -55,7 +55,7 @@ export function buildProxySidecarConfig(input: ProxyDeploymentInput): ProxySidec
     healthPort: AGENT_HEALTH_PORT,
     mysqlPort: MYSQL_PORT,
     ...kind.buildSidecarSettings(input),
-    listen: { port: PROXY_PORTS.guide },
+    listen: { port: PROXY_PORTS.sidecar },
   };
 }
 
@@ -178,7 +178,7 @@ const buildSidecarContainer = ({ sidecarMounts = [] }: ProxyKind): BundleContain
   },
   env: [],
   resources: SIDECAR_RESOURCES,
-  probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.guide }, periodSeconds: 2 } },
+  probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.sidecar }, periodSeconds: 2 } },
   termination: { terminationMessagePolicy: "FallbackToLogsOnError" },
   volumes: [
     { volumes: [], mounts: [{ name: "config", mountPath: PROXY_PATHS.config, readOnly: true }] },

@@ -5,7 +5,7 @@
  */
 import { LABEL } from "../../../api/kinds/labels";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
-import { type ControllerLogger } from "../../../lib/kube/log";
+import type { ControllerLogger } from "../../../lib/kube/log";
 import { type KubeObject, type Pod, toObjectRef } from "../../../lib/kube/objects";
 import {
   isAgentWrittenSlice,

@@ -5,6 +5,7 @@ import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { describeScalingWait } from "../../core/status/scaling";
+import { ZONE_DURABILITY } from "../../../api/wire/memberStatus";
 
 export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
 
@@ -150,7 +151,7 @@ function findDurabilityRisk(
       message: `Replication is asynchronous and ${name} is not replicating from the current primary, so it may hold the only copy of some commits. ${advisePerformingRebuild(instance)}`,
     };
   // I13: removing the last voter in another zone would let writes continue in one zone.
-  if (secondZone?.is === "waits")
+  if (secondZone?.is === ZONE_DURABILITY.waiting)
     return {
       reason: "ZoneRequired",
       message: `Writes are waiting for another zone, and the replacement of ${name} might not be in one. ${advisePerformingRebuild(instance)}`,

@@ -216,14 +216,14 @@ function computeReplicas(
   { cluster }: ReconcileContext,
   { set, pod }: { readonly set: StatefulSet | undefined; readonly pod: Pod | undefined },
 ): number {
-  if (set?.metadata.annotations?.[ANNOTATION.fillFrom] !== undefined) return 0;
+  if (set?.metadata.annotations?.[ANNOTATION.populateFrom] !== undefined) return 0;
   return isStopRequested(cluster) ? (set?.spec?.replicas ?? (pod ? 1 : 0)) : 1;
 }
 
 function observeStatefulSet(
   set: StatefulSet | undefined,
 ): Pick<ObservedInstance, "replicas" | "populatingFrom"> {
-  const populatingFrom = set?.metadata.annotations?.[ANNOTATION.fillFrom];
+  const populatingFrom = set?.metadata.annotations?.[ANNOTATION.populateFrom];
   return set === undefined
     ? {}
     : { replicas: set.spec?.replicas ?? 1, ...(populatingFrom !== undefined && { populatingFrom }) };

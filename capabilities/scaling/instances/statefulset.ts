@@ -20,7 +20,7 @@ import { buildInstanceSelector, buildMemberLabels, buildMemberPodTemplate, type 
  */
 function pickPreservedAnnotations(existing: StatefulSet | undefined): Record<string, string> {
   const { annotations = {} } = existing?.metadata ?? {};
-  const kept: readonly string[] = [ANNOTATION.fillFrom, ANNOTATION.resize];
+  const kept: readonly string[] = [ANNOTATION.populateFrom, ANNOTATION.resize];
   return Object.fromEntries(Object.entries(annotations).filter(([name]) => kept.includes(name)));
 }
 

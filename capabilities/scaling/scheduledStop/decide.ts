@@ -5,11 +5,11 @@
  */
 import { isAnyWindowOpen, findLastWindowEnd, type MaintenanceWindows } from "../../../api/plan/windows";
 
-/**
- * `running`: within the operating hours. `resting`: outside them and stopped by the schedule. `manual`:
- * outside them and under the user's control.
- */
-export type OperatingHoursState = "running" | "resting" | "manual";
+/** The annotation's value for a cluster that is outside its operating hours and was stopped by the schedule. */
+const STOPPED_BY_SCHEDULE = "resting";
+
+/** `running`: within the operating hours. `manual`: outside them and under the user's control. */
+export type OperatingHoursState = "running" | typeof STOPPED_BY_SCHEDULE | "manual";
 
 export type OperatingHoursAction =
   | { readonly do: "nothing" }
@@ -44,7 +44,7 @@ export function decideOperatingHoursAction({
 }: OperatingHoursInput): OperatingHoursAction {
   if (hours === undefined)
     return recordedState === undefined ? { do: "nothing" } : { do: "recordState", state: undefined };
-  const isStoppedBySchedule = isStopped && recordedState === "resting";
+  const isStoppedBySchedule = isStopped && recordedState === STOPPED_BY_SCHEDULE;
   if (isAnyWindowOpen(hours, now)) {
     if (isStoppedBySchedule) return { do: "write", stopped: false, state: "running" };
     return recordedState === "running" ? { do: "nothing" } : { do: "recordState", state: "running" };
@@ -56,7 +56,7 @@ export function decideOperatingHoursAction({
 }
 
 function decideStop(hours: MaintenanceWindows, busy: string | undefined, now: Date): OperatingHoursAction {
-  if (busy === undefined) return { do: "write", stopped: true, state: "resting" };
+  if (busy === undefined) return { do: "write", stopped: true, state: STOPPED_BY_SCHEDULE };
   const closedMs = findLastWindowEnd(hours, now)?.getTime() ?? now.getTime();
   if (now.getTime() - closedMs < MAX_STOP_DELAY_MS) return { do: "wait", waitsFor: busy };
   return {

@@ -16,7 +16,7 @@ export async function reconcileScheduledStop(
   const { metadata, spec } = cluster;
   const step = decideOperatingHoursAction({
     hours: spec.maintenance?.hours,
-    recordedState: metadata.annotations?.[ANNOTATION.hours],
+    recordedState: metadata.annotations?.[ANNOTATION.scheduledState],
     isStopped: isStopRequested(cluster),
     blockingActivity: describeDisruptionWait(disruption) ?? findScheduledStopBlocker(context),
     now,
@@ -25,7 +25,7 @@ export async function reconcileScheduledStop(
   if (step.do === "wait") return { scheduledStop: { waitsFor: step.waitsFor } };
   // If the cluster is updated concurrently, this patch fails and the reconciliation is retried.
   const { resourceVersion } = metadata;
-  const annotations = { [ANNOTATION.hours]: step.state ?? null };
+  const annotations = { [ANNOTATION.scheduledState]: step.state ?? null };
   const change = { metadata: { resourceVersion, annotations } };
   await kube.patch(
     toObjectRef(cluster),

@@ -33,8 +33,8 @@ export async function triggerFileSystemResizes(
   const calls = [...buildVolumeResizeAnnotations(volumes)].map(async ([instance, annotation]) => {
     const ref = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) };
     const pod = await kube.get<Pod>(ref);
-    if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.grows] === annotation) return;
-    await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.grows]: annotation } } });
+    if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.pendingExpansion] === annotation) return;
+    await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.pendingExpansion]: annotation } } });
   });
   const ended = await Promise.allSettled(calls);
   for (const one of ended)

@@ -108,6 +108,6 @@ async function recordImage(
   resourceVersion?: string,
 ): Promise<void> {
   const record: AdoptedImage = { source: getImageSource(cluster.spec), image, at: formatRfc3339(now) };
-  const annotations = { [ANNOTATION.takenImage]: JSON.stringify(record) };
+  const annotations = { [ANNOTATION.adoptedImage]: JSON.stringify(record) };
   await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations } });
 }

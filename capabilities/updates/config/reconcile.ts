@@ -16,7 +16,7 @@ import { getOptionSetName } from "../../../api/plan/groups";
 import { getContainerMemoryBytes } from "../../../api/plan/resize";
 import { isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
-import { type ReconcileContext } from "../../core/reconciler/context";
+import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildClusterOwnerReference, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
 import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
 import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options/myCnf";

@@ -8,6 +8,7 @@ import type { KubeObject } from "../../../../lib/kube/objects";
 import type { KubeClient } from "../../../../lib/kube/port";
 import { hasClusterId } from "../lifecycle/identity";
 import { listInstancesWithVolumes } from "../secrets/retainedSecrets";
+import { FILL_IN_PROGRESS } from "./dataClaim";
 
 /**
  * Returns the reason for rejecting the cluster, if any. An emptyDir cluster would take over the Secrets of
@@ -24,7 +25,7 @@ export async function findRetainedVolumeConflict(
   const all = await kube.list<KubeObject>({ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace });
   // An earlier check leaves a volume that was never filled.
   const claims = all.filter(
-    ({ metadata }) => isEphemeral || metadata.annotations?.[ANNOTATION.restored] !== "begun",
+    ({ metadata }) => isEphemeral || metadata.annotations?.[ANNOTATION.restored] !== FILL_IN_PROGRESS,
   );
   const found = listInstancesWithVolumes(name, claims).map((instance) => resourceNames.dataVolume(instance));
   if (found.length === 0) return undefined;

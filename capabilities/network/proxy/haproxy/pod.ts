@@ -29,7 +29,7 @@ export function buildHaproxyContainer(
   { proxy }: Pick<ProxyDeploymentInput, "proxy">,
   images: InstallationImages,
 ): ThirdPartyContainerDefinition {
-  const { write, read, announced, metrics, guide: sidecarPort } = PROXY_PORTS;
+  const { write, read, announced, metrics, sidecar: sidecarPort } = PROXY_PORTS;
   const items = [
     buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
     buildAnnotationVolumeItem("guide.json", ANNOTATION.job),

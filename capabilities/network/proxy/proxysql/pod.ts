@@ -65,7 +65,7 @@ function buildProxysqlContainer(
   images: InstallationImages,
 ): ThirdPartyContainerDefinition {
   const { name: clusterName } = cluster.metadata;
-  const { write, read, split, metrics, guide } = PROXY_PORTS;
+  const { write, read, split, metrics } = PROXY_PORTS;
   const options = buildProxyContainerOptions(proxy);
   const items = [
     buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
@@ -94,7 +94,7 @@ function buildProxysqlContainer(
     // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { tcpSocket: { port: write }, periodSeconds: 2 } },
     termination: {
-      lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
+      lifecycle: { preStop: { httpGet: { path: "/ended", port: PROXY_PORTS.sidecar } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },
     volumes: [

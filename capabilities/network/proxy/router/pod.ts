@@ -55,7 +55,7 @@ function buildRouterContainer(
   { cluster, proxy }: ProxyDeploymentInput,
   images: InstallationImages,
 ): ThirdPartyContainerDefinition {
-  const { split, guide } = PROXY_PORTS;
+  const { split } = PROXY_PORTS;
   const { runDirectory } = ROUTER_PATHS;
   const listen = isDualStackProxy(proxy) ? "::" : '"$POD_IP"';
   const startOptions = {
@@ -79,7 +79,7 @@ function buildRouterContainer(
     ports: [buildTcpContainerPort("split", split)],
     probes: { readinessProbe: { tcpSocket: { port: split }, periodSeconds: 2 } },
     termination: {
-      lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
+      lifecycle: { preStop: { httpGet: { path: "/ended", port: PROXY_PORTS.sidecar } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },
     volumes: [
