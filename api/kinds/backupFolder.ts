@@ -23,7 +23,6 @@ export function readOwnBackupFolder({ uid, annotations }: Metadata, clusterId: s
   return suffix === undefined ? clusterId : `${clusterId}-${suffix}`;
 }
 
-/** Returns the annotation that gives the folder to the object with this UID. */
 export function formatBackupWriter(uid: string, folder: string): string {
   const suffix = COPY_SUFFIX.exec(folder)?.[1];
   return suffix === undefined ? uid : `${uid}/${suffix}`;
@@ -37,7 +36,6 @@ export const formatCopyFolder = (clusterId: string, uid = ""): string =>
 
 export const getFolderClusterId = (folder: string): string => folder.replace(COPY_SUFFIX, "");
 
-/** Returns the folder of a backup's path. */
 export const getPathFolder = (path: string): string => path.split("/")[0] ?? "";
 
 /** Returns the restore path that selects exactly this folder. A bare cluster ID also stands for its copies. */

@@ -9,7 +9,6 @@ import {
 import { API_VERSION } from "./names";
 import { parseQuantity } from "./quantity";
 
-/** A value of `spec.config`. */
 export type MysqlOptionValue = string | number | boolean;
 
 export type {

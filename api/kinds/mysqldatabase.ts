@@ -12,7 +12,6 @@ export type MySQLDatabase = PorpoiseResource<
   MySQLDatabaseStatus
 >;
 
-/** Name of the database in MySQL. */
 export function getDatabaseName({ metadata, spec }: MySQLDatabase): string {
   return spec.name ?? metadata.name;
 }

@@ -8,7 +8,6 @@ export const MYSQLUSER_KIND = "MySQLUser";
 
 export type MySQLUser = PorpoiseResource<typeof MYSQLUSER_KIND, MySQLUserSpec, MySQLUserStatus>;
 
-/** Name of the account in MySQL. */
 export function getAccountName({ metadata, spec }: MySQLUser): string {
   return spec.name ?? metadata.name;
 }

@@ -9,7 +9,6 @@ export type RbacVerb = (typeof RBAC_VERBS)[number];
 export interface RbacPermission {
   readonly apiVersion: string;
   readonly kinds: readonly string[];
-  /** Restricts the permission to a subresource. */
   readonly subresource?: "status" | "resize" | "finalizers" | "restricted";
   /** Restricts the permission to these objects. Except for the request history, they belong to the installation. */
   readonly names?: readonly string[];

@@ -7,7 +7,6 @@ export type {
   MySQLBackupScheduleStatusRestoreTestCurrent as RestoreTestRun,
 } from "../generated/mysqlbackupschedule";
 
-/** Returns undefined unless restore tests are enabled. */
 export function getRestoreTestTimes({ spec }: MySQLBackupSchedule): CronScheduleSpec | undefined {
   const { restoreTest, timeZone } = spec;
   if (restoreTest === undefined || restoreTest.enabled === false) return undefined;

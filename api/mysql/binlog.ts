@@ -39,7 +39,6 @@ export const BINLOG_EVENT = {
   taggedGtid: 42,
 } as const;
 
-/** The event types that start a transaction with a GTID. */
 export const GTID_EVENT_TYPES: ReadonlySet<number> = new Set([BINLOG_EVENT.gtid, BINLOG_EVENT.taggedGtid]);
 
 export interface BinlogEventHeader {

@@ -28,7 +28,6 @@ export function suggestCharset(name: string): string {
   return closest === undefined ? "Use a value such as utf8mb4." : `Use ${closest}.`;
 }
 
-/** Returns the remedy for an unknown collation. */
 export function suggestCollation(name: string): string {
   const closest = findClosestSpelling(normaliseCharsetName(name), COLLATIONS);
   return closest === undefined ? "Use a value such as utf8mb4_0900_ai_ci." : `Use ${closest}.`;

@@ -19,7 +19,6 @@ interface ComponentImage {
   readonly envVariable: string;
   /** The equivalent chart value. */
   readonly chartValue: string;
-  /** The default image. */
   readonly defaultImage: string;
   /** Resolves the image for a cluster whose spec can influence it. `set` is the installation's image. */
   readonly resolveForCluster?: (fields: ImageFields, set: string) => string;

@@ -23,7 +23,6 @@ export interface RestoreSourceDescription {
 }
 
 interface RestoreSourceInput {
-  /** Name of the new cluster. */
   readonly name: string;
   readonly restore: BootstrapRestoreSpec;
   /** All known backups of the source cluster and of earlier clusters with the new cluster's name. */

@@ -65,7 +65,6 @@ export const usesExternalCertificate = ({ tls }: Pick<MySQLClusterSpec, "tls">):
 export const usesReplicationPort = (spec: Pick<MySQLClusterSpec, "tls" | "topology">): boolean =>
   usesExternalCertificate(spec) || spec.topology === "group";
 
-/** The inputs that set MySQL options. */
 export interface MysqlOptionSources extends Pick<MySQLClusterSpec, "config" | "tls" | "logs" | "topology"> {
   /** Options that the controller has read from `spec.configFrom`. */
   readonly fileOptions?: Readonly<Record<string, unknown>>;

@@ -13,10 +13,7 @@ import { selectPodTemplateFields } from "./rollout";
 /**
  * A witness runs only the agent and the supervisor. They use 105 and 51 MiB when idle, mostly for Node.js.
  */
-const WITNESS_RESOURCES = {
-  requests: { cpu: "50m", memory: "192Mi" },
-  limits: { memory: "384Mi" },
-} as const;
+const WITNESS_RESOURCES = { requests: { cpu: "50m", memory: "192Mi" }, limits: { memory: "384Mi" } } as const;
 
 /** The result is part of the pod's revision, so it must not change for a witness without its own resources. */
 function resolveWitnessResources({

@@ -82,7 +82,6 @@ export type ChangePlanStep =
     }
   /** The cluster has no pods, so these steps take effect when it starts. */
   | { readonly action: "atStart"; readonly steps: readonly ChangePlanStep[] }
-  /** Creates or deletes a Service. */
   | { readonly action: "createService" | "deleteService"; readonly service: string }
   | {
       readonly action: "online";

@@ -50,7 +50,6 @@ export function serializePodTemplateFields(parts: PodTemplateFields, image: stri
   return toCanonicalSpecJson({ ...selectPodTemplateFields(parts), image }) ?? "";
 }
 
-/** The configuration that a pod was created with, or should have. */
 export interface PodConfiguration {
   /**
    * The result of `serializePodTemplateFields`, or its hash. Absent on pods from releases that did not record

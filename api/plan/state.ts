@@ -33,15 +33,12 @@ export interface PlanMemberState extends RestartableMember {
   readonly podConfig?: PodConfiguration;
   /** A restart was requested even though the pod is up to date. */
   readonly isRestartRequested?: boolean;
-  /** The options that are set online. */
   readonly onlineOptions?: MyCnfOptions;
   /** The requested StorageClass. Absent for the default class, or if the class does not matter. */
   readonly storageClass?: string;
   /** The actual StorageClass, if the status reports it. */
   readonly actualStorageClass?: string;
-  /** The actual size of the data volume. */
   readonly volumeBytes?: number;
-  /** The size that the spec requests. */
   readonly requestedBytes?: number;
   /** The volume may be replaced by a smaller one (`porpoise.dev/allow: shrink`). */
   readonly mayShrink?: true;
@@ -54,11 +51,9 @@ export interface PlanMemberState extends RestartableMember {
 /** The planner ignores any part that is omitted. */
 export interface PlanClusterState {
   readonly members?: readonly PlanMemberState[];
-  /** Names of Services. */
   readonly services?: readonly string[];
   /** The cluster has no pods. */
   readonly stopped?: boolean;
-  /** Reconciliation is paused. */
   readonly paused?: boolean;
   /** The spec, for all other fields. The desired spec also decides whether volumes are kept (the default). */
   readonly spec?: Spec;

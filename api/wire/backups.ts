@@ -140,7 +140,6 @@ export interface DumpFile {
    */
   readonly holds: "accounts" | "structure" | "database" | "grants";
   readonly database?: string;
-  /** Names of its parts. */
   readonly parts: readonly string[];
 }
 
@@ -259,7 +258,6 @@ export interface FullBackupFallback {
   readonly message: string;
 }
 
-/** The configuration of the `dump` command. */
 export interface DumpJobConfig extends BackupJobConfig {
   /** Defaults to all databases except the system databases. */
   readonly databases?: readonly string[];
@@ -344,7 +342,6 @@ export const SWAP_STEP = {
   abandon: "giveUp",
 } as const;
 
-/** The configuration of `JOB_COMMAND.swapDatabases`. */
 export interface DatabaseSwapConfig extends PrimaryAccessConfig {
   readonly step: (typeof SWAP_STEP)[keyof typeof SWAP_STEP];
 }
@@ -460,7 +457,6 @@ export interface StoreJobConfig {
   readonly path?: string;
 }
 
-/** The result of the `delete` command. */
 export type StoreDeleteResult =
   | {
       /** Set if nothing was deleted: the paths of up to five differential backups that need this one. */
@@ -468,7 +464,6 @@ export type StoreDeleteResult =
     }
   | { readonly error: string };
 
-/** The result of the `list` command. */
 export type StoreListResult =
   | {
       /** The number of complete backups. */

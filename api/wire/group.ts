@@ -63,12 +63,10 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   serverUuid: maybe(stringSchema),
   /** The member is a primary that is stepping down, so the next change of primary is a switchover. */
   handsOver: trueOrAbsentSchema,
-  /** The member can serve reads. */
   serving: booleanSchema,
   lagMs: numberSchema,
   /** The member lags because its applier is waiting for a client's lock. */
   waitsForLock: trueOrAbsentSchema,
-  /** The pod's IP address. */
   address: stringSchema,
   /** The pod's node. Agents of earlier releases omit it. */
   node: maybe(stringSchema),

@@ -81,7 +81,6 @@ const MEMBERSHIP_CHANGE = objectSchema({
   stage: stringSchema,
   /** RFC 3339. */
   since: stringSchema,
-  /** What the change is waiting for. */
   waitsFor: stringSchema,
 });
 export type MembershipChange = InferMessage<typeof MEMBERSHIP_CHANGE>;
@@ -166,7 +165,6 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   agentVersion: maybe(stringSchema),
   /** The generation of the agent's current intent, or 0 if it has none yet. */
   generation: numberSchema,
-  /** The epoch of the agent's current intent, if it has one. */
   epoch: maybe(numberSchema),
   /** Whether the intent forbids electing a primary, and this member accepts no writes. 0.1.0 omits this. */
   closed: maybe(booleanSchema),
@@ -281,7 +279,6 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   errant: stringSchema,
   quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
   lastFailover: maybe(FAILOVER_RECORD),
-  /** The transactions that this member last discarded. */
   discarded: maybe(
     objectSchema({
       at: stringSchema,

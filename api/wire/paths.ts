@@ -3,7 +3,6 @@
 export const POD_PATHS = {
   /** emptyDir filled by the init container: node, supervisor.js, agent.js. */
   bin: "/porpoise",
-  /** The data volume. */
   data: "/data",
   datadir: "/data/mysql",
   agentState: "/data/agent",
@@ -82,6 +81,4 @@ export const POD_ENV = {
 export type KeyReference = { readonly secretName: string; readonly key: string } | { readonly file: string };
 
 /** `spec.encryption`, as the agent needs it. */
-export type EncryptionEnv = KeyReference & {
-  readonly binlog: boolean;
-};
+export type EncryptionEnv = KeyReference & { readonly binlog: boolean };

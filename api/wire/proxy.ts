@@ -5,7 +5,6 @@
 
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 
-/** Where a proxy's pod listens. */
 export const PROXY_PORTS = {
   write: 3306,
   read: 3307,
@@ -13,7 +12,6 @@ export const PROXY_PORTS = {
   split: 3308,
   /** As `write`; each connection begins with the PROXY protocol. */
   announced: 3309,
-  /** The routing sidecar's HTTP port. */
   sidecar: 8404,
   guide: 8404,
   /** The proxy's own /metrics and /healthz. */

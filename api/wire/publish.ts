@@ -16,7 +16,6 @@ import {
 const MAX_ENDPOINTS = 100;
 const MAX_FORMER_IDS = 100;
 
-/** One endpoint of a data Service. */
 const PUBLISHED_ENDPOINT = objectSchema({
   instance: nameSchema,
   pod: nameSchema,

@@ -41,7 +41,6 @@ export const STALL_TOLERANCE_MS = 3_000;
 
 /** Why a leader gives up its term and asks another member to stand for election. */
 export type LeadershipTransferCause = "transfer" | "mysqld-died" | "stalled";
-/** Why an election took place. */
 export type ElectionCause = LeadershipTransferCause | "leader-silent";
 
 /** The voters and the acknowledgement quorum. Configurations are ordered by (term, version). */
@@ -167,7 +166,6 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * does not know whether it has received it checks and replies immediately.
      */
     marker: maybe(gtidSetSchema),
-    /** The set the leader was elected with. */
     electedSet: gtidSetSchema,
     serverUuid: stringSchema,
     /**

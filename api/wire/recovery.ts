@@ -30,7 +30,6 @@ export const QUORUM_RECOVERY_REQUEST_SCHEMA = variant(
 );
 export type QuorumRecoveryRequest = InferMessage<typeof QUORUM_RECOVERY_REQUEST_SCHEMA>;
 
-/** The plan that the administrator reviews. */
 export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   /**
    * Identifies the plan in the second step. It expires after RECOVERY_PLAN_TTL_MS, or when the facts change.
@@ -41,7 +40,6 @@ export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   term: numberSchema,
   /** The highest barrier in this member's GTID set. */
   lastTerm: numberSchema,
-  /** The GTID set that this member has received. */
   received: stringSchema,
   /** The member IDs of the reachable voters, including this member, and of the unreachable ones. */
   reachable: listSchema(stringSchema),

@@ -40,7 +40,6 @@ export const AGENT_ROUTE_SCHEMA = objectSchema({
   leads: booleanSchema,
   /** Whether the member serves reads. */
   serves: booleanSchema,
-  /** The pod's IP address. */
   ip: stringSchema,
   /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
   readers: maybe(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),

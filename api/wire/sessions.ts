@@ -26,7 +26,6 @@ const SESSION_SCHEMA = objectSchema({
   transactionStartedAt: maybe(countSchema),
   /** The age of the transaction or statement. Absent if the session is idle and blocks no other. */
   ageSeconds: maybe(countSchema),
-  /** The digest of the running statement. */
   digest: maybe(stringSchema),
   /** The start of the running statement or, in an idle transaction, of the last one. It contains literals. */
   statement: maybe(stringSchema),

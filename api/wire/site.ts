@@ -66,7 +66,6 @@ export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
    */
   begins: maybe(booleanSchema),
   deposed: maybe(DEMOTION_NOTICE_SCHEMA),
-  /** The replication delay, if any. */
   delayMs: maybe(countSchema),
   /** The source is in another Kubernetes cluster, and the link connects to its primary. */
   isFar: maybe(booleanSchema),
@@ -256,7 +255,6 @@ export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   missing: countSchema,
   /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
   clusterUuids: maybe(listSchema(stringSchema)),
-  /** The transactions purged from the binary logs. */
   purged: maybe(gtidSetSchema),
   /** The transactions that the cluster had at its last forced promotion. */
   base: maybe(gtidSetSchema),

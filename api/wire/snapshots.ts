@@ -3,7 +3,6 @@ import type { BackupJobConfig, CommonJobConfig } from "./backups";
 
 /** The `snapshot` command verifies a snapshot, using a volume created from it and mounted at `scratch`. */
 export interface SnapshotJobConfig extends BackupJobConfig {
-  /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   /**
    * The instance whose volume was snapshotted. `source` can be any instance that can report the data's
@@ -14,7 +13,6 @@ export interface SnapshotJobConfig extends BackupJobConfig {
 
 /** The `adopt` command prepares a data volume created from a user's own VolumeSnapshot of a MySQL server. */
 export interface AdoptSnapshotConfig extends Omit<CommonJobConfig, "store" | "key"> {
-  /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   /** Where the data volume of the first instance is mounted. */
   readonly data: string;

@@ -28,7 +28,6 @@ import { passwordHashesSchema } from "./passwords";
 const DESIRED_LOGIN = objectSchema({
   /** "Secret shop-app" */
   owner: nameSchema,
-  /** The account name in MySQL. */
   name: nameSchema,
   /** The password hashes, as for a user. */
   hashes: passwordHashesSchema(1),
@@ -49,7 +48,6 @@ export type PasswordPolicy = InferMessage<typeof PASSWORD_POLICY>;
 const OWNED_OBJECT = {
   /** The resource's "namespace/name", which is recorded in MySQL as the owner. */
   owner: nameSchema,
-  /** The name in MySQL. */
   name: nameSchema,
   /** If false, the account or database is dropped, provided that this owner created it. */
   present: booleanSchema,

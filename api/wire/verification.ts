@@ -64,7 +64,6 @@ export const CHECKSUM_REQUEST_SCHEMA = objectSchema({
   upTo: maybe(listSchema(stringSchema)),
   /** The member computes the checksum only after it has executed these transactions. */
   gtids: gtidSetSchema,
-  /** How long to wait for `gtids`. */
   waitMs: countSchema,
 });
 export type ChecksumRequest = InferMessage<typeof CHECKSUM_REQUEST_SCHEMA>;

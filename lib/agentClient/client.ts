@@ -181,7 +181,6 @@ const UNTRUSTED_CERTIFICATE_CODES: ReadonlySet<unknown> = new Set([
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
 ]);
 
-/** The agent bundle of this release. */
 export interface AgentBundle {
   readonly code: Buffer;
   /** Hex. */

@@ -109,7 +109,6 @@ export interface KubeClientOptions {
   readonly timeoutMs?: number;
   /** Called with each admission warning for an accepted change. */
   readonly onWarning?: (text: string) => void;
-  /** Called with the method and path of each request. */
   readonly onRequest?: (request: string) => void;
   /** Called for each response, except those of watches and log streams. */
   readonly onResponse?: (request: string, status: number, elapsedMs: number) => void;
@@ -166,7 +165,6 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     })) as T;
   }
 
-  /** @param maxBytes the maximum size of the object */
   async get<T extends KubeObject>(ref: KubeObjectRef, maxBytes?: number): Promise<T | undefined> {
     const call: ApiRequest = {
       method: "GET",

@@ -30,7 +30,6 @@ export interface InformerHooks {
   onMissedChange?(query: KubeListQuery): void;
   /** Called after `onChange` when an object is deleted. */
   onDelete?(object: KubeObject): void;
-  /** Called for each object of the initial list. */
   onInitialObject?(object: KubeObject): void;
   /** Called when a list or watch fails. The informer retries automatically. */
   onError(query: KubeListQuery, error: unknown): void;
@@ -60,7 +59,6 @@ interface CacheEntry {
 export class KubeInformer {
   private readonly objects = new Map<string, CacheEntry>();
   private readonly quotas = new NamespaceMemoryQuotas();
-  /** Keys of the objects of a cluster, by "namespace/cluster". */
   private readonly keysByCluster = new Map<string, Set<string>>();
   private readonly abortController = new AbortController();
   private resourceVersion = "";

@@ -35,12 +35,10 @@ export class NamespaceAccessTracker {
     private readonly nowMs: () => number,
   ) {}
 
-  /** The state of every watched namespace. */
   get states(): NamespaceAccessState[] {
     return this.namespaces.map((namespace) => ({ namespace, isDenied: this.denials.has(namespace) }));
   }
 
-  /** Records that the request `action` was denied. */
   onDenied(namespace: string, action: string, error: unknown): void {
     const nowMs = this.nowMs();
     const denial = this.denials.get(namespace) ?? {
@@ -61,7 +59,6 @@ export class NamespaceAccessTracker {
     );
   }
 
-  /** Records that the request `action` succeeded. */
   onGranted(namespace: string, action: string): void {
     const denial = this.denials.get(namespace);
     if (!denial?.deniedActions.delete(action) || denial.deniedActions.size > 0) return;

@@ -12,9 +12,7 @@ export interface KubeListQuery {
   readonly requiredLabels?: readonly string[];
   /** A field selector. The API server supports only a few fields. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** Fetches only the objects' metadata. */
   readonly metadataOnly?: true;
-  /** The maximum number of objects to return. */
   readonly maxItems?: number;
   /** The maximum size of the list. Untrimmed lists have a default limit. */
   readonly maxBytes?: number;

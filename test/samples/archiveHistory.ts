@@ -8,7 +8,6 @@ import type { RandomNumberSource } from "../kit/random";
 const UUID = "aaaaaaaa-0000-0000-0000-000000000001";
 const range = (from: number, to: number): GtidText => (to < from ? "" : `${UUID}:${from}-${to}`);
 
-/** Returns the commit time of transaction `number`. */
 export const getSampleCommitTime = (number: number): string => new Date(number * 1_000).toISOString();
 
 export interface SampleArchiveHistory {

@@ -15,12 +15,7 @@ export const buildMemberStatus = (
   name: string,
   role: Member["role"],
   more: Partial<Member> = {},
-): Member => ({
-  name,
-  role,
-  ready: role !== "unknown",
-  ...more,
-});
+): Member => ({ name, role, ready: role !== "unknown", ...more });
 export const HEALTHY_MEMBERS = [
   buildMemberStatus("shop-0", "replica"),
   buildMemberStatus("shop-1", "primary"),

@@ -35,7 +35,6 @@ export const buildPlatformCluster = (allowedNamespaces: readonly string[]): Porp
     metadata: { name: "shop", namespace: "platform" },
   });
 
-/** Returns a reader that finds exactly these objects. */
 export function createFakeReader(...objects: readonly PorpoiseResource[]): AdmissionReader {
   const here = (kind: string, namespace: string | undefined) =>
     objects.filter(
@@ -48,7 +47,6 @@ export function createFakeReader(...objects: readonly PorpoiseResource[]): Admis
   };
 }
 
-/** A reader whose reads all fail. */
 export const unavailableReader: AdmissionReader = { get: async () => undefined, list: async () => undefined };
 
 /** Returns the messages for a creation or update, except any that rejects the whole kind as unsupported. */

@@ -24,7 +24,6 @@ export interface AdmissionChange<T, F> {
 /** Rules are pure functions. */
 export type AdmissionRule<T, F> = (change: AdmissionChange<T, F>) => readonly ValidationProblem[];
 
-/** The admission handlers of one kind. */
 export interface AdmissionHandlers {
   /** Whether updates are mutated too, to preserve metadata that only admission may write. */
   readonly guardsMetadata: boolean;
@@ -45,7 +44,6 @@ export interface AdmissionHandlers {
     next: PorpoiseResource,
     previous: PorpoiseResource | undefined,
     reader: AdmissionReader,
-    /** The request is a server-side dry run. */
     isDryRun?: boolean,
   ) => Promise<readonly ValidationProblem[]>;
   /** Returns the errors, advice and plan for a deletion. */

@@ -7,7 +7,6 @@ import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 const MIB = 1024 ** 2;
 
 export interface CloneEstimateInput {
-  /** Number of members that clone the data. */
   readonly cloneCount: number;
   /** The volume size, as a Kubernetes quantity. */
   readonly volumeSize: number | string;

@@ -53,7 +53,6 @@ export interface AdmissionReader extends Approver {
     namespace?: string,
     cluster?: string,
   ): Promise<readonly T[] | undefined>;
-  /** Returns the version that the API server reports. */
   version?(): Promise<KubernetesVersion | undefined>;
   readNamespace?(name: string): Promise<NamespaceLookup>;
 }

@@ -74,10 +74,7 @@ function rejectGeneratedConfigMap({ next: { metadata, spec } }: ClusterAdmission
           rejectField(
             ["spec", "configFrom", i, "configMap"],
             "is the ConfigMap that Porpoise generates for this cluster",
-            {
-              got: configMap,
-              remedy: "Use a separate ConfigMap.",
-            },
+            { got: configMap, remedy: "Use a separate ConfigMap." },
           ),
         ],
   );

@@ -185,9 +185,7 @@ test.each<[name: string, written: object, says: string[]]>([
   ],
   [
     "rejects running as root, and a container-level user",
-    {
-      pod: { securityContext: { runAsUser: 0 }, containerSecurityContext: { runAsUser: 1000 } },
-    },
+    { pod: { securityContext: { runAsUser: 0 }, containerSecurityContext: { runAsUser: 1000 } } },
     [
       "spec.pod.securityContext.runAsUser: MySQL does not run as root; got 0. Remove it, or use a non-root UID.",
       "spec.pod.containerSecurityContext.runAsUser: must be set at the pod level; got 1000. Set it in securityContext.",

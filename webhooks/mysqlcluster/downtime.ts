@@ -21,7 +21,6 @@ function describeSwitchover(
   return `write downtime: ${duration} at the switchover${basisText ?? ", longer under load or through a proxy"}`;
 }
 
-/** Returns one line for each cause of write downtime. */
 export function describeWriteDowntime(
   steps: readonly ChangePlanStep[],
   { instances, witness, topology }: DefaultedMySQLClusterSpec,

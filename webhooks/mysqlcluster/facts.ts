@@ -11,7 +11,6 @@ import { readBootstrapBackups } from "./bootstrapBackups";
 import { listReferencedObjects, isSameObjectReference, type SpecObjectReference } from "./references";
 import type { ClusterAdmissionFacts } from "./rule";
 
-/** The fields of a StorageClass that the rules read. */
 export interface StorageClass {
   readonly metadata?: { readonly name?: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly allowVolumeExpansion?: boolean;

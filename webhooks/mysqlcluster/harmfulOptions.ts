@@ -29,7 +29,6 @@ const USABLE_SUITE_LIST = new RegExp(
   `^(TLS_AES_128_CCM_SHA256:)*(${SUITES})(:(${SUITES}|TLS_AES_128_CCM_SHA256))*$`,
 );
 
-/** Lists the built-in password authentication plugins that are enabled. */
 function listPasswordPlugins(
   { legacyAuthPlugins = {} }: MysqlSeries,
   getOption: (name: string) => string,

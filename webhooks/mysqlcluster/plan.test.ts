@@ -157,12 +157,7 @@ describe("change plan", () => {
     [
       "a static option that restarts pools but not the witness",
       { instances: 2, witness: {}, readReplicas: [{ name: "reports" }] },
-      {
-        instances: 2,
-        witness: {},
-        readReplicas: [{ name: "reports" }],
-        config: { innodb_page_cleaners: 2 },
-      },
+      { instances: 2, witness: {}, readReplicas: [{ name: "reports" }], config: { innodb_page_cleaners: 2 } },
       ["plan: restart: shop-reports-0, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", DOWNTIME],
     ],
     [
@@ -426,9 +421,7 @@ describe("change plan", () => {
 
   test("announces a write downtime that matches the benchmark", () => {
     const file = join(__dirname, "../../docs/figures/failover.json");
-    const { rows } = JSON.parse(readFileSync(file, "utf8")) as {
-      rows: { row: string; p50: number }[];
-    };
+    const { rows } = JSON.parse(readFileSync(file, "utf8")) as { rows: { row: string; p50: number }[] };
     const measured = rows.find(({ row }) => row === "switchover");
     // Results vary between machines and runs, so a factor of two is allowed either way.
     expect(Math.abs(Math.log2(SWITCHOVER_DOWNTIME_MS / measured!.p50)), file).toBeLessThanOrEqual(1);

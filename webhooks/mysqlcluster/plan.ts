@@ -133,7 +133,6 @@ function describeLifecycleStep(step: ChangePlanStep, cluster: string): Validatio
   }
 }
 
-/** Warns that the following lines of the plan are postponed. */
 function warnPostponed(
   step: ChangePlanStep,
   field: PlanStepOfKind<"wait">["field"],

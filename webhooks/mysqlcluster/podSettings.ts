@@ -35,7 +35,6 @@ export interface PodSettingsBlock {
   /** The member group. Absent for a Job and for the key provider. */
   readonly group?: PodTemplateGroup;
   readonly fieldPath: FieldPath;
-  /** The settings in this block. */
   readonly settings: UserPodSettings;
   /** The effective settings, including those inherited from `spec.pod`. */
   readonly effectiveSettings: UserPodSettings;

@@ -178,10 +178,7 @@ export function validateCloneSource({ next, previous }: ClusterAdmissionChange):
           rejectField(
             [...CLONE, "method"],
             `${sourceKind} can be copied only with method ${requiredMethod}`,
-            {
-              got: method,
-              remedy: "Remove it.",
-            },
+            { got: method, remedy: "Remove it." },
           ),
         ]),
     ...(next.spec.storage?.dataSource ? [rejectSecondDataSource(CLONE)] : []),

@@ -27,7 +27,6 @@ export interface ClusterAdmissionFacts {
   readonly backups?: readonly BackupResourceView[];
   /** The time of the request. */
   readonly now?: Date;
-  /** The request is a server-side dry run. */
   readonly isDryRun?: boolean;
   /** Minor version of Kubernetes, if CPU or memory changes or the proxies run on every node. */
   readonly kubernetesMinor?: number;

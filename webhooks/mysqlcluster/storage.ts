@@ -99,10 +99,7 @@ export function validateDeletedVolumes({ next, previous }: ClusterAdmissionChang
     rejectField(
       path,
       `PVCs that were deleted while in use would be lost with their pods: ${deleted.join(", ")}`,
-      {
-        got,
-        remedy: "Wait until StorageHealthy is True.",
-      },
+      { got, remedy: "Wait until StorageHealthy is True." },
     );
   const [before, after] = [listDeclaredVoters(previous).length, listDeclaredVoters(next).length];
   const isStop = next.spec.stopped === true && previous.spec.stopped !== true;
@@ -192,10 +189,7 @@ export function validateStorageClass(change: ClusterAdmissionChange): Validation
     rejectField(
       path,
       "requires rebuilding instances, but the cluster cannot tolerate an instance being down",
-      {
-        got,
-        remedy,
-      },
+      { got, remedy },
     ),
   ];
 }

@@ -72,10 +72,7 @@ function validateInstanceChange(change: ClusterAdmissionChange, ordinal: number)
     rejectField(
       path,
       "requires rebuilding instances, but the cluster cannot tolerate an instance being down",
-      {
-        got: moves,
-        remedy,
-      },
+      { got: moves, remedy },
     ),
   ];
 }

@@ -18,7 +18,6 @@ export interface VolumeShrinkRequest {
   /** The change, for example "200Gi -> 100Gi". */
   readonly changeText: string;
   readonly group: PodTemplateGroup;
-  /** The requested size. */
   readonly requestedBytes: number;
   /** The size of the smallest actual volume, if it differs from the previous spec. */
   readonly minActualBytes?: number;
@@ -41,10 +40,7 @@ export function validateVolumeShrink(
       rejectField(
         path,
         "requires rebuilding instances, but the cluster cannot tolerate an instance being down",
-        {
-          got: changeText,
-          remedy,
-        },
+        { got: changeText, remedy },
       ),
     ];
   }

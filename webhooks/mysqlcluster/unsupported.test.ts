@@ -405,9 +405,7 @@ describe("unsupported field check", () => {
     ["accepts empty lists", { overrides: [], storage: { extra: [] }, pod: { sidecars: [] } }, []],
     [
       "rejects log resources and shows only the values that are set",
-      {
-        logs: { resources: { requests: {}, limits: { cpu: "1" } } },
-      },
+      { logs: { resources: { requests: {}, limits: { cpu: "1" } } } },
       [
         'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
       ],

@@ -5,13 +5,11 @@ import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import type { ClusterWithMembers, OperationAdmissionChange } from "./facts";
 
 export interface OperationTypeRules {
-  /** The type supports `spec.force`. */
   readonly supportsForce?: true;
   /** Validates the cluster's state. By default, the cluster must not be stopped. */
   validateCluster?(cluster: MySQLCluster, operation: MySQLOperation): readonly ValidationProblem[];
   /** Validates the type-specific block of the spec. */
   validateParameters?(change: OperationAdmissionChange): readonly ValidationProblem[];
-  /** Returns the lines of the plan. */
   describePlan?(operation: MySQLOperation, known: ClusterWithMembers): readonly string[];
 }
 

@@ -137,10 +137,7 @@ describe("conclude", () => {
     getAdmissionMessages(
       restoreAdmission,
       restore({ conclude }, { phase, instance: "shop-1", restoredTo: "2026-11-20T03:00Z" }),
-      {
-        previous,
-        reader: createFakeReader(buildRetailCluster(), nightly()),
-      },
+      { previous, reader: createFakeReader(buildRetailCluster(), nightly()) },
     );
 
   test("is rejected before phase AwaitingConclusion", async () => {

@@ -66,7 +66,6 @@ export function warnBackupOfOtherCluster({
   return [createAdvice(["spec", "backup"], description)];
 }
 
-/** Describes the effect of accepting or reverting the restore. */
 export function describeRestoreConclusion({
   next,
   previous,

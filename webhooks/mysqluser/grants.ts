@@ -48,10 +48,7 @@ function validatePrivileges({ scope, privileges = [] }: Grant, at: FieldPath): V
       rejectField(
         [...at, "privileges"],
         "is not allowed, because it can bypass the fencing that prevents split brain",
-        {
-          got: ALL.test(normalizePrivilege(got)) ? `${got} on ${scope}` : got,
-          remedy: "Use preset: admin.",
-        },
+        { got: ALL.test(normalizePrivilege(got)) ? `${got} on ${scope}` : got, remedy: "Use preset: admin." },
       ),
     );
 }

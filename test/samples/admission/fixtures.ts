@@ -13,7 +13,6 @@ export interface ResourceFixture {
   readonly annotations?: Readonly<Record<string, string>>;
   /** Top-level fields, for kinds without a spec. */
   readonly topLevelFields?: object;
-  /** The field manager, if it matters. */
   readonly fieldManager?: string;
 }
 

@@ -10,7 +10,6 @@ import { REPLICATION_SOURCE_REJECTION_ROWS } from "./replicationSources";
 import { STORAGE_REJECTION_ROWS } from "./storageRows";
 
 export interface AdmissionDocRow {
-  /** Describes the request. */
   readonly description: string;
   readonly expectedMessage: string;
   /** The value of the `porpoise.dev/allow` annotation that overrides the rule. */

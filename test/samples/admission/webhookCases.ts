@@ -490,12 +490,7 @@ export const WEBHOOK_REJECTION_CASES: readonly AdmissionCase[] = [
   },
   {
     existing: [
-      {
-        kind: "MySQLBackupStore",
-        name: "shared",
-        namespace: "platform",
-        spec: { gcs: { bucket: "mysql" } },
-      },
+      { kind: "MySQLBackupStore", name: "shared", namespace: "platform", spec: { gcs: { bucket: "mysql" } } },
     ],
     create: clusterFixture({
       backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] },
