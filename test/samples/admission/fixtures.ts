@@ -28,12 +28,36 @@ export interface AdmissionCase {
   readonly namespace?: string;
 }
 
+/**
+ * A case that docs/admission.md lists. A row has no request if a generated or unlisted case already tests its
+ * message.
+ */
+export interface AdmissionDocRow extends AdmissionCase {
+  readonly description: string;
+  /** The value of the `porpoise.dev/allow` annotation that overrides the rule. */
+  readonly waiver?: "quorum-loss" | "downgrade" | "shrink";
+  /** The CRD schema rejects the request, instead of a webhook. */
+  readonly isSchemaRule?: true;
+}
+
+export const hasRequest = ({ create, existing }: AdmissionCase): boolean =>
+  (create ?? existing) !== undefined;
+
 export const clusterFixture = (spec: object = {}, more: Partial<ResourceFixture> = {}): ResourceFixture => ({
   kind: "MySQLCluster",
   name: "shop",
   spec,
   ...more,
 });
+export const extraVolumeFixture = (volume: object): ResourceFixture =>
+  clusterFixture({ storage: { extra: [{ name: "logs", size: "20Gi", mountPath: "/logs", ...volume }] } });
+export const readPoolFixture = (pool: object): ResourceFixture =>
+  clusterFixture({ readReplicas: [{ name: "eu", ...pool }] });
+export const NON_EXPANDABLE_STORAGE_CLASS: ResourceFixture = {
+  kind: "StorageClass",
+  name: "fast",
+  topLevelFields: { provisioner: "none", allowVolumeExpansion: false },
+};
 export const resourceFixture = (kind: string, spec: object = {}, name = "trial"): ResourceFixture => ({
   kind,
   name,

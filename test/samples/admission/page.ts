@@ -2,15 +2,13 @@
 import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import { ACCOUNT_REJECTION_ROWS } from "./accountRows";
 import { BACKUP_REJECTION_ROWS, RESTORE_REJECTION_ROWS } from "./backupRows";
-import { UNLISTED_SCHEMA_CASES } from "./unlistedSchemaCases";
-import { SCHEMA_REJECTION_CASES } from "./schemaCases";
+import type { AdmissionDocRow } from "./fixtures";
+import { OPERATION_REJECTION_ROWS } from "./operationRows";
 import {
   ADMISSION_ADVICE_ROWS,
   CLUSTER_REJECTION_ROWS,
-  OPERATION_REJECTION_ROWS,
   OPTION_REJECTION_ROWS,
   MALFORMED_VALUE_ROWS,
-  type AdmissionDocRow,
 } from "./rows";
 
 const INTRODUCTION = `# Admission rules
@@ -80,10 +78,10 @@ export function renderAdmissionPage(): string {
 
 function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[] {
   const head = ["Rejected request", "Message", "Schema rule"];
-  const lines = rows.map(({ description, expectedMessage, waiver }) => [
+  const lines = rows.map(({ description, expectedMessage, waiver, isSchemaRule }) => [
     waiver === undefined ? description : `${description} (**override:** ${formatCodeCell(waiver)})`,
     formatCodeCell(removeValueAndRemedy(expectedMessage)),
-    isInSchema(expectedMessage) ? "yes" : "",
+    isSchemaRule ? "yes" : "",
   ]);
   const table = [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`);
   return [`## ${title}`, "", ...table, ""];
@@ -91,10 +89,5 @@ function renderSection(title: string, rows: readonly AdmissionDocRow[]): string[
 
 /** "spec.x: is reserved; got y. Remove it." gives "spec.x: is reserved". */
 const removeValueAndRemedy = (message: string): string => message.replace(/(; got |\. [A-Z]).*/, "");
-
-const isInSchema = (line: string): boolean =>
-  [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].some(
-    ({ expectedMessage }) => expectedMessage === line,
-  );
 
 const formatCodeCell = (text: string): string => `\`${text.replaceAll("|", "\\|")}\``;

@@ -1,11 +1,11 @@
 /** Rejections for clusters that replicate from an external server or another cluster. */
-import { clusterFixture, resourceFixture, type AdmissionCase } from "./fixtures";
+import { clusterFixture, resourceFixture, type AdmissionDocRow } from "./fixtures";
 
 const EXTERNAL_SERVER = { endpoints: [{ host: "db" }], secretName: "db" };
 
 const REMOTE_CLUSTER = { ...EXTERNAL_SERVER, clusterId: "3e11fa47-71ca-41e1-9e33-c80aa9429562" };
 
-const ALL: readonly (AdmissionCase & { readonly description: string })[] = [
+export const REPLICATION_SOURCE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "making an existing cluster replicate from an external server",
     existing: [clusterFixture()],
@@ -87,12 +87,3 @@ const ALL: readonly (AdmissionCase & { readonly description: string })[] = [
     expectedMessage: "spec.type: shop uses delayed replication; got promote. Set replicaOf.delay: 0s first.",
   },
 ];
-
-/** The webhook rejects these requests. */
-export const REPLICATION_SOURCE_CASES: readonly AdmissionCase[] = ALL;
-
-/** Rows of docs/admission.md. */
-export const REPLICATION_SOURCE_REJECTION_ROWS = ALL.map(({ description, expectedMessage }) => ({
-  description,
-  expectedMessage,
-}));

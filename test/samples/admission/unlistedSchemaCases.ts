@@ -1,6 +1,12 @@
 /** Cases for the schema rules that docs/admission.md does not list individually. */
+import {
+  clusterFixture,
+  readPoolFixture,
+  resourceFixture,
+  type ResourceFixture,
+  type AdmissionCase,
+} from "./fixtures";
 import { IMMUTABLE_FIELD_CASES, OPERATION_BLOCK_CASES } from "./immutableFields";
-import { clusterFixture, resourceFixture, type AdmissionCase, type ResourceFixture } from "./fixtures";
 
 const buildRejection = (create: ResourceFixture, expectedMessage: string): AdmissionCase => ({
   create,
@@ -8,7 +14,6 @@ const buildRejection = (create: ResourceFixture, expectedMessage: string): Admis
 });
 const bootstrap = (from: object) => clusterFixture({ bootstrap: from });
 const primary = (service: object) => clusterFixture({ services: { primary: service } });
-const pool = (more: object) => clusterFixture({ readReplicas: [{ name: "eu", ...more }] });
 const backup = (spec: object) => resourceFixture("MySQLBackup", spec);
 const database = (spec: object) => resourceFixture("MySQLDatabase", spec);
 const operation = (spec: object) => resourceFixture("MySQLOperation", { type: "stop", ...spec });
@@ -47,7 +52,7 @@ const NAMES: readonly AdmissionCase[] = [
     "spec.roles: must be letters, digits and _ . - $; got a b. Choose another name.",
   ),
   buildRejection(
-    pool({ name: "proxy" }),
+    readPoolFixture({ name: "proxy" }),
     "spec.readReplicas.name: the name is reserved; got proxy. Choose another name.",
   ),
   buildRejection(
@@ -110,7 +115,7 @@ const CLUSTERS: readonly AdmissionCase[] = [
     "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got none. Set exactly one.",
   ),
   buildRejection(
-    pool({ instances: 6 }),
+    readPoolFixture({ instances: 6 }),
     "spec.readReplicas.instances: must be 1 to 5; got 6. Remove the pool, or add another pool.",
   ),
   buildRejection(
@@ -119,7 +124,7 @@ const CLUSTERS: readonly AdmissionCase[] = [
   ),
   // A rule that several fields share names only the last path segment. The API server adds the full path.
   buildRejection(
-    pool({ resources: { limits: { "ephemeral-storage": "2 Gi" } } }),
+    readPoolFixture({ resources: { limits: { "ephemeral-storage": "2 Gi" } } }),
     'Invalid value: "": ephemeral-storage: must be a size; got 2 Gi. Use a value such as 2Gi.',
   ),
   buildRejection(

@@ -1,0 +1,171 @@
+/** Rows of docs/admission.md for MySQLOperation. */
+import {
+  clusterFixture,
+  resourceFixture,
+  unreachableMemberStatus,
+  HEALTHY_STATUS,
+  ONE_MEMBER_DOWN_STATUS,
+  ONE_VOLUME_DELETED_STATUS,
+  TWO_VOLUMES_DELETED_STATUS,
+  healthyClusterFixture,
+  type AdmissionDocRow,
+} from "./fixtures";
+
+export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
+  {
+    description: "an operation from a namespace that the cluster does not allow",
+    namespace: "retail",
+    existing: [clusterFixture({}, { namespace: "platform" })],
+    create: resourceFixture("MySQLUser", { clusterNamespace: "platform" }),
+    expectedMessage:
+      "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
+  },
+  {
+    description: "an operation on a missing cluster in another namespace",
+    namespace: "retail",
+    create: resourceFixture("MySQLOperation", { type: "stop", cluster: "web", clusterNamespace: "platform" }),
+    expectedMessage:
+      "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
+  },
+  {
+    description: "a switchover to a member that cannot become the primary",
+    existing: [
+      clusterFixture(
+        { instances: 4 },
+        {
+          status: {
+            ...HEALTHY_STATUS,
+            members: [...HEALTHY_STATUS.members, unreachableMemberStatus("shop-3")],
+          },
+        },
+      ),
+    ],
+    create: resourceFixture("MySQLOperation", { type: "switchover", switchover: { to: "shop-3" } }),
+    expectedMessage:
+      "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
+  },
+  {
+    description: "a switchover to the primary",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "switchover", switchover: { to: "shop-1" } }),
+    expectedMessage: "spec.switchover.to: is already the primary; got shop-1. Choose shop-0 or shop-2.",
+  },
+  {
+    description: "a restart or rebuild of an unknown instance",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "restart", restart: { instances: ["shop-7"] } }),
+    expectedMessage:
+      "spec.restart.instances: not an instance of shop; got shop-7. Choose shop-0, shop-1 or shop-2.",
+  },
+  {
+    description: "a rebuild of the primary",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-1"] } }),
+    expectedMessage: "spec.rebuild.instances: is the primary; got shop-1. Switch over first.",
+  },
+  {
+    description: "a rebuild of the last healthy instance",
+    existing: [
+      clusterFixture(
+        {},
+        {
+          status: {
+            quorum: { voters: 3, needed: 2, alive: 1 },
+            members: [
+              unreachableMemberStatus("shop-0"),
+              unreachableMemberStatus("shop-1"),
+              { name: "shop-2", role: "replica", ready: true },
+            ],
+          },
+        },
+      ),
+    ],
+    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    expectedMessage:
+      "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
+  },
+  {
+    description: "a rebuild of a voter that the quorum needs",
+    existing: [clusterFixture({}, { status: ONE_MEMBER_DOWN_STATUS })],
+    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    expectedMessage:
+      "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
+  },
+  {
+    description:
+      "a rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
+    existing: [clusterFixture({}, { status: TWO_VOLUMES_DELETED_STATUS })],
+    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    expectedMessage:
+      "spec.rebuild.instances: has the only volume that is not deleted; got shop-2. Wait until StorageHealthy is True.",
+  },
+  {
+    description: "stopping while a volume in use is being deleted",
+    existing: [clusterFixture({}, { status: ONE_VOLUME_DELETED_STATUS })],
+    create: resourceFixture("MySQLOperation", { type: "stop" }),
+    expectedMessage:
+      "spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
+  },
+  {
+    description: "starting a running cluster",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "start" }),
+    expectedMessage: "spec.type: shop is not stopped; got start. Use restart to restart it.",
+  },
+  {
+    description: "stopping a stopped cluster",
+    existing: [healthyClusterFixture({ stopped: true })],
+    create: resourceFixture("MySQLOperation", { type: "stop" }),
+    expectedMessage: "spec.type: shop is already stopped; got stop. Use start to start it.",
+  },
+  {
+    description: "a block that belongs to another type",
+    create: resourceFixture("MySQLOperation", { type: "restart", switchover: {} }),
+    expectedMessage: "spec.switchover: is valid only with type switchover; got restart. Remove it.",
+    isSchemaRule: true,
+  },
+  {
+    description: "a type without its block",
+    expectedMessage: "spec.rebuild: is required for type rebuild. Add the rebuild block.",
+    isSchemaRule: true,
+  },
+  {
+    description: "changing an existing operation",
+    existing: [resourceFixture("MySQLOperation", { type: "restart" })],
+    patch: { spec: { type: "stop" } },
+    expectedMessage: "spec.type: cannot be changed after creation. Create a new MySQLOperation.",
+    isSchemaRule: true,
+  },
+  {
+    description: "reverting `cancel`",
+    expectedMessage: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation.",
+    isSchemaRule: true,
+  },
+  {
+    description: "a failover while the cluster has a primary and a quorum",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "failover", failover: { to: "shop-0" } }),
+    expectedMessage: "spec.type: shop still has a primary and a quorum; got failover. Use switchover.",
+  },
+  {
+    description: "fencing the primary",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "fence", fence: { instances: ["shop-1"] } }),
+    expectedMessage: "spec.fence.instances: is the primary; got shop-1. Switch over first.",
+  },
+  {
+    description: "an option that Porpoise sets",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", {
+      type: "reconfigure",
+      reconfigure: { config: { log_bin: "OFF" } },
+    }),
+    expectedMessage: "spec.reconfigure.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
+  },
+  {
+    description: "accepting data loss in a planned promotion",
+    existing: [healthyClusterFixture()],
+    create: resourceFixture("MySQLOperation", { type: "promote", promote: { acceptDataLoss: true } }),
+    expectedMessage: "spec.promote.acceptDataLoss: applies only to mode forced; got planned. Remove it.",
+  },
+];
