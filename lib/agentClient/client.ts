@@ -230,7 +230,24 @@ interface AgentCall {
   readonly maxBytes?: number;
   /** Additional HTTP statuses that are returned instead of thrown. */
   readonly acceptedStatuses?: readonly number[];
+  /** Completes "too old to …". If it is set, status 404 throws an AgentTooOldError. */
+  readonly feature?: string;
+  /** If it is set, status 409 throws an error with the agent's reason, or else with this one. */
+  readonly defaultConflictReason?: string;
 }
+
+const post = (path: string, message: object): AgentCall => ({
+  method: "POST",
+  path,
+  payload: JSON.stringify(message),
+});
+const postAction = (path: string, message: object): AgentCall => ({
+  ...post(path, message),
+  timeoutMs: ACTION_TIMEOUT_MS,
+});
+
+const createTooOldError = (host: string, feature: string): Error =>
+  new AgentTooOldError(`the agent on ${host} is too old to ${feature}`);
 
 export class HttpAgentClient implements AgentClient {
   private readonly pool = new Map<string, ConnectionPool>();
@@ -257,9 +274,7 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: SwitchoverRequest,
   ): Promise<SwitchoverResponse> {
-    const payload = JSON.stringify(message);
-    const request = { method: "POST", path: "/v1/transfer", payload, timeoutMs: ACTION_TIMEOUT_MS };
-    const { body } = await this.call(address, credentials, request);
+    const { body } = await this.call(address, credentials, postAction("/v1/transfer", message));
     return parseResponse(address, "switchover", () => parseSwitchoverResponse(body));
   }
 
@@ -289,9 +304,7 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: InPlaceRestoreRequest,
   ): Promise<InPlaceRestoreResponse | { readonly refusal: string }> {
-    const payload = JSON.stringify(message);
-    const request = { method: "POST", path: "/v1/restore", payload, timeoutMs: ACTION_TIMEOUT_MS };
-    const { status, body } = await this.call(address, credentials, request);
+    const { status, body } = await this.call(address, credentials, postAction("/v1/restore", message));
     return parseResponse(address, "restore", () => parseRestoreResponse(status, body));
   }
 
@@ -300,16 +313,16 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     series: string,
   ): Promise<readonly UpgradeFinding[]> {
-    const path = `/v1/gone/${encodeURIComponent(series)}`;
-    const request = { method: "GET", path, timeoutMs: ACTION_TIMEOUT_MS, acceptedStatuses: [404] };
-    const { status, body } = await this.call(address, credentials, request);
-    if (status === 404)
-      throw new AgentTooOldError(`the agent on ${address.host} is too old to run the upgrade check`);
-    if (status === 409)
-      throw new Error(parseAgentErrorReason(body) ?? "the agent failed to run the upgrade check");
+    const feature = "run the upgrade check";
+    const { body } = await this.call(address, credentials, {
+      method: "GET",
+      path: `/v1/gone/${encodeURIComponent(series)}`,
+      timeoutMs: ACTION_TIMEOUT_MS,
+      feature,
+      defaultConflictReason: "the agent failed to run the upgrade check",
+    });
     const { findings } = parseResponse(address, "upgrade check", () => parseUpgradeCheckResponse(body));
-    if (!findings)
-      throw new AgentTooOldError(`the agent on ${address.host} is too old to run the upgrade check`);
+    if (!findings) throw createTooOldError(address.host, feature);
     return findings;
   }
 
@@ -317,7 +330,8 @@ export class HttpAgentClient implements AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
   ): Promise<QuorumRecoveryPlan | { readonly refusal: string }> {
-    const { status, body } = await this.callRecovery(address, credentials, { step: "plan" });
+    const request: QuorumRecoveryRequest = { step: "plan" };
+    const { status, body } = await this.call(address, credentials, postAction("/v1/recover", request));
     return parseResponse(address, "recovery plan", () => parseRecoveryPlanResponse(status, body));
   }
 
@@ -326,18 +340,9 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     token: string,
   ): Promise<QuorumRecoveryResult | { readonly refusal: string }> {
-    const accepted = { step: "execute", token, acceptDataLoss: true } as const;
-    const { status, body } = await this.callRecovery(address, credentials, accepted);
+    const request: QuorumRecoveryRequest = { step: "execute", token, acceptDataLoss: true };
+    const { status, body } = await this.call(address, credentials, postAction("/v1/recover", request));
     return parseResponse(address, "recovery", () => parseRecoveryResultResponse(status, body));
-  }
-
-  private callRecovery(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    request: QuorumRecoveryRequest,
-  ): Promise<{ status: number; body: string }> {
-    const call = { method: "POST", path: "/v1/recover", payload: JSON.stringify(request) };
-    return this.call(address, credentials, { ...call, timeoutMs: ACTION_TIMEOUT_MS });
   }
 
   async verify(
@@ -345,14 +350,8 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: DataVerificationRequest,
   ): Promise<DataVerificationReport | { readonly refusal: string }> {
-    const request = {
-      method: "POST",
-      path: "/v1/verify",
-      payload: JSON.stringify(message),
-      acceptedStatuses: [404],
-    };
+    const request = { ...post("/v1/verify", message), feature: "verify data" };
     const { status, body } = await this.call(address, credentials, request);
-    if (status === 404) throw new AgentTooOldError(`the agent on ${address.host} is too old to verify data`);
     return parseResponse(address, "verification", () => parseVerificationResponse(status, body));
   }
 
@@ -361,20 +360,11 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: WriterRoleRequest,
   ): Promise<WriterRoleResponse> {
-    const payload = JSON.stringify(message);
-    const request = {
-      method: "POST",
-      path: getSiteRequestPath(message),
-      payload,
-      timeoutMs: ACTION_TIMEOUT_MS,
-      acceptedStatuses: [404],
-    };
-    const { status, body } = await this.call(address, credentials, request);
-    if (status === 404)
-      throw new AgentTooOldError(
-        `the agent on ${address.host} is too old to ${message.do === "skip" ? "skip transactions" : "support replica clusters"}`,
-      );
-    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the agent rejected the request");
+    const { body } = await this.call(address, credentials, {
+      ...postAction(getSiteRequestPath(message), message),
+      feature: message.do === "skip" ? "skip transactions" : "support replica clusters",
+      defaultConflictReason: "the agent rejected the request",
+    });
     return parseResponse(address, "site", () => parseSiteResponse(body));
   }
 
@@ -397,16 +387,12 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: AccountsInspectionRequest,
   ): Promise<AccountsInspection> {
-    const { status, body } = await this.call(address, credentials, {
+    const { body } = await this.call(address, credentials, {
+      ...post("/v1/accounts/inspection", message),
       ...accountsLimits(message.users.length + message.databases.length),
-      method: "POST",
-      path: "/v1/accounts/inspection",
-      payload: JSON.stringify(message),
-      acceptedStatuses: [404],
+      feature: "inspect replicated accounts",
+      defaultConflictReason: "the agent rejected the request",
     });
-    if (status === 404)
-      throw new AgentTooOldError(`the agent on ${address.host} is too old to inspect replicated accounts`);
-    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the agent rejected the request");
     return parseResponse(address, "accounts", () => parseAccountsInspection(body));
   }
 
@@ -415,17 +401,11 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     passwords: PasswordsRequest,
   ): Promise<PasswordsResponse> {
-    const request = {
-      method: "POST",
-      path: "/v1/passwords",
-      payload: JSON.stringify(passwords),
-      acceptedStatuses: [404],
-    };
-    const { status, body } = await this.call(address, credentials, request);
-    if (status === 404)
-      throw new AgentTooOldError(`the agent on ${address.host} is too old to cache passwords`);
-    if (status === 409)
-      throw new Error(parseAgentErrorReason(body) ?? "the agent belongs to another cluster");
+    const { body } = await this.call(address, credentials, {
+      ...post("/v1/passwords", passwords),
+      feature: "cache passwords",
+      defaultConflictReason: "the agent belongs to another cluster",
+    });
     return parsePasswordsResponse(body);
   }
 
@@ -434,24 +414,24 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     request: Omit<AgentCall, "path">,
   ): Promise<AccountsReport> {
-    const call = { ...request, path: "/v1/accounts", acceptedStatuses: [404, 413] };
-    const { status, body } = await this.call(address, credentials, call);
+    const { status, body } = await this.call(address, credentials, {
+      ...request,
+      path: "/v1/accounts",
+      acceptedStatuses: [413],
+      feature: "support MySQLUsers and MySQLDatabases",
+      defaultConflictReason: "the member is not the primary",
+    });
     if (status === 413)
       throw new Error(
         "the cluster's MySQLUsers and MySQLDatabases exceed the limit of 4 MB of JSON; delete some of them",
       );
-    if (status === 404)
-      throw new AgentTooOldError(
-        `the agent on ${address.host} is too old to support MySQLUsers and MySQLDatabases`,
-      );
-    if (status === 409) throw new Error(parseAgentErrorReason(body) ?? "the member is not the primary");
     return parseResponse(address, "accounts", () => parseAccountsReport(body));
   }
 
   private async call(
     { ip, host }: AgentAddress,
     credentials: AgentTlsCredentials,
-    { method, path, payload, headers, ...limits }: AgentCall,
+    { method, path, payload, headers, feature, defaultConflictReason, ...limits }: AgentCall,
   ): Promise<{ status: number; body: string }> {
     const { timeoutMs = CALL_TIMEOUT_MS, maxBytes = MAX_RESPONSE_BYTES, acceptedStatuses = [] } = limits;
     const agent = this.getHttpsAgent(host, credentials);
@@ -471,8 +451,10 @@ export class HttpAgentClient implements AgentClient {
         throw new AgentCertificateError(failed(getErrorMessage(error)).message);
       throw failed(code === "ETIMEDOUT" ? "the request timed out" : getErrorMessage(error));
     });
-    // A 409 response carries a reason, for example that the agent has a newer generation or is not the
-    // leader.
+    if (status === 404 && feature !== undefined) throw createTooOldError(host, feature);
+    // A 409 response carries a reason, such as that the agent has a newer generation or is not the leader.
+    if (status === 409 && defaultConflictReason !== undefined)
+      throw new Error(parseAgentErrorReason(body) ?? defaultConflictReason);
     if (status < 300 || status === 409 || acceptedStatuses.includes(status)) return { status, body };
     throw failed([`HTTP ${status}`, parseAgentErrorReason(body) ?? []].flat().join(": "));
   }

@@ -8,18 +8,13 @@ import { ACCOUNTS_REPORT_SCHEMA, type AccountsReport } from "../../api/wire/acco
 import { INTENT_RESPONSE_SCHEMA, type IntentResponse } from "../../api/wire/intent";
 import { MEMBER_STATUS_SCHEMA, type MemberStatus } from "../../api/wire/memberStatus";
 import { PASSWORDS_RESPONSE_SCHEMA, type PasswordsResponse } from "../../api/wire/passwords";
-import {
-  QUORUM_RECOVERY_PLAN_SCHEMA,
-  QUORUM_RECOVERY_RESULT_SCHEMA,
-  type QuorumRecoveryResult,
-  type QuorumRecoveryPlan,
-} from "../../api/wire/recovery";
+import { QUORUM_RECOVERY_PLAN_SCHEMA, QUORUM_RECOVERY_RESULT_SCHEMA } from "../../api/wire/recovery";
 import { AGENT_UPDATE_RESPONSE_SCHEMA, type AgentUpdateResponse } from "../../api/wire/agentUpdate";
-import { IN_PLACE_RESTORE_RESPONSE_SCHEMA, type InPlaceRestoreResponse } from "../../api/wire/restore";
-import { parseWireMessage, type InferMessage } from "../../api/wire/schema";
+import { IN_PLACE_RESTORE_RESPONSE_SCHEMA } from "../../api/wire/restore";
+import { parseWireMessage, type GenericSchema, type InferMessage } from "../../api/wire/schema";
 import { WRITER_ROLE_RESPONSE_SCHEMA, type WriterRoleResponse } from "../../api/wire/site";
 import { SWITCHOVER_RESPONSE_SCHEMA, type SwitchoverResponse } from "../../api/wire/transfer";
-import { VERIFICATION_REPORT_SCHEMA, type DataVerificationReport } from "../../api/wire/verification";
+import { VERIFICATION_REPORT_SCHEMA } from "../../api/wire/verification";
 import { UPGRADE_CHECK_RESPONSE_SCHEMA, type UpgradeCheckResponse } from "../../api/wire/upgradeCheck";
 
 const MAX_TEXT_LENGTH = 1_024;
@@ -63,37 +58,18 @@ export function parseAgentUpgradeResponse(status: number, body: string): AgentUp
   return validate(AGENT_UPDATE_RESPONSE_SCHEMA, parseAndTruncate(body));
 }
 
-export function parseRestoreResponse(
-  status: number,
-  body: string,
-): InPlaceRestoreResponse | { readonly refusal: string } {
-  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
-  return validate(IN_PLACE_RESTORE_RESPONSE_SCHEMA, parseAndTruncate(body));
-}
+/** Returns a parser for a request that the agent may reject with a reason. */
+const orRefusal =
+  <Schema extends GenericSchema>(schema: Schema) =>
+  (status: number, body: string): InferMessage<Schema> | { readonly refusal: string } =>
+    status >= 300
+      ? { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` }
+      : validate(schema, parseAndTruncate(body));
 
-export function parseRecoveryPlanResponse(
-  status: number,
-  body: string,
-): QuorumRecoveryPlan | { readonly refusal: string } {
-  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
-  return validate(QUORUM_RECOVERY_PLAN_SCHEMA, parseAndTruncate(body));
-}
-
-export function parseRecoveryResultResponse(
-  status: number,
-  body: string,
-): QuorumRecoveryResult | { readonly refusal: string } {
-  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
-  return validate(QUORUM_RECOVERY_RESULT_SCHEMA, parseAndTruncate(body));
-}
-
-export function parseVerificationResponse(
-  status: number,
-  body: string,
-): DataVerificationReport | { readonly refusal: string } {
-  if (status >= 300) return { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` };
-  return validate(VERIFICATION_REPORT_SCHEMA, parseAndTruncate(body));
-}
+export const parseRestoreResponse = orRefusal(IN_PLACE_RESTORE_RESPONSE_SCHEMA);
+export const parseRecoveryPlanResponse = orRefusal(QUORUM_RECOVERY_PLAN_SCHEMA);
+export const parseRecoveryResultResponse = orRefusal(QUORUM_RECOVERY_RESULT_SCHEMA);
+export const parseVerificationResponse = orRefusal(VERIFICATION_REPORT_SCHEMA);
 
 export function parseAgentErrorReason(body: string): string | undefined {
   try {
@@ -104,10 +80,7 @@ export function parseAgentErrorReason(body: string): string | undefined {
   }
 }
 
-function validate<Schema extends Parameters<typeof parseWireMessage>[0]>(
-  schema: Schema,
-  body: unknown,
-): InferMessage<Schema> {
+function validate<Schema extends GenericSchema>(schema: Schema, body: unknown): InferMessage<Schema> {
   const message = parseWireMessage(schema, body);
   if (typeof message === "string") throw new Error(message);
   return message;
