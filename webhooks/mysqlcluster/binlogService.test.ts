@@ -1,16 +1,14 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, formatErrors } from "../../test/samples/webhookCluster";
 import { reviewClusterChange } from "./validate";
 
 const services = { binlog: {} };
 const review = (after: MySQLClusterSpec, before: MySQLClusterSpec = {}) =>
   reviewClusterChange(buildShopCluster(after), buildShopCluster(before));
 const listErrors = (after: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
-  review(after, before)
-    .filter(({ severity }) => severity === "error")
-    .map(formatValidationProblem);
+  formatErrors(review(after, before));
 
 test("enabling the binlog Service announces the Service and no restart", () => {
   const plan = review({ services }).map(formatValidationProblem).join("\n");

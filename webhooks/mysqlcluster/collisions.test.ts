@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { listPossiblyCollidingClusters } from "./collisions";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, formatErrors } from "../../test/samples/webhookCluster";
 import { validateCluster } from "./validate";
 
 const named = (name: string, ...pools: string[]): MySQLCluster => {
@@ -14,9 +13,7 @@ const listErrors = (next: MySQLCluster, existing: MySQLCluster, previous?: MySQL
   const similarClusters = listPossiblyCollidingClusters(next, previous).includes(existing.metadata.name)
     ? [existing]
     : [];
-  return validateCluster(next, previous, { similarClusters })
-    .filter(({ severity }) => severity === "error")
-    .map(formatValidationProblem);
+  return formatErrors(validateCluster(next, previous, { similarClusters }));
 };
 
 test("rejects a cluster named like another cluster's Service", () => {

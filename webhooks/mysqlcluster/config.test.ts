@@ -4,14 +4,10 @@ import { MYSQL_OPTION_NAMES, findMysqlOptionInfo } from "../../api/mysql/options
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { isReservedOption } from "../../api/mysql/reservedOptions";
 import { validateMysqlConfig } from "./config";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 
 const validate = (spec: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
-  validateMysqlConfig({
-    next: buildShopCluster(spec),
-    ...(before && { previous: buildShopCluster(before) }),
-    facts: {},
-  }).map(formatValidationProblem);
+  runRule(validateMysqlConfig, spec, before);
 const GI16 = { requests: { memory: "16Gi" }, limits: { memory: "16Gi" } };
 
 test("validates options against the cluster's MySQL series", () => {

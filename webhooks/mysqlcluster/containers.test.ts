@@ -5,7 +5,6 @@ import { resolveClusterForGroup } from "../../capabilities/core/cluster/cluster"
 import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../test/kit/controller/fakes";
 import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateContainersAndVolumes } from "./containers";
 import {
   RESERVED_CONTAINER_NAMES,
@@ -13,25 +12,17 @@ import {
   RESERVED_VOLUME_NAMES,
 } from "./reservedPodNames";
 import { validatePodSettings } from "./pod";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 
 /** The schema declares only some fields of Kubernetes objects, but users may write any of them. */
 const spec = (written: object): MySQLClusterSpec => written;
-const validate = (next: object, previous?: object): string[] => {
-  const change = {
-    next: buildShopCluster(spec(next)),
-    ...(previous && { previous: buildShopCluster(spec(previous)) }),
-    facts: {},
-  };
-  return [...validateContainersAndVolumes(change), ...validatePodSettings(change)].map(
-    formatValidationProblem,
-  );
-};
+const validate = (next: object, previous?: object): string[] =>
+  [validateContainersAndVolumes, validatePodSettings].flatMap((rule) => runRule(rule, next, previous));
 
 const tail = { name: "tail", image: "busybox" };
 const logs = { name: "logs-of-mysql", emptyDir: {} };
 
-test.each<[name: string, written: object, says: string[]]>([
+test.each<[name: string, written: object, expected: string[]]>([
   [
     "accepts a sidecar, a volume and its mount",
     {

@@ -4,7 +4,7 @@ import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysql
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 
 const withEmptyDir = (spec: MySQLClusterSpec = {}): MySQLClusterSpec => ({
   ...spec,
@@ -117,9 +117,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     ],
   ],
 ])("emptyDir validation %s", (_, spec, expected) => {
-  expect(validateEmptyDir({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem)).toEqual(
-    expected,
-  );
+  expect(runRule(validateEmptyDir, spec)).toEqual(expected);
 });
 
 test.each([
@@ -141,8 +139,7 @@ test.each([
 });
 
 test("warns on creation how many pod failures lose the data", () => {
-  const listWarnings = (spec: MySQLClusterSpec) =>
-    warnEphemeralStorage({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem);
+  const listWarnings = (spec: MySQLClusterSpec) => runRule(warnEphemeralStorage, spec);
   expect(listWarnings(withEmptyDir())).toEqual([
     "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
   ]);

@@ -1,17 +1,9 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { warnUnencryptedBackups, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
-import type { ClusterAdmissionRule } from "./rule";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 
 const encryption: MySQLClusterSpec["encryption"] = { keyring: { secretName: "vault" } };
-const runRule = (rule: ClusterAdmissionRule, spec: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
-  rule({
-    next: buildShopCluster(spec),
-    ...(previous && { previous: buildShopCluster(previous) }),
-    facts: {},
-  }).map(formatValidationProblem);
 
 test("warns about losing the encryption key only on creation", () => {
   expect(runRule(warnEncryptionKeyLoss, { encryption })).toEqual([

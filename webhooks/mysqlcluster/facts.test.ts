@@ -3,6 +3,7 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { AdmissionReader } from "../common/reader";
 import { readClusterAdmissionFacts } from "./facts";
 import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { unavailableReader } from "../../test/samples/webhookResources";
 
 const CLASSES = [
   { metadata: { name: "fast" }, allowVolumeExpansion: true },
@@ -32,10 +33,6 @@ function createRecordingReader(): { readonly reader: AdmissionReader; readonly r
   };
   return { reader, requests };
 }
-const unavailableReader: AdmissionReader = {
-  get: async () => Promise.resolve(undefined),
-  list: async () => Promise.resolve(undefined),
-};
 const small = buildShopCluster({ storage: { size: "10Gi" } });
 
 test.each([

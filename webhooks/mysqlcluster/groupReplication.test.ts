@@ -1,15 +1,13 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatAdmissionWarnings, formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { formatAdmissionWarnings } from "../../api/kinds/problem";
+import { buildShopCluster, formatErrors } from "../../test/samples/webhookCluster";
 import { reviewClusterChange } from "./validate";
 
 const SIZE_LIMIT = "group_replication_transaction_size_limit";
 
 const listErrors = (spec: MySQLClusterSpec): string[] =>
-  reviewClusterChange(buildShopCluster(spec), undefined)
-    .filter(({ severity }) => severity === "error")
-    .map(formatValidationProblem);
+  formatErrors(reviewClusterChange(buildShopCluster(spec), undefined));
 
 const describeChange = (config: MySQLClusterSpec["config"]): string[] =>
   formatAdmissionWarnings(

@@ -3,10 +3,9 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateMysqlConfig } from "./config";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 
-const validate = (spec: MySQLClusterSpec): string[] =>
-  validateMysqlConfig({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem);
+const validate = (spec: MySQLClusterSpec): string[] => runRule(validateMysqlConfig, spec);
 
 test.each([
   ["mysql_native_password", false],

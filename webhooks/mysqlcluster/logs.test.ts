@@ -3,7 +3,7 @@ import { formatValidationProblem } from "../../api/kinds/problem";
 import { deriveLogOutputSettings } from "../../api/plan/logs";
 import { collectRequestedOptions } from "../../api/plan/effectiveOptions";
 import { warnStatementLogging, validateLogOptionConflicts } from "./logs";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 
 test.each([
   [
@@ -15,9 +15,7 @@ test.each([
     "log-output: is already controlled by spec.logs; got TABLE. Remove one of the two.",
   ],
 ])("rejects an option that spec.logs also sets: %j", (spec, expected) =>
-  expect(
-    validateLogOptionConflicts({ next: buildShopCluster(spec), facts: {} }).map(formatValidationProblem),
-  ).toEqual([`spec.config.${expected}`]),
+  expect(runRule(validateLogOptionConflicts, spec)).toEqual([`spec.config.${expected}`]),
 );
 
 test("accepts log options that spec.logs does not set", () => {

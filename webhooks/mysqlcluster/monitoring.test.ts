@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateMonitoring } from "./monitoring";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 
 type Exporter = NonNullable<MySQLClusterSpec["monitoring"]>["exporter"];
 
@@ -31,9 +30,5 @@ test.each<[string, Exporter, string[]]>([
     ["spec.monitoring.exporter.args: is managed by Porpoise; got --web.listen-address=:80. Remove it."],
   ],
 ])("%s", (_, exporter, expected) =>
-  expect(
-    validateMonitoring({ next: buildShopCluster({ monitoring: { exporter } }), facts: {} }).map(
-      formatValidationProblem,
-    ),
-  ).toEqual(expected),
+  expect(runRule(validateMonitoring, { monitoring: { exporter } })).toEqual(expected),
 );

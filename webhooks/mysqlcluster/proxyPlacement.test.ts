@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatAdmissionWarnings, formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { formatAdmissionWarnings } from "../../api/kinds/problem";
+import { buildShopCluster, formatErrors } from "../../test/samples/webhookCluster";
 import type { AdmissionReader } from "../common/reader";
 import { readClusterAdmissionFacts } from "./facts";
 import { reviewClusterChange } from "./validate";
+import { unavailableReader } from "../../test/samples/webhookResources";
 
 type Proxy = NonNullable<MySQLClusterSpec["proxy"]>;
 
@@ -15,8 +16,7 @@ const SEPARATED: Proxy = { ...SHARED, pod: { antiAffinity: "required" } };
 
 async function review(before: Proxy | undefined, after: Proxy, minor = "34") {
   const reader: AdmissionReader = {
-    get: async () => undefined,
-    list: async () => undefined,
+    ...unavailableReader,
     version: async () => ({ major: "1", minor }),
   };
   const [next, previous] = [
@@ -73,8 +73,7 @@ test.each<{ name: string; before?: Proxy; after: Proxy; minor?: string; error: s
     error: "internalTrafficPolicy: would drop the traffic",
   },
 ])("placement perNode is rejected with $name", async ({ before, after, minor, error }) => {
-  const errors = (await review(before, after, minor)).filter(({ severity }) => severity === "error");
-  expect(errors.map(formatValidationProblem)).toEqual([expect.stringContaining(error)]);
+  expect(formatErrors(await review(before, after, minor))).toEqual([expect.stringContaining(error)]);
 });
 
 test.each<{ name: string; before: Proxy; after: Proxy; minor?: string; lines: string[] }>([

@@ -18,7 +18,7 @@ const NIGHTLY: BackupResourceView = {
 };
 type Restore = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["restore"]>;
 
-const CASES: readonly (readonly [name: string, restore: Restore, says: readonly string[]])[] = [
+const CASES: readonly (readonly [name: string, restore: Restore, expected: readonly string[]])[] = [
   ["accepts a backup without a recovery target", {}, []],
   ["accepts a past time in another time zone", { to: { time: "2026-11-21T10:59:00+01:00" } }, []],
   ["rejects a time in the future", { to: { time: "2026-11-21T10:59:00Z" } }, ["to.time: is in the future"]],

@@ -1,7 +1,6 @@
 /** Tests the rules for fields that depend on other fields or other objects. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import {
   warnMissingReferences,
   warnUndefinedStores,
@@ -10,26 +9,13 @@ import {
   rejectSelfAsSource,
   validateBackupStoreAccess,
 } from "./references";
-import type { ClusterAdmissionFacts, ClusterAdmissionRule } from "./rule";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import type { ClusterAdmissionFacts } from "./rule";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 import { validateServices } from "./services";
 import { validateExtraStorage } from "./storageExtra";
 import { warnMissingCertificateHost, validateCertificateRenewal } from "./tls";
 
-/** Returns a function that runs the rule and formats its messages. */
-const runRule =
-  (rule: ClusterAdmissionRule) =>
-  (
-    spec: MySQLClusterSpec,
-    { facts = {}, previous }: { facts?: ClusterAdmissionFacts; previous?: MySQLClusterSpec } = {},
-  ) =>
-    rule({
-      next: buildShopCluster(spec),
-      ...(previous && { previous: buildShopCluster(previous) }),
-      facts,
-    }).map(formatValidationProblem);
-
-type Table = [name: string, spec: MySQLClusterSpec, says: string[]][];
+type Table = [name: string, spec: MySQLClusterSpec, expected: string[]][];
 
 test.each<Table[number]>([
   ["accepts custom ports", { services: { primary: { port: 3307 }, replicas: { port: 3307 } } }, []],
@@ -79,56 +65,54 @@ test.each<Table[number]>([
       "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: is reserved; got porpoise.dev/cluster. Choose a different value.",
     ],
   ],
-])("Services: %s", (_, spec, expected) => expect(runRule(validateServices)(spec)).toEqual(expected));
+])("Services: %s", (_, spec, expected) => expect(runRule(validateServices, spec)).toEqual(expected));
 
 test("rejects changing the primary IP family of a Service", () => {
   const buildSpec = (...ipFamilies: ("IPv4" | "IPv6")[]) => ({
     services: { primary: { ipFamilyPolicy: "PreferDualStack" as const, ipFamilies } },
   });
-  expect(runRule(validateServices)(buildSpec("IPv6", "IPv4"), { previous: buildSpec("IPv4") })).toEqual([
+  expect(runRule(validateServices, buildSpec("IPv6", "IPv4"), buildSpec("IPv4"))).toEqual([
     "spec.services.primary.ipFamilies: the primary IP family (IPv4) cannot be changed; got IPv6, IPv4. List IPv4 first.",
   ]);
-  expect(runRule(validateServices)(buildSpec("IPv4", "IPv6"), { previous: buildSpec("IPv4") })).toEqual([]);
+  expect(runRule(validateServices, buildSpec("IPv4", "IPv6"), buildSpec("IPv4"))).toEqual([]);
 });
 
 test("rejects changing the class of an existing load balancer", () => {
   const buildSpec = (loadBalancerClass: string, type: "LoadBalancer" | "ClusterIP" = "LoadBalancer") => ({
     services: { primary: { type, loadBalancerClass } },
   });
-  expect(runRule(validateServices)(buildSpec("b"), { previous: buildSpec("a") })).toEqual([
+  expect(runRule(validateServices, buildSpec("b"), buildSpec("a"))).toEqual([
     "spec.services.primary.loadBalancerClass: cannot be changed while the load balancer exists; got a -> b. Set type: ClusterIP first, then switch back with the new class.",
   ]);
-  expect(runRule(validateServices)(buildSpec("b"), { previous: { services: { primary: {} } } })).toEqual([]);
+  expect(runRule(validateServices, buildSpec("b"), { services: { primary: {} } })).toEqual([]);
 });
 
 test("requires renewBefore to be shorter than the certificate's duration", () => {
-  expect(runRule(validateCertificateRenewal)({})).toEqual([]);
-  expect(runRule(validateCertificateRenewal)({ tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
+  expect(runRule(validateCertificateRenewal, {})).toEqual([]);
+  expect(runRule(validateCertificateRenewal, { tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
     "spec.tls.renewBefore: must be shorter than duration 48h; got 2d. Use about a third of the duration.",
   ]);
 });
 
 test("warns if an external certificate omits the host in the application Secret", () => {
   const spec = (...sans: string[]) => ({ tls: { secretName: "corp", sans } });
-  const messages = runRule(warnMissingCertificateHost)(spec("db.example.com"));
+  const messages = runRule(warnMissingCertificateHost, spec("db.example.com"));
   expect(messages).toEqual([
     expect.stringMatching(/^advice: tls\.sans does not include shop\.\w+\.svc, the host in Secret shop-app/),
   ]);
-  expect(
-    runRule(warnMissingCertificateHost)(spec("db.example.com"), { previous: spec("db.example.com") }),
-  ).toEqual([]);
+  expect(runRule(warnMissingCertificateHost, spec("db.example.com"), spec("db.example.com"))).toEqual([]);
   for (const service of ["shop", "shop-primary"])
     expect(
-      runRule(warnMissingCertificateHost)(spec("db.example.com", `${service}.retail.svc.cluster.local`)),
+      runRule(warnMissingCertificateHost, spec("db.example.com", `${service}.retail.svc.cluster.local`)),
     ).toEqual([]);
-  expect(runRule(warnMissingCertificateHost)({ tls: { sans: ["db.example.com"] } })).toEqual([]);
-  expect(runRule(warnMissingCertificateHost)({ tls: { secretName: "corp" } })).toEqual([]);
+  expect(runRule(warnMissingCertificateHost, { tls: { sans: ["db.example.com"] } })).toEqual([]);
+  expect(runRule(warnMissingCertificateHost, { tls: { secretName: "corp" } })).toEqual([]);
 });
 
 test("rejects shrinking an extra volume", () => {
   const extra = (size: string) => ({ storage: { extra: [{ name: "logs", size, mountPath: "/logs" }] } });
-  expect(runRule(validateExtraStorage)(extra("2Gi"), { previous: extra("1Gi") })).toEqual([]);
-  expect(runRule(validateExtraStorage)(extra("1Gi"), { previous: extra("2Gi") })).toEqual([
+  expect(runRule(validateExtraStorage, extra("2Gi"), extra("1Gi"))).toEqual([]);
+  expect(runRule(validateExtraStorage, extra("1Gi"), extra("2Gi"))).toEqual([
     "spec.storage.extra[0].size: cannot shrink; got 2Gi -> 1Gi. Revert the change, or add a volume with a different name.",
   ]);
 });
@@ -170,8 +154,8 @@ describe("referenced objects", () => {
 
   test("warns about missing objects, but not about unreadable ones", () => {
     const facts = { missingObjects: names };
-    expect(runRule(warnMissingReferences)(everything)).toEqual([]);
-    expect(runRule(warnMissingReferences)(everything, { facts })).toEqual([
+    expect(runRule(warnMissingReferences, everything)).toEqual([]);
+    expect(runRule(warnMissingReferences, everything, undefined, facts)).toEqual([
       "advice: StorageClass fast does not exist. Porpoise will wait until it is created.",
       "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
       "advice: Issuer corp does not exist. Porpoise will wait until it is created.",
@@ -182,9 +166,9 @@ describe("referenced objects", () => {
 
   test("warns about a store that the spec does not define", () => {
     expect(
-      runRule(warnUndefinedStores)({ backup: { stores: [{ name: "a" }], archive: { store: "a" } } }),
+      runRule(warnUndefinedStores, { backup: { stores: [{ name: "a" }], archive: { store: "a" } } }),
     ).toEqual([]);
-    expect(runRule(warnUndefinedStores)({ backup: { archive: { store: "b" } } })).toEqual([
+    expect(runRule(warnUndefinedStores, { backup: { archive: { store: "b" } } })).toEqual([
       "advice: store b does not exist. Porpoise will wait until it is created.",
     ]);
   });
@@ -207,12 +191,12 @@ describe("referenced objects", () => {
       spec: { allowedNamespaces: allowed },
     };
     const facts = allowed && { accessTargets: { "MySQLBackupStore platform/shared": store } };
-    expect(runRule(validateBackupStoreAccess)(spec, { ...(facts && { facts }) })).toEqual(expected);
+    expect(runRule(validateBackupStoreAccess, spec, undefined, facts)).toEqual(expected);
   });
 
   test("rejects a cluster that replicates from itself", () => {
-    expect(runRule(rejectSelfAsSource)({ replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
-    expect(runRule(rejectSelfAsSource)({ replicaOf: { cluster: "shop" } })).toEqual([
+    expect(runRule(rejectSelfAsSource, { replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
+    expect(runRule(rejectSelfAsSource, { replicaOf: { cluster: "shop" } })).toEqual([
       "spec.replicaOf.cluster: a cluster cannot be its own source; got shop. Choose a different cluster.",
     ]);
   });
@@ -244,9 +228,11 @@ describe("referenced objects", () => {
     ],
   ])("checks access to a source cluster in another namespace: %s", (_, facts, expected) =>
     expect(
-      runRule(validateSourceClusterAccess)(
+      runRule(
+        validateSourceClusterAccess,
         { replicaOf: { cluster: "main", namespace: "platform" } },
-        { facts },
+        undefined,
+        facts,
       ),
     ).toEqual(expected),
   );

@@ -1,20 +1,11 @@
 /** Tests the validation of storage changes against the actual volumes. */
 import { expect, test } from "vitest";
-import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import type { ClusterAdmissionFacts } from "./rule";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, buildWaivedCluster, type ValidationCase } from "../../test/samples/webhookCluster";
 import { reviewClusterChange, validateCluster } from "./validate";
 
-interface Row {
-  readonly name: string;
-  readonly next: MySQLCluster;
-  readonly previous?: MySQLCluster;
-  readonly facts?: ClusterAdmissionFacts;
-  readonly expectedMessages: string[];
-}
-const allow = (spec: MySQLClusterSpec, waiver: string) =>
-  buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
 const fixedClass: ClusterAdmissionFacts = { storageClass: { name: "fast", expandable: false } };
 const size = (text: string, storageClass?: string): MySQLCluster =>
   buildShopCluster({ storage: { size: text, ...(storageClass && { storageClass }) } });
@@ -34,7 +25,7 @@ const withFreeSpaceOnPrimary = (cluster: MySQLCluster, free: string): MySQLClust
     members: [{ name: "shop-0", role: "primary", ready: true, disk: { free, total: "200Gi" } }],
   },
 });
-const rows: Row[] = [
+const rows: ValidationCase[] = [
   {
     name: "rejects shrinking volumes",
     previous: size("200Gi"),
@@ -46,13 +37,13 @@ const rows: Row[] = [
   {
     name: "accepts shrinking with the override annotation",
     previous: size("200Gi"),
-    next: allow({ storage: { size: "100Gi" } }, "shrink"),
+    next: buildWaivedCluster({ storage: { size: "100Gi" } }, "shrink"),
     expectedMessages: [],
   },
   {
     name: "rejects shrinking a single instance even with the override",
     previous: buildShopCluster({ instances: 1, storage: { size: "200Gi" } }),
-    next: allow({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
+    next: buildWaivedCluster({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
     expectedMessages: [
       "spec.storage.size: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got 200Gi -> 100Gi. Set spec.instances: 3 first, or create a new cluster.",
     ],
@@ -60,7 +51,7 @@ const rows: Row[] = [
   {
     name: "rejects a size that is too small for the data even with the override",
     previous: withFreeSpaceOnPrimary(withVolumeSizes(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
-    next: allow({ storage: { size: "100Gi" } }, "shrink"),
+    next: buildWaivedCluster({ storage: { size: "100Gi" } }, "shrink"),
     expectedMessages: [
       "spec.storage.size: is too small for 90Gi of data; got 200Gi -> 100Gi. Set 120Gi or more.",
     ],

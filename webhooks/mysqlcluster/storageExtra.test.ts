@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem } from "../../api/kinds/problem";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 import { validateExtraStorage } from "./storageExtra";
 
 type Extra = NonNullable<NonNullable<MySQLClusterSpec["storage"]>["extra"]>[number];
@@ -11,11 +11,7 @@ const LOGS: Extra = { name: "logs", size: "20Gi", mountPath: "/logs" };
 const withExtra = (extra: readonly Extra[], more: MySQLClusterSpec = {}) =>
   buildShopCluster({ ...more, storage: { extra: [...extra] } });
 const validate = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
-  validateExtraStorage({
-    next: buildShopCluster(next),
-    facts: {},
-    ...(previous && { previous: buildShopCluster(previous) }),
-  }).map(formatValidationProblem);
+  runRule(validateExtraStorage, next, previous);
 
 describe("rejects an extra volume with", () => {
   test.each<[string, Partial<Extra>, string]>([

@@ -5,19 +5,15 @@ import { describe, expect, test } from "vitest";
 import { hasSpecValueChanged } from "../../api/plan/diff";
 import { MySQLClusterDefaults } from "../../api/generated/mysqlcluster";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 import { rejectUnsupportedFields } from "./unsupported";
 
 const ROOT = path.join(__dirname, "../..");
 const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
 const schema = getCrdSchema(crd).properties?.["spec"] ?? {};
 
-const validate = (spec: unknown): string[] =>
-  rejectUnsupportedFields({ next: buildShopCluster(spec as MySQLClusterSpec), facts: {} }).map(
-    formatValidationProblem,
-  );
+const validate = (spec: unknown): string[] => runRule(rejectUnsupportedFields, spec as MySQLClusterSpec);
 
 /**
  * Maps each implemented field to the file that reads it and to a snippet of that file. A path covers its

@@ -8,19 +8,8 @@ import { computeElectionQuorum } from "../../api/plan/quorum";
 import { formatValidationProblem, type ValidationProblem } from "../../api/kinds/problem";
 import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
 import { reviewClusterDeletion } from "./deletion";
-import type { ClusterAdmissionFacts } from "./rule";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, buildWaivedCluster, type ValidationCase } from "../../test/samples/webhookCluster";
 import { reviewClusterChange, validateCluster } from "./validate";
-
-interface Row {
-  readonly name: string;
-  readonly next: MySQLCluster;
-  readonly previous?: MySQLCluster;
-  readonly facts?: ClusterAdmissionFacts;
-  readonly expectedMessages: string[];
-}
-const allow = (spec: MySQLClusterSpec, waiver: string) =>
-  buildShopCluster(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
 
 const CUSTOM_IMAGE = "corp/mysql:9";
 /** Builds a cluster whose primary reports this version. */
@@ -47,7 +36,7 @@ function withDeletedVolumes(...names: string[]): MySQLCluster {
   return { ...rest, status: { ...status, members } };
 }
 
-const rows: Row[] = [
+const rows: ValidationCase[] = [
   { name: "accepts an empty spec", next: buildShopCluster(), expectedMessages: [] },
   {
     name: "warns that Group Replication needs primary keys",
@@ -183,7 +172,7 @@ const rows: Row[] = [
   {
     name: "rejects a series downgrade even with the override",
     previous: buildShopCluster(),
-    next: allow({ version: "8.4" }, "downgrade"),
+    next: buildWaivedCluster({ version: "8.4" }, "downgrade"),
     expectedMessages: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
@@ -195,7 +184,7 @@ const rows: Row[] = [
   {
     name: "accepts a patch downgrade with the override",
     previous: buildShopCluster({ version: "9.7.4", image: CUSTOM_IMAGE }),
-    next: allow({ version: "9.7.3", image: CUSTOM_IMAGE }, "x, downgrade"),
+    next: buildWaivedCluster({ version: "9.7.3", image: CUSTOM_IMAGE }, "x, downgrade"),
     expectedMessages: [],
   },
   {
@@ -283,7 +272,7 @@ const rows: Row[] = [
   {
     name: "accepts a scale-in that risks the quorum with the override",
     previous: withUnreachableMembers({ instances: 5 }, "shop-0", "shop-1"),
-    next: allow({ instances: 3 }, "quorum-loss"),
+    next: buildWaivedCluster({ instances: 3 }, "quorum-loss"),
     expectedMessages: [],
   },
   {

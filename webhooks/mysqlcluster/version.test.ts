@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 import { validateMysqlVersion, warnUnpinnedPatchVersion } from "./version";
 
 test.each<[string, string | undefined, string, readonly string[]]>([
@@ -33,12 +32,8 @@ test.each<[string, string | undefined, string, readonly string[]]>([
     ["spec.version: is not a supported MySQL version; got 8.0.46. Supported versions: 8.0."],
   ],
 ])("%s: %s to %s", (_, before, version, expected) => {
-  const previous = before === undefined ? {} : { previous: buildShopCluster({ version: before }) };
-  expect(
-    validateMysqlVersion({ next: buildShopCluster({ version }), ...previous, facts: {} }).map(
-      formatValidationProblem,
-    ),
-  ).toEqual(expected);
+  const previous = before === undefined ? undefined : { version: before };
+  expect(runRule(validateMysqlVersion, { version }, previous)).toEqual(expected);
 });
 
 test.each([

@@ -206,7 +206,7 @@ const stored = (location: object) => backups({ stores: [{ name: "main", ...locat
 const store = (spec: object, name = "trial"): ResourceFixture => ({ kind: "MySQLBackupStore", name, spec });
 
 /** Invalid backup locations, which are tested both in a cluster and in a MySQLBackupStore. */
-const INVALID_LOCATIONS: readonly (readonly [place: object, field: string, wrong: string])[] = [
+const INVALID_LOCATIONS: readonly (readonly [location: object, field: string, wrong: string])[] = [
   [
     { s3: { bucket: "mysql", storageClass: "GLACIER" } },
     "s3.storageClass",
