@@ -8,6 +8,7 @@ import {
 } from "../generated/mysqlcluster";
 import { API_VERSION } from "./names";
 import { parseQuantity } from "./quantity";
+import { isJsonObject } from "../../utils/isJsonObject";
 
 export type MysqlOptionValue = string | number | boolean;
 
@@ -74,13 +75,10 @@ function overlay(defaults: object, overrides: object): object {
   for (const [field, value] of Object.entries(overrides) as [string, unknown][]) {
     const below = merged[field];
     if (value === undefined || value === null) continue;
-    merged[field] = isObject(below) && isObject(value) ? overlay(below, value) : value;
+    merged[field] = isJsonObject(below) && isJsonObject(value) ? overlay(below, value) : value;
   }
   return merged;
 }
-
-const isObject = (value: unknown): value is object =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Returns the lowest ordinals that are not in `skipOrdinals`, one for each instance. */
 export function listInstanceOrdinals({

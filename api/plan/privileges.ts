@@ -55,14 +55,14 @@ export function listRevokedPrivileges(
   const [oldGrants, newGrants] = [collectPrivileges(before, false), collectPrivileges(after, false)];
   const lost = [...oldGrants.privileges].map(([grantScope, names]) => {
     const left = [...newGrants.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
-    return { place: grantScope, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
+    return { grantScope, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
   });
   const dynamic = [...oldGrants.dynamicPrivileges.keys()].filter(
     (name) => !newGrants.dynamicPrivileges.has(name),
   );
-  return [...lost, { place: GLOBAL_SCOPE, names: dynamic }]
+  return [...lost, { grantScope: GLOBAL_SCOPE, names: dynamic }]
     .filter(({ names }) => names.length > 0)
-    .map(({ place: grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));
+    .map(({ grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));
 }
 
 function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): ResolvedPrivileges {

@@ -7,16 +7,14 @@ import {
   gtidSetSchema,
   listSchema,
   mapSchema,
-  patternSchema,
   maybe,
   nameSchema,
   enumSchema,
   stringSchema,
   type InferMessage,
+  uuidSchema,
 } from "./schema";
 import { SOURCE_CLUSTER_INTENT_SCHEMA } from "./site";
-
-const uuid = patternSchema(/^[0-9a-f-]{36}$/i, "a UUID");
 
 const DESIRED_MEMBER = pipe(
   objectSchema({
@@ -100,7 +98,7 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   /** metadata.generation of the MySQLCluster. */
   generation: countSchema,
   /** The UUID that the controller generated for this cluster. It is also the GTID source of the barriers. */
-  clusterId: uuid,
+  clusterId: uuidSchema,
   /** All desired members, including at least one voter. */
   members: pipe(
     listSchema(DESIRED_MEMBER),
@@ -111,7 +109,7 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
     ),
   ),
   /** The cluster's IDs before quorum recoveries, oldest first. */
-  formerClusterIds: listSchema(uuid),
+  formerClusterIds: listSchema(uuidSchema),
   /** True once the controller has seen the cluster with a primary: never bootstrap it again. */
   initialised: booleanSchema,
   timing: TIMING,

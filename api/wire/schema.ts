@@ -121,6 +121,8 @@ export const openEnumSchema = <Values extends string>() =>
 export const patternSchema = (pattern: RegExp, expected: string) =>
   custom<string>((value) => typeof value === "string" && pattern.test(value), mustBeMessage(expected));
 
+export const uuidSchema = patternSchema(/^[0-9a-f-]{36}$/i, "a UUID");
+
 /** Validates a value that errors must not show. */
 export const secretSchema = <T>(isValid: (value: unknown) => boolean, expected: string) =>
   custom<T>(isValid, mustBeRedactedMessage(expected));

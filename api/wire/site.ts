@@ -11,19 +11,17 @@ import {
   gtidSetSchema,
   listSchema,
   literal,
-  patternSchema,
   enumSchema,
   maybe,
   parseWireMessageJson,
   stringSchema,
   variant,
   type InferMessage,
+  uuidSchema,
 } from "./schema";
 
-const uuid = patternSchema(/^[0-9a-f-]{36}$/i, "a UUID");
-
 /** The other cluster has taken, or is about to take, the writer role by forced promotion. */
-export const DEMOTION_NOTICE_SCHEMA = objectSchema({ epoch: countSchema, writer: uuid });
+export const DEMOTION_NOTICE_SCHEMA = objectSchema({ epoch: countSchema, writer: uuidSchema });
 export type DemotionNotice = InferMessage<typeof DEMOTION_NOTICE_SCHEMA>;
 
 const DEPOSED_LINE = "# deposed ";
@@ -56,7 +54,7 @@ export function parseWriterEpochLine(myCnf: string): number {
 /** The part of the intent that describes this cluster's replication source. */
 export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
   /** The source's cluster ID. Absent if not known yet. */
-  clusterId: maybe(uuid),
+  clusterId: maybe(uuidSchema),
   /** The address of this cluster's link. Absent while there is none. */
   host: maybe(stringSchema),
   port: maybe(countSchema),
@@ -132,7 +130,7 @@ export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
    * again. `own` holds the internal transactions that the other cluster's agents wrote while it was a
    * replica.
    */
-  objectSchema({ do: literal(WRITER_ACTION.transferWriterRole), to: uuid, own: maybe(gtidSetSchema) }),
+  objectSchema({ do: literal(WRITER_ACTION.transferWriterRole), to: uuidSchema, own: maybe(gtidSetSchema) }),
   /** Waits until `gtids` are executed, and reports whether that made this cluster the writer. */
   objectSchema({ do: literal(WRITER_ACTION.awaitGtids), gtids: gtidSetSchema, forMs: countSchema }),
   /**

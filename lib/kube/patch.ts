@@ -1,4 +1,5 @@
 /** Computes JSON merge patches between two statuses. */
+import { isJsonObject } from "../../utils/isJsonObject";
 
 /** Removed fields become null, and lists are replaced. Returns undefined if nothing has changed. */
 export function computeMergePatch(before: unknown, after: unknown): object | undefined {
@@ -10,7 +11,7 @@ export function computeMergePatch(before: unknown, after: unknown): object | und
     const value = to[key];
     if (isSame(old, value)) continue;
     if (value === undefined) changes[key] = null;
-    else if (isObject(old) && isObject(value)) {
+    else if (isJsonObject(old) && isJsonObject(value)) {
       const inner = computeMergePatch(old, value);
       if (inner) changes[key] = inner;
     } else changes[key] = value;
@@ -22,14 +23,10 @@ export function computeMergePatch(before: unknown, after: unknown): object | und
 function isSame(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, index) => isSame(item, b[index]));
-  if (!isObject(a) || !isObject(b)) return JSON.stringify(a) === JSON.stringify(b);
+  if (!isJsonObject(a) || !isJsonObject(b)) return JSON.stringify(a) === JSON.stringify(b);
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].every((key) => isSame(a[key], b[key]));
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function fields(value: unknown): Record<string, unknown> {
-  return isObject(value) ? value : {};
+  return isJsonObject(value) ? value : {};
 }

@@ -1,7 +1,7 @@
 /** Rejects grants that would let an account bypass fencing or modify the grant tables. */
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
-import { ACCOUNT_DATABASES, scopeTouchesDatabase } from "../../api/mysql/scopes";
+import { ACCOUNT_DATABASES, scopeTouchesDatabase, GLOBAL_SCOPE } from "../../api/mysql/scopes";
 import type { AdmissionChange } from "../common/admission";
 import type { UserAdmissionFacts } from "./facts";
 
@@ -28,7 +28,6 @@ const FENCING_BYPASS_PRIVILEGES = [
  */
 const OTHER_UNSAFE_PRIVILEGES = [/^INNODB_REDO_LOG_ENABLE$/, /^FILE$/];
 const ALL = /^ALL(_PRIVILEGES)?$/;
-const GLOBAL_SCOPE = "*.*";
 
 const READ_ONLY_PRIVILEGES = /^(SELECT|SHOW_VIEW|USAGE)$/;
 
