@@ -5,9 +5,10 @@
 import { ANNOTATION } from "./labels";
 import type { KubernetesMetadata } from "./metadata";
 
-/** Who requested the fence, and when (RFC 3339). */
 export interface InstanceFence {
+  /** The user who requested the fence. */
   readonly by: string;
+  /** RFC 3339. */
   readonly since: string;
 }
 

@@ -20,7 +20,7 @@ export interface AdoptedImage {
   /** For example "catalog mysql 9.7" or "release 9.7". A different source means that the spec has changed. */
   readonly source: string;
   readonly image: string;
-  /** RFC 3339. */
+  /** When the cluster adopted the image (RFC 3339). */
   readonly at: string;
 }
 

@@ -184,7 +184,10 @@ function checkAntiAffinity({ pod, witness, overrides = [] }: Spec): PolicyFindin
 
 const PLAINTEXT_PROBLEM = "clients may connect without TLS";
 
-/** Returns the entries, in any spelling, that turn off require_secure_transport. */
+/**
+ * Returns the entries, in any spelling, that do not clearly turn on require_secure_transport. A policy has to
+ * be stricter than admission's advice (unintendedEffects.ts), which is given only for an explicit OFF.
+ */
 const listPlaintextOptions = (options: Readonly<Record<string, unknown>> = {}): string[] =>
   Object.keys(options).filter((key) => {
     const name = toBareOptionName(key);

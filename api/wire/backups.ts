@@ -96,6 +96,7 @@ export interface BackupManifest {
   readonly version: string;
   /** The instance that it was read from. */
   readonly source: string;
+  /** When the backup started (RFC 3339). */
   readonly begunAt: string;
   /** When the copy was complete, which is the time of its data. Absent for snapshots, and up to 0.4.0. */
   readonly dataAt?: string;
@@ -405,6 +406,7 @@ export type BackupJobResult =
       readonly version: string;
       readonly dataBytes: number;
       readonly storedBytes: number;
+      /** When the backup started (RFC 3339). */
       readonly begunAt: string;
       readonly dataAt?: string;
       readonly endedAt: string;

@@ -48,13 +48,12 @@ export interface MigrationDestination {
   readonly exclude?: MigrationExclusions;
 }
 
-/**
- * The configuration of `backup.js move-in`, which copies a cluster's initial data from an external server.
- */
+/** The configuration of `JOB_COMMAND.migrate`, which copies initial data from an external server. */
 export interface MigrationJobConfig extends Pick<
   InitJobConfig,
   "data" | "options" | "mysqld" | "clients" | "encryption"
 > {
+  /** The external server. */
   readonly outside: ExternalServerConfig;
   readonly destination: MigrationDestination;
   /** A one-off copy without replication, for which the source needs no binary log. */
@@ -102,8 +101,9 @@ export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   accounts: maybe(
     listSchema(objectSchema({ name: stringSchema, fingerprint: maybe(ACCOUNT_FINGERPRINT_SCHEMA) })),
   ),
-  /** The blockers and the informational notes from the migration checks. */
+  /** The blockers that the migration checks found. */
   obstacles: maybe(listSchema(stringSchema)),
+  /** Their warnings, which do not block the migration. */
   notes: maybe(listSchema(stringSchema)),
 });
 export type ExternalServerState = InferMessage<typeof EXTERNAL_SERVER_STATE_SCHEMA>;

@@ -28,6 +28,7 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   from: nameSchema,
   /** The highest term that the member has seen. */
   term: countSchema,
+  /** The member's state in the group (`GroupMembershipState` in agent/group/core/types.ts). */
   standing: enumSchema("down", "out", "joins", "in", "lost"),
   /** All transactions that the member has executed or received. Absent if unknown. */
   has: maybe(gtidSetSchema),
@@ -54,10 +55,13 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   asks: maybe(
     objectSchema({
       term: countSchema,
+      /** The last group view that the proposer saw. */
       since: maybe(objectSchema({ term: countSchema, view: countSchema })),
+      /** The members that must vote for the proposal. */
       needed: listSchema(nameSchema),
     }),
   ),
+  /** The member whose proposal this member has voted for. */
   agreedTo: maybe(nameSchema),
   /** The server UUID, by which Group Replication identifies the member. */
   serverUuid: maybe(stringSchema),

@@ -22,6 +22,7 @@ import {
 export type ReplicationLinkConfig = LinkListenerConfig & (ClusterLinkSource | ExternalLinkSource);
 
 export interface ExternalLinkSource {
+  /** The external server. */
   readonly outside: ExternalServerConfig;
   readonly destination: MigrationDestination;
 }

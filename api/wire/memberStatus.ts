@@ -186,6 +186,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       voters: listSchema(stringSchema),
       /** Voters that hold no data. */
       witnesses: listSchema(stringSchema),
+      /** The number of acknowledgements that a commit waits for. */
       k: numberSchema,
     }),
   ),
@@ -277,12 +278,14 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   corruption: maybe(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
+  /** The number of voters, how many of them an election needs, and how many are reachable. */
   quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
   lastFailover: maybe(FAILOVER_RECORD),
   discarded: maybe(
     objectSchema({
       at: stringSchema,
       gtids: stringSchema,
+      /** The method by which they were discarded. */
       how: openEnumSchema<"rewind" | "clone">(),
       file: maybe(stringSchema),
     }),
@@ -309,6 +312,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   lastEnd: maybe(
     objectSchema({
       at: stringSchema,
+      /** Describes how the process exited. */
       how: stringSchema,
       errors: listSchema(stringSchema),
       reason: maybe(openEnumSchema<"OutOfMemory">()),

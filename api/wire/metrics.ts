@@ -67,5 +67,6 @@ export interface CustomQueriesConfig {
   /** Folders with files of queries. */
   readonly folders: readonly string[];
   readonly account: string;
+  /** The CA file, as in `ExporterConfig`. */
   readonly authority: string;
 }

@@ -44,6 +44,7 @@ export type PasswordsRequest = InferMessage<typeof PASSWORDS_REQUEST_SCHEMA>;
 export const PASSWORDS_RESPONSE_SCHEMA = objectSchema({
   /** Identifies the agent process, which keeps the passwords only in memory. */
   since: stringSchema,
+  /** The number of passwords that the agent now has. */
   known: countSchema,
 });
 export type PasswordsResponse = InferMessage<typeof PASSWORDS_RESPONSE_SCHEMA>;

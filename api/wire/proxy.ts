@@ -46,6 +46,7 @@ export const PROXY_PATHS = {
  * (workloads/proxy/haproxy).
  */
 export const PROXY_ADMIN_SOCKET = "proxy.sock";
+/** HAProxy listens on `entrance`, and the sidecar's placeholder server on `inside`. */
 export const PLACEHOLDER_SERVER_SOCKETS = { entrance: "entrance.sock", inside: "inside.sock" } as const;
 
 export const PROXY_BACKENDS = ["write", "read"] as const;

@@ -99,6 +99,7 @@ const CANDIDACY = {
   ...ENVELOPE,
   /** The requested term. In a pre-vote, the candidate has not entered it yet. */
   term: countSchema,
+  /** The candidate's log, which each voter compares with its own. */
   standing: LOG_SUMMARY,
   configTerm: countSchema,
   configVersion: countSchema,
@@ -160,6 +161,7 @@ export const RAFT_MESSAGE_SCHEMAS = {
     config: CONFIGURATION,
     /** Whether semi-sync is enabled. An abstaining member waits for this before it changes its source. */
     receivable: booleanSchema,
+    /** Whether the leader accepts writes. */
     open: booleanSchema,
     /**
      * The marker that the leader is waiting for, or its whole GTID set during a switchover. A follower that
@@ -190,6 +192,7 @@ export const RAFT_MESSAGE_SCHEMAS = {
     silent: maybe(members),
     /** A recent GTID set of the leader. A member that has executed it has caught up. */
     held: maybe(stringSchema),
+    /** Set while the leader prepares a switchover. */
     turn: maybe(SWITCHOVER_PREPARATION),
     /** The leader suspends mysqld if its lease expires, so it is worth waiting for (agent/raft/core/leaderStall.ts). */
     canSuspend: maybe(booleanSchema),

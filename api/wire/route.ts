@@ -22,8 +22,8 @@ export const ROUTE_LONG_POLL_MS = 2_500;
 const MAX_MEMBERS = 100;
 const MAX_FORMER_IDS = 100;
 
-const BACKEND_ADDRESS = objectSchema({ instance: nameSchema, ip: nameSchema });
 /** A mysqld that clients can be sent to. */
+const BACKEND_ADDRESS = objectSchema({ instance: nameSchema, ip: nameSchema });
 export type BackendAddress = InferMessage<typeof BACKEND_ADDRESS>;
 
 export const AGENT_ROUTE_SCHEMA = objectSchema({

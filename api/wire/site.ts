@@ -63,6 +63,7 @@ export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
    * up the writer role.
    */
   begins: maybe(booleanSchema),
+  /** Set if this cluster has been demoted by a forced promotion. */
   deposed: maybe(DEMOTION_NOTICE_SCHEMA),
   delayMs: maybe(countSchema),
   /** The source is in another Kubernetes cluster, and the link connects to its primary. */
@@ -226,7 +227,7 @@ export const SITE_STATUS_SCHEMA = objectSchema({
    * if known.
    */
   archive: maybe(objectSchema({ until: maybe(stringSchema) })),
-  /** On a writer: the state of the remote cluster, or why it is unknown. */
+  /** On a writer: the remote cluster's phase, whether it `asks` for the writer role, or why that is unknown. */
   far: maybe(
     objectSchema({ phase: maybe(stringSchema), asks: maybe(booleanSchema), problem: maybe(stringSchema) }),
   ),

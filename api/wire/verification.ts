@@ -47,6 +47,7 @@ export const VERIFICATION_REPORT_SCHEMA = objectSchema({
   rows: countSchema,
   /** The current table. */
   at: maybe(stringSchema),
+  /** The chunks in which the instances differ. */
   different: listSchema(FINDING),
   /** What could not be compared. */
   skipped: listSchema(FINDING),
@@ -74,6 +75,7 @@ export const CHECKSUM_RESPONSE_SCHEMA = objectSchema({
   /** A digest of the columns and the key. Absent if the table does not exist. */
   shape: maybe(stringSchema),
   rows: maybe(stringSchema),
+  /** The checksum of the chunk's rows. */
   sum: maybe(stringSchema),
 });
 export type ChecksumResponse = InferMessage<typeof CHECKSUM_RESPONSE_SCHEMA>;
