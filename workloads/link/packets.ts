@@ -1,2 +1,0 @@
-export { buildServerGreeting } from "../../lib/mysqlProtocol/messages";
-export { framePackets } from "../../lib/mysqlProtocol/packets";

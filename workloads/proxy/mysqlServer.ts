@@ -1,1 +1,0 @@
-export * from "../../lib/mysqlProtocol/mysql2Server";
