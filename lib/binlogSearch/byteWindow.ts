@@ -1,6 +1,5 @@
 const INITIAL_BYTES = 16 * 1024;
 
-/** The stream ended in the middle of an event. */
 export class TruncatedBinlogError extends Error {
   constructor() {
     super("the binary log ends in the middle of a transaction");
@@ -21,7 +20,6 @@ export class ByteWindow {
 
   constructor(private readonly chunks?: AsyncIterator<Buffer>) {}
 
-  /** Creates a window over bytes that are already in memory. */
   static fromBuffer(bytes: Buffer): ByteWindow {
     const window = new ByteWindow();
     window.buffer = bytes;

@@ -19,6 +19,15 @@ const getCore = (connection: Connection): CoreConnection =>
 /** mysql2's own `destroy` only half-closes this socket, so the server would keep sending. */
 export const getConnectionSocket = (connection: Connection): Socket => getCore(connection).stream;
 
+const QUIT_TIMEOUT_MS = 1_000;
+
+/** Sends COM_QUIT before it closes the socket, because the server logs every aborted connection. */
+export function quitConnection(connection: Connection): void {
+  const socket = getConnectionSocket(connection);
+  connection.end().catch(() => undefined);
+  setTimeout(() => socket.destroy(), QUIT_TIMEOUT_MS).unref();
+}
+
 /** Stops mysql2 from reading a connection's socket, so that the caller can. */
 export function detachSocket<S extends Readable>(socket: S): S {
   return socket.pause().removeAllListeners("data");

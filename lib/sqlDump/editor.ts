@@ -24,7 +24,6 @@ export class StatementEditor {
     return this.words[at] ?? "";
   }
 
-  /** Returns the indexes of the words that match. */
   find(pattern: RegExp): number[] {
     return this.words.flatMap((word, at) => (pattern.test(word) ? [at] : []));
   }

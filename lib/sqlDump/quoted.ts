@@ -1,5 +1,3 @@
-/** Quotes values as SQL string literals. */
-
 /**
  * Builds SQL that prints a value as a quoted literal. Line breaks are escaped so that each row stays on one
  * line.

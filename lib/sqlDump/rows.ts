@@ -2,7 +2,7 @@
  * Turns table rows into INSERT statements. The server formats the rows (literals.ts), and this module only
  * groups them.
  */
-import { quoteIdentifier } from "../../api/mysql/quote";
+import { quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
 
@@ -41,8 +41,8 @@ export async function* dumpTableRows(
   name: string,
   columns: readonly DumpedColumn[],
 ): AsyncGenerator<Buffer> {
-  const row = columns.map((column) => buildColumnLiteralExpression(column)).join(",',',");
-  const table = `${quoteIdentifier(db)}.${quoteIdentifier(name)}`;
+  const row = columns.map(buildColumnLiteralExpression).join(",',',");
+  const table = quoteQualifiedName(db, name);
   client.send(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
   const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
   try {

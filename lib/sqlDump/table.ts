@@ -4,7 +4,6 @@ import type { DumpedColumn } from "./literals";
 import { stripServerSpecificClauses } from "./portable";
 
 export interface DumpedTable {
-  /** The CREATE TABLE statement. */
   readonly definition: string;
   /** The columns that are not generated. */
   readonly columns: readonly DumpedColumn[];

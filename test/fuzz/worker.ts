@@ -8,11 +8,8 @@ import { assertDescriptiveError, FUZZ_TARGETS, type FuzzTarget } from "./targets
 
 export interface FuzzWorkerOptions {
   readonly targets: readonly string[];
-  /** The first seed for each target. */
   readonly firstSeed: number;
-  /** The maximum number of inputs per target. */
   readonly maxInputs: number;
-  /** The time limit per target. */
   readonly timeLimitMs: number;
   /** Shared progress: [current seed, number of inputs tried]. */
   readonly progress: Int32Array;

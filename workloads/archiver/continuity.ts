@@ -26,13 +26,11 @@ import { readPrimaryGtidSnapshot, type ServerGtidSnapshot } from "../binlog/sour
 const DEPOSED_WAIT_MS = 60_000;
 
 export interface ArchiveContinuityFacts {
-  /** The number of archived transactions that the primary has not executed. */
   readonly missingTransactions: number;
   /** Whether the primary has purged transactions that are not archived. */
   readonly hasGap: boolean;
   /** The search for the last archived transaction. Absent when there is none to search for. */
   readonly searchResult?: CommitSearchResult["result"];
-  /** For how long the decision has been to wait. */
   readonly waitedMs: number;
 }
 

@@ -75,7 +75,6 @@ export class ForeignBackupDetector {
     }
   }
 
-  /** The backups that are not known to be foreign. */
   excludeForeign<B extends BaseBackup>(bases: readonly B[], { lastSegment }: ArchiveProgress): readonly B[] {
     const startedAt = lastSegment?.timeline?.startedAt;
     return bases.filter(

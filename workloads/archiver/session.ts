@@ -65,7 +65,6 @@ export interface ArchiveSessionOptions {
 type SessionStart = Pick<ArchiveStartPoint, "archivedGtids" | "lostGtids" | "previousCommit" | "fork">;
 
 export class ArchiveSession {
-  /** The archived transactions. */
   private archivedGtids: GtidSet;
   /** The gap after `archivedGtids`, until a segment has recorded it. */
   private lostGtids: GtidSet;
@@ -86,7 +85,6 @@ export class ArchiveSession {
     this.fork = fork;
   }
 
-  /** The UUID of the server whose binary log is read. */
   get serverUuid(): string {
     return this.stream.serverUuid;
   }

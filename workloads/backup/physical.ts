@@ -15,7 +15,7 @@ import {
   describeMissingBackupParts,
 } from "../repository/catalog/layout";
 import { formatBackupManifest } from "../repository/catalog/manifest";
-import { RetentionPolicyError, type BackupObjectStore } from "../store/store";
+import { type BackupObjectStore, ignoreRetentionError } from "../store/store";
 import { cloneIntoDirectory } from "../dataDirectory/clone";
 import { readDataKeyFingerprint } from "../dataDirectory/encryptionKeyCheck";
 import { connectToCloneDonor, type CloneDonor } from "../dataDirectory/donor";
@@ -27,7 +27,7 @@ import {
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqldConfig } from "../job/mysqld";
 import { verifyCopiedData } from "../dataDirectory/verify";
 import { uploadDataDirectory, type UploadContext } from "../repository/transfer/upload";
-import { readReplicationCredentials } from "../job/credentials";
+import { readReplicationCredentials, type ReplicationCredentials } from "../job/credentials";
 import type { BackupJobDependencies } from "../job/dependencies";
 
 /** Limits the deletion of a failed backup's objects, because the pod may be terminating. */
@@ -83,16 +83,14 @@ async function assertWritable(store: BackupObjectStore, path: string): Promise<v
   const begun = joinObjectKey(path, "begun");
   await deleteStoredBackup(store, path);
   await store.put(begun, Readable.from([Buffer.from("")]));
-  await store.delete([begun]).catch((error: unknown) => {
-    if (!(error instanceof RetentionPolicyError)) throw error;
-  });
+  await store.delete([begun]).catch(ignoreRetentionError);
 }
 
 export interface BackupAttempt<Config extends BackupJobConfig = BackupJobConfig> {
   readonly config: Config;
   readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
-  readonly account: Awaited<ReturnType<typeof readReplicationCredentials>>;
+  readonly account: ReplicationCredentials;
   readonly datadir: string;
 }
 
@@ -104,7 +102,6 @@ export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "option
   readonly dataAt: string;
 }
 
-/** Clones the source instance into `datadir`. */
 export async function cloneBackupSource({
   config,
   dependencies,
@@ -129,6 +126,9 @@ export async function cloneBackupSource({
   };
 }
 
+export const identifyBackup = ({ clusterId, cluster, namespace, backup }: BackupJobConfig) =>
+  ({ clusterId, cluster, namespace, backup }) satisfies Partial<BackupManifest>;
+
 async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const { config, dependencies, key, datadir } = work;
   const { mysqld, begunAt, dataAt, version, options } = await cloneBackupSource(work);
@@ -137,16 +137,12 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const keyFingerprint = await readDataKeyFingerprint(datadir);
   const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
   const { format, ...stored } = await uploadDataDirectory(datadir, work);
-  const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: BackupManifest = {
     format,
-    clusterId,
-    cluster,
-    namespace,
-    backup,
+    ...identifyBackup(config),
     gtids,
     version,
-    source: source.instance,
+    source: config.source.instance,
     begunAt,
     dataAt,
     endedAt: new Date().toISOString(),
@@ -173,12 +169,8 @@ export async function storeBackupManifest<Manifest extends BackupManifest | Dump
   signal.throwIfAborted();
   const marked = { ...manifest, ...(isGuest && { isGuest }) };
   const signed = key === undefined ? marked : signManifest({ ...marked, path }, key);
-  if (
-    !(await store.putIfAbsent(
-      joinObjectKey(path, BACKUP_MANIFEST_FILE),
-      Buffer.from(formatBackupManifest(signed)),
-    ))
-  )
+  const text = Buffer.from(formatBackupManifest(signed));
+  if (!(await store.putIfAbsent(joinObjectKey(path, BACKUP_MANIFEST_FILE), text)))
     throw new Error(`another backup was stored at ${path} while this backup was running`);
   return signed;
 }

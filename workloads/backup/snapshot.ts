@@ -10,7 +10,7 @@ import type { SnapshotJobConfig } from "../../api/wire/snapshots";
 import { readBackupCommitStamp } from "../binlog/commitStamps";
 import { addNoOpTransactionGtids } from "../binlog/noOpTransactions";
 import { listDataDirectory } from "../repository/backups/tar";
-import { storeBackupManifest, runBackupOnce, type BackupAttempt } from "./physical";
+import { storeBackupManifest, runBackupOnce, type BackupAttempt, identifyBackup } from "./physical";
 import { readDataKeyFingerprint } from "../dataDirectory/encryptionKeyCheck";
 import { connectToCloneDonor } from "../dataDirectory/donor";
 import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig } from "../job/mysqld";
@@ -50,17 +50,13 @@ async function verifyAndRecord({
   const keyFingerprint = await readDataKeyFingerprint(datadir);
   const dataBytes = (await listDataDirectory(datadir)).reduce((sum, { bytes }) => sum + bytes, 0);
   const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
-  const { clusterId, cluster, namespace, backup, snapshot, takenOf } = config;
   const manifest: BackupManifest = {
     format: 3,
-    snapshot,
-    clusterId,
-    cluster,
-    namespace,
-    backup,
+    snapshot: config.snapshot,
+    ...identifyBackup(config),
     gtids,
     version,
-    source: takenOf,
+    source: config.takenOf,
     begunAt,
     endedAt: new Date().toISOString(),
     dataBytes,

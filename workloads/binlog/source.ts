@@ -15,15 +15,15 @@ import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { extractPatchVersion } from "../../api/mysql/versions";
-import { detachSocket, getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
+import { detachSocket, getConnectionSocket, quitConnection } from "../../lib/mysqlProtocol/mysql2Client";
 import { framePackets } from "../../lib/mysqlProtocol/packets";
+import type { SqlResultRow } from "../job/mysqld";
 import { encodeBinlogDumpGtidCommand } from "./encode";
 import { BinlogEventReader, type BinlogEventChunk } from "./events";
 import { readReplicationCredentials } from "../job/credentials";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const QUERY_TIMEOUT_MS = 15_000;
-const QUIT_TIMEOUT_MS = 1_000;
 /** How often an idle server sends a heartbeat. */
 const HEARTBEAT_MS = 5_000;
 const READ_TIMEOUT_MS = 30_000;
@@ -41,7 +41,6 @@ export type BinlogSourceEndpoint = Pick<ArchiverConfig, "source" | "account" | "
 
 /** A server's GTID sets at one point in time. */
 export interface ServerGtidSnapshot {
-  /** The value of `server_uuid`. */
   readonly uuid: string;
   readonly version: string;
   /**
@@ -53,14 +52,10 @@ export interface ServerGtidSnapshot {
   readonly purged: GtidSet;
 }
 
-type Row = Readonly<Record<string, unknown>>;
-
 export interface BinlogSourceConnection {
-  /** Runs a statement and returns its first row. */
-  readonly queryRow: (statement: string) => Promise<Row>;
-  queryRows(statement: string): Promise<readonly Row[]>;
+  readonly queryRow: (statement: string) => Promise<SqlResultRow>;
+  queryRows(statement: string): Promise<readonly SqlResultRow[]>;
   readonly socket: Duplex;
-  /** Sends COM_QUIT first, because the server logs every aborted connection. */
   close(): void;
 }
 
@@ -106,7 +101,6 @@ export async function readServerGtidSnapshot(
 
 /** A server's binary log files, addressed by number. */
 export interface BinlogFileIndex {
-  /** The number of the oldest file. */
   readonly firstFileNumber: number;
   /** `gtid_purged`. The GTIDs of restored or loaded data are in it, but in the previous GTIDs of no file. */
   readonly purgedGtids: GtidSet;
@@ -179,16 +173,13 @@ async function connectTo(endpoint: BinlogSourceEndpoint, host: string): Promise<
     const options = { host, port: source.port, user, password, ssl, connectTimeout: connectTimeoutMs };
     const connection = await createConnection(options);
     connection.on("error", () => undefined); // The caller receives the same error.
-    const read = async (sql: string): Promise<readonly Row[]> => {
+    const read = async (sql: string): Promise<readonly SqlResultRow[]> => {
       const pending = connection.query<RowDataPacket[]>({ sql, timeout: QUERY_TIMEOUT_MS });
       const [rows] = await pending.catch((error: unknown) => Promise.reject(wrapReadError(host, error)));
       return Array.isArray(rows) ? rows : [];
     };
     const socket = getConnectionSocket(connection);
-    const close = (): void => {
-      connection.end().catch(() => undefined);
-      setTimeout(() => socket.destroy(), QUIT_TIMEOUT_MS).unref();
-    };
+    const close = (): void => quitConnection(connection);
     return { queryRow: async (sql) => (await read(sql))[0] ?? {}, queryRows: read, socket, close };
   } catch (error) {
     throw wrapReadError(host, error);
@@ -215,7 +206,6 @@ export class BinlogStream {
 
   private constructor(
     private readonly socket: Duplex,
-    /** The server's UUID. */
     readonly serverUuid: string,
     private readonly reader: BinlogEventReader,
   ) {

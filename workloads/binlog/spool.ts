@@ -94,7 +94,6 @@ export class TransactionSpool {
     return new TransactionSpool(path, await open(path, "w"));
   }
 
-  /** The size of the complete transactions. */
   get completeBytes(): number {
     return this.transactions.at(-1)?.endOffset ?? 0;
   }

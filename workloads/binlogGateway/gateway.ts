@@ -7,6 +7,7 @@ import { createServer, Socket } from "node:net";
 import type { BinlogGatewayConfig } from "../../api/wire/binlogGateway";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { ConnectionClosedError } from "../../lib/mysqlProtocol/connection";
+import type { LoggingDependencies } from "../job/dependencies";
 import { PacketChannel } from "./channel";
 import { forwardDump } from "./dump";
 import { forwardLogin, type GatewaySession } from "./login";
@@ -20,15 +21,10 @@ export const MAX_PENDING_LOGINS = 32;
 /** This includes the wait for a primary. */
 const LOGIN_TIMEOUT_MS = 40_000;
 
-interface GatewayDependencies {
-  readonly signal: AbortSignal;
-  readonly log: (text: string) => void;
-}
-
 /** Resolves when the signal is aborted. */
 export async function runBinlogGateway(
   config: BinlogGatewayConfig,
-  { signal: shutdown, log }: GatewayDependencies,
+  { signal: shutdown, log }: LoggingDependencies,
 ): Promise<void> {
   const pendingLogins = new Set<Socket>();
   const waiter = new PrimaryWaiter(config, log);
@@ -75,7 +71,7 @@ async function serve(
   session: GatewaySession,
   waiter: PrimaryWaiter,
   onLogin: () => void,
-  log: GatewayDependencies["log"],
+  log: LoggingDependencies["log"],
 ): Promise<void> {
   const user = await logIn(session, waiter);
   if (user === undefined) return;

@@ -34,7 +34,6 @@ export interface CloneDonor {
   readonly plugins: readonly string[];
   /** Rejects as soon as the donor becomes unavailable. */
   readonly whenUnavailable: Promise<never>;
-  /** Opens another connection. */
   connect(): Promise<Connection>;
   close(): void;
 }

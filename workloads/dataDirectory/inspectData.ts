@@ -105,7 +105,6 @@ function buildFirstRowQuery({ db, name, engine }: SqlResultRow): string {
   return `(SELECT 1 FROM ${table} LIMIT 1)`;
 }
 
-/** Removes the matching top-level entries. */
 export async function removeDatadirEntries(
   datadir: string,
   isSuperfluous: (name: string) => boolean,

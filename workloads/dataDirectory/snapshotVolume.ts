@@ -25,7 +25,6 @@ import type { JobProgressTracker } from "../job/progress";
 /** InnoDB uses these files to repair torn pages. */
 const DOUBLEWRITE = /^#ib_.*dblwr$/;
 
-/** Returns the data directory on a Porpoise volume. */
 export const getVolumeDatadir = (volume: string): string => join(volume, basename(POD_PATHS.datadir));
 
 /**

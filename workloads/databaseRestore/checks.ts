@@ -2,7 +2,7 @@
 import { quoteStringList } from "../../api/mysql/quote";
 import type { DatabaseRestoreConfig } from "../../api/wire/backups";
 import { formatQuantity } from "../../api/kinds/quantity";
-import type { SqlQueryFunction } from "./primary";
+import type { SqlQueryFunction } from "../job/mysqld";
 import { buildTableCondition } from "./foreignKeys";
 import type { RestoreScope } from "./record";
 import { assertNamesUnused, assertTablesReplaceable } from "./tableChecks";

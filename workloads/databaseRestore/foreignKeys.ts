@@ -4,8 +4,7 @@
  */
 import { quoteIdentifier, quoteString } from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
-import type { SqlResultRow } from "../job/mysqld";
-import type { SqlQueryFunction } from "./primary";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { quoteTableName, type StoredObjectDefinition } from "./storedObjects";
 
 export interface ForeignKeyDefinition extends StoredObjectDefinition {
@@ -21,7 +20,6 @@ export const isForeignKey = (object: StoredObjectDefinition): object is ForeignK
 export const buildTableCondition = (columns: string, tables: readonly TableName[]): string =>
   `(${columns}) IN (${tables.map(({ database, name }) => `(${quoteString(database)}, ${quoteString(name)})`).join(", ")})`;
 
-/** Returns the foreign keys that these tables have. */
 export const readForeignKeysFrom = (
   query: SqlQueryFunction,
   tables: readonly TableName[],

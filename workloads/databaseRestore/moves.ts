@@ -7,7 +7,6 @@ import type { RestoreScope } from "./record";
 
 export interface DatabaseSwapRequest {
   readonly id: string;
-  /** The set of databases that becomes live. */
   readonly newLiveSet: StagingDatabaseRole;
 }
 

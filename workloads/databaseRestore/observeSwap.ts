@@ -1,10 +1,9 @@
 /** Reads everything that a swap depends on. The swap reads it again under its lock, and compares the results. */
 import { formatTableName, type TableName } from "../../api/mysql/tableName";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
-import type { SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { assertNoExternalForeignKeys } from "./checks";
 import { buildSwapTablesQuery, type DatabaseSwapRequest } from "./moves";
-import type { SqlQueryFunction } from "./primary";
 import type { DatabaseRestoreRecord } from "./record";
 import { listStoredObjects, type StoredObjectList } from "./schemaObjects";
 import { assertNamesUnused, assertTablesReplaceable, findLinkedTables, includesTable } from "./tableChecks";

@@ -7,11 +7,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createConnection, type Connection } from "mysql2/promise";
 import { getErrorMessage } from "../../utils/errorMessage";
-import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import type { MysqlClientConfig } from "../dump/client";
 
-/** Runs one statement and returns its rows. */
-export type SqlQueryFunction = JobMysqld["query"];
+export type { SqlQueryFunction };
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** A failover takes seconds. The Job does not wait for a cluster that has lost its quorum. */

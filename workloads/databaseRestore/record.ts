@@ -6,8 +6,8 @@
 import { quoteIdentifier, quoteString, quoteStringList } from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
 import type { RestoredDataMarker } from "../../api/wire/backups";
+import type { SqlQueryFunction } from "../job/mysqld";
 import type { StoredObjectDefinition } from "./storedObjects";
-import type { SqlQueryFunction } from "./primary";
 
 /** Whether the restored databases are staged or live. The values end the name of the record's table. */
 export const SWAP_STATE = { staged: "ready", live: "served" } as const;
@@ -17,7 +17,6 @@ export type DatabaseSwapState = (typeof SWAP_STATE)[keyof typeof SWAP_STATE];
 export interface SchemaObjects {
   /** The stored programs, views and foreign keys. */
   readonly programs: readonly StoredObjectDefinition[];
-  /** The GRANT statements for routines. */
   readonly grants: readonly string[];
   /** The databases that exist. */
   readonly databases: readonly DatabaseCharsetOptions[];
@@ -33,7 +32,6 @@ export interface DatabaseCharsetOptions {
 
 /** What a restore replaces or adds in the cluster. Names are spelt as the server spells them. */
 export interface RestoreScope {
-  /** The names of the databases. */
   readonly names: readonly string[];
   /** If set, the restore covers only these tables of the databases, with their triggers and foreign keys. */
   readonly tables?: readonly TableName[];

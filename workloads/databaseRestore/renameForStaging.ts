@@ -2,9 +2,9 @@
 import { quoteIdentifier } from "../../api/mysql/quote";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
 import { restoreEventStatuses } from "../dump/events";
+import type { SqlQueryFunction } from "../job/mysqld";
 import { assertNoExternalForeignKeys } from "./checks";
 import { planTableRenames, buildSwapTablesQuery } from "./moves";
-import type { SqlQueryFunction } from "./primary";
 import { SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import type { DatabaseRestoreRecord } from "./record";
 import { dropAttachedObjects, listStoredObjects, readSchemaObjects } from "./schemaObjects";

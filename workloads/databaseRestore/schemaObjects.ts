@@ -1,8 +1,7 @@
 /** Reads the stored objects, routine privileges and options of the databases or tables of a restore. */
 import { quoteStringList } from "../../api/mysql/quote";
-import type { SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { buildTableCondition, dropForeignKey, isForeignKey, readForeignKeysFrom } from "./foreignKeys";
-import type { SqlQueryFunction } from "./primary";
 import {
   buildRoutineGrantStatement,
   readStoredObjectDefinitions,

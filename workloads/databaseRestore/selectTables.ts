@@ -5,7 +5,7 @@ import { formatTableName, type TableName } from "../../api/mysql/tableName";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import type { TableSelection } from "../../api/wire/restore";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
-import type { SqlQueryFunction } from "./primary";
+import type { SqlQueryFunction } from "../job/mysqld";
 import type { DatabaseRestoreRecord, RestoreScope } from "./record";
 import { clearReadOnlyOption } from "./renameForStaging";
 import {
@@ -41,7 +41,6 @@ export function buildTableScope({ tables, into }: TableSelection): RestoreScope 
 
 export interface RestorableTable extends TableName {
   readonly isView: boolean;
-  /** The size of the rows. */
   readonly bytes: number;
 }
 

@@ -6,24 +6,28 @@
 import type { RestoreJobConfig } from "../../api/wire/backups";
 import type { PartialRestoreConfig, TableSelection } from "../../api/wire/restore";
 import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
-import { NON_DURABLE_MYSQLD_OPTIONS, buildJobMysqldConfig, type JobMysqld } from "../job/mysqld";
+import {
+  NON_DURABLE_MYSQLD_OPTIONS,
+  buildJobMysqldConfig,
+  type JobMysqld,
+  type SqlQueryFunction,
+} from "../job/mysqld";
 import { startDumpSourceServer } from "../dump/sourceServer";
-import { createByteRateLimiter } from "../job/rateLimiter";
+import { createByteRateLimiter, throttleStream } from "../job/rateLimiter";
 import { restorePhysicalBackup, type PhysicalRestoreResult } from "../restore/physical";
 import { resolveRestoreDestination } from "../dataDirectory/target";
-import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../dump/databases";
+import {
+  selectDatabases,
+  DATABASE_SIZES_QUERY,
+  filterUserDatabases,
+  ignoresNameCase,
+} from "../dump/databases";
 import { loadSqlStream } from "../dump/load";
 import { streamDatabaseDump } from "../dump/read";
 import { findLogicalBackup, restoreLogicalBackup } from "../dump/restore";
 import { assertRestorable, assertSpaceForDatabases } from "./checks";
 import { dropSetAsideDatabases } from "./swap";
-import {
-  isFailoverError,
-  withPrimarySession,
-  readPrimaryLogin,
-  type PrimaryLogin,
-  type SqlQueryFunction,
-} from "./primary";
+import { isFailoverError, withPrimarySession, readPrimaryLogin, type PrimaryLogin } from "./primary";
 import { createDatabaseRestoreRecord, readDatabaseRestoreRecord, type DatabaseRestoreRecord } from "./record";
 import { renameDatabasesForStaging } from "./renameForStaging";
 import { buildTableScope, lowerCaseSelection, measureTables, renameTablesForStaging } from "./selectTables";
@@ -50,7 +54,7 @@ export async function stageRestoredDatabases(
     await query(SWAP_SESSION_SETUP_SQL);
     const tables =
       config.selection &&
-      ((await ignoresCase(query)) ? lowerCaseSelection(config.selection) : config.selection);
+      ((await ignoresNameCase(query)) ? lowerCaseSelection(config.selection) : config.selection);
     await assertRestorable(query, tables ? buildTableScope(tables) : { names: databases });
     const found = await readDatabaseRestoreRecord(query, id);
     // A killed Job may have loaded tables of an older backup or position, which this load would not replace.
@@ -110,13 +114,6 @@ async function loadStagedDatabases(
   const record = { ...objects, origin: { path, gtids, restoredTo } };
   const stagedNames = record.names.map((name) => buildStagingDatabaseName(id, "restored", name));
   const throttle = createByteRateLimiter(bytesPerSecond, signal);
-  const statements = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of streamDatabaseDump({ server, signal, clients }, stagedNames)) {
-      await throttle(chunk.length);
-      progress.addBytes(chunk.length);
-      yield chunk;
-    }
-  };
   const isRecorded = async (query: SqlQueryFunction): Promise<boolean> =>
     (await readDatabaseRestoreRecord(query, id)) !== undefined;
   for (let tries = 1; ; tries += 1) {
@@ -131,7 +128,8 @@ async function loadStagedDatabases(
           await query(SWAP_SESSION_SETUP_SQL);
           await assertParentsExist(query, tables, record.restored.programs);
         });
-      await loadSqlStream(address, statements());
+      const dump = streamDatabaseDump({ server, signal, clients }, stagedNames);
+      await loadSqlStream(address, throttleStream(dump, throttle, progress));
       return await withPrimarySession(address, (query) => createDatabaseRestoreRecord(query, id, record));
     } catch (error) {
       if (!signal.aborted && tries < MAX_LOAD_ATTEMPTS && isFailoverError(error)) continue;
@@ -162,7 +160,7 @@ async function stageDatabases(
   requested: readonly string[],
 ): Promise<StagedData> {
   const all = filterUserDatabases(await query(DATABASE_SIZES_QUERY));
-  const chosen = selectDatabases(all, requested, { ignoresCase: await ignoresCase(query) });
+  const chosen = selectDatabases(all, requested, { ignoresCase: await ignoresNameCase(query) });
   const names = chosen.map(({ name }) => name);
   const bytes = chosen.reduce((sum, one) => sum + one.bytes, 0);
   return { bytes, objects: await renameDatabasesForStaging(query, id, names) };
@@ -175,9 +173,4 @@ async function stageTables(
 ): Promise<StagedData> {
   const bytes = await measureTables(query, selection.tables);
   return { bytes, objects: await renameTablesForStaging(query, id, selection) };
-}
-
-async function ignoresCase(query: SqlQueryFunction): Promise<boolean> {
-  const [row] = await query("SELECT @@lower_case_table_names <> 0 ignored");
-  return Number(row?.["ignored"]) === 1;
 }

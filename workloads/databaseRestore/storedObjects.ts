@@ -11,8 +11,7 @@ import {
 } from "../../api/mysql/quote";
 import type { TableName } from "../../api/mysql/tableName";
 import { getErrorMessage } from "../../utils/errorMessage";
-import type { SqlResultRow } from "../job/mysqld";
-import type { SqlQueryFunction } from "./primary";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 
 const KINDS = ["FOREIGN KEY", "TRIGGER", "FUNCTION", "PROCEDURE", "VIEW", "EVENT"] as const;
 
@@ -24,6 +23,14 @@ export interface StoredObjectDefinition {
   /** The session variables with which the object was created. */
   readonly settings: Readonly<Record<string, string>>;
 }
+
+type StoredObjectName = Pick<StoredObjectDefinition, "kind" | "db" | "name">;
+
+export const toStoredObjectName = ({ kind, db, name }: SqlResultRow): StoredObjectName => ({
+  kind: kind as StoredObjectName["kind"],
+  db: String(db),
+  name: String(name),
+});
 
 export const quoteTableName = ({ database, name }: TableName): string => quoteQualifiedName(database, name);
 
@@ -46,25 +53,18 @@ export async function readStoredObjectDefinitions(
   rows: readonly SqlResultRow[],
 ): Promise<StoredObjectDefinition[]> {
   const programs: StoredObjectDefinition[] = [];
-  for (const { kind, db, name } of rows) {
-    const qualifiedName = quoteQualifiedName(String(db), String(name));
-    const [row = {}] = await query(`SHOW CREATE ${String(kind)} ${qualifiedName}`);
-    programs.push(
-      parseDefinition(
-        { kind: kind as StoredObjectDefinition["kind"], db: String(db), name: String(name) },
-        row,
-      ),
+  for (const object of rows.map(toStoredObjectName)) {
+    const [row = {}] = await query(
+      `SHOW CREATE ${object.kind} ${quoteQualifiedName(object.db, object.name)}`,
     );
+    programs.push(parseDefinition(object, row));
   }
   return programs;
 }
 
 const SETTINGS = ["sql_mode", "collation_connection", "time_zone"];
 
-function parseDefinition(
-  object: Pick<StoredObjectDefinition, "kind" | "db" | "name">,
-  row: SqlResultRow,
-): StoredObjectDefinition {
+function parseDefinition(object: StoredObjectName, row: SqlResultRow): StoredObjectDefinition {
   const [, sql] =
     Object.entries(row).find(([column]) => /^(Create |SQL Original Statement$)/.test(column)) ?? [];
   if (typeof sql !== "string")
@@ -158,11 +158,7 @@ const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
 export const isPermanentStatementError = (error: unknown): boolean =>
   isMysqlServerError(error) && !TRANSIENT_ERRORS.has(error.errno);
 
-export const buildDropObjectStatement = ({
-  kind,
-  db,
-  name,
-}: Pick<StoredObjectDefinition, "kind" | "db" | "name">): string =>
+export const buildDropObjectStatement = ({ kind, db, name }: StoredObjectName): string =>
   `DROP ${kind} IF EXISTS ${quoteQualifiedName(db, name)}`;
 
 /** Privileges on routines must be saved, because MySQL revokes them when a routine is dropped. */

@@ -6,11 +6,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { quoteIdentifier, quoteStringList } from "../../api/mysql/quote";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
-import type { SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { buildTableCondition } from "./foreignKeys";
 import { planTableRenames, getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
 import { observeSwap } from "./observeSwap";
-import type { SqlQueryFunction } from "./primary";
 import {
   isPermanentStatementError,
   isMysqlServerError,
@@ -20,6 +19,7 @@ import {
   buildDropObjectStatement,
   SWAP_SESSION_SETUP_SQL,
   type StoredObjectDefinition,
+  toStoredObjectName,
 } from "./storedObjects";
 import {
   readDatabaseRestoreRecord,
@@ -27,8 +27,8 @@ import {
   writeDatabaseRestoreRecord,
   type DatabaseRestoreState,
   type RestoreScope,
-  type SchemaObjects,
   SWAP_STATE,
+  type DatabaseRestoreRecord,
 } from "./record";
 import {
   dropAttachedObjects,
@@ -141,7 +141,7 @@ async function tryMoveTables(
     ...(await readSchemaObjects(query, record, observed.objects)),
     tables: observed.liveTables,
   };
-  await createDatabases(query, request, { databaseNames: record.names, incomingObjects: record[newLiveSet] });
+  await createDatabases(query, request, record);
   const { locks, renames } = planTableRenames(observed.movedTables, request, record.names);
   const dropped = observed.droppedTables.map(quoteTableName);
   const [own, other] = [
@@ -178,19 +178,14 @@ async function tryMoveTables(
   }
 }
 
-interface SwapScope {
-  readonly databaseNames: readonly string[];
-  readonly incomingObjects: SchemaObjects | undefined;
-}
-
 /** Creates the databases that the swap needs, including a live database that has been dropped. */
 async function createDatabases(
   query: SqlQueryFunction,
   { id, newLiveSet }: DatabaseSwapRequest,
-  { databaseNames, incomingObjects }: SwapScope,
+  record: DatabaseRestoreRecord,
 ): Promise<void> {
-  for (const name of databaseNames) {
-    const options = incomingObjects?.databases.find((one) => one.name === name);
+  for (const name of record.names) {
+    const options = record[newLiveSet]?.databases.find((one) => one.name === name);
     await query(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)}${formatCharsetClause(options)}`);
     for (const role of [newLiveSet, getOppositeDatabaseSet(newLiveSet)])
       await query(
@@ -212,18 +207,10 @@ async function recreateSchemaObjects(
   const getKey = ({ kind, db, name }: SqlResultRow | StoredObjectDefinition): string =>
     JSON.stringify([kind, db, name]);
   const present = new Set([...existing, ...foreignKeys].map(getKey));
-  for (const { kind, db, name } of existing)
-    if (kind !== "TRIGGER")
+  for (const row of existing)
+    if (row["kind"] !== "TRIGGER")
       // An object that cannot be dropped blocks its replacement, and that failure is reported below.
-      await ignoreRejection(
-        query(
-          buildDropObjectStatement({
-            kind: kind as StoredObjectDefinition["kind"],
-            db: String(db),
-            name: String(name),
-          }),
-        ),
-      );
+      await ignoreRejection(query(buildDropObjectStatement(toStoredObjectName(row))));
   for (const options of record.tables ? [] : incoming.databases)
     await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
   const missing = incoming.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));

@@ -4,8 +4,9 @@
  */
 import { type DatabaseSwapConfig, SWAP_STEP } from "../../api/wire/backups";
 import { getErrorMessage } from "../../utils/errorMessage";
+import type { SqlQueryFunction } from "../job/mysqld";
 import { abandonDatabaseSwap, dropSetAsideDatabases, swapDatabases } from "./swap";
-import { isFailoverError, withPrimarySession, readPrimaryLogin, type SqlQueryFunction } from "./primary";
+import { isFailoverError, withPrimarySession, readPrimaryLogin } from "./primary";
 import { readDatabaseRestoreRecord, SWAP_STATE } from "./record";
 
 const MAX_ATTEMPTS = 10;

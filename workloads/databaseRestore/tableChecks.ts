@@ -1,7 +1,7 @@
 /** Checks that tables can be restored without a change to any other table. */
 import { formatTableName, type TableName } from "../../api/mysql/tableName";
+import type { SqlQueryFunction } from "../job/mysqld";
 import { buildTableCondition, isForeignKey, readForeignKeysFrom, readForeignKeysTo } from "./foreignKeys";
-import type { SqlQueryFunction } from "./primary";
 import type { StoredObjectDefinition } from "./storedObjects";
 
 export const includesTable = (tables: readonly TableName[], { database, name }: TableName): boolean =>

@@ -8,7 +8,7 @@ import { quoteAccount } from "../../api/mysql/quote";
 import { IS_REMOTE_ROOT_SQL } from "../../api/mysql/initialData";
 import { DEFINER_PRIVILEGES } from "../../api/mysql/series";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
-import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { findMissingDefiners } from "./definers";
 import { revokeOrphanedGrants } from "./orphanedGrants";
 
@@ -31,8 +31,6 @@ export interface AccountsDump {
   readonly lostDefiners: readonly string[];
 }
 
-type QueryFunction = JobMysqld["query"];
-
 export interface AccountsDumpOptions {
   /** The databases whose table and routine grants are included. */
   readonly databases: readonly string[];
@@ -43,7 +41,7 @@ export interface AccountsDumpOptions {
 }
 
 export async function dumpAccounts(
-  query: QueryFunction,
+  query: SqlQueryFunction,
   { databases, mustLoadGrantTables }: AccountsDumpOptions,
 ): Promise<AccountsDump> {
   if (mustLoadGrantTables) {

@@ -125,7 +125,6 @@ export const PARALLEL_LOAD_OPTIONS: JobMysqldOptions = {
   performance_schema: "OFF",
 };
 
-/** Sizes InnoDB for the container's memory. */
 function buildMemoryOptions(): JobMysqldOptions {
   const memory = Number(process.env[POD_ENV.memory]) || 0;
   const pool = Math.max(MIN_BUFFER_POOL_BYTES, Math.floor(memory / 2 / MIB) * MIB);

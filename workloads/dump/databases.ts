@@ -1,6 +1,6 @@
-/** Pure functions that list and select a server's user databases. */
+/** Lists and selects a server's user databases. */
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
-import type { SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 
 /** Lists databases with the size of their rows, which approximates the size of a dump. */
 export const DATABASE_SIZES_QUERY = `SELECT s.schema_name name, COALESCE(SUM(t.data_length), 0) bytes
@@ -17,10 +17,7 @@ export const filterUserDatabases = (rows: readonly SqlResultRow[]): DatabaseSize
     .map(({ name, bytes }) => ({ name: String(name), bytes: Number(bytes) }))
     .filter(({ name }) => !isReservedDatabase(name));
 
-/**
- * Selects all databases if `requested` is undefined. @throws Error listing the missing and the available
- * databases
- */
+/** Selects all databases by default. @throws Error listing the missing and the available databases */
 export function selectDatabases(
   all: readonly DatabaseSize[],
   requested: readonly string[] | undefined,
@@ -35,4 +32,9 @@ export function selectDatabases(
   const list = missing.join(", ");
   const problem = missing.length === 1 ? `database ${list} does not exist` : `databases ${list} do not exist`;
   throw new Error(`${problem}. Available databases: ${available || "none"}`);
+}
+
+export async function ignoresNameCase(query: SqlQueryFunction): Promise<boolean> {
+  const [row] = await query("SELECT @@lower_case_table_names <> 0 ignored");
+  return Number(row?.["ignored"]) === 1;
 }

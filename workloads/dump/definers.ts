@@ -4,7 +4,7 @@
  * No user can log in during that time.
  */
 import { quoteAccount, quoteAccountText } from "../../api/mysql/quote";
-import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+import type { JobMysqld, SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 
 const ACCOUNTS =
   "SELECT user user, host host FROM mysql.user WHERE user NOT LIKE 'mysql.%' AND super_priv = 'N'";
@@ -19,7 +19,7 @@ const DEFINERS = ["views", "routines", "triggers", "events"]
 
 /** Returns the definers that are not among these accounts, as user@host. */
 export async function findMissingDefiners(
-  query: JobMysqld["query"],
+  query: SqlQueryFunction,
   accounts: readonly SqlResultRow[],
 ): Promise<string[]> {
   const existing = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));

@@ -12,6 +12,7 @@ import {
   runBackupOnce,
   type ClonedBackupSource,
   type BackupAttempt,
+  identifyBackup,
 } from "../backup/physical";
 import { uploadBackupStream } from "../repository/transfer/upload";
 import { readManifestText } from "../repository/backups/storedBackups";
@@ -19,7 +20,7 @@ import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld, type SqlResultRow } from ".
 import { createByteRateLimiter, type ByteRateLimiter } from "../job/rateLimiter";
 import type { BackupObjectStore } from "../store/store";
 import { dumpAccounts } from "./accounts";
-import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
+import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases, ignoresNameCase } from "./databases";
 import { restoreEventStatuses } from "./events";
 import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
 import {
@@ -70,16 +71,12 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     signal: dependencies.signal,
   });
   const parts = files.flatMap((file) => file.sections.flat());
-  const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: DumpManifest = {
     format: 2,
-    clusterId,
-    cluster,
-    namespace,
-    backup,
+    ...identifyBackup(config),
     gtids,
     version,
-    source: source.instance,
+    source: config.source.instance,
     begunAt,
     dataAt,
     endedAt: new Date().toISOString(),
@@ -154,9 +151,9 @@ interface DumpContents extends Pick<DumpManifest, "administrators" | "lostDefine
 /** Returns the files in the order in which they must be loaded. */
 async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpContents> {
   const { config, dependencies } = work;
-  const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
+  const ignoresCase = await ignoresNameCase((sql) => server.query(sql));
   const all = filterUserDatabases(await server.query(DATABASE_SIZES_QUERY));
-  const selected = selectDatabases(all, config.databases, { ignoresCase: Number(row?.["ignored"]) === 1 });
+  const selected = selectDatabases(all, config.databases, { ignoresCase });
   await server.inOneSession(restoreEventStatuses);
   const source: DumpSourceServer = { server, signal: dependencies.signal, clients: config.clients };
   const total = selected.reduce((sum, { bytes }) => sum + bytes, 0);

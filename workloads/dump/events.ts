@@ -4,7 +4,7 @@
  * status in the clone that is dumped. No event runs on the clone.
  */
 import { quoteAccountText, quoteQualifiedName, quoteString } from "../../api/mysql/quote";
-import type { JobMysqld, SqlResultRow } from "../job/mysqld";
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 
 /** A one-time event whose time has passed (`gone`) may already have run on the primary. */
 const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer, UNIX_TIMESTAMP(last_altered) altered,
@@ -20,7 +20,7 @@ const ENABLING = 0;
 const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
 
 /** `query` must run all statements in one session. */
-export async function restoreEventStatuses(query: JobMysqld["query"]): Promise<void> {
+export async function restoreEventStatuses(query: SqlQueryFunction): Promise<void> {
   const events = await query(REPLICA_EVENTS);
   if (events.length === 0) return;
   const [recorded] = await query("SHOW TABLES FROM porpoise LIKE 'event'");

@@ -3,9 +3,7 @@
  * accepts. They are therefore revoked in the clone before it is dumped.
  */
 import { quoteAccount, quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
-import type { JobMysqld, SqlResultRow } from "../job/mysqld";
-
-type QueryFunction = JobMysqld["query"];
+import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 
 const ORPHANED_TABLE_GRANTS = `SELECT user, host, db, table_name name FROM mysql.tables_priv p WHERE NOT EXISTS
   (SELECT 1 FROM information_schema.tables t WHERE t.table_schema = p.db AND t.table_name = p.table_name)`;
@@ -33,7 +31,7 @@ function revokeColumn(row: SqlResultRow): string[] {
  * Must run in one session on a server that nobody else uses. A privilege that cannot be revoked stays in the
  * dump.
  */
-export async function revokeOrphanedGrants(query: QueryFunction): Promise<void> {
+export async function revokeOrphanedGrants(query: SqlQueryFunction): Promise<void> {
   for (const [listing, revoke] of [
     [ORPHANED_TABLE_GRANTS, revokeAll],
     [ORPHANED_COLUMN_GRANTS, revokeColumn],

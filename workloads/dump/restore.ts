@@ -12,11 +12,11 @@ import {
   getDumpFileParts,
 } from "../repository/catalog/dump";
 import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
-import { joinObjectKey, describeMissingBackupParts } from "../repository/catalog/layout";
-import { readManifestText, listStoreObjects } from "../repository/backups/storedBackups";
+import { joinObjectKey } from "../repository/catalog/layout";
+import { readManifestText, assertBackupPartsStored } from "../repository/backups/storedBackups";
 import { buildJobMysqldConfig, type JobMysqld, type JobMysqldOptions } from "../job/mysqld";
 import { readRestoreMarker } from "../dataDirectory/restoreMarker";
-import { createByteRateLimiter } from "../job/rateLimiter";
+import { createByteRateLimiter, throttleStream } from "../job/rateLimiter";
 import { readBackupParts } from "../repository/backups/parts";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/target";
 import { listRestoredUserAccounts } from "../dataDirectory/restoredAccounts";
@@ -63,12 +63,7 @@ export async function restoreLogicalBackup(
   const done = await readRestoreMarker(target);
   if (done?.path === path) return { gtids: done.gtids, accounts: done.accounts };
   await assertVolumeEmpty(config.data);
-  const missing = describeMissingBackupParts(
-    path,
-    manifest,
-    await listStoreObjects(dependencies.store, path),
-  );
-  if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
+  await assertBackupPartsStored(dependencies.store, path, manifest);
   const mysqld = buildJobMysqldConfig(config, dependencies.signal);
   const options = {
     ...(config.options ?? manifest.options),
@@ -182,16 +177,11 @@ async function* downloadStatements(
 ): AsyncGenerator<Buffer> {
   const { store, progress, signal } = dependencies;
   const throttle = createByteRateLimiter(config.bytesPerSecond, signal);
-  const stored = async function* (): AsyncGenerator<Buffer> {
-    const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, name));
-    for await (const chunk of readBackupParts(getDumpFileParts(manifest, file), { get, key })) {
-      await throttle(chunk.length);
-      progress.addBytes(chunk.length);
-      yield chunk;
-    }
-  };
+  const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, name));
+  const parts = readBackupParts(getDumpFileParts(manifest, file), { get, key });
+  const stored = throttleStream(parts, throttle, progress);
   const unpacked = createZstdDecompressor();
-  const feeding = pipeline(Readable.from(stored(), { objectMode: false }), unpacked, { signal });
+  const feeding = pipeline(Readable.from(stored, { objectMode: false }), unpacked, { signal });
   feeding.catch(() => undefined);
   yield* unpacked as AsyncIterable<Buffer>;
   await feeding;

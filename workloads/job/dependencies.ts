@@ -1,4 +1,4 @@
-/** What main.ts passes to each command that uses a backup store. */
+/** What main.ts passes to its commands. */
 import type { BackupObjectStore } from "../store/store";
 import type { JobProgressTracker } from "./progress";
 
@@ -7,4 +7,8 @@ export interface BackupJobDependencies {
   readonly progress: JobProgressTracker;
   /** Aborts when the Job is terminated. */
   readonly signal: AbortSignal;
+}
+
+export interface LoggingDependencies extends Pick<BackupJobDependencies, "signal"> {
+  readonly log: (text: string) => void;
 }

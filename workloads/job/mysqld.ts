@@ -41,6 +41,7 @@ export const buildJobMysqldConfig = (
 
 export type JobMysqldOptions = Readonly<Record<string, string>>;
 export type SqlResultRow = Readonly<Record<string, unknown>>;
+export type SqlQueryFunction = (statement: string) => Promise<readonly SqlResultRow[]>;
 
 /** Keeps mysqld within the Job's total of 512 MiB. */
 const LOW_MEMORY_OPTIONS: JobMysqldOptions = {
@@ -247,7 +248,7 @@ export class JobMysqld {
    * Runs `work` on a single connection. Once a server started without grant tables loads them, it rejects new
    * connections from the Job.
    */
-  async inOneSession<T>(work: (query: JobMysqld["query"]) => Promise<T>): Promise<T> {
+  async inOneSession<T>(work: (query: SqlQueryFunction) => Promise<T>): Promise<T> {
     const session = await this.sessions.getConnection();
     try {
       return await work((statement) => this.runStatement(session, statement));

@@ -7,12 +7,11 @@ import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../api/mysql/binlog";
 import { buildQueryEvent, readEventHeaderFields } from "./events";
 
 export const XA_PREPARE_EVENT = 38;
-const PARTIAL_UPDATE_EVENT = 39;
 const ROW_EVENT_TYPES: ReadonlySet<number> = new Set([
   BINLOG_EVENT.insert,
   BINLOG_EVENT.update,
   BINLOG_EVENT.delete,
-  PARTIAL_UPDATE_EVENT,
+  BINLOG_EVENT.partialUpdate,
 ]);
 
 export class ExcludedXaFilter {

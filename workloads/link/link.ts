@@ -11,6 +11,7 @@ import { BinlogStreamError } from "../binlog/events";
 import type { LateWriteObserver } from "../migration/state";
 import { SERVER_LOST_ERRNO, buildErrorPacket } from "../../lib/mysqlProtocol/messages";
 import { framePackets } from "../../lib/mysqlProtocol/packets";
+import type { LoggingDependencies } from "../job/dependencies";
 import { ExternalBinlogFeed } from "./externalFeed";
 import { ExternalCommitTracker } from "./externalCommits";
 import { LinkQueryHandler } from "./agentQueries";
@@ -26,11 +27,6 @@ const PURGED = 1236;
 /** Beyond this the oldest is closed. Refusing the newest would let idle connections lock the replica out. */
 const MAX_UNAUTHENTICATED = 64;
 
-export interface LinkDependencies {
-  readonly signal: AbortSignal;
-  log(text: string): void;
-}
-
 interface Link {
   readonly uuid: string;
   /** Set if the source is another Porpoise cluster. */
@@ -45,7 +41,7 @@ interface Link {
 /** Resolves when the signal is aborted. */
 export async function runReplicationLink(
   config: ReplicationLinkConfig,
-  { signal, log }: LinkDependencies,
+  { signal, log }: LoggingDependencies,
 ): Promise<void> {
   const feed = "outside" in config ? undefined : new ClusterBinlogFeed(config);
   const link = {

@@ -11,14 +11,10 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { buildAnchorGtidSet } from "../migration/positions";
 import { ExternalServerSession, formatEndpoint } from "../migration/server";
 import type { LateWriteObserver } from "../migration/state";
+import type { LoggingDependencies } from "../job/dependencies";
 import { ExternalCommitTracker } from "./externalCommits";
 import { ExternalBinlogFeed } from "./externalFeed";
 import { BinlogSender } from "./sender";
-
-interface WatchDependencies {
-  readonly signal: AbortSignal;
-  log(text: string): void;
-}
 
 const RETRY_BACKOFF = { initialMs: 500, maxMs: 30_000 };
 
@@ -35,7 +31,7 @@ class EndpointWatch {
     private readonly source: ExternalLinkSource,
     private readonly endpoint: ExternalServerSession["endpoint"],
     private readonly startGtids: GtidSet,
-    { signal, log }: WatchDependencies,
+    { signal, log }: LoggingDependencies,
   ) {
     this.ended = this.run({ signal: AbortSignal.any([signal, this.stopController.signal]), log });
   }
@@ -49,7 +45,7 @@ class EndpointWatch {
     this.stopController.abort();
   }
 
-  private async run({ signal, log }: WatchDependencies): Promise<void> {
+  private async run({ signal, log }: LoggingDependencies): Promise<void> {
     for (let failures = 0; !signal.aborted; failures += 1) {
       await this.read(signal).catch((error: unknown) => {
         const message = getErrorMessage(error);
@@ -85,7 +81,7 @@ class EndpointWatch {
 /** Watches each endpoint from the moment at which the link sees it read-only until it is writable again. */
 export function createLateWriteObserver(
   source: ExternalLinkSource,
-  dependencies: WatchDependencies,
+  dependencies: LoggingDependencies,
 ): LateWriteObserver {
   const watches = new Map<string, EndpointWatch>();
   return async (server, { readOnlyFor, isReplica }) => {
@@ -108,7 +104,7 @@ export function createLateWriteObserver(
 /** Runs after the cutover. Returns the first write, if there is one before the end of the period. */
 export async function watchFormerSource(
   config: SourceWatchConfig,
-  { signal, log }: WatchDependencies,
+  { signal, log }: LoggingDependencies,
 ): Promise<Partial<SourceWrite>> {
   const watches = config.outside.endpoints.map(
     (endpoint) => new EndpointWatch(config, endpoint, parseGtidSet(config.gtids), { signal, log }),

@@ -4,7 +4,7 @@
  */
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import type { MonitoredMember } from "../../api/wire/metrics";
-import { buildMetricFamily, type MetricFamilies, type MetricLabels } from "./exposition";
+import { buildGauge, type MetricFamilies, type MetricLabels } from "./exposition";
 
 const METRIC = "porpoise_auto_increment_used_ratio";
 const MAX_REPORTED_COLUMNS = 10;
@@ -120,10 +120,9 @@ export class AutoIncrementScanner {
     this.nextScanAtMs = endedAtMs + Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, pauseMs));
   }
 
-  /** Returns the result of the last scan. */
   buildMetrics(labels: MetricLabels): MetricFamilies {
     const help = "Used fraction of the range of an AUTO_INCREMENT column, for the ten fullest columns";
-    const samples = this.usage.map(({ ratio, ...name }) => [METRIC, { ...labels, ...name }, ratio] as const);
-    return new Map([[METRIC, buildMetricFamily(help, "gauge", samples)]]);
+    const samples = this.usage.map(({ ratio, ...name }) => [{ ...labels, ...name }, ratio] as const);
+    return buildGauge(METRIC, help, ...samples);
   }
 }

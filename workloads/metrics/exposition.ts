@@ -80,13 +80,12 @@ export function formatMetricFamilies(families: MetricFamilies): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** One metric with a value for each set of labels. */
-export const buildMetricFamily = (
+/** Returns one gauge with a value for each set of labels. */
+export function buildGauge(
+  name: string,
   help: string,
-  type: "gauge" | "counter",
-  samples: readonly (readonly [name: string, labels: MetricLabels, value: number | string])[],
-): MetricFamily => ({
-  help,
-  type,
-  samples: samples.map(([name, labels, value]) => `${name}{${formatMetricLabels(labels)}} ${String(value)}`),
-});
+  ...values: readonly (readonly [labels: MetricLabels, value: number])[]
+): MetricFamilies {
+  const samples = values.map(([labels, value]) => `${name}{${formatMetricLabels(labels)}} ${value}`);
+  return new Map([[name, { help, type: "gauge", samples }]]);
+}

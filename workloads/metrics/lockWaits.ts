@@ -1,6 +1,6 @@
 /** Measures the oldest lock wait. mysqld_exporter only counts waits, which are constant under contention. */
 import type { Connection, RowDataPacket } from "mysql2/promise";
-import { buildMetricFamily, type MetricFamilies, type MetricLabels } from "./exposition";
+import { buildGauge, type MetricFamilies, type MetricLabels } from "./exposition";
 
 const METRIC = "porpoise_oldest_lock_wait_seconds";
 const WAIT_COUNTS =
@@ -26,5 +26,5 @@ export async function queryOldestLockWaitSeconds(connection: Connection): Promis
 export function buildLockWaitMetric(seconds: number | undefined, labels: MetricLabels): MetricFamilies {
   if (seconds === undefined) return new Map();
   const help = "Age of the oldest wait for a row, table or metadata lock";
-  return new Map([[METRIC, buildMetricFamily(help, "gauge", [[METRIC, labels, seconds]])]]);
+  return buildGauge(METRIC, help, [labels, seconds]);
 }

@@ -6,7 +6,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import type { MonitoredMember, CustomQueriesConfig } from "../../api/wire/metrics";
-import { buildMetricFamily, mergeMetricFamilies, type MetricFamilies, type MetricLabels } from "./exposition";
+import { buildGauge, mergeMetricFamilies, type MetricFamilies, type MetricLabels } from "./exposition";
 import { withMemberConnection } from "./connection";
 import {
   convertRowsToMetrics,
@@ -45,16 +45,9 @@ async function runQuery(
   query: CustomMetricQuery,
   { labels, signal, log }: CustomQueryContext,
 ): Promise<MetricFamilies> {
-  const buildSuccessMetric = (
-    succeeded: boolean,
-  ): readonly [string, ReturnType<typeof buildMetricFamily>] => [
-    "porpoise_query_success",
-    buildMetricFamily(
-      "Whether the custom query from spec.monitoring.queriesFrom succeeded (1) or failed (0)",
-      "gauge",
-      [["porpoise_query_success", { ...labels, query: query.name }, Number(succeeded)]],
-    ),
-  ];
+  const help = "Whether the custom query from spec.monitoring.queriesFrom succeeded (1) or failed (0)";
+  const buildSuccessMetric = (succeeded: boolean): MetricFamilies =>
+    buildGauge("porpoise_query_success", help, [{ ...labels, query: query.name }, Number(succeeded)]);
   try {
     signal.throwIfAborted();
     await connection.query("START TRANSACTION READ ONLY");
@@ -67,11 +60,11 @@ async function runQuery(
       );
     return new Map([
       ...convertRowsToMetrics(query, rows as Record<string, unknown>[], labels),
-      buildSuccessMetric(true),
+      ...buildSuccessMetric(true),
     ]);
   } catch (error) {
     log(`custom query ${query.name} failed: ${error instanceof Error ? error.message : String(error)}`);
-    return new Map([buildSuccessMetric(false)]);
+    return buildSuccessMetric(false);
   }
 }
 

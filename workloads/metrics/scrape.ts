@@ -8,7 +8,7 @@ import { addMetricAliases } from "./aliases";
 import type { AutoIncrementScanner } from "./autoIncrement";
 import {
   parseMetricFamilies,
-  buildMetricFamily,
+  buildGauge,
   mergeMetricFamilies,
   formatMetricFamilies,
   type MetricFamilies,
@@ -22,9 +22,7 @@ const SOURCE_PREFERENCE_MS = 1_000;
 export interface ScrapeSources {
   /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
   get(url: string, signal: AbortSignal): Promise<string>;
-  /** Refreshes the exporter's login before it is queried. */
   refreshLogin?(): Promise<void>;
-  /** Runs the custom queries on a member. */
   runCustomQueries?(
     member: MonitoredMember,
     labels: MetricLabels,
@@ -101,6 +99,9 @@ interface ScrapeContext {
   readonly signal: AbortSignal;
 }
 
+const ROLE_HELP = "The member's current role, in the role label. The value is always 1";
+const AGENT_UP_HELP = "Whether the member's agent responded (1) or not (0)";
+
 /** Returns the agent's metrics and the member's current role. */
 async function scrapeAgent(
   { namespace, cluster }: MetricsConfig,
@@ -113,20 +114,13 @@ async function scrapeAgent(
   // from counters and reset a volume's growth rate.
   const stableLabels = { namespace, cluster, instance };
   const labels = { ...stableLabels, role };
-  const families = new Map(parseMetricFamilies(text, stableLabels));
-  const found = buildMetricFamily(
-    "The member's current role, in the role label. The value is always 1",
-    "gauge",
-    [["porpoise_role", labels, 1]],
-  );
-  if (text !== "") families.set("porpoise_role", found);
-  const up = buildMetricFamily("Whether the member's agent responded (1) or not (0)", "gauge", [
-    ["porpoise_agent_up", stableLabels, Number(text !== "")],
+  const families = new Map([
+    ...parseMetricFamilies(text, stableLabels),
+    ...(text === "" ? [] : buildGauge("porpoise_role", ROLE_HELP, [labels, 1])),
+    ...buildGauge("porpoise_agent_up", AGENT_UP_HELP, [stableLabels, Number(text !== "")]),
   ]);
-  return { member, labels, role, families: families.set("porpoise_agent_up", up) };
+  return { member, labels, role, families };
 }
-
-const MYSQL_UP_HELP = "Whether the MySQL server is up.";
 
 /** Returns mysqld_exporter's metrics for one member. */
 async function scrapeServer(
@@ -148,7 +142,7 @@ async function scrapeServer(
   } catch (error) {
     const { labels } = await agent;
     sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
-    return new Map([["mysql_up", buildMetricFamily(MYSQL_UP_HELP, "gauge", [["mysql_up", labels, 0]])]]);
+    return buildGauge("mysql_up", "Whether the MySQL server is up.", [labels, 0]);
   }
 }
 

@@ -15,6 +15,7 @@ import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../d
 import { ALL_DATABASES_GRANT_PATTERN, grantDatabasesToOwner } from "../dump/init";
 import { PARALLEL_LOAD_OPTIONS, createDatadirFromSql } from "../dump/createDatadir";
 import { EXTERNAL_SOURCE_PATH } from "../../api/wire/backups";
+import type { LoggingDependencies } from "../job/dependencies";
 import { createTriggers, prepareMigrationTarget } from "./prepareTarget";
 import { summariseMigrationReport } from "./report";
 import { buildRowCopySessionSql } from "./rows";
@@ -22,10 +23,8 @@ import { ExternalServerSession } from "./server";
 import { copyTablesFromSnapshot } from "./parallelCopy";
 import { findFirstSchemaChange, readExternalSchema, type ExternalServerSchema } from "./schema";
 
-export interface MigrationCopyDependencies {
+export interface MigrationCopyDependencies extends LoggingDependencies {
   readonly progress: JobProgressTracker;
-  readonly signal: AbortSignal;
-  log(text: string): void;
 }
 
 /** Fills the volume unless an earlier attempt has done so. @throws Error listing any blockers */

@@ -22,7 +22,6 @@ const TOO_MANY_CONNECTIONS: ReadonlySet<number | undefined> = new Set([1040, 120
 export interface ParallelCopyOptions extends CopyReporter {
   /** The first of the reading sessions. The caller closes it. */
   readonly source: ExternalServerSession;
-  /** Opens another session on the same server. */
   connect(): Promise<ExternalServerSession>;
   /** The socket of the Job's own mysqld, on which the tables exist without triggers. */
   readonly socket: string;

@@ -2,13 +2,12 @@
 import { formatGtidSet } from "../../api/mysql/gtid";
 import { SELECT_GTID_EXECUTED, type ExternalServerConfig } from "../../api/wire/externalServer";
 import { ExternalServerSession, type CommittedGtidReader } from "./server";
+import type { TextRow } from "./sourceAccounts";
 
 /** The timeout releases the session's locks if the primary stops responding while it holds them. */
 const SESSION = "SET SESSION wait_timeout=60, time_zone='+00:00', sql_mode=''";
 /** Prevents the queries from changing anything on the source. */
 const READ_ONLY_SESSION = "SET SESSION TRANSACTION READ ONLY";
-
-type TextRow = Readonly<Record<string, string>>;
 
 export class ExternalReadOnlySession {
   private readonly session: Promise<ExternalServerSession>;

@@ -57,13 +57,11 @@ function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedFie
 }
 
 export interface RowLayout {
-  /** The SELECT statement for the whole table. */
   readonly selectSql: string;
   /** The LOAD DATA statement for a batch. If it is undefined, a batch is a whole INSERT, which is slower. */
   readonly loadDataSql: string | undefined;
   readonly syntax: RowSyntax;
   readonly formats: readonly FieldFormat[];
-  /** The number of leading fields that checksums leave out. */
   readonly uncheckedFields: number;
 }
 

@@ -45,9 +45,7 @@ export interface ExternalServerSchema {
   readonly tables: readonly ExternalTableDefinition[];
   /** The stored objects, in an order in which they can be created. */
   readonly programs: readonly ExternalObjectDefinition[];
-  /** The objects that the spec excludes. */
   readonly excluded?: readonly ExcludableObject[];
-  /** The objects whose definition the source does not show. */
   readonly unreadable?: readonly (ExcludableObject & { readonly reason: string })[];
   /** MariaDB's stored packages, which count as procedures for exclusions. */
   readonly packages?: readonly ExcludableObject[];
@@ -151,7 +149,6 @@ export async function readExternalSchema(
 
 interface ShownObject {
   readonly object: ExcludableObject;
-  /** The result of SHOW CREATE. */
   readonly showCreateRow: RawRow;
   readonly definition: Buffer;
 }

@@ -6,13 +6,12 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { ExternalServerConfig } from "../../api/wire/externalServer";
 import type { SqlResultRow } from "../job/mysqld";
-import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
+import { quitConnection } from "../../lib/mysqlProtocol/mysql2Client";
 import { parseMariadbPosition } from "./mariadb";
 import { parseBinlogFileName, hashServerUuid, type ExternalBinlogPosition } from "./positions";
 import { buildSourceTlsOptions, explainSourceTlsError } from "./sourceTls";
 
 const CONNECT_TIMEOUT_MS = 3_000;
-const QUIT_TIMEOUT_MS = 1_000;
 const QUERY_TIMEOUT_MS = 120_000;
 
 type Endpoint = ExternalServerConfig["endpoints"][number];
@@ -167,10 +166,7 @@ export class ExternalServerSession {
     return Object.fromEntries(rows.map((row) => [String(row["Variable_name"]), String(row["Value"])]));
   }
 
-  /** Sends COM_QUIT first, because the server logs every aborted connection. */
   close(): void {
-    const socket = getConnectionSocket(this.connection);
-    this.connection.end().catch(() => undefined);
-    setTimeout(() => socket.destroy(), QUIT_TIMEOUT_MS).unref();
+    quitConnection(this.connection);
   }
 }

@@ -8,7 +8,6 @@ import type { ExternalServerSession } from "./server";
 
 export interface SourceSettings {
   readonly sqlMode: string;
-  /** The value of `time_zone`. */
   readonly timeZone: string;
   /** Zones are compared by their offsets at these Unix times, because a name such as SYSTEM says nothing. */
   readonly sampleTimes: readonly number[];

@@ -4,6 +4,7 @@ import { translateMariadbCollation } from "../../api/mysql/mariadbCollations";
 import { findMysqlOptionInfo } from "../../api/mysql/options";
 import { toSetGlobalValue } from "../../api/plan/effectiveOptions";
 import type { MigrationDestination } from "../../api/wire/externalServer";
+import { normaliseCharsetName } from "../../api/mysql/characterSets";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -21,8 +22,7 @@ export const COMPARED_VARIABLES = [
 function translateVariables(source: Variables): Variables {
   const { character_set_collations: collations = "", max_statement_time: seconds } = source;
   const utf8mb4Collation = /utf8mb4=(\w+)/.exec(collations)?.[1] ?? "utf8mb4_general_ci";
-  const translateName = (name?: string) =>
-    name && translateMariadbCollation(name).replace(/^utf8(?=_|$)/, "utf8mb3");
+  const translateName = (name?: string) => name && normaliseCharsetName(translateMariadbCollation(name));
   return {
     cte_max_recursion_depth: source["max_recursive_iterations"],
     default_collation_for_utf8mb4: translateName(utf8mb4Collation),

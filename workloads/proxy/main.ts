@@ -8,13 +8,14 @@ import { createServer } from "node:http";
 import type { ProxySidecarConfig } from "../../api/wire/proxy";
 import { AgentRouteWatcher } from "./routeWatcher";
 import { createHaproxyDriver } from "./haproxy/driver";
-import { createProxysqlDriver } from "./proxysql/driver";
+import { ProxysqlDriver } from "./proxysql/driver";
 import {
   applyAgentRoute,
   createRoutingState,
   selectBackendContext,
   selectProxyBackends,
 } from "./routingState";
+import type { ProxyDriver } from "./driver";
 
 function log(message: string, fields: object = {}): void {
   console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...fields }));
@@ -29,8 +30,8 @@ const INITIAL_ROUTE_TIMEOUT_MS = 3_000;
 function main([file]: readonly string[]): void {
   if (file === undefined) throw new Error("usage: guide.js CONFIG.json");
   const config = JSON.parse(readFileSync(file, "utf8")) as ProxySidecarConfig;
-  const driver =
-    config.proxy === "proxysql" ? createProxysqlDriver(config, log) : createHaproxyDriver(config, log);
+  const driver: ProxyDriver =
+    config.proxy === "proxysql" ? new ProxysqlDriver(config, log) : createHaproxyDriver(config, log);
   let state = createRoutingState(config.clusterId);
   new AgentRouteWatcher({
     config,

@@ -7,7 +7,6 @@ import type { BackendAddress, AgentRoute } from "../../api/wire/route";
 
 export interface ProxyRoutingState {
   readonly clusterId: string;
-  /** The term of the most recent leader. */
   readonly term: number;
   readonly leader?: BackendAddress;
   /** Whether the primary accepts writes. Clients wait while it does not. */
@@ -19,7 +18,6 @@ export interface ProxyRoutingState {
   readonly nonServingMembers: readonly string[];
   /** Former readers that still respond. */
   readonly draining?: readonly BackendAddress[];
-  /** The primary is about to switch over. */
   readonly plansSwitchover?: boolean;
   /** The number of connections that a pooling proxy may use, for each instance that has reported one. */
   readonly poolSizes: ReadonlyMap<string, number>;

@@ -7,16 +7,15 @@ import { mkdir, rm, statfs } from "node:fs/promises";
 import type { RestoreJobConfig, RestoredDataMarker } from "../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
-import { describeMissingBackupParts } from "../repository/catalog/layout";
 import { findRestoreIncompatibility } from "../repository/catalog/restorable";
 import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "./replay/replay";
 import { planBinlogReplay, type PlannedBinlogReplay } from "./replay/planReplay";
 import { assertDataKeyMatches } from "../dataDirectory/encryptionKeyCheck";
 import { downloadDataDirectory } from "../repository/transfer/download";
 import {
-  listStoreObjects,
   readBackupManifest,
   type StoredPhysicalBackup,
+  assertBackupPartsStored,
 } from "../repository/backups/storedBackups";
 import { findBackupToRestore } from "../repository/backups/storedBackupsChoice";
 import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } from "../job/mysqld";
@@ -33,7 +32,6 @@ import type { BackupJobDependencies } from "../job/dependencies";
 import { restoreSnapshotData } from "../dataDirectory/snapshotVolume";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup {
-  /** The transactions in the restored data. */
   readonly gtids: GtidText;
   /** For a point-in-time recovery, the commit time of the last transaction. */
   readonly restoredTo?: string;
@@ -89,7 +87,6 @@ export async function restorePhysicalBackup(
   }
 }
 
-/** Checks whether the target volume was itself created from the snapshot. */
 const isSnapshotVolume = ({ snapshot, data }: RestoreJobConfig): boolean => snapshot === data;
 
 /** Removes what a killed attempt left, including its binary logs, which use space that this attempt needs. */
@@ -119,12 +116,7 @@ async function restoreAndVerify(
   work: RestoreAttempt,
 ): Promise<readonly string[]> {
   const { config, dependencies, mysqld } = work;
-  const missing = describeMissingBackupParts(
-    plan.path,
-    plan.manifest,
-    await listStoreObjects(dependencies.store, plan.path),
-  );
-  if (missing.length > 0) throw new Error(`${plan.path} cannot be restored: ${missing.join("; ")}`);
+  await assertBackupPartsStored(dependencies.store, plan.path, plan.manifest);
   await restoreBaseData(partial, plan, work);
   const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
   if (plan.binlogReplay)

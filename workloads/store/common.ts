@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import type { ObjectStoreBackend, ObjectDownload } from "./backend";
 import { createStoreError } from "./problems";
 import { DOWNLOAD_RANGE_BYTES, downloadRanges } from "./rangedDownload";
@@ -120,9 +121,7 @@ export class RetryingObjectStore implements BackupObjectStore {
   }
 
   private async hasContent(key: string, body: Buffer): Promise<boolean> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of await this.get(key)) chunks.push(chunk as Buffer);
-    return Buffer.concat(chunks).equals(body);
+    return (await buffer(await this.get(key))).equals(body);
   }
 
   private async open(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {

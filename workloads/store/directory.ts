@@ -141,9 +141,8 @@ export class DirectoryStoreBackend implements ObjectStoreBackend {
     await (this.initialCleanup ??= removeAbandoned(folder));
     const path = join(folder, randomUUID());
     try {
-      await (
-        await writeFileWithBackgroundSync(path, body)
-      ).whenSynced;
+      const { whenSynced } = await writeFileWithBackgroundSync(path, body);
+      await whenSynced;
       return await finish(path);
     } finally {
       await rm(path, { force: true });

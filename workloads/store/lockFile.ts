@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import { rename, rm, stat, writeFile } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pathExists } from "../../utils/pathExists";
 import { collectErrorCodes } from "./problems";
 
 /** A lock is held for one rename. One that outlasts this was left by a process that was killed. */
@@ -27,10 +28,7 @@ export async function renameIfAbsentWithLock(
     end = performance.now() + abandonedMs;
   }
   try {
-    const exists = await stat(target).then(
-      () => true,
-      () => false,
-    );
+    const exists = await pathExists(target);
     if (!exists) await rename(file, target);
     return !exists;
   } finally {

@@ -30,7 +30,6 @@ const TRANSIENT_CATEGORIES: readonly StoreErrorCategory[] = [
   "proxy upstream",
 ];
 
-/** The option that lets an SDK call be cancelled. */
 export interface SdkAbortOptions {
   readonly abortSignal: AbortSignal;
 }

@@ -28,7 +28,6 @@ const isWrite = ({ method }: FakeStoreRequest): boolean => method === "PUT";
 const SMALL = Buffer.from("a manifest");
 const LARGE = Buffer.alloc(2 * UPLOAD_PART_BYTES + 5, "data");
 
-/** Accepts every request. */
 function acceptRequest({ method, url, headers }: FakeStoreRequest): FakeStoreResponse {
   if (method === "HEAD") return { status: 404 };
   if (url.includes("uploads"))

@@ -53,6 +53,12 @@ export const createIncompleteListingError = (location: string): StoreError =>
 /** A retention policy or hold prevents an object from being overwritten or deleted. */
 export class RetentionPolicyError extends StoreError {}
 
+/** Returns true if a retention policy caused the error, and rethrows any other error. */
+export function ignoreRetentionError(error: unknown): true {
+  if (error instanceof RetentionPolicyError) return true;
+  throw error;
+}
+
 export class ObjectNotFoundError extends StoreError {
   constructor(readonly key: string) {
     super(`${key} is not in the store`);

@@ -5,7 +5,7 @@ const SYNC_THRESHOLD_BYTES = 32 * 2 ** 20;
 
 /**
  * Writes a new file and syncs it in the background, so that the final sync is short. Resolves when all data
- * is written. The caller must await `onDisk`, or a sync error is lost.
+ * is written. The caller must await `whenSynced`, or a sync error is lost.
  */
 export async function writeFileWithBackgroundSync(
   path: string,

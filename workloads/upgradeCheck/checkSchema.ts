@@ -13,6 +13,7 @@ import { fixSchema } from "../migration/schemaFixes";
 import { ExternalServerSession } from "../migration/server";
 import { tryPreparing, type DialectQuery } from "../migration/trial/dialect";
 import { runSchemaTrial, type SchemaTrialFailure } from "../migration/trial/schemaTrial";
+import type { LoggingDependencies } from "../job/dependencies";
 import { buildSchemaCheckResult, truncateSchemaCheckResult, type SourceFacts } from "./report";
 
 /** Stands in for every definer, because an upgrade does not change what the accounts may do. */
@@ -26,15 +27,10 @@ const COPIED_OPTIONS = ["lower_case_table_names", "innodb_page_size", "sql_mode"
 const LOGIN_ATTEMPTS = 60;
 const LOGIN_RETRY_MS = 2_000;
 
-interface SchemaCheckDependencies {
-  readonly signal: AbortSignal;
-  log(text: string): void;
-}
-
 /** Logs every finding, and returns as many as fit into a termination message. */
 export async function checkSchemaForUpgrade(
   config: SchemaCheckJobConfig,
-  { signal, log }: SchemaCheckDependencies,
+  { signal, log }: LoggingDependencies,
 ): Promise<SchemaCheckResult> {
   const { series } = config;
   const mysqld = buildJobMysqldConfig(config, signal);

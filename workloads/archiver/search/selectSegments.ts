@@ -21,7 +21,6 @@ import { parseTimestampMicros } from "../../binlog/timestamp";
 
 export interface SelectedSegment {
   readonly index: number;
-  /** The transactions to search. */
   readonly gtidsToSearch: GtidSet;
   readonly formerTimeline?: number;
 }

@@ -41,7 +41,6 @@ const ZEROS = Buffer.alloc(65_536);
 
 interface TablespaceLayout {
   readonly spaceId: number;
-  /** The size of a page in the file. */
   readonly pageBytes: number;
   /** ROW_FORMAT=COMPRESSED. */
   readonly isCompressed: boolean;
@@ -89,7 +88,6 @@ function unwrapKey(
 
 class PageScanner {
   readonly pageCounts = { verified: 0, withoutChecksum: 0 };
-  /** The number of the next page. */
   nextPage = 0;
   private tablespaceKey: Buffer | undefined;
   /** The page with the extent descriptors for the current position. */

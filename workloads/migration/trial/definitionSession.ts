@@ -9,7 +9,6 @@ import { getMysqlErrno } from "../server";
 
 export interface SchemaObject extends QualifiedObjectName {
   readonly kind: SchemaObjectKind;
-  /** The table of a trigger. */
   readonly table?: string;
   /** Assignments for the session variables with which the object was created. */
   readonly sessionSettings: readonly string[];

@@ -2,6 +2,7 @@
  * Closes HAProxy's client connections gradually, so that they do not all reconnect to another proxy at once.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ProxyLogger } from "../driver";
 import { sendHaproxyCommands } from "./socket";
 
 /** New clients keep arriving for a second or two, until every node has seen the Service change. */
@@ -36,11 +37,7 @@ export function selectSessionsToClose(
 }
 
 /** Never throws: an unresponsive proxy has no clients to drain. */
-export async function drainHaproxy(dependencies: {
-  readonly runDirectory: string;
-  readonly log: (message: string, fields?: object) => void;
-}): Promise<void> {
-  const { runDirectory, log } = dependencies;
+export async function drainHaproxy(runDirectory: string, log: ProxyLogger): Promise<void> {
   try {
     await sleep(ENDPOINT_PROPAGATION_MS);
     let before: readonly HaproxySession[] = [];

@@ -18,6 +18,6 @@ export function createHaproxyDriver(config: HaproxySidecarConfig, log: ProxyLogg
     // Router listens before it has metadata, and rejects clients with error 2003 until then. Its second
     // refresh proves that it has applied the first.
     isUp: () => sync.isUp() && (!config.router || routerRefreshes >= 2),
-    drain: () => drainHaproxy({ runDirectory: config.run, log }),
+    drain: () => drainHaproxy(config.run, log),
   };
 }

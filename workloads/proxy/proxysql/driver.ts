@@ -171,6 +171,3 @@ const computeDigest = (text: string): string => createHash("sha256").update(text
 
 /** Only the code is logged, because the message may quote a statement that contains a password. */
 const getErrorCode = (error: unknown): string => String((error as { code?: string }).code ?? "unknown");
-
-export const createProxysqlDriver = (config: ProxysqlSidecarConfig, log: ProxyLogger): ProxyDriver =>
-  new ProxysqlDriver(config, log);

@@ -12,7 +12,7 @@ import { verifyManifestSignature, isSignedWithKey, signManifest } from "../catal
 import { joinObjectKey } from "../catalog/layout";
 import { parseArchiveCheckpoint } from "../catalog/segment";
 import { readObjectText } from "../backups/storedBackups";
-import { RetentionPolicyError, ObjectNotFoundError, type BackupObjectStore } from "../../store/store";
+import { ObjectNotFoundError, type BackupObjectStore, ignoreRetentionError } from "../../store/store";
 
 /**
  * The checkpoint interval while nothing is committed. Each checkpoint costs a write, and a permanent object
@@ -63,7 +63,6 @@ export class ArchiveCheckpoints {
       await this.flush();
   }
 
-  /** Stores the pending checkpoint. */
   async flush(): Promise<void> {
     const { pending } = this;
     if (pending === undefined) return;
@@ -136,10 +135,4 @@ export function isCheckpointTrusted(
   return checkpoint.encrypted === undefined
     ? last?.path === undefined
     : last === undefined || !isSignedWithKey(last, key);
-}
-
-/** Returns true if a retention policy caused the error, and rethrows any other error. */
-export function ignoreRetentionError(error: unknown): true {
-  if (error instanceof RetentionPolicyError) return true;
-  throw error;
 }

@@ -15,8 +15,13 @@ import { parseSegmentManifest } from "../catalog/segment";
 import { listStoreObjects, readObjectText } from "../backups/storedBackups";
 import { storeBackupParts } from "../backups/parts";
 import { compressZstdStream } from "../../../utils/zstd";
-import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../../store/store";
-import { isCheckpointTrusted, ArchiveCheckpoints, ignoreRetentionError } from "./checkpoints";
+import {
+  ObjectNotFoundError,
+  type BackupObjectStore,
+  type StoredObject,
+  ignoreRetentionError,
+} from "../../store/store";
+import { isCheckpointTrusted, ArchiveCheckpoints } from "./checkpoints";
 
 /** A segment's manifest without the fields that are filled in when it is stored. */
 export type BinlogSegmentMetadata = Omit<
@@ -150,7 +155,6 @@ export function ignoreInvalidSegment(error: unknown): undefined {
   throw error;
 }
 
-/** Groups the data objects by the number of their segment. */
 export function groupSegmentData(
   objects: readonly StoredObject[],
 ): ReadonlyMap<number, readonly StoredObject[]> {

@@ -65,7 +65,6 @@ function buildEndCheckpoint(last: ArchiveSegment, next: ArchiveSegment): Archive
 const coversGtids = ({ lastSegment }: TimelineHistory, gtids: GtidSet): boolean =>
   lastSegment !== undefined && containsGtidSet(getGtidsAfterSegment(lastSegment), gtids);
 
-/** Returns the timeline that was current at the given time. */
 export const findTimelineAtTime = (timelines: ArchiveTimelines, time: string): TimelineHistory | undefined =>
   timelines.find(
     ({ startedAt }) =>

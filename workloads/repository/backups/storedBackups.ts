@@ -1,4 +1,5 @@
 /** Finds, reads and deletes backups in a store. */
+import { buffer } from "node:stream/consumers";
 import { MAX_CLOCK_SKEW_MS } from "../../../api/plan/recoverable";
 import type { BackupManifest } from "../../../api/wire/backups";
 import {
@@ -7,6 +8,7 @@ import {
   sortBackupPathsByAge,
   joinObjectKey,
   BACKUP_MANIFEST_FILE,
+  describeMissingBackupParts,
 } from "../catalog/layout";
 import { parseBackupManifest } from "../catalog/manifest";
 import { ObjectNotFoundError, type BackupObjectStore, type StoredObject } from "../../store/store";
@@ -25,9 +27,7 @@ export async function listStoreObjects(store: BackupObjectStore, folder: string)
 
 /** Reads a small object into a string. @throws ObjectNotFoundError */
 export async function readObjectText(store: BackupObjectStore, key: string): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of await store.get(key)) chunks.push(Buffer.from(chunk as Buffer));
-  return Buffer.concat(chunks).toString("utf8");
+  return (await buffer(await store.get(key))).toString("utf8");
 }
 
 /**
@@ -50,6 +50,16 @@ export async function readBackupManifest(
 ): Promise<BackupManifest | undefined> {
   const text = await readManifestText(store, path);
   return text === undefined ? undefined : parseBackupManifest(path, text);
+}
+
+/** @throws Error if a part is missing or has the wrong size */
+export async function assertBackupPartsStored(
+  store: BackupObjectStore,
+  path: string,
+  manifest: Pick<BackupManifest, "parts">,
+): Promise<void> {
+  const missing = describeMissingBackupParts(path, manifest, await listStoreObjects(store, path));
+  if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
 }
 
 /** Returns the paths of a folder's physical and snapshot backups, oldest first. */

@@ -138,7 +138,6 @@ function guardAgainstClose(stream: Emitter): (step: Promise<void>) => Promise<vo
     });
 }
 
-/** Unpacks a tar stream with `writeDataDirectory`. */
 export const unpackDataDirectory = (
   source: AsyncIterable<Buffer>,
   directory: string,

@@ -1,7 +1,8 @@
 /** Pure functions for the manifest and object names of a logical backup. */
 import { createHash } from "node:crypto";
 import type { BackupPart, DumpFile, DumpManifest } from "../../../api/wire/backups";
-import { InvalidManifestError, isJsonObject, isNonEmptyString, parseCommonManifestFields } from "./manifest";
+import { isJsonObject } from "../../../utils/isJsonObject";
+import { InvalidManifestError, isNonEmptyString, parseCommonManifestFields } from "./manifest";
 import { tryParseJson } from "../../../utils/tryParseJson";
 
 type DumpFileIdentity = Pick<DumpFile, "holds" | "database">;
@@ -27,7 +28,6 @@ export function formatDumpPartName(
   return `databases/${readable === database ? database : `${readable}~${digest}`}${end}`;
 }
 
-/** Names a dump file in messages. */
 export const describeDumpFile = ({ holds, database = "" }: DumpFileIdentity): string =>
   holds === "database" ? `database ${database}` : holds;
 

@@ -8,7 +8,6 @@ const padPartNumber = (number: number): string => String(number).padStart(4, "0"
 /** Part names sort in order, so `cat data.*` produces the complete archive. */
 export const formatBackupPartName = (number: number): string => `data.${padPartNumber(number)}.tar.zst`;
 
-/** Names a part of a full backup's page hashes. */
 export const formatHashesPartName = (number: number): string => `hashes.${padPartNumber(number)}.zst`;
 
 /** Names a part of a differential backup. It must not match `data.*`, because it is not a tar archive. */

@@ -1,6 +1,7 @@
 /** Formats, parses and validates a backup's `manifest.json`, without I/O. */
 import type { BackupPart, DumpManifest, BackupManifest } from "../../../api/wire/backups";
 import { isGtidSetText } from "../../../api/mysql/gtid";
+import { isJsonObject } from "../../../utils/isJsonObject";
 import { formatBackupPartName, formatChangesPartName, formatHashesPartName } from "./layout";
 import { validateManifestOptions } from "./options";
 import { tryParseJson } from "../../../utils/tryParseJson";
@@ -78,10 +79,8 @@ export function parseCommonManifestFields(path: string, text: string, format: nu
   return parsed;
 }
 
-export type ManifestFields = Readonly<Record<string, unknown>>;
+type ManifestFields = Readonly<Record<string, unknown>>;
 
-export const isJsonObject = (value: unknown): value is ManifestFields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 export const isNonEmptyString = (value: unknown): value is string =>
   typeof value === "string" && value !== "";
 export const isCount = (value: unknown): value is number =>

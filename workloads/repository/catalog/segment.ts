@@ -1,10 +1,10 @@
 /** Parses an archive's segment manifests (`<number>.json`) and checkpoints (`reached.json`). */
 import { formatSegmentNumber, type ArchiveSegment, type ArchiveCheckpoint } from "../../../api/wire/archive";
 import { isGtidSetText } from "../../../api/mysql/gtid";
+import { isJsonObject } from "../../../utils/isJsonObject";
 import {
   isOptionalCommitStamp,
   isOptionalEncryptionInfo,
-  isJsonObject,
   isBackupPart,
   isOptionalPath,
   isTimestampString,

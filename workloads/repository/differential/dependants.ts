@@ -10,10 +10,11 @@ import {
   joinObjectKey,
   resolveBasePath,
 } from "../catalog/layout";
-import { isJsonObject, isNonEmptyString } from "../catalog/manifest";
+import { isNonEmptyString } from "../catalog/manifest";
 import { deleteStoredBackup, listStoreObjects, readManifestText } from "../backups/storedBackups";
 import type { BackupObjectStore, StoredObject } from "../../store/store";
 import { tryParseJson } from "../../../utils/tryParseJson";
+import { isJsonObject } from "../../../utils/isJsonObject";
 
 /** Keeps a result within the size of a termination message. */
 const MAX_PATHS_REPORTED = 5;

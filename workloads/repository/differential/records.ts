@@ -3,8 +3,9 @@
  * after its length as four big-endian bytes. Some records are followed by raw bytes.
  */
 import type { ByteReader } from "../../binlog/byteReader";
-import { isCount, isJsonObject, isNonEmptyString } from "../catalog/manifest";
+import { isCount, isNonEmptyString } from "../catalog/manifest";
 import { tryParseJson } from "../../../utils/tryParseJson";
+import { isJsonObject } from "../../../utils/isJsonObject";
 
 export type StreamRecord =
   | { readonly type: "directory"; readonly name: string }

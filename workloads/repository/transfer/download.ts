@@ -10,7 +10,7 @@ import { ObjectNotFoundError, StoreError, type BackupObjectStore } from "../../s
 import { translateDiskError } from "../../job/diskErrors";
 import { CorruptBackupPartError, readBackupParts, verifyBackupParts } from "../backups/parts";
 import type { JobProgressTracker } from "../../job/progress";
-import type { ByteRateLimiter } from "../../job/rateLimiter";
+import { type ByteRateLimiter, throttleStream } from "../../job/rateLimiter";
 import type { StoredPhysicalBackup } from "../backups/storedBackups";
 import { readTarEntries, unpackDataDirectory, writeDataDirectory } from "../backups/tar";
 import { createZstdDecompressor } from "../../../utils/zstd";
@@ -75,15 +75,9 @@ export async function downloadBackupStream(
 ): Promise<void> {
   let current = "";
   const get = (name: string): Promise<Readable> => store.get(joinObjectKey(path, (current = name)));
-  const stored = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of readBackupParts(parts, { get, key })) {
-      await throttle(chunk.length);
-      progress.addBytes(chunk.length);
-      yield chunk;
-    }
-  };
+  const stored = throttleStream(readBackupParts(parts, { get, key }), throttle, progress);
   try {
-    await pipeline(Readable.from(stored(), { objectMode: false }), createZstdDecompressor(), consume, {
+    await pipeline(Readable.from(stored, { objectMode: false }), createZstdDecompressor(), consume, {
       signal,
     });
   } catch (error) {

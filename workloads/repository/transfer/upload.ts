@@ -16,11 +16,11 @@ import { buildBaseReference, openBase, UnusableBaseError } from "../differential
 import { encodeChanges } from "../differential/encodeChanges";
 import { recordPageHashes } from "../differential/pageHashes";
 import { InvalidRecordStreamError } from "../differential/records";
-import { ObjectNotFoundError, RetentionPolicyError, StoreError } from "../../store/store";
+import { ObjectNotFoundError, StoreError, ignoreRetentionError } from "../../store/store";
 import { translateDiskError } from "../../job/diskErrors";
 import { downloadBackupStream, type DownloadContext } from "./download";
 import { CorruptBackupPartError, storeBackupParts, type BackupPartWriteOptions } from "../backups/parts";
-import { createByteRateLimiter, type ByteRateLimiter } from "../../job/rateLimiter";
+import { createByteRateLimiter, type ByteRateLimiter, throttleStream } from "../../job/rateLimiter";
 import { deleteStoredBackup, type StoredPhysicalBackup } from "../backups/storedBackups";
 import {
   createDataFileReader,
@@ -85,9 +85,7 @@ async function uploadWithFallback(source: UploadSource, context: UploadContext):
     return await uploadDifferential(source, base, context);
   } catch (error) {
     if (!(error instanceof UnusableBaseError)) throw error;
-    await deleteStoredBackup(context.dependencies.store, path).catch((failure: unknown) => {
-      if (!(failure instanceof RetentionPolicyError)) throw failure;
-    });
+    await deleteStoredBackup(context.dependencies.store, path).catch(ignoreRetentionError);
     const message = error.message.slice(0, MAX_FALLBACK_MESSAGE_LENGTH);
     return { ...(await uploadFull(source, context)), fullBecause: { reason: error.reason, message } };
   }
@@ -195,19 +193,13 @@ async function compressAndStore(
   formatName?: BackupPartWriteOptions["formatName"],
 ): Promise<readonly BackupPart[]> {
   const throttle = sharedThrottle ?? createByteRateLimiter(config.bytesPerSecond, signal);
-  const throttled = async function* (source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of source) {
-      await throttle(chunk.length);
-      yield chunk;
-    }
-  };
   let parts: readonly BackupPart[] = [];
   await pipeline(
     Readable.from(data, { objectMode: false }),
     (source: AsyncIterable<Buffer>) =>
       compressZstdStream(source, config.compression === "none" ? { level: ZSTD_LEVEL_UNCOMPRESSED } : {}),
     async (source: AsyncIterable<Buffer>) => {
-      parts = await storeBackupParts(throttled(source), {
+      parts = await storeBackupParts(throttleStream(source, throttle), {
         key,
         formatName,
         put: (name, body) => store.put(joinObjectKey(config.path, name), body),

@@ -205,7 +205,6 @@ const WORKERS =
   "SELECT last_error_number number, last_error_message message, applying_transaction applying FROM performance_schema.replication_applier_status_by_worker";
 
 interface ApplierStatus {
-  /** MySQL's error message. */
   readonly failure?: string;
   /** Everything in the files was read, and nothing is being applied. */
   readonly isIdle: boolean;

@@ -33,7 +33,6 @@ interface Scenario {
   /** The number of transactions in each backup. A backup finishes half a second after its last one. */
   readonly backupSizes: readonly number[];
   readonly checkpointMicros?: number;
-  /** The numbers of deleted segments. */
   readonly deletedSegments?: readonly number[];
 }
 

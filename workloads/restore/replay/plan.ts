@@ -50,7 +50,6 @@ export interface PointInTimeRecoveryPlan {
 
 export interface PointInTimeRecoveryRequest {
   readonly to: RestoreTarget;
-  /** The transactions to skip. */
   readonly skipGtids: GtidSet;
 }
 

@@ -30,7 +30,6 @@ import type { ArchivedCommit, SegmentScanResult } from "../../binlog/transaction
 export interface ResolvedRecoveryTarget {
   /** The exact set that the restored server will have executed. */
   readonly gtids: GtidSet;
-  /** The index of the first segment that is not needed. */
   readonly endSegmentIndex: number;
   /** The byte offset at which to stop in the last segment. Absent if all of it is needed. */
   readonly stopOffset?: number;
