@@ -216,15 +216,7 @@ export const RAFT_MESSAGE_CORPUS = [
 
 const hex = (bytes: number): string => "5a".repeat(bytes);
 export const SEALED_KEYRING_CORPUS = [
-  json({
-    format: 1,
-    keyId: hex(8),
-    salt: hex(16),
-    iv: hex(12),
-    tag: hex(16),
-    data: hex(200),
-    sha256: SHA,
-  }),
+  json({ format: 1, keyId: hex(8), salt: hex(16), iv: hex(12), tag: hex(16), data: hex(200), sha256: SHA }),
 ];
 export const KEYRING_CORPUS = [
   json({

@@ -57,12 +57,7 @@ export class ArchiveGapFiller {
       throw new Error(
         `the primary's binary logs are missing ${formatCount(countGtids(lostGtids), "unarchived transaction")}. Waiting up to ${ARCHIVE_MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
       );
-    await archiveFromMember(source, {
-      options,
-      progress,
-      startPoint,
-      scratchFolder: this.config.scratch,
-    });
+    await archiveFromMember(source, { options, progress, startPoint, scratchFolder: this.config.scratch });
     return true;
   }
 

@@ -80,12 +80,7 @@ describe("binary log file with a snapshot's last transaction", () => {
       all: { ...logs("11", "11-20", "11-25"), purgedGtids: own("1-11") },
       before: "own:1-20",
     },
-    {
-      description: "is not needed right after a clone",
-      held: "1-9",
-      all: logs("1-9"),
-      before: "own:1-9",
-    },
+    { description: "is not needed right after a clone", held: "1-9", all: logs("1-9"), before: "own:1-9" },
   ])("$description", async ({ held, all, before }) => {
     expect(text(await findGtidsBeforeLastBinlog(all, own(held)))).toBe(before);
   });

@@ -48,9 +48,7 @@ export async function verifyCopiedData(
       if (found === undefined) throw cause;
       throw new Error(
         `mysqld cannot open the copy of ${instance}, in which ${describeCorruption(found)}: ${getErrorMessage(cause)}`,
-        {
-          cause,
-        },
+        { cause },
       );
     },
   );
@@ -76,10 +74,7 @@ export async function findCorruptPage({
     // A full buffer for each of many small files would keep the garbage collector busy.
     const highWaterMark = Math.min(CHUNK_BYTES, bytes + 1);
     for (const file of files)
-      for await (const chunk of createReadStream(join(datadir, file), {
-        highWaterMark,
-        signal,
-      })) {
+      for await (const chunk of createReadStream(join(datadir, file), { highWaterMark, signal })) {
         progress?.addBytes((chunk as Buffer).length);
         yield chunk;
       }

@@ -68,12 +68,7 @@ export async function stageRestoredDatabases(
   const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
   const { server } = await startDumpSourceServer(mysqld, resolveRestoreDestination(config).datadir, options);
   try {
-    await loadStagedDatabases(server, address, {
-      config,
-      selection,
-      dependencies,
-      restored,
-    });
+    await loadStagedDatabases(server, address, { config, selection, dependencies, restored });
   } finally {
     await server.kill();
   }

@@ -85,12 +85,7 @@ export async function restoreLogicalBackup(
     const loadAll = async (...holds: readonly DumpFile["holds"][]): Promise<void> => {
       for (const file of manifest.files)
         if (holds.includes(file.holds))
-          await loadDumpFile(clientConfig, file, {
-            backup: { path, manifest },
-            config,
-            dependencies,
-            key,
-          });
+          await loadDumpFile(clientConfig, file, { backup: { path, manifest }, config, dependencies, key });
     };
     await loadDumpFilesInOrder(server, manifest.lostDefiners, loadAll);
     // These rows tell the agent which accounts to lock or give new passwords

@@ -82,9 +82,7 @@ async function loadOne(server: MysqlClientConfig, script: CompressedSchemaScript
       describeDumpFile(script.identity);
     throw new Error(
       `the dump cannot be reloaded, because MySQL rejects its own definition of ${object}: ${error.message}. Change the definition and take another backup`,
-      {
-        cause: error,
-      },
+      { cause: error },
     );
   }
 }

@@ -79,10 +79,7 @@ export async function runMigrationPreflight(
 ): Promise<MigrationPreflightResult> {
   const { blockers, notes, isReadable } = await checkMigrationSource(server, config);
   if (!isReadable) return { blockers, notes };
-  return {
-    blockers: [...blockers, ...(await checkHashFunctions(server, config.destination))],
-    notes,
-  };
+  return { blockers: [...blockers, ...(await checkHashFunctions(server, config.destination))], notes };
 }
 
 /** `isReadable` is false if the source's version or the account's privileges rule out any further check. */

@@ -47,10 +47,7 @@ function main([file]: readonly string[]): void {
           acceptsWrites
             ? "routing writes to the primary"
             : "no primary is accepting writes; queueing clients",
-          {
-            term,
-            ...leader,
-          },
+          { term, ...leader },
         );
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
       return leader === undefined

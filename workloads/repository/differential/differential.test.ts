@@ -127,10 +127,7 @@ describe.each([
         execFileSync(
           "bash",
           ["-euo", "pipefail", "-c", readDocCommands(mark, "manual-restore.md").join("\n")],
-          {
-            cwd: backups.locate(path),
-            env: { ...process.env, KEY: key?.toString("hex") },
-          },
+          { cwd: backups.locate(path), env: { ...process.env, KEY: key?.toString("hex") } },
         );
       run(FULL, key ? "decrypt" : "unpack");
       run(DIFFERENTIAL, "save the merge script");

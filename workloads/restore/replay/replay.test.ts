@@ -45,10 +45,7 @@ describe("segment scanning", () => {
     const [first, second, third] = await readAll(FILE.length);
     const scan = (until?: BinlogTransactionExtent) =>
       scanBinlogSegment(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(
-        ({ gtids, ...more }) => ({
-          gtids: formatGtidSet(gtids).replace(SERVER, "own"),
-          ...more,
-        }),
+        ({ gtids, ...more }) => ({ gtids: formatGtidSet(gtids).replace(SERVER, "own"), ...more }),
       );
     expect(await scan(third)).toEqual({
       gtids: "own:1-2",
