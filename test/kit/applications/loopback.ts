@@ -16,6 +16,7 @@ import { queryOnNewConnection } from "../process/query";
 import { waitUntil, sleep } from "../waits";
 import { LoopbackService } from "./service";
 import type { ApplicationFault, RevertApplicationFault, ApplicationTestCluster } from "./target";
+import { initialiseCluster } from "../loopback/steps";
 
 /** The third octet of the addresses, 127.0.<net>.*. Concurrent clusters must override it. */
 const DEFAULT_NET = 61;
@@ -35,8 +36,7 @@ export async function startLoopbackTarget(
 }
 
 async function createTarget(cluster: LoopbackCluster): Promise<ApplicationTestCluster> {
-  await cluster.waitForPrimary({ limitMs: 180_000 });
-  await cluster.putIntent({ initialised: true });
+  await initialiseCluster(cluster, 180_000);
   const service = await LoopbackService.open(async () => {
     const endpoint = await cluster.endpoint().catch(() => undefined);
     return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };

@@ -9,6 +9,13 @@ import {
   type ArchiveCheckpoint,
 } from "../../../api/wire/archive";
 import type { ArchiveState } from "../../../api/wire/archiveState";
+import type { LoopbackService } from "../applications/service";
+import {
+  LOOPBACK_PORTS,
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackCluster,
+  type LoopbackInstance,
+} from "../process/cluster";
 import { waitUntil } from "../waits";
 import { startBackupJobProcess, type BackupJobProcess } from "./backupJob";
 
@@ -111,4 +118,29 @@ export class ArchiverProcess {
   get folder(): string {
     return this.archiveDirectory;
   }
+}
+
+/**
+ * Starts an archiver for a loopback cluster, which by default writes to the store of `getDirectoryStore`. It reads
+ * the binary log through a Service or directly from an instance.
+ */
+export function startClusterArchiver(
+  { directory, intent }: LoopbackCluster,
+  source: LoopbackService | LoopbackInstance,
+  overrides: Partial<ArchiverProcessOptions> = {},
+): ArchiverProcess {
+  const { host, port } =
+    "host" in source
+      ? { host: source.host, port: LOOPBACK_PORTS.mysql }
+      : { host: "127.0.0.1", port: source.port };
+  return ArchiverProcess.start({
+    directory: join(directory, "archive"),
+    storeParentDirectory: directory,
+    clusterId: intent.clusterId,
+    port,
+    source: { host, port },
+    password: TEST_MYSQL_ACCOUNTS.system.password,
+    tls: join(directory, "agent-tls"),
+    ...overrides,
+  });
 }

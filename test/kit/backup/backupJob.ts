@@ -11,6 +11,7 @@ import {
   type BackupStoreConfig,
 } from "../../../api/wire/backups";
 import type { JobProgress } from "../../../api/wire/jobProgress";
+import type { JobMysqldConfig } from "../../../workloads/job/mysqld";
 import { waitUntil } from "../waits";
 import type { LoopbackCluster } from "../process/cluster";
 import {
@@ -19,7 +20,7 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../process/instance";
-import type { MysqlPackage } from "../process/mysqlPackage";
+import { prepareMysqlPackage, type MysqlPackage } from "../process/mysqlPackage";
 
 const PROGRAM = join(__dirname, "../../../dist/agent/backup.js");
 
@@ -68,6 +69,16 @@ export function writeMysqldWrapperScript(directory: string, { command, config }:
   });
   return script;
 }
+
+/** Returns the configuration with which a Job's code starts the tested mysqld in the test's own process. */
+export const buildTestMysqldConfig = (directory: string): JobMysqldConfig => ({
+  command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
+  signal: new AbortController().signal,
+});
+
+/** The backup store in a test's directory. */
+export const getDirectoryStore = ({ directory }: { readonly directory: string }) =>
+  ({ kind: "directory", path: join(directory, "store") }) as const;
 
 export interface BackupJobProcessOptions {
   /** A command prefix, such as the `nsenter …` in `nsenter … node backup.js`. */

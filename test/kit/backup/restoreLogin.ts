@@ -8,8 +8,8 @@ import { buildRestoreUserGrants } from "../../../capabilities/backup/restores/lo
 import type { LoopbackCluster } from "../process/cluster";
 import { TESTED_MYSQL_SERIES } from "../process/mysqlPackage";
 import { waitUntil } from "../waits";
+import { buildTestUser } from "../desiredUser";
 
-const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
 const LOGIN = { username: "restore-1", password: "Restore-1" };
 
 /** Waits until the account and the databases exist. Returns the directory that the Jobs mount. */
@@ -23,19 +23,11 @@ export async function declareRestoreAccount(
   const secret = { ...LOGIN, host: "127.0.0.1", port: String(port) };
   for (const [key, value] of Object.entries(secret)) writeFileSync(join(folder, key), value);
   copyFileSync(join(cluster.directory, "agent-tls/ca.crt"), join(folder, "ca.crt"));
-  const user = {
-    owner: "retail/restore-1",
-    name: LOGIN.username,
-    present: true,
-    adopt: false,
-    hosts: ["%"],
+  const user = buildTestUser(LOGIN.username, {
     hashes: [hashMysqlPassword(LOGIN.password)],
     require: "ssl",
-    roles: [],
-    limits: LIMITS,
-    locked: false,
     grants: buildRestoreUserGrants(TESTED_MYSQL_SERIES),
-  };
+  });
   const { clusterId } = cluster.intent;
   const wanted = { clusterId, revision: "1", users: [user], databases };
   await waitUntil(

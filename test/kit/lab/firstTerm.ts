@@ -1,12 +1,23 @@
 /** Drives lab members through their first term, which is the starting point of most tests. */
-import type { MysqldAction } from "../../../agent/raft/core/types";
-import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, type LabMember } from "./mysqldLab";
+import type { MysqldAction, RaftTerm } from "../../../agent/raft/core/types";
+import { LAB_CLUSTER_ID, type LabMember } from "./mysqldLab";
 import { waitUntil } from "../waits";
 
 /** The root, application, link, replication and system accounts. */
 const BUILT_IN_ACCOUNT_COUNT = 5;
 
 export type LabFollowAction = Extract<MysqldAction, { name: "follow" }>;
+
+/** Builds the action with which a member follows `leader` and acknowledges its commits. */
+export const buildFollowAction = async (leader: LabMember, electedSet = ""): Promise<LabFollowAction> => ({
+  name: "follow",
+  leader: leader.id,
+  leaderUuid: await leader.uuid(),
+  clusterId: LAB_CLUSTER_ID,
+  electedSet,
+  markers: "",
+  acknowledge: true,
+});
 
 /**
  * Starts all members, promotes `leader` with one required acknowledgement and waits for its accounts. Returns
@@ -16,18 +27,8 @@ export async function startFirstTerm(
   leader: LabMember,
   followers: readonly LabMember[],
 ): Promise<LabFollowAction> {
-  await Promise.all(
-    [leader, ...followers].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
-  );
-  const toFollow: LabFollowAction = {
-    name: "follow",
-    leader: leader.id,
-    leaderUuid: await leader.uuid(),
-    clusterId: LAB_CLUSTER_ID,
-    electedSet: "",
-    markers: "",
-    acknowledge: true,
-  };
+  await Promise.all([leader, ...followers].map((member) => member.startMysqld(0)));
+  const toFollow = await buildFollowAction(leader);
   await leader.run(1, { name: "drain" });
   await leader.run(1, { name: "arm", requiredAcks: 1 });
   await Promise.all(followers.map((follower) => follower.run(1, toFollow)));
@@ -35,6 +36,14 @@ export async function startFirstTerm(
   await leader.run(1, { name: "open" });
   await waitForBuiltInAccounts(leader);
   return toFollow;
+}
+
+/** Makes a member the writable primary of `term`, without requiring any acknowledgement. */
+export async function promoteAlone(member: LabMember, term: RaftTerm): Promise<void> {
+  await member.run(term, { name: "drain" });
+  await member.run(term, { name: "arm", requiredAcks: 0 });
+  await member.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
+  await member.run(term, { name: "open" });
 }
 
 /** Waits for the accounts: each is a commit that waits for its acknowledgement and delays every login. */

@@ -70,6 +70,13 @@ export class MysqldLab {
     return member;
   }
 
+  /** Like `member`, but with a freshly initialised data directory from the cache. */
+  async memberWithData(number: number, options: LabMemberOptions = {}): Promise<LabMember> {
+    const member = await this.member(number, options);
+    await copyDataDirectoryTemplate(member.options.paths.datadir, member.secrets, this.mysqlPackage);
+    return member;
+  }
+
   address(id: string): { readonly host: string; readonly port: number } {
     const detour = this.addressOverrides.get(id);
     if (detour !== undefined) return detour;
@@ -163,12 +170,6 @@ export class LabMember {
     return member;
   }
 
-  /** Copies a freshly initialised data directory from the cache. */
-  async fromTemplate(): Promise<this> {
-    await copyDataDirectoryTemplate(this.options.paths.datadir, this.secrets, prepareMysqlPackage());
-    return this;
-  }
-
   /** Simulates a change to the pod's mounted Secrets. */
   setSecrets(secrets: AccountSecrets): this {
     this.secrets = secrets;
@@ -217,6 +218,10 @@ export class LabMember {
     return end;
   }
 
+  startMysqld(term: RaftTerm): Promise<ActionResult> {
+    return this.run(term, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  }
+
   /** Like `run`, but returns a failure instead of throwing. */
   async tryRun(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
     const ends = RESULT_EVENT_TYPES[verb.name];
@@ -260,6 +265,12 @@ export class LabMember {
     });
     connection.on("error", () => undefined);
     return connection;
+  }
+
+  async canLogIn(account: { username: string; password: string }, viaSocket = false): Promise<boolean> {
+    const connection = await this.connect(account, viaSocket).catch(() => undefined);
+    connection?.destroy();
+    return connection !== undefined;
   }
 
   /** Runs one statement as the system account. */

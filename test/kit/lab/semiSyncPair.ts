@@ -20,8 +20,8 @@ export async function startSemiSyncPair(lab: MysqldLab): Promise<SemiSyncPair> {
     stallTimeoutMs: 1_500,
     probeIntervalMs: 600_000,
   };
-  const leader = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
-  const replica = await (await lab.member(2)).fromTemplate();
+  const leader = await lab.memberWithData(1, { graceMs: 600_000, limits });
+  const replica = await lab.memberWithData(2);
   const followAction = await startFirstTerm(leader, [replica]);
   await leader.mysql.setWatchdogArmed(true);
   await leader.sql("CREATE TABLE app.t (id INT PRIMARY KEY)");

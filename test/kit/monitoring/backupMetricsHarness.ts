@@ -3,16 +3,15 @@
  * code through a simulated Kubernetes API, and the controller's metrics are served over HTTP.
  */
 import type { Server } from "node:http";
-import { join } from "node:path";
 import type { Registry } from "prom-client";
 import { API_VERSION } from "../../../api/kinds/names";
 import { withKubeRequestMetrics } from "../../../lib/kube/metered";
 import { LoopbackService } from "../applications/service";
 import { ArchiveTestHarness } from "../controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../controller/backupHarness";
-import { ArchiverProcess } from "../backup/archiveJob";
-import { prepareBackupJobConfig, startBackupJobProcess } from "../backup/backupJob";
-import { TEST_MYSQL_ACCOUNTS, LOOPBACK_PORTS } from "../process/instance";
+import { startClusterArchiver, ArchiverProcess } from "../backup/archiveJob";
+import { getDirectoryStore, prepareBackupJobConfig, startBackupJobProcess } from "../backup/backupJob";
+import { LOOPBACK_PORTS } from "../process/instance";
 import type { LoopbackCluster } from "../process/cluster";
 import { waitUntil } from "../waits";
 import { createTestControllerMetrics, startTestMetricsServer } from "./controllerMetrics";
@@ -103,14 +102,7 @@ export class BackupMetricsHarness {
 
   startArchive(): void {
     const { cluster, service } = this;
-    this.archiver = ArchiverProcess.start({
-      directory: join(cluster.directory, "archive"),
-      storeParentDirectory: cluster.directory,
-      port: service.port,
-      clusterId: cluster.intent.clusterId,
-      password: TEST_MYSQL_ACCOUNTS.system.password,
-      tls: join(cluster.directory, "agent-tls"),
-    });
+    this.archiver = startClusterArchiver(cluster, service);
   }
 
   async stopArchive(): Promise<void> {
@@ -122,7 +114,7 @@ export class BackupMetricsHarness {
     const { cluster } = this;
     const primary = await cluster.waitForPrimary({ limitMs: 240_000 });
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const store = getDirectoryStore(cluster);
     const uid = String(11_111_111 * ++this.backupCounter);
     const { code } = await startBackupJobProcess(
       cluster.directory,

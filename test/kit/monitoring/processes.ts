@@ -14,6 +14,7 @@ import type { LoopbackCluster } from "../process/cluster";
 import { POD_NODE_BINARY, LOOPBACK_PORTS } from "../process/instance";
 import { waitUntil } from "../waits";
 import { buildMonitoringCommand, type MonitoringProgram } from "./packages";
+import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 
 const PROGRAM = join(__dirname, "../../../dist/agent/metrics.js");
 
@@ -65,9 +66,9 @@ export function buildCreateAccountSql(
   grants: readonly DesiredGrant[],
 ): string[] {
   const { privileges, dynamicPrivileges } = resolvePrivileges(grants);
-  const account = `'${user}'@'%'`;
+  const account = quoteAccount(user, "%");
   return [
-    `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY '${password}' REQUIRE SSL`,
+    `CREATE USER IF NOT EXISTS ${account} IDENTIFIED BY ${quoteString(password)} REQUIRE SSL`,
     ...[...privileges].map(
       ([grantScope, names]) => `GRANT ${[...names].join(", ")} ON ${grantScope} TO ${account}`,
     ),
@@ -89,7 +90,7 @@ export async function createExporterAccount(
 ): Promise<void> {
   const statements = buildCreateAccountSql(
     EXPORTER_TEST_LOGIN.username,
-    EXPORTER_TEST_LOGIN.password.replaceAll("'", "''"),
+    EXPORTER_TEST_LOGIN.password,
     toDesiredGrants(grants),
   );
   const createAccount = async (): Promise<boolean> => {

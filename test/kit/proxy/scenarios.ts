@@ -2,7 +2,6 @@
 import { expect } from "vitest";
 import { freezeInstanceProcesses } from "../applications/loopback";
 import { LoopbackCluster, type LoopbackInstance } from "../process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../process/options";
 import { waitUntil } from "../waits";
 import {
   queryBackendIdentity,
@@ -12,6 +11,7 @@ import {
   type ProxyPortName,
 } from "./clients";
 import { CREATE_RECONNECTING_WRITERS_TABLE } from "../clients/reconnectingWriters";
+import { initialiseCluster, startRelaxedCluster } from "../loopback/steps";
 
 /** Long enough for a busy machine. */
 export const PROXY_TEST_TIMEOUT_MS = 240_000;
@@ -21,10 +21,8 @@ const CONNECTIONS_PER_PORT = 337;
 
 /** Starts three members at 127.0.<net>.* with a high connection limit. Does not wait for a primary. */
 export const startProxyTestCluster = (subnet: number): Promise<LoopbackCluster> =>
-  LoopbackCluster.start({
+  startRelaxedCluster({
     subnet,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
     clusterId: PROXY_TEST_CLUSTER_ID,
     intentLimitMs: PROXY_TEST_TIMEOUT_MS,
     config: { max_connections: "2000" },
@@ -32,8 +30,7 @@ export const startProxyTestCluster = (subnet: number): Promise<LoopbackCluster> 
 
 /** Waits until the application can write to its table. @returns the primary */
 export async function waitForWritableCluster(cluster: LoopbackCluster): Promise<LoopbackInstance> {
-  let primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
-  await cluster.putIntent({ initialised: true });
+  let primary = await initialiseCluster(cluster, PROXY_TEST_TIMEOUT_MS);
   const createTable = async (): Promise<boolean> => {
     // On a busy machine a new primary may already have been replaced.
     primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });

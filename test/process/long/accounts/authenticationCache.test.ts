@@ -6,7 +6,6 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { DesiredUser } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { buildAccountsDocument } from "../../../../capabilities/accounts/users/desiredAccounts";
 import {
@@ -16,8 +15,10 @@ import {
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
 import { requestSwitchover } from "../../../kit/process/switchover";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { buildTestUser } from "../../../kit/desiredUser";
+import { runAsSystem } from "../../../kit/loopback/sessions";
 
 const [FIRST_PASSWORD, SECOND_PASSWORD] = ["a first password of é", "the second one"];
 const HASHES = {
@@ -28,24 +29,12 @@ const LIMIT_MS = 120_000;
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 181, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 181 });
   await cluster.waitForPrimary({ limitMs: 300_000 });
 }, 400_000);
 afterAll(() => cluster?.close());
 
-const USER: DesiredUser = {
-  owner: "retail/api",
-  name: "api",
-  present: true,
-  adopt: false,
-  hosts: ["%"],
-  require: "none",
-  roles: [],
-  locked: false,
-  hashes: [HASHES[FIRST_PASSWORD] ?? ""],
-  grants: [],
-  limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
-};
+const USER = buildTestUser("api", { hashes: [HASHES[FIRST_PASSWORD] ?? ""] });
 
 /** Returns "in" or the error code. */
 async function logInWithoutTls({ host }: LoopbackInstance, user: string, password: string): Promise<string> {
@@ -55,13 +44,6 @@ async function logInWithoutTls({ host }: LoopbackInstance, user: string, passwor
   connection.on("error", () => undefined);
   connection.destroy();
   return "in";
-}
-
-async function admin({ directory }: LoopbackInstance, statement: string): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
-  await connection.query(statement).finally(() => connection.destroy());
 }
 
 const waitForLoginOnAll = (description: string, user: string, password: string): Promise<void> =>
@@ -97,7 +79,7 @@ test("a declared user logs in without TLS with both passwords, also after FLUSH 
   await declare(SECOND_PASSWORD, FIRST_PASSWORD);
   await waitForLoginOnAll("logins with the new password", USER.name, SECOND_PASSWORD);
   await waitForLoginOnAll("logins with the previous password", USER.name, FIRST_PASSWORD);
-  await admin(await cluster.waitForPrimary({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
+  await runAsSystem(await cluster.waitForPrimary({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
   await waitForLoginOnAll("logins after FLUSH PRIVILEGES", USER.name, SECOND_PASSWORD);
 });
 
@@ -111,7 +93,7 @@ test("a new primary accepts logins without TLS immediately", async () => {
 
 test("a restarted mysqld accepts logins without TLS", async () => {
   const leader = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  const replica = cluster.instances.find((one) => one !== leader)!;
+  const replica = findReplica(cluster, leader);
   const pid = (await replica.status()).pid?.mysqld;
   process.kill(Number(pid), "SIGKILL");
   await waitUntil(

@@ -3,42 +3,21 @@ import { mkdir, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { TEST_MYSQL_ACCOUNTS, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let lab: MysqldLab;
 let leader: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (
-    await lab.member(1, { limits: { secretPollMs: 200, secretPropagationMs: 20_000 } })
-  ).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  leader = await lab.memberWithData(1, { limits: { secretPollMs: 200, secretPropagationMs: 20_000 } });
+  await leader.startMysqld(0);
 }, 300_000);
 afterAll(() => lab.close());
-
-async function canLogIn(
-  member: LabMember,
-  account: { username: string; password: string },
-): Promise<boolean> {
-  const connection = await member.connect(account).catch(() => undefined);
-  connection?.destroy();
-  return connection !== undefined;
-}
 
 /**
  * Starts mysqld first: on a busy machine the preceding fence may have killed it, and it may have to recreate
@@ -46,10 +25,7 @@ async function canLogIn(
  */
 async function promote(term: number): Promise<void> {
   await leader.run(0, { name: "startMysqld" }, 4 * MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(term, { name: "drain" });
-  await leader.run(term, { name: "arm", requiredAcks: 0 });
-  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(term, { name: "open" });
+  await promoteAlone(leader, term);
 }
 
 test("retries accounts that cannot be created during promotion", async () => {
@@ -62,7 +38,7 @@ test("retries accounts that cannot be created during promotion", async () => {
   // The accounts after the failed one are still created.
   expect(leader.logLines.some((line) => /^provisioned the account .*system:/.test(line))).toBe(true);
   await rmdir(conflictingDirectory);
-  await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
+  await waitUntil("the application to log in", () => leader.canLogIn(LAB_SECRETS.app));
 });
 
 test("a new primary with a stale Secret does not restore the previous password immediately", async () => {
@@ -79,9 +55,9 @@ test("a new primary with a stale Secret does not restore the previous password i
   const isLogged = (): boolean =>
     leader.logLines.slice(from).some((line) => /older version of the Secret/.test(line));
   await waitUntil("the stale Secret to be logged", isLogged);
-  expect([await canLogIn(leader, newer), await canLogIn(leader, LAB_SECRETS.app)]).toEqual([true, false]);
+  expect([await leader.canLogIn(newer), await leader.canLogIn(LAB_SECRETS.app)]).toEqual([true, false]);
   // No kubelet takes this long to refresh a Secret, so the user must have reverted the password.
-  await waitUntil("the former password works", () => canLogIn(leader, LAB_SECRETS.app));
+  await waitUntil("the former password works", () => leader.canLogIn(LAB_SECRETS.app));
 });
 
 test("the next primary recreates a deleted account whose privileges remain", async () => {
@@ -92,7 +68,7 @@ test("the next primary recreates a deleted account whose privileges remain", asy
   expect(await leader.sql(countPrivileges)).toEqual([{ stayed: 1 }]);
   await leader.run(3, { name: "fence" });
   await promote(3);
-  await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
+  await waitUntil("the application to log in", () => leader.canLogIn(LAB_SECRETS.app));
 });
 
 test("a member without grant tables fails one promotion and recreates them before the next", async () => {
@@ -101,16 +77,11 @@ test("a member without grant tables fails one promotion and recreates them befor
   const reason = expect.stringMatching(/grant tables .* mysqld was killed/) as string;
   expect(await leader.tryRun(4, { name: "arm", requiredAcks: 0 })).toMatchObject({ type: "failed", reason });
   await promote(5);
-  await waitUntil("the application to log in", () => canLogIn(leader, LAB_SECRETS.app));
+  await waitUntil("the application to log in", () => leader.canLogIn(LAB_SECRETS.app));
 });
 
 test("a changed application password works within 15 s, without a failover", async () => {
-  const cluster = await LoopbackCluster.start({
-    subnet: 29,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 29, members: 1 });
   try {
     const primary = await cluster.waitForPrimary();
     await waitUntil("the first password works", () => appLogsIn(primary, TEST_MYSQL_ACCOUNTS.app.password));

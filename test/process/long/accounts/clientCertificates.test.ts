@@ -8,9 +8,9 @@ import { writeCertificates } from "../../../kit/certificates";
 import { prepareDebianChroot } from "../../../kit/applications/packages";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const DENIED = /Access denied/;
 const WITH_CERTIFICATE = { require: "x509", clientCertificate: true } as const;
@@ -20,12 +20,7 @@ let cluster: LoopbackCluster;
 let controller: LoopbackAccountsController;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 145,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 145, members: 1 });
   await cluster.waitForPrimary({ limitMs: 300_000 });
   controller = new LoopbackAccountsController(cluster, { tls: { duration: "90d", renewBefore: "30d" } });
   for (const name of ["api", "web"]) controller.applyUser(name, WITH_CERTIFICATE);

@@ -10,7 +10,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { AccountsReport } from "../../../../api/wire/accountsReport";
-import type { DesiredUser } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { buildConnectionSecretValues } from "../../../../capabilities/accounts/users/connection";
 import { buildAccountsDocument } from "../../../../capabilities/accounts/users/desiredAccounts";
@@ -19,8 +18,9 @@ import { prepareDebianChroot } from "../../../kit/applications/packages";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { setUpPhp } from "../../../kit/applications/php";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { buildTestUser } from "../../../kit/desiredUser";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const ROOT = join(__dirname, "../../../..");
 const PACKAGES = ["php-cli", "php-mysql", "python3-pymysql", "python3-sqlalchemy"];
@@ -33,19 +33,11 @@ let cluster: LoopbackCluster;
 let scratch: string;
 let values: Record<string, string>;
 
-const USER: DesiredUser = {
+const USER = buildTestUser("api.v2-$x", {
   owner: "retail/api",
-  name: "api.v2-$x",
-  present: true,
-  adopt: false,
-  hosts: ["%"],
-  require: "none",
-  roles: [],
-  locked: false,
   hashes: [hashMysqlPassword(PASSWORD)],
   grants: [{ scope: "app.*", preset: "readWrite" }],
-  limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
-};
+});
 
 /** Sends the accounts and passwords as the controller would. */
 async function sendAccounts(primary: LoopbackInstance): Promise<void> {
@@ -70,7 +62,7 @@ const fetchReport = async (primary: LoopbackInstance): Promise<AccountsReport> =
 
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "porpoise-login-"));
-  cluster = await LoopbackCluster.start({ subnet: 143, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 143 });
   await sendAccounts(await cluster.waitForPrimary({ limitMs: 300_000 }));
   const connection = { username: USER.name, password: PASSWORD, database: "app", cluster: CLUSTER_ADDRESS };
   values = buildConnectionSecretValues({

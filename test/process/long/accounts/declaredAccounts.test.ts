@@ -9,14 +9,9 @@ import type { AccountsReport, DeclaredObjectState } from "../../../../api/wire/a
 import type { DesiredAccounts, DesiredDatabase, DesiredUser } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LONG_FENCE_TIMEOUTS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { promoteAlone, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { buildTestUser } from "../../../kit/desiredUser";
 
 const DRIFT_CHECK_INTERVAL_MS = 1_000;
 
@@ -26,22 +21,15 @@ let revision = 0;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (
-    await lab.member(1, { limits: { driftCheckMs: DRIFT_CHECK_INTERVAL_MS, ...LONG_FENCE_TIMEOUTS } })
-  ).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await promote(1);
+  leader = await lab.memberWithData(1, {
+    limits: { driftCheckMs: DRIFT_CHECK_INTERVAL_MS, ...LONG_FENCE_TIMEOUTS },
+  });
+  await leader.startMysqld(0);
+  await promoteAlone(leader, 1);
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
 beforeEach(() => leader.logLines.splice(0));
-
-async function promote(term: number): Promise<void> {
-  await leader.run(term, { name: "drain" });
-  await leader.run(term, { name: "arm", requiredAcks: 0 });
-  await leader.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(term, { name: "open" });
-}
 
 const hashes = new Map<string, string>();
 
@@ -52,23 +40,8 @@ function getCachedHash(password: string): string {
   return hash;
 }
 
-function user(name: string, more: Partial<DesiredUser> = {}): DesiredUser {
-  const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
-  return {
-    owner: `retail/${name}`,
-    name,
-    present: true,
-    adopt: false,
-    hosts: ["%"],
-    hashes: [getCachedHash("pw")],
-    require: "none",
-    grants: [],
-    roles: [],
-    limits,
-    locked: false,
-    ...more,
-  };
-}
+const user = (name: string, more: Partial<DesiredUser> = {}): DesiredUser =>
+  buildTestUser(name, { hashes: [getCachedHash("pw")], ...more });
 
 const database = (name: string, more: Partial<DesiredDatabase> = {}): DesiredDatabase => ({
   owner: `retail/${name}`,
@@ -123,11 +96,7 @@ async function logIn(username: string, password: string): Promise<Connection | u
   return leader.connect({ username, password }).catch(() => undefined);
 }
 
-async function canLogIn(username: string, password: string): Promise<boolean> {
-  const connection = await logIn(username, password);
-  connection?.destroy();
-  return connection !== undefined;
-}
+const canLogIn = (username: string, password: string) => leader.canLogIn({ username, password });
 
 test("hands an account and a database over to their namesakes in a new namespace, and to nobody else", async () => {
   await declare({
@@ -449,6 +418,6 @@ test("a former primary discards the declared accounts document", async () => {
   expect(leader.mysql.setDesiredAccounts(wanted)).toBe(
     "this member is not the primary, or is not writable yet",
   );
-  await promote(2);
+  await promoteAlone(leader, 2);
   expect(leader.mysql.getAccountsReport().revision).toBeUndefined();
 });

@@ -3,14 +3,9 @@
  * the agent out.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let member: LabMember;
@@ -26,19 +21,13 @@ const RESET_TO_LEGACY_ACCOUNTS = [
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const userConfig = "default_password_lifetime=1\n";
-  member = await (
-    await lab.member(1, { userConfig, limits: { secretPollMs: 200, secretPropagationMs: 200 } })
-  ).fromTemplate();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await lab.memberWithData(1, {
+    userConfig,
+    limits: { secretPollMs: 200, secretPropagationMs: 200 },
+  });
+  await member.startMysqld(0);
 }, 300_000);
 afterAll(() => lab.close());
-
-async function promote(term: number): Promise<void> {
-  await member.run(term, { name: "drain" });
-  await member.run(term, { name: "arm", requiredAcks: 0 });
-  await member.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await member.run(term, { name: "open" });
-}
 
 /** Expires the system accounts once the new primary has finished updating them. */
 async function expire(): Promise<void> {
@@ -68,7 +57,7 @@ test("the primary exempts system accounts from password policies before they exp
   await member.sql(
     "ALTER USER porpoise@localhost, porpoise_repl@'%' WITH MAX_USER_CONNECTIONS 0 PASSWORD EXPIRE DEFAULT",
   );
-  await promote(1);
+  await promoteAlone(member, 1);
   await waitUntil(
     "the exemption",
     async () => JSON.stringify(await member.sql(selectPasswordOptions)) === JSON.stringify(EXEMPT),
@@ -80,23 +69,23 @@ test("expired system accounts are repaired when mysqld next starts", async () =>
   const from = member.events.length;
   process.kill(Number(member.mysql.snapshot().pid), "SIGKILL");
   await member.waitForExit(from);
-  await member.run(2, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.startMysqld(2);
   expect(await member.sql(selectPasswordOptions)).toEqual(EXEMPT);
   const closed = "SELECT @@super_read_only ro, @@offline_mode offline";
   expect(await member.sql(closed)).toEqual([{ ro: 1, offline: 1 }]);
-  await promote(2);
+  await promoteAlone(member, 2);
 });
 
 test("a new agent restarts a running mysqld that rejects its expired password", async () => {
   await expire();
   await member.attach();
   expect(await member.run(3, { name: "fence" })).toMatchObject({ killed: true });
-  await member.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.startMysqld(3);
   expect(await member.sql(selectPasswordOptions)).toEqual(EXEMPT);
 });
 
 test("passwords from Secrets bypass password strength and history policies", async () => {
-  await promote(4);
+  await promoteAlone(member, 4);
   await member.sql("SET GLOBAL password_history=5");
   await member.sql("INSTALL COMPONENT 'file://component_validate_password'");
   await member.sql("SET GLOBAL validate_password.policy=STRONG");

@@ -5,26 +5,18 @@ import type { DesiredGrant, DesiredUser } from "../../../../api/wire/users";
 import { matchesLikePattern } from "../../../../api/mysql/like";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LONG_FENCE_TIMEOUTS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { promoteAlone, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { LAB_CLUSTER_ID, MysqldLab, LONG_FENCE_TIMEOUTS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { buildTestUser } from "../../../kit/desiredUser";
 
 let lab: MysqldLab;
 let leader: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (await lab.member(1, { limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { name: "drain" });
-  await leader.run(1, { name: "arm", requiredAcks: 0 });
-  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { name: "open" });
+  leader = await lab.memberWithData(1, { limits: LONG_FENCE_TIMEOUTS });
+  await leader.startMysqld(0);
+  await promoteAlone(leader, 1);
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());
@@ -65,23 +57,13 @@ const coversDatabase = ({ name, table }: Grant, database: string): boolean =>
   (table === "*" ? new RegExp(`^${name.replaceAll("%", ".*")}$`).test(database) : name === database);
 
 function buildUser(grants: readonly Grant[], at: number): DesiredUser {
-  const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
-  return {
-    owner: `retail/u${at}`,
-    name: `u${at}`,
-    present: true,
-    adopt: false,
-    hosts: ["%"],
+  return buildTestUser(`u${at}`, {
     hashes: [HASH],
-    require: "none",
-    roles: [],
-    limits,
-    locked: false,
     grants: grants.map(({ name, table, privilege }): DesiredGrant => ({
       scope: name === "*" ? "*.*" : `${name}.${table}`,
       privileges: [privilege],
     })),
-  };
+  });
 }
 const HASH = hashMysqlPassword("pw");
 

@@ -10,9 +10,9 @@ import { expect, test } from "vitest";
 import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 import { runDocumentedDumpCommands } from "../../../kit/dumps/terminal";
 import { readDocCommands } from "../../../samples/docCommands";
-import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
+import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 /**
  * The command from docs/dumps.md, without its filter and with the --force flag that the page warns against.
@@ -31,25 +31,17 @@ const canLogIn = async (primary: LoopbackInstance): Promise<boolean> => {
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "a cluster recovers after a %s dump overwrites its accounts",
   async (name) => {
-    const cluster = await LoopbackCluster.start({
-      subnet: 44,
-      usesCachedData: true,
-      members: 1,
-      ...RELAXED_FAILOVER_TIMING,
-    });
+    const cluster = await startRelaxedCluster({ subnet: 44, members: 1 });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
-      const primary = await cluster.waitForPrimary();
-      await cluster.putIntent({ initialised: true });
+      const primary = await initialiseCluster(cluster);
       await waitUntil("the application's account", () => canLogIn(primary));
       await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
       await runDocumentedDumpCommands(cluster, directory, [forcedImport]);
       const own =
         "SELECT user name FROM mysql.user WHERE user LIKE 'porpoise%' AND user <> 'porpoise_link' ORDER BY user";
       expect(await primary.sql(own).catch(() => [])).toEqual([]);
-      const { term } = await primary.status();
-      process.kill(await primary.mysqldPid(), "SIGKILL");
-      await cluster.waitForPrimary({ above: term, limitMs: 180_000 });
+      await crashPrimary(cluster, primary, 180_000);
       expect(await primary.sql(own)).toEqual([{ name: "porpoise" }, { name: "porpoise_repl" }]);
       await waitUntil("the application's account again", () => canLogIn(primary));
       // The imported root account had every privilege.
@@ -68,15 +60,10 @@ const LOADED = "SELECT COUNT(*) loaded FROM information_schema.tables WHERE tabl
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "replicas apply a forced %s import, and repeated failovers work afterwards",
   async (name) => {
-    const cluster = await LoopbackCluster.start({
-      subnet: 44,
-      usesCachedData: true,
-      ...RELAXED_FAILOVER_TIMING,
-    });
+    const cluster = await startRelaxedCluster({ subnet: 44 });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
-      const primary = await cluster.waitForPrimary();
-      await cluster.putIntent({ initialised: true });
+      const primary = await initialiseCluster(cluster);
       await waitUntil("the application's account", () => canLogIn(primary));
       await primary.sql("CREATE TABLE app.kept AS SELECT 'before' text");
       await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
@@ -91,9 +78,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
         );
       for (let lost = 0; lost < cluster.instances.length; lost += 1) {
         const leader = await cluster.waitForPrimary({ limitMs: 180_000 });
-        const { term } = await leader.status();
-        process.kill(await leader.mysqldPid(), "SIGKILL");
-        await cluster.waitForPrimary({ above: term, limitMs: 180_000 });
+        await crashPrimary(cluster, leader, 180_000);
       }
       const last = await cluster.waitForPrimary();
       await waitUntil("the application's account again", () => canLogIn(last));

@@ -12,9 +12,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Secret } from "../../../../lib/kube/objects";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const GIVEN = [
   "it's mine, 4711",
@@ -69,14 +69,8 @@ async function sample(): Promise<void> {
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "porpoise-secrecy-"));
   const config = { performance_schema_consumer_events_statements_history_long: "ON" };
-  cluster = await LoopbackCluster.start({
-    subnet: 146,
-    usesCachedData: true,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 146, config });
+  await initialiseCluster(cluster, 300_000);
   controller = new LoopbackAccountsController(cluster);
   const keepSampling = async (): Promise<void> => {
     while (!isOver) {

@@ -6,9 +6,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { PasswordPolicy, DesiredAccounts } from "../../../../api/wire/users";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { promoteAlone, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
-  MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
   MysqldLab,
   LONG_FENCE_TIMEOUTS,
@@ -30,12 +29,9 @@ beforeAll(async () => {
     secretPropagationMs: 200,
     ...LONG_FENCE_TIMEOUTS,
   };
-  leader = await (await lab.member(1, { limits })).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { name: "drain" });
-  await leader.run(1, { name: "arm", requiredAcks: 0 });
-  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { name: "open" });
+  leader = await lab.memberWithData(1, { limits });
+  await leader.startMysqld(0);
+  await promoteAlone(leader, 1);
   await waitForBuiltInAccounts(leader);
 }, 300_000);
 afterAll(() => lab.close());

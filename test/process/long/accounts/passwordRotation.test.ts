@@ -15,8 +15,8 @@ import { prepareDebianChroot } from "../../../kit/applications/packages";
 import { LoopbackService } from "../../../kit/applications/service";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const PROGRAMS = join(__dirname, "../drivers");
 /** The longest time that the kubelet takes to update a mounted Secret. */
@@ -79,9 +79,8 @@ beforeAll(async () => {
   ]);
   mounts = mkdtempSync(join(root, "tmp", "pods-"));
   copyFileSync(join(PROGRAMS, "logins.py"), join(mounts, "logins.py"));
-  cluster = await LoopbackCluster.start({ subnet: 144, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 144 });
+  await initialiseCluster(cluster, 300_000);
   controller = new LoopbackAccountsController(cluster);
   controller.applyUser("api", { rotate: "1h", grants: [{ scope: "app.*", preset: "readWrite" }] });
   await controller.waitUntilReady("MySQLUser", "api");

@@ -3,28 +3,18 @@
  * read.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let leader: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  leader = await (
-    await lab.member(1, { limits: { secretPollMs: 200, secretPropagationMs: 0 } })
-  ).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { name: "drain" });
-  await leader.run(1, { name: "arm", requiredAcks: 0 });
-  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { name: "open" });
+  leader = await lab.memberWithData(1, { limits: { secretPollMs: 200, secretPropagationMs: 0 } });
+  await leader.startMysqld(0);
+  await promoteAlone(leader, 1);
   await waitUntil("the first accounts", () => countAccountUpdates() === 2);
 }, 300_000);
 afterAll(() => lab.close());
@@ -37,11 +27,9 @@ const countAccountUpdates = (): number =>
 async function listWorkingLogins(...passwords: string[]): Promise<string[]> {
   const found: string[] = [];
   for (const { username } of [LAB_SECRETS.app, LAB_SECRETS.root])
-    for (const password of passwords) {
-      const connection = await leader.connect({ username, password }, true).catch(() => undefined);
-      connection?.destroy();
-      if (connection) found.push(`${username} ${JSON.stringify(password)}`);
-    }
+    for (const password of passwords)
+      if (await leader.canLogIn({ username, password }, true))
+        found.push(`${username} ${JSON.stringify(password)}`);
   return found;
 }
 

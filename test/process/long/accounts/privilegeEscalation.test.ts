@@ -25,8 +25,8 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   // Use a long timeout, because fencing kills mysqld if it takes too long on a busy machine.
   const limits = { secretPollMs: 200, secretPropagationMs: 0, fenceTimeoutMs: 10_000 };
-  leader = await (await lab.member(1, { limits })).fromTemplate();
-  follower = await (await lab.member(2, { limits, userConfig: FORMER_OPTIONS })).fromTemplate();
+  leader = await lab.memberWithData(1, { limits });
+  follower = await lab.memberWithData(2, { limits, userConfig: FORMER_OPTIONS });
   toFollow = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());
@@ -41,12 +41,6 @@ async function runAs(account: { username: string; password: string }, statement:
   return done.finally(() => connection.destroy());
 }
 const DENIED = 1227;
-
-async function canLogIn(account: { username: string; password: string }): Promise<boolean> {
-  const connection = await leader.connect(account).catch(() => undefined);
-  connection?.destroy();
-  return connection !== undefined;
-}
 
 const REPLICATION = { username: "porpoise_repl", password: LAB_SECRETS.system.password };
 const logs = (what: RegExp): string[] => leader.logLines.filter((line) => what.test(line));
@@ -74,7 +68,7 @@ describe("the replication account", () => {
       expect(await runAs(account, takeOver)).toBe(DENIED);
       expect(await runAs(account, "DROP USER porpoise_repl@'%'")).toBe(DENIED);
     }
-    expect(await canLogIn(REPLICATION)).toBe(true);
+    expect(await leader.canLogIn(REPLICATION)).toBe(true);
   });
 
   test("gains SYSTEM_USER on every member at the next promotion if an earlier release created it", async () => {
@@ -111,25 +105,25 @@ describe("reserved names in the application Secret", () => {
     withApp({ username: "porpoise_repl", password: "mine" });
     await waitUntil("the rejection to be logged", hasLogged("app: the username porpoise_repl is reserved"));
     expect(names()).toEqual(["app/username"]);
-    expect(await canLogIn(REPLICATION)).toBe(true);
-    expect(await canLogIn({ ...REPLICATION, password: "mine" })).toBe(false);
+    expect(await leader.canLogIn(REPLICATION)).toBe(true);
+    expect(await leader.canLogIn({ ...REPLICATION, password: "mine" })).toBe(false);
   });
 
   test("are rejected for a new porpoise_ account but allowed for an existing one", async () => {
     const web = { username: "porpoise_web", password: "w" };
     withApp(web);
     await waitUntil("the rejection to be logged", hasLogged("app: the username porpoise_web is reserved"));
-    expect(await canLogIn(web)).toBe(false);
+    expect(await leader.canLogIn(web)).toBe(false);
     // Record the account as an earlier release would have.
     await leader.sql("INSERT INTO porpoise.account VALUES ('app:porpoise_web', '', '')");
     withApp({ ...web, password: "another" });
-    await waitUntil("the account to be created", () => canLogIn({ ...web, password: "another" }));
+    await waitUntil("the account to be created", () => leader.canLogIn({ ...web, password: "another" }));
     expect(names()).toBeUndefined();
   });
 
   test("no longer block the account once they are corrected", async () => {
     withApp({ password: "put right" });
-    await waitUntil("the application to log in", () => canLogIn({ ...app, password: "put right" }));
+    await waitUntil("the application to log in", () => leader.canLogIn({ ...app, password: "put right" }));
     expect(names()).toBeUndefined();
   });
 });

@@ -9,15 +9,15 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 const open: Connection[] = [];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 171, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 171 });
   primary = await cluster.waitForPrimary();
 }, 300_000);
 afterAll(async () => {

@@ -12,6 +12,7 @@ import {
   LAB_SECRETS,
   type LabMember,
 } from "../../../kit/lab/mysqldLab";
+import { runAndClose } from "../../../kit/loopback/sessions";
 
 let lab: MysqldLab;
 let leader: LabMember;
@@ -21,8 +22,8 @@ let toFollow: LabFollowAction;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { secretPollMs: 200, ...LONG_FENCE_TIMEOUTS };
-  leader = await (await lab.member(1, { limits })).fromTemplate();
-  follower = await (await lab.member(2, { limits })).fromTemplate();
+  leader = await lab.memberWithData(1, { limits });
+  follower = await lab.memberWithData(2, { limits });
   toFollow = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());
@@ -32,12 +33,11 @@ const listShadowingAccounts = (member: LabMember) =>
   member.sql("SELECT host FROM mysql.user WHERE user = 'porpoise_repl' AND host <> '%'");
 
 /** Creates the account without binary logging, because no replica could acknowledge it. */
-async function createUnlogged(): Promise<void> {
-  const connection = await leader.connect(LAB_SECRETS.system, true);
-  for (const statement of ["SET SESSION sql_log_bin = 0", CREATE_SHADOWING_ACCOUNT])
-    await connection.query(statement);
-  connection.destroy();
-}
+const createUnlogged = async (): Promise<void> =>
+  runAndClose(await leader.connect(LAB_SECRETS.system, true), [
+    "SET SESSION sql_log_bin = 0",
+    CREATE_SHADOWING_ACCOUNT,
+  ]);
 
 test("the primary drops an account that shadows the replication account on all members", async () => {
   await leader.sql(CREATE_SHADOWING_ACCOUNT);

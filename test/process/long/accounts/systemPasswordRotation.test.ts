@@ -27,8 +27,8 @@ const WATCHER = { username: "watcher", password: "w" };
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { secretPollMs: 200 };
-  leader = await (await lab.member(1, { limits })).fromTemplate();
-  follower = await (await lab.member(2, { limits })).fromTemplate();
+  leader = await lab.memberWithData(1, { limits });
+  follower = await lab.memberWithData(2, { limits });
   toFollow = await startFirstTerm(leader, [follower]);
   await leader.sql("CREATE USER watcher@localhost IDENTIFIED BY 'w'");
   await leader.sql("GRANT ALL ON *.* TO watcher@localhost");
@@ -43,17 +43,8 @@ async function sql(member: LabMember, statement: string): Promise<Record<string,
 }
 
 /** Checks the system account through the socket and the replication account over the network. */
-async function acceptsPasswords(member: LabMember, secrets: AccountSecrets): Promise<boolean> {
-  for (const [account, viaSocket] of [
-    [secrets.system, true],
-    [getReplicationAccount(secrets), false],
-  ] as const) {
-    const connection = await member.connect(account, viaSocket).catch(() => undefined);
-    if (connection === undefined) return false;
-    connection.destroy();
-  }
-  return true;
-}
+const acceptsPasswords = async (member: LabMember, secrets: AccountSecrets): Promise<boolean> =>
+  (await member.canLogIn(secrets.system, true)) && (await member.canLogIn(getReplicationAccount(secrets)));
 
 /** Kills the matching sessions, which forces their owners to log in again. */
 async function killSessions(member: LabMember, condition: string): Promise<void> {
@@ -91,8 +82,8 @@ test("a receiver with an outdated password is reported as lost and reconnects", 
 });
 
 test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
-  lateMember = await (await lab.member(3)).fromTemplate();
-  await lateMember.setSecrets(buildSecrets("third")).run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  lateMember = await lab.memberWithData(3);
+  await lateMember.setSecrets(buildSecrets("third")).startMysqld(0);
   expect([
     await acceptsPasswords(lateMember, buildSecrets("third")),
     await acceptsPasswords(lateMember, LAB_SECRETS),
@@ -108,7 +99,7 @@ test("a replica that knows only the new password can connect even while commits 
   for (const member of [follower, lateMember]) await member.run(1, { name: "stopReceiver" });
   await follower.mysql.stop({ clean: false, limitMs: 0 });
   await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
-  await follower.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await follower.startMysqld(1);
   expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
   leader.setSecrets(buildSecrets("fourth"));
   await waitUntil(

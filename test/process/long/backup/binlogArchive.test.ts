@@ -18,15 +18,14 @@ import {
 } from "../../../../api/mysql/gtid";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   writeMysqldWrapperScript,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { LOOPBACK_PORTS } from "../../../kit/process/instance";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
@@ -36,6 +35,8 @@ import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { startSemiSyncPair, startBlockedCommits } from "../../../kit/lab/semiSyncPair";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 const KEY = "fedcba9876543210".repeat(4);
 const SOCKET = "/tmp/restored.sock";
@@ -73,22 +74,14 @@ describe("binary log archive of a three-instance cluster", () => {
   let archive: ArchiverProcess;
 
   const start = (name = "archive"): ArchiverProcess => {
-    const one = ArchiverProcess.start({
-      directory: join(cluster.directory, name),
-      storeParentDirectory: cluster.directory,
-      port: service.port,
-      key,
-      clusterId: cluster.intent.clusterId,
-      password: TEST_MYSQL_ACCOUNTS.system.password,
-      tls: join(cluster.directory, "agent-tls"),
-    });
+    const one = startClusterArchiver(cluster, service, { directory: join(cluster.directory, name), key });
     cleanups.push(() => one.kill());
     return one;
   };
   const backUp = async (uid: string): Promise<string> => {
     const primary = await cluster.waitForPrimary(LONG_WAIT);
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const store = getDirectoryStore(cluster);
     const config = prepareBackupJobConfig(cluster, source, { store, uid, key });
     expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
     return config.path;
@@ -104,15 +97,12 @@ describe("binary log archive of a three-instance cluster", () => {
 
   beforeAll(async () => {
     console.log(`SEED=${seed}`);
-    cluster = await LoopbackCluster.start({ subnet: 49, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+    cluster = await startRelaxedCluster({ subnet: 49 });
     cleanups.push(() => cluster.close());
     await cluster.waitForPrimary(LONG_WAIT);
     await cluster.putIntent({ initialised: true });
     await createWriterTable(cluster);
-    service = await LoopbackService.open(async () => {
-      const endpoint = await cluster.endpoint();
-      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-    });
+    service = await openPrimaryService(cluster);
     cleanups.push(() => service.close());
     key = join(cluster.directory, "key");
     writeFileSync(key, KEY);
@@ -298,10 +288,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
 
   /** Promotes the member without replicas and points the Service at it. */
   const open = async (member: LabMember, term: number): Promise<void> => {
-    await member.run(term, { name: "drain" });
-    await member.run(term, { name: "arm", requiredAcks: 0 });
-    await member.run(term, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-    await member.run(term, { name: "open" });
+    await promoteAlone(member, term);
     serving = { host: member.host, port: member.port };
   };
 

@@ -3,11 +3,10 @@ import { utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { containsGtidText } from "../../../../agent/raft/core/logComparison";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
-import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
+import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { crashPrimary, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
@@ -17,21 +16,9 @@ const listBinaryLogs = async (only: LoopbackInstance): Promise<readonly string[]
 const isAutoPurgeEnabled = async (only: LoopbackInstance): Promise<boolean> =>
   JSON.stringify(await only.sql("SELECT @@binlog_expire_logs_auto_purge p")) === '[{"p":1}]';
 
-async function restart(only: LoopbackInstance): Promise<void> {
-  const { term } = await only.status();
-  process.kill(await only.mysqldPid(), "SIGKILL");
-  await cluster.waitForPrimary({ above: term });
-}
-
 test("retained binary logs survive expiry and a restart, and are purged once the intent allows it", async () => {
   const config = { binlog_expire_logs_seconds: "1" };
-  cluster = await LoopbackCluster.start({
-    subnet: 50,
-    members: 1,
-    usesCachedData: true,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 50, members: 1, config });
   const only = await cluster.waitForPrimary();
   await waitUntil("mysqld's default", () => isAutoPurgeEnabled(only));
   await cluster.putIntent({ initialised: true, onlineConfig: { binlog_expire_logs_auto_purge: "OFF" } });
@@ -39,7 +26,7 @@ test("retained binary logs survive expiry and a restart, and are purged once the
   await only.sql("FLUSH BINARY LOGS");
   const before = await listBinaryLogs(only);
   await sleep(2_000);
-  await restart(only);
+  await crashPrimary(cluster, only);
   expect(await listBinaryLogs(only)).toEqual(expect.arrayContaining([...before]));
   expect(await isAutoPurgeEnabled(only)).toBe(false);
   await cluster.putIntent({ initialised: true, onlineConfig: { binlog_expire_logs_auto_purge: "ON" } });
@@ -49,22 +36,9 @@ test("retained binary logs survive expiry and a restart, and are purged once the
 });
 
 test("the size limit purges old binary logs, except those that the archiver still needs", async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 50,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 50, members: 1 });
   const only = await cluster.waitForPrimary();
-  const archiver = ArchiverProcess.start({
-    directory: join(cluster.directory, "archiver"),
-    storeParentDirectory: cluster.directory,
-    clusterId: cluster.intent.clusterId,
-    port: LOOPBACK_PORTS.mysql,
-    source: { host: only.host, port: LOOPBACK_PORTS.mysql },
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  const archiver = startClusterArchiver(cluster, only);
   onTestFinished(() => archiver.kill());
   const writeToNewLog = async (database: string): Promise<string> => {
     await only.sql("FLUSH BINARY LOGS");

@@ -11,10 +11,10 @@ import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import type { JobMysqldConfig } from "../../../../workloads/job/mysqld";
 import { openBackupStore } from "../../../../workloads/store/open";
 import {
+  buildTestMysqldConfig,
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-  writeMysqldWrapperScript,
 } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import {
@@ -62,8 +62,7 @@ async function writeHistory(name: string, uid: string): Promise<void> {
 beforeAll(async () => {
   await bundlePodPrograms();
   directory = await mkdtemp(join(tmpdir(), "porpoise-copy-"));
-  const command = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
-  program = { command, signal: new AbortController().signal };
+  program = buildTestMysqldConfig(directory);
   const server = await startServer(join(directory, "production"));
   await server.sql(
     "CREATE DATABASE app",

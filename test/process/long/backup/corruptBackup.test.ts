@@ -3,12 +3,12 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const TABLES = { plain: "", zlib: "COMPRESSION='zlib'", lz4: "COMPRESSION='lz4'", zip: "KEY_BLOCK_SIZE=4" };
 const ROWS =
@@ -16,13 +16,7 @@ const ROWS =
 
 test("backs up an encrypted instance under writes and DDL, and fails once one bit of a table is flipped", async () => {
   const encryptionKey = "a key that is long enough";
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 241,
-    usesCachedData: true,
-    members: 1,
-    encryptionKey,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 241, members: 1, encryptionKey });
   onTestFinished(() => cluster.close());
   const source = await cluster.waitForPrimary({ limitMs: 200_000 });
   await source.sql("CREATE DATABASE shop");
@@ -31,7 +25,7 @@ test("backs up an encrypted instance under writes and DDL, and fails once one bi
     await source.sql(`INSERT INTO shop.${name} ${ROWS}`);
   }
   const backUp = (uid: string) => {
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const store = getDirectoryStore(cluster);
     const config = prepareBackupJobConfig(cluster, source, {
       store,
       uid,

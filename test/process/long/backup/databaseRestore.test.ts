@@ -3,25 +3,20 @@
  * cluster keeps serving the others. The replaced databases are then either put back intact or deleted.
  */
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { DatabaseRestoreConfig, DatabaseSwapConfig } from "../../../../api/wire/backups";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
@@ -33,6 +28,9 @@ import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { connectAsSystem, runAsSystem } from "../../../kit/loopback/sessions";
+import { openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { expectJobFailure } from "../../../kit/backup/jobAssertions";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;
@@ -45,27 +43,18 @@ let good: Readonly<Record<string, DatabaseContents>> = {};
 /** The GTID of the first mistaken transaction, and the GTID after the last one. */
 let [mistake, dropped] = ["", ""];
 
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 const waitForPrimary = (): Promise<LoopbackInstance> => cluster.waitForPrimary({ limitMs: 300_000 });
 
 async function admin<T>(
   instance: LoopbackInstance,
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await createConnection({
-    socketPath: join(instance.directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
+  const connection = await connectAsSystem(instance);
   return work(connection).finally(() => connection.destroy());
 }
 
-async function run(...statements: readonly string[]): Promise<void> {
-  await admin(await waitForPrimary(), async (connection) => {
-    for (const statement of statements) await connection.query(statement);
-  });
-}
+const run = async (...statements: readonly string[]) => runAsSystem(await waitForPrimary(), ...statements);
 
 const contents = async (database: string, instance?: LoopbackInstance): Promise<DatabaseContents> =>
   admin(instance ?? (await waitForPrimary()), async (connection) => {
@@ -97,19 +86,11 @@ const listStagingDatabases = async (): Promise<string[]> =>
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({
-    subnet: 197,
-    usesCachedData: true,
-    members: 2,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 197, members: 2 });
   await waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
-  service = await LoopbackService.open(async () => {
-    const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
+  service = await openPrimaryService(cluster);
   login = await declareRestoreAccount(cluster, service.port);
   const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
     typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
@@ -136,14 +117,7 @@ beforeAll(async () => {
     succeeded,
   );
   ({ path } = config);
-  archive = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: service.port,
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  archive = startClusterArchiver(cluster, service);
   await run("INSERT INTO shop.sales VALUES (2025, 3)", "INSERT INTO app.notes VALUES (1)");
   good = { shop: await contents("shop"), stock: await contents("stock") };
   const primary = await waitForPrimary();
@@ -190,8 +164,7 @@ const readBothDatabases = async (instance?: LoopbackInstance): Promise<object> =
 });
 
 async function expectRestoreFailure(databases: readonly string[], reason: RegExp): Promise<void> {
-  const { code, result } = await databasesJob("ffffffff", databases).exit;
-  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) as string } });
+  await expectJobFailure(databasesJob("ffffffff", databases), reason);
   expect(await listStagingDatabases()).toEqual([]);
 }
 

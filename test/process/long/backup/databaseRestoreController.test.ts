@@ -15,18 +15,19 @@ import type { KubeObject, Secret } from "../../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../kit/controller/fakes";
 import { RestoreTestHarness } from "../../../kit/controller/restoreHarness";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep } from "../../../kit/waits";
 import { validateDatabase } from "../../../../webhooks/mysqldatabase/admission";
 import { validateUser } from "../../../../webhooks/mysqluser/admission";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsApplication } from "../../../kit/loopback/sessions";
 
 /** Shorter than the test timeout, so that a failure reports what it was waiting for. */
 const TIMEOUT_MS = 570_000;
@@ -35,32 +36,27 @@ let cluster: LoopbackCluster;
 let harness: RestoreTestHarness;
 let declared: AccountController;
 let path = "";
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 const member = () => cluster.instance("shop-0");
 const rows = async (): Promise<string> =>
   (await member().sql("SELECT id FROM app.sales ORDER BY id")).map(({ id }) => String(id)).join();
 
-async function write(...statements: readonly string[]): Promise<void> {
-  const app = await member().connect();
-  for (const sql of statements) await app.query(sql);
-  app.destroy();
-}
-
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 199,
-    usesCachedData: true,
-    members: 1,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster); // Also waits for the application account.
-  await write("CREATE TABLE app.sales (id INT PRIMARY KEY)", "INSERT INTO app.sales VALUES (1), (2), (3)");
+  cluster = await startRelaxedCluster({ subnet: 199, members: 1 });
+  const primary = await initialiseForWriters(cluster, 300_000);
+  await runAsApplication(
+    member(),
+    "CREATE TABLE app.sales (id INT PRIMARY KEY)",
+    "INSERT INTO app.sales VALUES (1), (2), (3)",
+  );
   const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
   ({ path } = config);
   expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
-  await write("INSERT INTO app.sales VALUES (4), (5)", "DELETE FROM app.sales WHERE id < 4");
+  await runAsApplication(
+    member(),
+    "INSERT INTO app.sales VALUES (4), (5)",
+    "DELETE FROM app.sales WHERE id < 4",
+  );
   harness = new RestoreTestHarness();
   const accounts = async (method: "GET" | "PUT", wanted?: DesiredAccounts): Promise<AccountsReport> =>
     JSON.parse((await member().requestAgent(method, "/v1/accounts", wanted)).body) as AccountsReport;

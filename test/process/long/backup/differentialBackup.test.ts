@@ -4,7 +4,7 @@ import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
-import type { BackupJobResult, RestoreJobConfig } from "../../../../api/wire/backups";
+import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import { bundleEntryPoint } from "../../../../scripts/images/bundle";
 import {
   buildJobMysqldConfig,
@@ -14,7 +14,7 @@ import {
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import { extractCommit } from "../../../kit/extractRelease";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import {
   buildJobEncryptionConfig,
   listLeftoverFiles,
@@ -22,13 +22,7 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  LOOPBACK_PORTS,
-  LoopbackCluster,
-  TEST_MYSQL_ACCOUNTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
@@ -36,9 +30,8 @@ import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
-
-type Success = Extract<BackupJobResult, { path: string }>;
+import type { BackupJobSuccess } from "../../../kit/backup/jobAssertions";
+import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
 const LONG_MS = 300_000;
@@ -84,8 +77,8 @@ describe.each([
   let cluster: LoopbackCluster;
   let primary: LoopbackInstance;
   let service: LoopbackService;
-  let full: Success;
-  let differential: Success;
+  let full: BackupJobSuccess;
+  let differential: BackupJobSuccess;
   let backedUp: string[];
   let jobCount = 0;
 
@@ -110,7 +103,7 @@ describe.each([
   };
   const readChecksums = async (instance = primary) => formatChecksums(await instance.sql(CHECKSUMS));
 
-  async function runJob(command: string, config: object, bundle?: string): Promise<Success> {
+  async function runJob(command: string, config: object, bundle?: string): Promise<BackupJobSuccess> {
     const { result } = await startBackupJobProcess(cluster.directory, command, config, { bundle }).exit;
     if ("error" in result) throw new Error(result.error);
     return result;
@@ -131,20 +124,13 @@ describe.each([
   }
 
   beforeAll(async () => {
-    cluster = await LoopbackCluster.start({
-      ...RELAXED_FAILOVER_TIMING,
+    cluster = await startRelaxedCluster({
       subnet,
-      usesCachedData: true,
       members: 1,
       ...(isEncrypted && { encryptionKey: FIRST_KEY }),
     });
-    primary = await cluster.waitForPrimary({ limitMs: LONG_MS });
-    await cluster.putIntent({ initialised: true });
-    await createWriterTable(cluster);
-    service = await LoopbackService.open(async () => {
-      const endpoint = await cluster.endpoint();
-      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-    });
+    primary = await initialiseForWriters(cluster, LONG_MS);
+    service = await openPrimaryService(cluster);
     writeFileSync(locate("key"), "0123456789abcdef".repeat(4));
     for (const statement of BEFORE_FULL) await primary.sql(statement);
     full = await runJob("backup", buildBackupConfig("11111111"));
@@ -170,10 +156,8 @@ describe.each([
     const config = buildRestoreConfig({ path: cluster.intent.clusterId });
     await runJob("restore", config);
     expect((await findFilesContainingText(config.data, TEXT)).length === 0).toBe(isEncrypted);
-    const restored = await LoopbackCluster.start({
-      ...RELAXED_FAILOVER_TIMING,
+    const restored = await startRelaxedCluster({
       subnet: subnet + 1,
-      usesCachedData: true,
       members: 1,
       restoredVolume: config.data,
       clusterId: `7d3c1a52-0000-4000-8000-000000000${subnet}`,
@@ -194,15 +178,7 @@ describe.each([
 
   test("is the starting point of a point-in-time recovery", async () => {
     const { clusterId } = cluster.intent;
-    const archive = ArchiverProcess.start({
-      directory: locate("archive"),
-      storeParentDirectory: cluster.directory,
-      port: service.port,
-      key: buildCommonConfig().key,
-      clusterId,
-      password: TEST_MYSQL_ACCOUNTS.system.password,
-      tls: locate("agent-tls"),
-    });
+    const archive = startClusterArchiver(cluster, service, { key: buildCommonConfig().key });
     try {
       await primary.sql("DELETE FROM shop.large WHERE id < 50");
       const expected = await readChecksums();

@@ -5,7 +5,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { escapeId } from "mysql2";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { JobMysqld, type JobMysqldConfig } from "../../../../workloads/job/mysqld";
 import { loadSqlStream } from "../../../../workloads/dump/load";
@@ -16,6 +15,7 @@ import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { createSeededRandom } from "../../../kit/random";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { buildExtremeValueStatements } from "../../../kit/dumps/extremeValues";
+import { quoteIdentifier } from "../../../../api/mysql/quote";
 
 let directory: string;
 let mysqld: JobMysqldConfig;
@@ -69,7 +69,9 @@ const describeTables = (server: JobMysqld, database: string): Promise<object> =>
     for (const table of tables)
       for (const command of ["SHOW CREATE TABLE", "CHECKSUM TABLE"])
         all.push(
-          (await execute(`${command} ${escapeId(table, true)}`)).map((row) => Object.values(row).map(String)),
+          (await execute(`${command} ${quoteIdentifier(table)}`)).map((row) =>
+            Object.values(row).map(String),
+          ),
         );
     return tables.includes("documents") ? [...all, await execute(DOCUMENTS)] : all;
   });

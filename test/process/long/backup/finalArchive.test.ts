@@ -12,11 +12,11 @@ import { buildSampleCluster } from "../../../kit/controller/fakes";
 import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
 import { LOOPBACK_PORTS } from "../../../kit/process/instance";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LONG_WAIT = { limitMs: 300_000 };
 
@@ -90,11 +90,7 @@ async function closeAndArchive(cluster: LoopbackCluster): Promise<void> {
 }
 
 test("archives the last commits of a closed semi-synchronous cluster, also after its pods restart", async () => {
-  const cluster = await LoopbackCluster.start({
-    subnet: 193,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 193 });
   onTestFinished(() => cluster.close());
   await closeAndArchive(cluster);
 });

@@ -4,25 +4,20 @@ import { expect, onTestFinished, test } from "vitest";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 test("dumps and restores a database whose view calls MD5() and SHA1()", async () => {
   const clients = await resolveMysqlClientCommands();
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 238,
-    usesCachedData: true,
-    members: 1,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 238, members: 1 });
   onTestFinished(() => cluster.close());
-  const primary = await cluster.waitForPrimary({ limitMs: 200_000 });
-  await cluster.putIntent({ initialised: true });
+  const primary = await initialiseCluster(cluster, 200_000);
   const service = await LoopbackService.open(async () => ({
     host: primary.host,
     port: LOOPBACK_PORTS.mysql,
@@ -47,7 +42,7 @@ test("dumps and restores a database whose view calls MD5() and SHA1()", async ()
     return result;
   };
 
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const dump = prepareBackupJobConfig(cluster, primary, { store, clients, uid: "11111111" });
   await runJob("dump", dump);
   await primary.sql("DROP DATABASE shop");

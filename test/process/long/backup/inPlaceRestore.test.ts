@@ -7,13 +7,13 @@ import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import {
@@ -23,6 +23,7 @@ import {
   checkDataIntegrity,
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 /** The instance on whose volume the data is swapped. */
@@ -32,7 +33,7 @@ let sinceBackup: UniqueIdWriter;
 let exchange: InPlaceRestoreDriver;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 191, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 191 });
   chosen = await cluster.waitForPrimary({ limitMs: 300_000 });
   exchange = new InPlaceRestoreDriver(cluster, chosen);
   await cluster.putIntent({ initialised: true });
@@ -104,7 +105,7 @@ async function listWorkingLogins(): Promise<string[]> {
 test("stages a backup alongside the active data without interrupting writers", async () => {
   before = await write("before");
   await onPrimary(ACCOUNTS);
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const backup = prepareBackupJobConfig(cluster, chosen, { store, uid: "11111111" });
   expect((await startBackupJobProcess(cluster.directory, "backup", backup).exit).code).toBe(0);
   sinceBackup = await write("since");

@@ -8,23 +8,21 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { buildBackupPath, type DumpJobConfig, type BackupJobResult } from "../../../../api/wire/backups";
+import { buildBackupPath, type DumpJobConfig } from "../../../../api/wire/backups";
 import { parseBackupManifest } from "../../../../workloads/repository/catalog/manifest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   listLeftoverFiles,
   prepareRestoreJobConfig,
   startBackupJobProcess,
-  type BackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import {
-  TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
   connectAsApplication,
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
@@ -35,6 +33,9 @@ import {
 import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
 import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
 import { readDocCommands } from "../../../samples/docCommands";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { expectJobFailure, expectJobSuccess } from "../../../kit/backup/jobAssertions";
 
 const KEY = "0123456789abcdef".repeat(4);
 const MIB = 2 ** 20;
@@ -47,33 +48,17 @@ let primary: LoopbackInstance;
 let source: LoopbackInstance;
 let clients: DumpJobConfig["clients"];
 
-const getStore = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
-
-const connectAsSystem = (instance: LoopbackInstance, database?: string): Promise<Connection> => {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(instance.directory, "run/mysqld.sock");
-  return createConnection({ socketPath, user, password, database });
-};
+const getStore = () => getDirectoryStore(cluster);
 
 async function contents(instance: LoopbackInstance, database: string): Promise<DatabaseContents> {
-  const connection = await connectAsSystem(instance, database);
-  try {
-    return await readContentsWithChecksums(connection);
-  } finally {
-    connection.destroy();
-  }
+  const connection = await connectAsSystem(instance, { database });
+  return readContentsWithChecksums(connection).finally(() => connection.destroy());
 }
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({
-    subnet: 71,
-    usesCachedData: true,
-    members: 2,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 71, members: 2 });
+  await initialiseCluster(cluster, 300_000);
   await waitUntil("the application's account", async () => {
     primary = await cluster.waitForPrimary();
     (await connectAsApplication(primary.host)).destroy();
@@ -123,17 +108,6 @@ const dumpJob = (uid: string, more: Partial<DumpJobConfig> = {}) => {
   };
   return { config, job: startBackupJobProcess(cluster.directory, "dump", config) };
 };
-
-async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.exit;
-  expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<BackupJobResult, { path: string }>;
-}
-
-async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
-  const { code, result } = await job.exit;
-  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
-}
 
 /** Counts complete and incomplete pairs of rows that were committed together. */
 const PAIRS = `SELECT (SELECT COUNT(*) FROM app.left_side l JOIN app.right_side r USING (id)) pairs,
@@ -186,13 +160,11 @@ describe("an encrypted dump of all databases", () => {
     const config = prepareRestoreJobConfig(cluster, { store: getStore(), path, data, key: key() });
     await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", { ...config, clients }));
     expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
-    const restored = await LoopbackCluster.start({
+    const restored = await startRelaxedCluster({
       subnet: 81,
-      usesCachedData: true,
       members: 2,
       restoredVolume: data,
       clusterId: NEW_ID,
-      ...RELAXED_FAILOVER_TIMING,
     });
     try {
       await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
@@ -249,7 +221,7 @@ describe("a dump of selected databases", () => {
   test("stores large tables in parts of their own, which load with the documented commands", async () => {
     // The statistics decide which tables are large, so a few rows are enough.
     const large = ["one", "two", "three"];
-    const admin = await connectAsSystem(primary, "shop");
+    const admin = await connectAsSystem(primary, { database: "shop" });
     for (const table of large) {
       await admin.query(`CREATE TABLE ${table} (id INT PRIMARY KEY, name CHAR(36)) STATS_AUTO_RECALC=0`);
       await admin.query(`INSERT INTO ${table} VALUES (1, UUID()), (2, UUID())`);

@@ -4,13 +4,13 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import type { LoopbackInstance } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startCompanyNetwork, type CompanyNetwork } from "../../../kit/stores/companyNetwork";
@@ -21,7 +21,8 @@ import {
   startGcsServer,
   startMinioServer,
 } from "../../../kit/stores/servers";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { runAsApplication } from "../../../kit/loopback/sessions";
+import { initialiseForWriters } from "../../../kit/loopback/steps";
 
 const ONE_INSTANCE = { usesCachedData: true, members: 1, ...RELAXED_FAILOVER_TIMING };
 const READ_ROWS = "SELECT id, SHA2(payload, 256) digest FROM app.orders ORDER BY id";
@@ -29,14 +30,10 @@ let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 let network: CompanyNetwork;
 
-async function write(statement: string): Promise<void> {
-  const connection = await primary.connect();
-  await connection.query(statement).finally(() => connection.destroy());
-}
-
 /** Each row has 1 KiB that does not compress. */
 const insertRows = (count: number) =>
-  write(
+  runAsApplication(
+    primary,
     `INSERT INTO app.orders (payload) SELECT RANDOM_BYTES(1024) FROM JSON_TABLE('[${Array(count).fill(0).join()}]', '$[*]' COLUMNS (n INT PATH '$')) numbers`,
   );
 
@@ -56,10 +53,11 @@ async function runJob(command: string, config: object) {
 beforeAll(async () => {
   cluster = await LoopbackCluster.start({ subnet: 55, ...ONE_INSTANCE });
   network = await startCompanyNetwork(cluster.directory);
-  primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
-  await write("CREATE TABLE app.orders (id INT AUTO_INCREMENT PRIMARY KEY, payload VARBINARY(1024))");
+  primary = await initialiseForWriters(cluster, 300_000);
+  await runAsApplication(
+    primary,
+    "CREATE TABLE app.orders (id INT AUTO_INCREMENT PRIMARY KEY, payload VARBINARY(1024))",
+  );
   await insertRows(20_000); // The backup needs a multipart upload.
 });
 afterAll(async () => {
@@ -85,15 +83,10 @@ test.each([
 
   const backup = prepareBackupJobConfig(cluster, primary, { store, uid: "11111111" });
   await runJob("backup", backup);
-  const archiver = ArchiverProcess.start({
+  const archiver = startClusterArchiver(cluster, primary, {
     directory,
     storeParentDirectory: directory,
     store,
-    clusterId,
-    port: LOOPBACK_PORTS.mysql,
-    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
   });
   onTestFinished(() => archiver.kill());
   const waitUntilArchived = async (): Promise<void> => {
@@ -102,10 +95,10 @@ test.each([
   };
   await insertRows(100);
   await waitUntilArchived();
-  await write("UPDATE app.orders SET payload = RANDOM_BYTES(1024) ORDER BY id LIMIT 50");
+  await runAsApplication(primary, "UPDATE app.orders SET payload = RANDOM_BYTES(1024) ORDER BY id LIMIT 50");
   const expected = await primary.sql(READ_ROWS);
   const time = await readClock();
-  await write("DELETE FROM app.orders ORDER BY id LIMIT 100");
+  await runAsApplication(primary, "DELETE FROM app.orders ORDER BY id LIMIT 100");
   await waitUntilArchived();
   expect(await archiver.stop()).toBe(0);
 

@@ -7,8 +7,8 @@ import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { BackupJobResult } from "../../../../api/wire/backups";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   BackupJobProcess,
   listLeftoverFiles,
@@ -22,17 +22,17 @@ import {
   connectAsApplication,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
 import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../../kit/lab/mysqldLab";
 import {
-  createWriterTable,
   runFaultUnderWrites,
   checkDataIntegrity,
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { expectJobFailure, expectJobSuccess } from "../../../kit/backup/jobAssertions";
 
 const KEY = "0123456789abcdef".repeat(4);
 const NEW_ID = "7d3c1a52-0000-4000-8000-00000000000";
@@ -51,16 +51,8 @@ const CUSTOM_CHARSETS = {
 
 /** Starts a cluster with one table for the writers and one static table. */
 async function start(members: number, subnet: number, config = {}): Promise<LoopbackCluster> {
-  const cluster = await LoopbackCluster.start({
-    subnet,
-    usesCachedData: true,
-    members,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  const cluster = await startRelaxedCluster({ subnet, members, config });
+  const primary = await initialiseForWriters(cluster, 300_000);
   const app = await connectAsApplication(primary.host, 30_000);
   await app.query("CREATE TABLE app.fixed (id INT AUTO_INCREMENT PRIMARY KEY, bytes VARBINARY(1000))");
   await app.query(FILL);
@@ -69,23 +61,9 @@ async function start(members: number, subnet: number, config = {}): Promise<Loop
   return cluster;
 }
 
-const getStore = (cluster: LoopbackCluster) =>
-  ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
-
 /** Lists the files under a path in the store. */
 const listObjects = (cluster: LoopbackCluster, path: string): string[] =>
-  listLeftoverFiles(join(getStore(cluster).path, path));
-
-async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.exit;
-  expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<BackupJobResult, { path: string }>;
-}
-
-async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
-  const { code, result } = await job.exit;
-  expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
-}
+  listLeftoverFiles(join(getDirectoryStore(cluster).path, path));
 
 describe.each([
   { members: 1, subnet: 62, config: CUSTOM_CHARSETS },
@@ -118,7 +96,7 @@ describe.each([
     const [own] = await primary.sql("SELECT @@global.gtid_executed gtids");
     await source.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${String(own?.["gtids"]).replace(/\s/g, "")}', 60)`);
     const config = prepareBackupJobConfig(cluster, source, {
-      store: getStore(cluster),
+      store: getDirectoryStore(cluster),
       uid: "11111111",
       ...key,
     });
@@ -136,7 +114,11 @@ describe.each([
 
   test("finds the completed backup when the Job is retried", async () => {
     const config = {
-      ...prepareBackupJobConfig(cluster, source, { store: getStore(cluster), uid: "11111111", ...key }),
+      ...prepareBackupJobConfig(cluster, source, {
+        store: getDirectoryStore(cluster),
+        uid: "11111111",
+        ...key,
+      }),
       path,
     };
     const startedAt = performance.now();
@@ -149,16 +131,19 @@ describe.each([
   test("bootstraps a healthy new cluster with every row and equal checksums", async () => {
     const data = join(cluster.directory, "volume");
     const { clusterId } = cluster.intent;
-    const config = prepareRestoreJobConfig(cluster, { store: getStore(cluster), clusterId, data, ...key });
+    const config = prepareRestoreJobConfig(cluster, {
+      store: getDirectoryStore(cluster),
+      clusterId,
+      data,
+      ...key,
+    });
     await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", config));
     expect(listLeftoverFiles(data).sort()).toEqual(["mysql", "restored.json"]);
-    const restored = await LoopbackCluster.start({
+    const restored = await startRelaxedCluster({
       subnet: subnet + 10,
-      usesCachedData: true,
       members,
       restoredVolume: data,
       clusterId: `${NEW_ID}${members}`,
-      ...RELAXED_FAILOVER_TIMING,
     });
     try {
       const primary = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
@@ -191,7 +176,7 @@ describe.each([
   });
 
   test("opens in a plain mysqld with the documented commands", async () => {
-    const folder = join(getStore(cluster).path, path);
+    const folder = join(getDirectoryStore(cluster).path, path);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
     renameSync(writeMysqldWrapperScript(programs, cluster.mysqlPackage), join(programs, "mysqld"));
@@ -221,7 +206,11 @@ describe("B8: backup and restore failures are reported and leave no files behind
   let cluster: LoopbackCluster;
   let primary: LoopbackInstance;
   const job = (uid: string, more = {}) => {
-    const config = prepareBackupJobConfig(cluster, primary, { store: getStore(cluster), uid, ...more });
+    const config = prepareBackupJobConfig(cluster, primary, {
+      store: getDirectoryStore(cluster),
+      uid,
+      ...more,
+    });
     return { config, job: startBackupJobProcess(cluster.directory, "backup", config) };
   };
   const expectNoLeftovers = ({ path, scratch }: { readonly path: string; readonly scratch: string }): void =>
@@ -291,7 +280,13 @@ describe("B8: backup and restore failures are reported and leave no files behind
     const data = join(cluster.directory, "volume");
     const restoring = (more = {}): BackupJobProcess => {
       const { path } = config;
-      const wanted = prepareRestoreJobConfig(cluster, { store: getStore(cluster), path, data, key, ...more });
+      const wanted = prepareRestoreJobConfig(cluster, {
+        store: getDirectoryStore(cluster),
+        path,
+        data,
+        key,
+        ...more,
+      });
       return startBackupJobProcess(cluster.directory, "restore", wanted);
     };
     const other = join(cluster.directory, "other-key");
@@ -306,7 +301,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
       /needs .* GiB, but the volume has only 0.05 GiB free/,
     );
 
-    const part = join(getStore(cluster).path, config.path, "data.0000.tar.zst");
+    const part = join(getDirectoryStore(cluster).path, config.path, "data.0000.tar.zst");
     const good = readFileSync(part);
     const broken = Buffer.from(good);
     broken[MIB] = ~(broken[MIB] ?? 0);

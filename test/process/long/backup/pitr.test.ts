@@ -18,8 +18,8 @@ import { planBinlogReplay } from "../../../../workloads/restore/replay/planRepla
 import { openBackupStore } from "../../../../workloads/store/open";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import {
+  buildTestMysqldConfig,
   listLeftoverFiles,
-  writeMysqldWrapperScript,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
@@ -32,6 +32,7 @@ import {
   type BinlogFileTransaction,
   type TestBackupLocation,
 } from "../../../kit/backup/historyServer";
+import type { BackupJobSuccess } from "../../../kit/backup/jobAssertions";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
 const KEY = "0123456789abcdef".repeat(4);
@@ -68,10 +69,7 @@ const last = async (server: BinlogHistoryServer): Promise<string> =>
 beforeAll(async () => {
   await bundlePodPrograms();
   directory = await mkdtemp(join(tmpdir(), "porpoise-moment-"));
-  mysqld = {
-    command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
-    signal: new AbortController().signal,
-  };
+  mysqld = buildTestMysqldConfig(directory);
   const store = await openBackupStore({ kind: "directory", path: join(directory, "store") });
   location = { store, clusterId: CLUSTER, key: Buffer.from(KEY, "hex") };
   writeFileSync(join(directory, "key"), KEY);
@@ -167,7 +165,7 @@ async function run(
 
 /** Restores the data and starts it as the first member would, with a binary log and any enabled events. */
 async function restored(request: RestoreRequest): Promise<{
-  readonly result: Extract<BackupJobResult, { path: string }>;
+  readonly result: BackupJobSuccess;
   readonly server: BinlogHistoryServer;
 }> {
   const { code, result } = await run(request);
@@ -175,7 +173,7 @@ async function restored(request: RestoreRequest): Promise<{
   expect(listLeftoverFiles(volume()).sort()).toEqual(["mysql", "restored.json"]);
   const server = await new BinlogHistoryServer(mysqld, join(volume(), "mysql"), {}).start();
   servers.push(server);
-  return { result: result as Extract<BackupJobResult, { path: string }>, server };
+  return { result: result as BackupJobSuccess, server };
 }
 
 const expectRejection = async (request: RestoreRequest, expectedError: RegExp): Promise<void> => {

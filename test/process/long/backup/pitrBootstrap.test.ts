@@ -6,55 +6,38 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import {
-  createWriterTable,
   runFaultUnderWrites,
   checkDataIntegrity,
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;
 let archive: ArchiverProcess;
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 55,
-    usesCachedData: true,
-    members: 1,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
-  service = await LoopbackService.open(async () => {
-    const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
+  cluster = await startRelaxedCluster({ subnet: 55, members: 1 });
+  await initialiseForWriters(cluster, 300_000);
+  service = await openPrimaryService(cluster);
   const config = prepareBackupJobConfig(cluster, await cluster.waitForPrimary(), {
     store: store(),
     uid: "11111111",
   });
   expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
-  archive = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: service.port,
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  archive = startClusterArchiver(cluster, service);
 });
 afterAll(async () => {
   await archive?.kill();
@@ -89,12 +72,10 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
   });
   const { result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
-  const restored = await LoopbackCluster.start({
+  const restored = await startRelaxedCluster({
     subnet: 56,
-    usesCachedData: true,
     restoredVolume: data,
     clusterId: "7d3c1a52-0000-4000-8000-000000000056",
-    ...RELAXED_FAILOVER_TIMING,
   });
   try {
     const founder = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });

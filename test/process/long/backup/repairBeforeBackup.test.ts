@@ -3,25 +3,22 @@ import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { selectCloneSessionIds } from "../../../../utils/cloneSessions";
-import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/backup/backupJob";
-import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import {
+  getDirectoryStore,
+  prepareBackupJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/backup/backupJob";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 test("a voter's clone interrupts a backup, which waits and then succeeds", async () => {
   const config = { clone_max_data_bandwidth: "2" }; // The repair outlasts the Job's first pause.
-  const cluster = await LoopbackCluster.start({
-    subnet: 167,
-    usesCachedData: true,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 167, config });
   onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") console.log((await cluster.logTails(25)).join("\n"));
     await cluster.close();
   });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
+  const primary = await initialiseCluster(cluster, 300_000);
   const [donor = primary, lost = primary] = cluster.instances.filter((one) => one !== primary);
   await lost.kill();
   await primary.sql("FLUSH BINARY LOGS");
@@ -30,7 +27,7 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
     return Boolean((await primary.status()).purged);
   });
 
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const request = prepareBackupJobConfig(cluster, donor, { store, uid: "11111111", bytesPerSecond: 2 ** 21 });
   const job = startBackupJobProcess(cluster.directory, "backup", request);
   onTestFinished(() => void job.child.kill("SIGTERM"));
@@ -54,15 +51,10 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
 }, 600_000);
 
 test("two Jobs that start to clone one instance at the same time both succeed", async () => {
-  const cluster = await LoopbackCluster.start({
-    subnet: 167,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 167 });
   onTestFinished(() => cluster.close());
-  const donor = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const donor = await initialiseCluster(cluster, 300_000);
+  const store = getDirectoryStore(cluster);
   const jobs = ["11111111", "22222222"].map((uid) => {
     const scratch = mkdtempSync(join(cluster.directory, "scratch-"));
     const request = prepareBackupJobConfig(cluster, donor, { store, uid, scratch, bytesPerSecond: 2 ** 22 });

@@ -31,13 +31,13 @@ import { restoreLogicalBackup } from "../../../../workloads/dump/restore";
 import { openBackupStore } from "../../../../workloads/store/open";
 import type { BackupObjectStore } from "../../../../workloads/store/store";
 import { LoopbackService } from "../../../kit/applications/service";
-import { prepareBackupJobConfig } from "../../../kit/backup/backupJob";
+import { getDirectoryStore, prepareBackupJobConfig } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { freezeProcess } from "../../../kit/faults/freeze";
 import type { BackupJobDependencies } from "../../../../workloads/job/dependencies";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const ROWS = [{ id: 1 }, { id: 2 }];
 const MAX_ATTEMPTS = 30;
@@ -50,19 +50,14 @@ let clients: Awaited<ReturnType<typeof resolveMysqlClientCommands>>;
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
-  cluster = await LoopbackCluster.start({
-    subnet: 186,
-    usesCachedData: true,
-    members: 1,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 186, members: 1 });
   primary = await cluster.waitForPrimary({ ready: 1, limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
   await primary.sql("CREATE DATABASE shop");
   await primary.sql("CREATE TABLE shop.t (id INT PRIMARY KEY)");
   await primary.sql("INSERT INTO shop.t VALUES (1), (2)");
   await primary.sql("CREATE USER joe IDENTIFIED BY 'Swordfish-1'");
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   base = prepareBackupJobConfig(cluster, primary, { store, uid: "11111111", clients });
   realDependencies = {
     store: await openBackupStore(store),

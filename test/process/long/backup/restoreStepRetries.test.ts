@@ -24,8 +24,7 @@ import { createDatabaseRestoreRecord } from "../../../../workloads/databaseResto
 import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore/renameForStaging";
 import { openBackupStore } from "../../../../workloads/store/open";
 import type { BackupObjectStore } from "../../../../workloads/store/store";
-import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
-import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
+import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
 import {
   archiveNewTransactions,
   BinlogHistoryServer,
@@ -42,10 +41,7 @@ let source: BinlogHistoryServer;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "porpoise-steps-"));
-  program = {
-    command: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
-    signal: new AbortController().signal,
-  };
+  program = buildTestMysqldConfig(directory);
   store = await openBackupStore({ kind: "directory", path: join(directory, "store") });
   source = await new BinlogHistoryServer(
     program,

@@ -9,8 +9,9 @@ import { buildJobMysqldConfig } from "../../../../workloads/job/mysqld";
 import { runSqlAssertion } from "../../../../workloads/restoreTest/sqlAssertion";
 import { openBackupStore } from "../../../../workloads/store/open";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   buildJobEncryptionConfig,
   listLeftoverFiles,
   prepareBackupJobConfig,
@@ -18,10 +19,10 @@ import {
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { LOOPBACK_PORTS, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/instance";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import type { LoopbackInstance } from "../../../kit/process/instance";
 import { waitUntil } from "../../../kit/waits";
 import { storeDatadirAsBackup } from "../../../kit/backup/historyServer";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let source: LoopbackInstance;
@@ -29,7 +30,7 @@ let archiver: ArchiverProcess;
 let fullBackup = "";
 
 const buildAccess = () => ({
-  store: { kind: "directory", path: join(cluster.directory, "store") } as const,
+  store: getDirectoryStore(cluster),
   key: join(cluster.directory, "backup-key"),
   encryption: buildJobEncryptionConfig(cluster, "job"),
 });
@@ -73,26 +74,15 @@ function flipBit(file: string, offset: number): void {
 const buildAssertion = (sql: string): SqlAssertion => ({ sql, database: "web_shop", timeoutMs: 60_000 });
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
+  cluster = await startRelaxedCluster({
     subnet: 237,
-    usesCachedData: true,
     members: 1,
     encryptionKey: "a key that is long enough",
   });
   source = await cluster.waitForPrimary({ limitMs: 200_000 });
   const { key } = buildAccess();
   writeFileSync(key, "0123456789abcdef".repeat(4));
-  archiver = ArchiverProcess.start({
-    directory: join(cluster.directory, "archiver"),
-    storeParentDirectory: cluster.directory,
-    clusterId: cluster.intent.clusterId,
-    port: LOOPBACK_PORTS.mysql,
-    source: { host: source.host, port: LOOPBACK_PORTS.mysql },
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-    key,
-  });
+  archiver = startClusterArchiver(cluster, source, { key });
   for (const statement of [
     "CREATE DATABASE web_shop",
     // As a pattern, the first name matches `mysql`. The second has no room for an escape character.

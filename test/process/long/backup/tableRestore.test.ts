@@ -3,21 +3,23 @@
  * and ignores the case of table names. tableSwap.test.ts covers foreign keys, triggers and interruptions.
  */
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBackupPath, type DatabaseSwapConfig } from "../../../../api/wire/backups";
 import type { PartialRestoreConfig, TableSelection } from "../../../../api/wire/restore";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
+  getDirectoryStore,
   buildJobEncryptionConfig,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { LOOPBACK_PORTS, LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
+import { initialiseCluster, openPrimaryService } from "../../../kit/loopback/steps";
 
 const ORDERS = { database: "Shop", name: "Orders" };
 const SUCCEEDED = { path: expect.any(String) as string };
@@ -28,13 +30,11 @@ let clients: PartialRestoreConfig["clients"];
 let login = "";
 const paths = { backup: "", dump: "" };
 
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 
 /** Returns the first column of the last statement's rows. */
 async function run(...statements: readonly string[]): Promise<string[]> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join((await cluster.waitForPrimary()).directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password, rowsAsArray: true });
+  const connection = await connectAsSystem(await cluster.waitForPrimary(), { rowsAsArray: true });
   try {
     let rows: unknown;
     for (const statement of statements) [rows] = await connection.query(statement);
@@ -74,12 +74,8 @@ beforeAll(async () => {
     encryptionKey: "a key that nobody guesses",
     config: { lower_case_table_names: "1" },
   });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  service = await LoopbackService.open(async () => {
-    const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
+  const primary = await initialiseCluster(cluster, 300_000);
+  service = await openPrimaryService(cluster);
   login = await declareRestoreAccount(cluster, service.port);
   await run(
     "CREATE DATABASE Shop",

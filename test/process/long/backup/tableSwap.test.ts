@@ -15,9 +15,9 @@ import { quoteTableName } from "../../../../workloads/databaseRestore/storedObje
 import { swapDatabases } from "../../../../workloads/databaseRestore/swap";
 import { DATABASE_SWAP_STEPS } from "../../../../workloads/databaseRestore/swapSteps";
 import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../../workloads/job/mysqld";
-import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
-import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
+import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
 import { removeDirectoryTree } from "../../../kit/backup/historyServer";
+import { quoteIdentifier } from "../../../../api/mysql/quote";
 
 const ID = "aaaaaaaa";
 const ORDERS = { database: "shop", name: "orders" };
@@ -49,8 +49,7 @@ let server: JobMysqld;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "porpoise-tables-"));
-  const command = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
-  const program = { command, signal: new AbortController().signal };
+  const program = buildTestMysqldConfig(directory);
   await JobMysqld.initialise(program, join(directory, "data"), {});
   server = await JobMysqld.start(program, join(directory, "data"), NON_DURABLE_MYSQLD_OPTIONS);
 }, 300_000);
@@ -74,10 +73,7 @@ const listDatabases = (): Promise<string[]> =>
 
 async function dropDatabases(isDropped: (name: string) => boolean): Promise<void> {
   const names = (await listDatabases()).filter(isDropped);
-  await run(
-    "SET foreign_key_checks=0",
-    ...names.map((name) => `DROP DATABASE \`${name.replaceAll("`", "``")}\``),
-  );
+  await run("SET foreign_key_checks=0", ...names.map((name) => `DROP DATABASE ${quoteIdentifier(name)}`));
 }
 
 /** Returns the definition, rows and triggers of each table outside Porpoise's databases. */

@@ -14,21 +14,17 @@ import {
   JobMysqld,
   buildJobMysqldConfig,
 } from "../../../../workloads/job/mysqld";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LIMIT_MS = 120_000;
 
@@ -38,17 +34,11 @@ let archive: ArchiverProcess | undefined;
 /** Holds the rows `early` and nothing else. */
 let firstBackup = "";
 
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 144,
-    usesCachedData: true,
-    members: 1,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 144, members: 1 });
+  primary = await initialiseCluster(cluster, LIMIT_MS);
   await primary.sql("CREATE DATABASE shop");
   await primary.sql("CREATE TABLE shop.notes (label VARCHAR(20), n INT, PRIMARY KEY (label, n))");
   await insert("early", 3);
@@ -74,15 +64,7 @@ async function backUp(uid: string): Promise<string> {
 /** Runs the archiver until it has everything. @returns its last report */
 async function archiveAll() {
   const startedAt = new Date().toISOString();
-  const running = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: LOOPBACK_PORTS.mysql,
-    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  const running = startClusterArchiver(cluster, primary);
   archive = running;
   const state = await running.waitForState("that it works", ({ problem }) => problem === undefined);
   await waitUntil("everything is archived", () => (running.lastCheckpoint?.at ?? "") > startedAt, LIMIT_MS);

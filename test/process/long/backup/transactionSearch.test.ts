@@ -2,17 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { StreamingProcess } from "../../../../cli/plugin/framework/command";
 import { listMemberSources } from "../../../../cli/plugin/transactions/sources";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
-import {
-  LOOPBACK_PORTS,
-  LoopbackCluster,
-  TEST_MYSQL_ACCOUNTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { IS_TESTING_SHIPPED_SERIES } from "../../../kit/process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import {
@@ -23,6 +17,8 @@ import {
 import { waitUntil } from "../../../kit/waits";
 import { LOGGED_CHANGES } from "../../../samples/loggedChanges";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { findReplica, initialiseCluster } from "../../../kit/loopback/steps";
+import { runAsSystem } from "../../../kit/loopback/sessions";
 
 const LIMIT_MS = 120_000;
 
@@ -39,20 +35,10 @@ beforeAll(async () => {
     encryptionKey,
     ...RELAXED_FAILOVER_TIMING,
   });
-  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  await cluster.putIntent({ initialised: true });
+  primary = await initialiseCluster(cluster, LIMIT_MS);
   const key = join(cluster.directory, "backup-key");
   await writeFile(key, randomBytes(32).toString("hex"));
-  archiver = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: LOOPBACK_PORTS.mysql,
-    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-    key,
-  });
+  archiver = startClusterArchiver(cluster, primary, { key });
   await archiver.waitForState("that it works", ({ problem }) => problem === undefined);
   archived = { cluster, primary, archiverConfig: join(cluster.directory, "archive/archive.json") };
 });
@@ -61,16 +47,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-async function runInOneSession(statements: readonly string[]): Promise<void> {
-  const { username, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(primary.directory, "run/mysqld.sock");
-  const session = await createConnection({ socketPath, user: username, password });
-  try {
-    for (const statement of statements) await session.query(statement);
-  } finally {
-    session.destroy();
-  }
-}
+const runInOneSession = (statements: readonly string[]) => runAsSystem(primary, ...statements);
 
 /** Returns the last column of each line. */
 async function search(searched: SearchedCluster, ...flags: string[]): Promise<string[]> {
@@ -164,7 +141,7 @@ test("a pod runs one search at a time, and stops it when the plugin disconnects"
 });
 
 test("lists each transaction once and in order from the archive, a replica and the primary", async () => {
-  const replica = cluster.instances.find((instance) => instance !== primary) as LoopbackInstance;
+  const replica = findReplica(cluster, primary);
   const insert = (rows: number): string =>
     `INSERT INTO shop.orders VALUES ${Array.from({ length: rows }, () => "(NULL)").join()}`;
   await runInOneSession([

@@ -7,27 +7,24 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { buildBackupPath, type BackupJobResult, type RestoreJobConfig } from "../../../../api/wire/backups";
+import { buildBackupPath, type RestoreJobConfig } from "../../../../api/wire/backups";
 import type { SnapshotJobConfig } from "../../../../api/wire/snapshots";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { expectJobSuccess } from "../../../kit/backup/jobAssertions";
 
 const NET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";
@@ -45,40 +42,17 @@ let service: LoopbackService;
 let archive: ArchiverProcess;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: NET,
-    usesCachedData: true,
-    members: 3,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: NET, members: 3 });
+  const primary = await initialiseForWriters(cluster, 300_000);
   source = cluster.instances.find((each) => each !== primary) ?? primary;
-  service = await LoopbackService.open(async () => {
-    const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
-  archive = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: service.port,
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  service = await openPrimaryService(cluster);
+  archive = startClusterArchiver(cluster, service);
 });
 afterAll(async () => {
   await archive?.kill();
   service?.close();
   await cluster.close();
 });
-
-async function expectJobSuccess(job: BackupJobProcess): Promise<Extract<BackupJobResult, { path: string }>> {
-  const { code, result } = await job.exit;
-  expect({ code, result }).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  return result as Extract<BackupJobResult, { path: string }>;
-}
 
 interface BinlogEntry {
   readonly gtid: string;
@@ -125,13 +99,11 @@ function bringLogsAhead(taken: string): void {
 }
 
 async function countRestoredRows(volume: string, subnet: number): Promise<number> {
-  const restored = await LoopbackCluster.start({
+  const restored = await startRelaxedCluster({
     subnet,
-    usesCachedData: true,
     members: 1,
     restoredVolume: volume,
     clusterId: NEW_ID,
-    ...RELAXED_FAILOVER_TIMING,
   });
   try {
     const primary = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
@@ -162,7 +134,7 @@ test("a snapshot restores exactly its own transactions when its binary logs are 
   ];
   for (const each of [volume, later]) copy(taken, each);
 
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const config: SnapshotJobConfig = {
     ...prepareBackupJobConfig(cluster, source, { store, uid: "33333333", scratch: taken }),
     path: buildBackupPath(cluster.intent.clusterId, new Date(), "33333333", "snapshot"),

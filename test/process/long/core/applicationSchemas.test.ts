@@ -15,9 +15,10 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { getSocketLogin } from "../../../kit/loopback/sessions";
 
 interface Schema extends DebianPackage {
   /** The SQL files, in load order. */
@@ -113,9 +114,8 @@ let client: string;
 
 beforeAll(async () => {
   client = await prepareDebianChroot("client", ["mysql-client-core"], "sid");
-  cluster = await LoopbackCluster.start({ subnet: 62, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  primary = await cluster.waitForPrimary({ limitMs: 180_000 });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 62 });
+  primary = await initialiseCluster(cluster, 180_000);
   await waitUntil("the accounts of root and the application", async () => {
     await asRoot("SELECT 1");
     return (await load("app", "SELECT 1")) === "";
@@ -129,13 +129,8 @@ async function createDatabase(name: string): Promise<void> {
   await asRoot(`GRANT ALL ON ${name}.* TO app`);
 }
 
-function asRoot(statement: string): Promise<unknown> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
-  return queryOnNewConnection(
-    { socketPath: join(primary.directory, "run/mysqld.sock"), user, password },
-    statement,
-  );
-}
+const asRoot = (statement: string) =>
+  queryOnNewConnection(getSocketLogin(primary, TEST_MYSQL_ACCOUNTS.root), statement);
 
 /** Returns the client's error output, or "" on success. */
 function load(database: string, text: string): Promise<string> {

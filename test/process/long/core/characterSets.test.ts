@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { validateCharacterSet } from "../../../../webhooks/common/characterSets";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
+import { MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 
 const LIST_PATH = join(__dirname, "../../../../api/generated/collations.json");
 
@@ -22,8 +22,8 @@ const selectNames = async (column: string, table: string): Promise<string[]> =>
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  member = await (await lab.member(1)).fromTemplate();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await lab.memberWithData(1);
+  await member.startMysqld(0);
   collations = await selectNames("collation_name", "collations");
   charsets = await selectNames("character_set_name", "character_sets");
 }, 600_000);

@@ -4,10 +4,12 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { crashPrimary, findReplica } from "../../../kit/loopback/steps";
+import { getSocketLogin } from "../../../kit/loopback/sessions";
 
 /** Each of these options has broken the agent's sessions, or could. */
 const SESSION_OPTIONS = {
@@ -41,21 +43,11 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-async function failOver(): Promise<LoopbackInstance> {
-  const primary = await cluster.waitForPrimary();
-  const { term } = await primary.status();
-  process.kill(await primary.mysqldPid(), "SIGKILL");
-  return cluster.waitForPrimary({ above: term });
-}
+const failOver = async () => crashPrimary(cluster, await cluster.waitForPrimary());
 
 /** Connects as the agent does, because few queries work in a session that inherits these options. */
 async function queryAsAgent(instance: LoopbackInstance, sql: string): Promise<unknown> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await connectToMysqld({
-    socketPath: `${instance.directory}/run/mysqld.sock`,
-    user,
-    password,
-  });
+  const connection = await connectToMysqld(getSocketLogin(instance));
   const [rows] = await connection.query(sql).finally(() => connection.destroy());
   return rows;
 }
@@ -86,8 +78,7 @@ test("the named time zone, password policies and autocommit=OFF apply to users",
 
 test("a member stays available and reports an option that mysqld cannot start with", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (replica === undefined) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   await cluster.writeConfig({ ...SESSION_OPTIONS, ...POLICY, innodb_page_size: "4096" });
   await replica.terminate();
   await replica.start();

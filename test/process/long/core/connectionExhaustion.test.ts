@@ -10,10 +10,11 @@ import {
   connectAsApplication,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { getSocketLogin } from "../../../kit/loopback/sessions";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;
@@ -22,12 +23,7 @@ const connections: Connection[] = [];
 
 beforeAll(async () => {
   const config = { max_connections: String(MAX_CONNECTIONS) };
-  cluster = await LoopbackCluster.start({
-    subnet: 43,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    config,
-  });
+  cluster = await startRelaxedCluster({ subnet: 43, config });
   primary = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: config });
   await createWriterTable(cluster);
@@ -37,10 +33,8 @@ afterAll(async () => {
   await cluster.close();
 });
 
-const queryAsRoot = (sql: string): Promise<Record<string, unknown>[]> => {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
-  return queryOnNewConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password }, sql);
-};
+const queryAsRoot = (sql: string) =>
+  queryOnNewConnection(getSocketLogin(primary, TEST_MYSQL_ACCOUNTS.root), sql);
 
 test("the application gets exactly max_connections connections, even just after a promotion", async () => {
   for (let n = 0; n < MAX_CONNECTIONS; n += 1)
@@ -83,7 +77,7 @@ test("root can log in and kill application sessions, but not operator-managed on
 test("a restarted replica reconnects while connections are exhausted", async () => {
   while (connections.length < MAX_CONNECTIONS + 1)
     connections.push(await connectAsApplication(primary.host, 5_000).catch(() => connections[0]));
-  const replica = cluster.instances.find((each) => each !== primary);
+  const replica = findReplica(cluster, primary);
   process.kill(await (replica as LoopbackInstance).mysqldPid(), "SIGKILL");
   await cluster.waitForPrimary();
   expect((await primary.status()).phase).toMatch(/connection limit has been reached/);
@@ -91,13 +85,7 @@ test("a restarted replica reconnects while connections are exhausted", async () 
 
 test("the event scheduler does not count against max_connections=1", async () => {
   const config = { max_connections: "1" };
-  const alone = await LoopbackCluster.start({
-    subnet: 46,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    config,
-  });
+  const alone = await startRelaxedCluster({ subnet: 46, members: 1, config });
   try {
     const only = await alone.waitForPrimary();
     await alone.putIntent({ initialised: true, onlineConfig: config });

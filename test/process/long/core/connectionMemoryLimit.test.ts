@@ -10,13 +10,8 @@ import { recommendMemoryOptions } from "../../../../api/plan/connectionMemoryLim
 import { computeDefaultOptions, toSetGlobalValue } from "../../../../api/plan/effectiveOptions";
 import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../../kit/clients/memoryHungryQuery";
 import { waitUntil } from "../../../kit/waits";
-import {
-  LAB_CLUSTER_ID,
-  LAB_SECRETS,
-  MYSQLD_BOOT_TIMEOUT_MS,
-  MysqldLab,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { LAB_SECRETS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 const MIB = 2 ** 20;
 /** This needs about 800 MiB. */
@@ -33,12 +28,9 @@ async function connect(): Promise<Connection> {
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  member = await (await lab.member(1)).fromTemplate();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await member.run(1, { name: "drain" });
-  await member.run(1, { name: "arm", requiredAcks: 0 });
-  await member.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await member.run(1, { name: "open" });
+  member = await lab.memberWithData(1);
+  await member.startMysqld(0);
+  await promoteAlone(member, 1);
   await waitUntil("the application's account", () =>
     member.logLines.some((line) => /^provisioned the account .*app:/.test(line)),
   );

@@ -2,18 +2,15 @@
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { crashPrimary, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let app: Connection;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 42, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 42 });
+  const primary = await initialiseForWriters(cluster);
   app = await connectAsApplication(primary.host, 5_000);
   await app.query("CREATE TABLE visits (id INT PRIMARY KEY, seen INT DEFAULT 0)");
 });
@@ -115,9 +112,7 @@ test("MD5() and SHA1() work in queries and in views on every member", async () =
 test("MD5() and SHA1() work on the new primary after a failover", async () => {
   app.destroy();
   const former = await cluster.waitForPrimary();
-  const { term } = await former.status();
-  process.kill(await former.mysqldPid(), "SIGKILL");
-  const next = await cluster.waitForPrimary({ above: term });
+  const next = await crashPrimary(cluster, former);
   expect(next.name).not.toBe(former.name);
   expect(await asApplication(next, "SELECT md5, sha1 FROM digests")).toEqual(DIGESTS);
 });

@@ -16,12 +16,12 @@ const SELECT_SETTINGS =
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  member = await (await lab.member(1, { userConfig: USER_CONFIG })).fromTemplate();
+  member = await lab.memberWithData(1, { userConfig: USER_CONFIG });
 }, 300_000);
 afterAll(() => lab.close());
 
 test("operator-managed options override the user's configuration", async () => {
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.startMysqld(0);
   expect((await member.sql(SELECT_SETTINGS))[0]).toEqual(FENCED_SETTINGS);
 });
 
@@ -32,7 +32,7 @@ test("SET PERSIST does not unfence the next start, and a clean shutdown is recor
   expect(member.store.bootRecord).toMatchObject({ running: true });
   await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
   expect(member.store.bootRecord).toMatchObject({ running: false });
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.startMysqld(0);
   expect((await member.sql(SELECT_SETTINGS))[0]).toEqual(FENCED_SETTINGS);
 });
 
@@ -63,7 +63,7 @@ test("restarts an interrupted initialisation", async () => {
   await fresh.waitForEvent("the failure", (event): event is typeof event => event.type === "failed", {
     from: 0,
   });
-  expect(await fresh.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+  expect(await fresh.startMysqld(0)).toMatchObject({
     type: "mysqldReady",
     received: "",
   });
@@ -80,7 +80,7 @@ test("an existing member does not reinitialise a missing data directory unless i
     dataLost: true,
   });
   await member.store.save({ ...member.store.durable, abstain: true, cloning: true });
-  expect(await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)).toMatchObject({
+  expect(await member.startMysqld(1)).toMatchObject({
     received: "",
   });
 });

@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab } from "../../../kit/lab/mysqldLab";
+import { MysqldLab } from "../../../kit/lab/mysqldLab";
 
 let lab: MysqldLab;
 beforeAll(async () => {
@@ -21,14 +21,14 @@ esac
 `;
 
 test("a member starts without native AIO when the node's limit is exhausted", async () => {
-  const member = await (await lab.member(1)).fromTemplate();
+  const member = await lab.memberWithData(1);
   const script = join(lab.directory, "mysqld.sh");
   await writeFile(script, AIO_FAILURE_SCRIPT.replace("$MYSQLD", member.options.command[0] ?? ""), {
     mode: 0o755,
   });
   member.options = { ...member.options, command: [script] };
   await member.attach();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await member.startMysqld(0);
   expect(await member.sql("SELECT @@innodb_use_native_aio native")).toEqual([{ native: 0 }]);
   expect(member.logLines.some((line) => line.includes("no asynchronous I/O slots left"))).toBe(true);
 });

@@ -7,38 +7,33 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   startBackupJobProcess,
   type BackupJobExit,
 } from "../../../kit/backup/backupJob";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster } from "../../../kit/process/cluster";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import { buildImageChrootCommand, chownToPodUser } from "../../../kit/process/imageRoot";
-import { POD_NODE_BINARY, LOOPBACK_PORTS } from "../../../kit/process/instance";
+import { POD_NODE_BINARY } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  runFaultUnderWrites,
-  checkDataIntegrity,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
 import { unpackImageRoot } from "../../../../scripts/images/cache";
+import { initialiseForWriters } from "../../../kit/loopback/steps";
 
 const REPOSITORY = join(__dirname, "../../../..");
 let image = "";
 let cluster: LoopbackCluster;
 let archive: ArchiverProcess | undefined;
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 
 beforeAll(async () => {
   image = await unpackImageRoot("official");
   cluster = await LoopbackCluster.start({ subnet: 57, image, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  await initialiseForWriters(cluster, 300_000);
 });
 afterAll(async () => {
   await archive?.kill();
@@ -86,15 +81,7 @@ test("backs up, archives and restores to a point in time on the official image",
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
   expect(await run("backup", config)).toMatchObject({ code: 0, result: { path: expect.any(String) } });
-  archive = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    source: { host: primary.host, port: LOOPBACK_PORTS.mysql },
-    port: LOOPBACK_PORTS.mysql,
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  archive = startClusterArchiver(cluster, primary);
   const connection = await primary.connect();
   await connection.query("INSERT INTO app.ids VALUES ('before')");
   const [row] = await primary.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");

@@ -19,8 +19,8 @@ beforeAll(async () => {
   // At this bandwidth, about 60 MB takes three times the stall timeout.
   const userConfig =
     "performance_schema=OFF\nclone_max_data_bandwidth=8\nclone_max_concurrency=1\nclone_delay_after_data_drop=3\n";
-  member = await (await lab.member(3, { userConfig, limits: { cloneStallMs: 2_500 } })).fromTemplate();
-  await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await lab.memberWithData(3, { userConfig, limits: { cloneStallMs: 2_500 } });
+  await member.startMysqld(1);
 }, 300_000);
 afterAll(() => lab.close());
 

@@ -17,6 +17,8 @@ import {
 } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;
@@ -63,14 +65,7 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
       ...(topology === "group" && { [POD_ENV.topology]: topology }),
     };
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
-    cluster = await LoopbackCluster.start({
-      subnet: 0,
-      usesCachedData: true,
-      members: 1,
-      ...RELAXED_FAILOVER_TIMING,
-      env,
-      config,
-    });
+    cluster = await startRelaxedCluster({ subnet: 0, members: 1, env, config });
     primary = await cluster.waitForPrimary();
     await cluster.putIntent({ initialised: true, onlineConfig: { max_connections: config.max_connections } });
     await waitUntil("the application's account", async () => Boolean(await open()));
@@ -183,9 +178,7 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
 
   test("works when even the connection that MySQL reserves for administrators is in use", async () => {
     const victim = await open();
-    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    const connect = () =>
-      createConnection({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password });
+    const connect = () => connectAsSystem(primary);
     const admin = await connect();
     connections.push(admin);
     // Ends the agent's session for diagnostics, which it would otherwise close only after an idle period.

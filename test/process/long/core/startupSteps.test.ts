@@ -27,8 +27,8 @@ const controlSession = (member: LabMember) => member.mysql.server.session("contr
 
 beforeAll(async () => {
   plainLab = await MysqldLab.open();
-  const source = await (await plainLab.member(1)).fromTemplate();
-  await source.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const source = await plainLab.memberWithData(1);
+  await source.startMysqld(0);
   await controlSession(source).batch([
     "SET GLOBAL super_read_only=OFF",
     "SET sql_log_bin=0",
@@ -203,8 +203,8 @@ test("mysqld gets no reserved option and no included file from the ConfigMap", a
   await writeFile(script, "DO 1;\n");
   await writeFile(included, "[mysqld]\nwait_timeout=77\n");
   const userConfig = `init_file=${script}\n!include ${included}\nnet_retry_count=7`;
-  const member = await (await plainLab.member(3, { userConfig })).fromTemplate();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  const member = await plainLab.memberWithData(3, { userConfig });
+  await member.startMysqld(0);
   expect(
     await member.sql("SELECT @@init_file file, @@global.wait_timeout wait, @@net_retry_count retries"),
   ).toEqual([{ file: null, wait: 28_800, retries: 7 }]);

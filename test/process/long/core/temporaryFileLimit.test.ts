@@ -7,14 +7,9 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 const VOLUME_MIB = 900;
 /** The size of the table, and of each copy of it in a sort or transaction. */
@@ -29,12 +24,9 @@ beforeAll(async () => {
   volume = join(lab.directory, "m1");
   mkdirSync(volume);
   execFileSync("mount", ["-t", "tmpfs", "-o", `size=${VOLUME_MIB}m`, "none", volume]);
-  leader = await (await lab.member(1)).fromTemplate();
-  await leader.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
-  await leader.run(1, { name: "drain" });
-  await leader.run(1, { name: "arm", requiredAcks: 0 });
-  await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await leader.run(1, { name: "open" });
+  leader = await lab.memberWithData(1);
+  await leader.startMysqld(0);
+  await promoteAlone(leader, 1);
   await waitUntil("the application's account", () =>
     leader.logLines.some((line) => /^provisioned the account .*app:/.test(line)),
   );

@@ -25,6 +25,8 @@ import {
   type TestSiteName,
 } from "../../../kit/process/twoSites";
 import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { runAsApplication } from "../../../kit/loopback/sessions";
+import { crashPrimary } from "../../../kit/loopback/steps";
 
 const sites = new TwoSiteHarness(63);
 const { clusters } = sites;
@@ -35,14 +37,8 @@ const UNDONE = TESTED_MYSQL_SERIES.startsWith("8")
   : [...ALL_TYPE_ROW_CHANGES, ...CASCADING_ROW_CHANGES];
 
 /** Runs statements as the application. */
-async function run(site: TestSiteName, statements: readonly string[]): Promise<void> {
-  const connection = await (await sites.leader(site)).connect();
-  try {
-    for (const statement of statements) await connection.query(statement);
-  } finally {
-    connection.destroy();
-  }
-}
+const run = async (site: TestSiteName, statements: readonly string[]) =>
+  runAsApplication(await sites.leader(site), ...statements);
 
 async function readChecksums(instance: LoopbackInstance): Promise<string> {
   const tables = await instance.sql(
@@ -173,9 +169,7 @@ test("a partitioned site saves and undoes its extra writes, then replicates desp
 
   // Fail over after the undo and before the first transaction arrives from the other site.
   const former = await sites.leader("a");
-  const { term } = await former.status();
-  process.kill(await former.mysqldPid(), "SIGKILL");
-  await clusters.a.waitForPrimary({ above: term, limitMs: 120_000 });
+  await crashPrimary(clusters.a, former, 120_000);
   const back = await sites.waitForStatus("a", ({ isCurrent }) => isCurrent === true, failbackStep("a", 1));
   expect(back).toMatchObject({ phase: "follows", givenUp, taken: { epoch: 1, former: SITE_CLUSTER_IDS.a } });
   await expectEqual("b");

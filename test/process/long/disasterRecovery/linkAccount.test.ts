@@ -14,8 +14,8 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LINK = deriveLinkLogin(TEST_MYSQL_ACCOUNTS.system.password);
 
@@ -41,12 +41,7 @@ async function runAs({ username: user, password }: typeof LINK, statement = "DO 
 }
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 142,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 142, members: 1 });
   primary = await cluster.waitForPrimary();
   await waitUntil("the link account", async () => (await runAs(LINK)) === "OK");
 });

@@ -1,17 +1,16 @@
 /** One writer across two sites, with real agents, mysqlds and links. The tests build on each other. */
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { formatWriterEpochLine } from "../../../../api/wire/site";
 import { advanceSiteRejoin } from "../../../../capabilities/failover/sites/rejoinProtocol";
 import { decideSiteRole } from "../../../../capabilities/failover/sites/decideRole";
 import { findSiteDivergence } from "../../../../capabilities/failover/sites/divergence";
 import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwitchover";
-import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/instance";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../../kit/process/twoSites";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const sites = new TwoSiteHarness(123);
 const { clusters } = sites;
@@ -20,11 +19,6 @@ const READ_ONLY = { errno: 1290 };
 async function insert(site: TestSiteName, id: string): Promise<void> {
   const connection = await (await sites.leader(site)).connect();
   await connection.query("INSERT INTO ids VALUES (?)", [id]).finally(() => connection.destroy());
-}
-
-function connectAsAgent({ directory }: LoopbackInstance) {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  return createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password });
 }
 
 const idsAt = async (site: TestSiteName): Promise<unknown[]> =>
@@ -55,7 +49,7 @@ test("a writer accepts clients again after read_only=ON has timed out in a switc
   const leader = await sites.leader("a");
   await clusters.a.putIntent({ site: sites.getSourceSettings("a") });
   // Closing does not disconnect the agents' account, so this lock holds it up as a large commit would.
-  const holder = await connectAsAgent(leader);
+  const holder = await connectAsSystem(leader);
   try {
     await holder.query("LOCK TABLES app.ids WRITE");
     await expect(sites.createSiteClient("a").order({ do: "close", forMs: 10_000 })).rejects.toThrow(
@@ -124,7 +118,7 @@ test("a switchover is refused when the replica has a GTID of the writer that the
   ).toBeUndefined();
   const [{ uuid }] = await (await sites.leader("b")).sql("SELECT @@server_uuid uuid");
   const gtid = `${String(uuid)}:1000000`;
-  const session = await connectAsAgent(replica);
+  const session = await connectAsSystem(replica);
   for (const statement of [`SET gtid_next='${gtid}'`, "BEGIN", "COMMIT"]) await session.query(statement);
   await session.end();
   const outcome = await switchOverSites(sites.createSiteClient("b"), {

@@ -7,25 +7,20 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SiteReplicationStatus } from "../../../../api/wire/site";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import {
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
+import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startLinkBetweenClusters } from "../../../kit/process/siteLink";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { SITE_CLUSTER_IDS, SITE_WAIT_TIMEOUT_MS } from "../../../kit/process/twoSites";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LINK_PORT = 29_581;
 
@@ -57,17 +52,9 @@ const insertNote = (bytes: number) =>
   writer.sql(`INSERT INTO app.notes (body) VALUES (REPEAT(RANDOM_BYTES(10), ${bytes / 10}))`);
 
 beforeAll(async () => {
-  const sourceCluster = await LoopbackCluster.start({
-    members: 1,
-    usesCachedData: true,
-    subnet: 71,
-    clusterId: SITE_CLUSTER_IDS.a,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const sourceCluster = await startRelaxedCluster({ members: 1, subnet: 71, clusterId: SITE_CLUSTER_IDS.a });
   cleanups.push(() => sourceCluster.close());
-  writer = await sourceCluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
-  await sourceCluster.putIntent({ initialised: true });
-  await createWriterTable(sourceCluster);
+  writer = await initialiseForWriters(sourceCluster, SITE_WAIT_TIMEOUT_MS);
   await writer.sql("CREATE TABLE app.notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGBLOB)");
   await writer.sql("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 0");
   await waitUntil(
@@ -81,15 +68,7 @@ beforeAll(async () => {
   const { directory } = sourceCluster;
   const [key, data] = [join(directory, "key"), join(directory, "volume")];
   writeFileSync(key, "ab".repeat(32));
-  const archive = ArchiverProcess.start({
-    directory: join(directory, "archive"),
-    storeParentDirectory: directory,
-    port: localService.port,
-    key,
-    clusterId: SITE_CLUSTER_IDS.a,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(directory, "agent-tls"),
-  });
+  const archive = startClusterArchiver(sourceCluster, localService, { key });
   cleanups.push(() => archive.kill());
   const store = { kind: "directory", path: join(directory, "store") } as const;
   const clients = await resolveMysqlClientCommands();

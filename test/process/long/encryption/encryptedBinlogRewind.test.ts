@@ -11,8 +11,9 @@ import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { waitUntil } from "../../../kit/waits";
 import { readStableChecksums } from "../../../kit/process/checksums";
-import { MYSQLD_BOOT_TIMEOUT_MS, LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS } from "../../../kit/lab/mysqldLab";
+import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS } from "../../../kit/lab/mysqldLab";
 import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
+import { promoteAlone } from "../../../kit/lab/firstTerm";
 
 let lab: MysqldLab;
 let pair: SemiSyncPair;
@@ -38,10 +39,7 @@ test("a new pod rewinds an encrypted binary log, keeps the discarded part encryp
   const stopped = await replica.run(2, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const electedSet = stopped.received;
-  await replica.run(2, { name: "drain" });
-  await replica.run(2, { name: "arm", requiredAcks: 0 });
-  await replica.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
-  await replica.run(2, { name: "open" });
+  await promoteAlone(replica, 2);
   await replica.sql("INSERT INTO app.t VALUES (200)");
 
   const rewound = await leader.run(2, { name: "rewind", electedSet }, MYSQLD_BOOT_TIMEOUT_MS);

@@ -10,26 +10,22 @@ import { scanBinlogFile } from "../../../../agent/binlog/scan";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { LoopbackService } from "../../../kit/applications/service";
-import { ArchiverProcess } from "../../../kit/backup/archiveJob";
+import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
-import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
 const LONG_MS = 300_000;
@@ -43,23 +39,12 @@ let chosen: LoopbackInstance;
 /** The backup's path in the store. */
 let path = "";
 let key = "";
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 212,
-    usesCachedData: true,
-    members: 2,
-    encryptionKey: FIRST_KEY,
-  });
-  chosen = await cluster.waitForPrimary({ limitMs: LONG_MS });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
-  service = await LoopbackService.open(async () => {
-    const endpoint = await cluster.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
+  cluster = await startRelaxedCluster({ subnet: 212, members: 2, encryptionKey: FIRST_KEY });
+  chosen = await initialiseForWriters(cluster, LONG_MS);
+  service = await openPrimaryService(cluster);
   key = join(cluster.directory, "key");
   writeFileSync(key, "0123456789abcdef".repeat(4));
   await write("early");
@@ -72,15 +57,7 @@ beforeAll(async () => {
   });
   expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
   ({ path } = config);
-  archive = ArchiverProcess.start({
-    directory: join(cluster.directory, "archive"),
-    storeParentDirectory: cluster.directory,
-    port: service.port,
-    key,
-    clusterId: cluster.intent.clusterId,
-    password: TEST_MYSQL_ACCOUNTS.system.password,
-    tls: join(cluster.directory, "agent-tls"),
-  });
+  archive = startClusterArchiver(cluster, service, { key });
 }, 600_000);
 afterAll(async () => {
   await archive?.kill();
@@ -130,10 +107,8 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
   expect(await findFilesContainingText(data, TEXT)).toEqual([]);
   const clusterId = "7d3c1a52-0000-4000-8000-000000000213";
-  const restored = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
+  const restored = await startRelaxedCluster({
     subnet: 213,
-    usesCachedData: true,
     members: 1,
     restoredVolume: data,
     clusterId,

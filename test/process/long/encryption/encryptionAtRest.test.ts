@@ -7,16 +7,17 @@ import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const FIRST_KEY = "first key, long enough\n";
 const LONG_MS = 300_000;
@@ -25,12 +26,7 @@ const TEXT = "known-text-0123456789";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 61,
-    usesCachedData: true,
-    encryptionKey: FIRST_KEY,
-  });
+  cluster = await startRelaxedCluster({ subnet: 61, encryptionKey: FIRST_KEY });
 });
 afterAll(() => cluster.close());
 
@@ -62,8 +58,7 @@ const waitForRowCount = (rows: number): Promise<void> =>
   });
 
 test("no file on an encrypted data volume contains plain text", async () => {
-  const primary = await cluster.waitForPrimary({ limitMs: LONG_MS });
-  await cluster.putIntent({ initialised: true });
+  const primary = await initialiseCluster(cluster, LONG_MS);
   await write(primary, 0, 200);
   await waitForRowCount(200);
   for (const instance of cluster.instances) {
@@ -157,7 +152,7 @@ test("after a key change, running members reseal their keyrings and a stopped me
 test("restoring a backup of encrypted data requires the user's key", async () => {
   const primary = await cluster.waitForPrimary({ limitMs: LONG_MS });
   const source = cluster.instances.find((each) => each !== primary) ?? primary;
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const encryption = buildJobEncryptionConfig(cluster, "backup");
   const config = prepareBackupJobConfig(cluster, source, { store, uid: "11111111", encryption });
   expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });

@@ -1,11 +1,10 @@
 /** Replacing the agent of release 0.3.0 repairs a partly encrypted instance without restarting mysqld. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { expect, onTestFinished, test } from "vitest";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { POD_ENV } from "../../../../api/wire/paths";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster } from "../../../kit/process/cluster";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgent } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
@@ -16,6 +15,7 @@ import {
   SELECT_STARTUP_RESULTS,
 } from "../../../kit/lab/startupFixture";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const KEY = "a key that is long enough";
 const limitMs = 120_000;
@@ -39,12 +39,7 @@ test.each([
   const primary = await cluster.waitForPrimary({ limitMs });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the accounts", async () => !(await primary.status()).accountsDue);
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const session = await createConnection({
-    socketPath: join(primary.directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
+  const session = await connectAsSystem(primary);
   for (const statement of STARTUP_FIXTURE_STATEMENTS) await session.query(statement);
   await session.end();
   const instance = cluster.instances.find((one) => one !== primary) ?? primary;

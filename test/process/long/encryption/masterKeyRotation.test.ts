@@ -6,15 +6,10 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { createSeededRandom } from "../../../kit/random";
 import { sleep, waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  checkDataIntegrity,
-  UniqueIdWriter,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LONG_MS = 300_000;
 const seed = Number(process.env["SEED"] ?? Date.now() % 100_000);
@@ -24,15 +19,8 @@ let cluster: LoopbackCluster;
 let writers: readonly UniqueIdWriter[] = [];
 beforeAll(async () => {
   console.log(`SEED=${seed}`);
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 211,
-    usesCachedData: true,
-    encryptionKey: "a key of some length",
-  });
-  await cluster.waitForPrimary({ limitMs: LONG_MS });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 211, encryptionKey: "a key of some length" });
+  await initialiseForWriters(cluster, LONG_MS);
   writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 20));
 });
 afterAll(async () => {

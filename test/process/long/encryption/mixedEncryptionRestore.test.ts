@@ -5,11 +5,11 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBackupPath, type DumpJobConfig, type InitJobConfig } from "../../../../api/wire/backups";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   buildJobEncryptionConfig,
   writeMysqldWrapperScript,
@@ -19,15 +19,15 @@ import {
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
-  LOOPBACK_PORTS,
   type LoopbackInstance,
   type LoopbackClusterOptions,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { initialiseCluster, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsSystem } from "../../../kit/loopback/sessions";
 
 const KEY = "a key that nobody guesses";
 const LONG_MS = 300_000;
@@ -42,34 +42,19 @@ let login = "";
 let clients: DumpJobConfig["clients"];
 
 async function open(subnet: number, more: LoopbackClusterOptions): Promise<LoopbackCluster> {
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet,
-    usesCachedData: true,
-    members: 1,
-    ...more,
-  });
-  await cluster.waitForPrimary({ limitMs: LONG_MS });
-  await cluster.putIntent({ initialised: true });
+  const cluster = await startRelaxedCluster({ subnet, members: 1, ...more });
+  await initialiseCluster(cluster, LONG_MS);
   return cluster;
 }
 
 /** Runs statements as the system account. */
-async function run(cluster: LoopbackCluster, ...statements: readonly string[]): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join((await cluster.waitForPrimary()).directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
-  for (const statement of statements) await connection.query(statement);
-  connection.destroy();
-}
+const run = async (cluster: LoopbackCluster, ...statements: readonly string[]) =>
+  runAsSystem(await cluster.waitForPrimary(), ...statements);
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();
   encrypted = await open(214, { encryptionKey: KEY });
-  service = await LoopbackService.open(async () => {
-    const endpoint = await encrypted.endpoint();
-    return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-  });
+  service = await openPrimaryService(encrypted);
   const shop = { owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false };
   login = await declareRestoreAccount(encrypted, service.port, [{ ...shop, encrypted: true }]);
   await run(
@@ -91,8 +76,6 @@ afterAll(async () => {
   await encrypted?.close();
 });
 
-const getStore = ({ directory }: LoopbackCluster) =>
-  ({ kind: "directory", path: join(directory, "store") }) as const;
 const jobKeys = (cluster: LoopbackCluster, job: string): object =>
   cluster === encrypted ? { encryption: buildJobEncryptionConfig(encrypted, job) } : {};
 
@@ -102,7 +85,7 @@ async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Prom
   const source = await cluster.waitForPrimary();
   const config = {
     ...prepareBackupJobConfig(cluster, source, {
-      store: getStore(cluster),
+      store: getDirectoryStore(cluster),
       uid,
       ...jobKeys(cluster, method),
     }),
@@ -118,7 +101,7 @@ async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Prom
 async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string) {
   const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.subnet}`);
   const config = prepareRestoreJobConfig(to, {
-    store: getStore(from),
+    store: getDirectoryStore(from),
     path,
     data,
     ...jobKeys(to, "restore"),
@@ -241,7 +224,7 @@ test("a database restored into a running encrypted cluster is encrypted", async 
   const path = await backUp(encrypted, "backup");
   await run(encrypted, "DELETE FROM shop.notes");
   const data = join(encrypted.directory, "scratch-databases");
-  const wanted = { store: getStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
+  const wanted = { store: getDirectoryStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
   const config = {
     ...prepareRestoreJobConfig(encrypted, wanted),
     id: "aaaaaaaa",

@@ -21,8 +21,8 @@ let link: ThrottledRelay;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { stallTimeoutMs: STALLED_MS, probeIntervalMs: PROBE_MS, fenceTimeoutMs: 2_000 };
-  a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
-  b = await (await lab.member(2)).fromTemplate();
+  a = await lab.memberWithData(1, { graceMs: 600_000, limits });
+  b = await lab.memberWithData(2);
   link = await ThrottledRelay.open({ destination: { host: a.host, port: a.port }, sourceAddress: b.host });
   lab.addressOverrides.set(a.id, link.address);
   await startFirstTerm(a, [b]);

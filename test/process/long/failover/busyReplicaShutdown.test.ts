@@ -3,7 +3,7 @@ import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../kit/waits";
 import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { TruncatingRelay } from "../../../kit/faults/truncatingRelay";
 
 let lab: MysqldLab;
@@ -15,8 +15,8 @@ let toFollow: LabFollowAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
-  b = await (await lab.member(2)).fromTemplate();
+  a = await lab.memberWithData(1, { graceMs: 600_000 });
+  b = await lab.memberWithData(2);
   wire = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
   lab.addressOverrides.set(a.id, wire.address);
   toFollow = await startFirstTerm(a, [b]);
@@ -42,7 +42,7 @@ async function expectCleanRestart(): Promise<void> {
   await waitUntil("mysqld to exit", () => end() !== undefined);
   expect(end(), b.logLines.slice(-80).join("\n")).toContain("code 0");
   wire.allow(Infinity);
-  await b.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await b.startMysqld(1);
   await b.run(1, toFollow);
   await waitForCatchUp();
   expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));

@@ -6,11 +6,11 @@ import { readEndpointSliceFile } from "../../../../agent/routing/publish";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { PROXYSQL_BINARY_PATH, startProxysqlPod, waitForProxysqlReady } from "../../../kit/proxy/proxysql";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const NET = 179;
 const INSERT = "INSERT INTO orders () VALUES ()";
@@ -20,7 +20,7 @@ let cluster: LoopbackCluster;
 let processes: TestProcessGroup;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: NET, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: NET });
   processes = new TestProcessGroup(cluster.directory);
   await (
     await waitForWritableCluster(cluster)

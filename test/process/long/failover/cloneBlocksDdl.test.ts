@@ -3,15 +3,15 @@
  * not delay a change of primary in that way.
  */
 import { join } from "node:path";
-import { escape } from "mysql2";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { getReplicationAccount } from "../../../../agent/mysqld/sql";
 import { getLastGtidNumber, parseGtidSet } from "../../../../api/mysql/gtid";
 import { waitUntil } from "../../../kit/waits";
-import { LAB_SECRETS, MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
+import { LAB_SECRETS, MysqldLab, type LabMember } from "../../../kit/lab/mysqldLab";
 import { startSemiSyncPair, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
 import { ThrottledRelay } from "../../../kit/faults/throttledRelay";
 import { createWideTable } from "../../../kit/lab/wideTable";
+import { quoteString } from "../../../../api/mysql/quote";
 
 const MIB = 2 ** 20;
 const ACTION_TIMEOUT_MS = 15_000;
@@ -25,8 +25,8 @@ let clones = 0;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   pair = await startSemiSyncPair(lab);
-  recipient = await (await lab.member(3)).fromTemplate();
-  await recipient.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  recipient = await lab.memberWithData(3);
+  await recipient.startMysqld(1);
   await recipient.sql("SET GLOBAL super_read_only=OFF, GLOBAL clone_max_concurrency=1");
   await createWideTable(pair.leader);
 }, 300_000);
@@ -55,7 +55,7 @@ async function startCloneInPageStage(donor: LabMember): Promise<void> {
   await recipient.sql(`SET GLOBAL clone_valid_donor_list='${host}:${port}'`);
   const ended = recipient
     .sql(
-      `CLONE INSTANCE FROM ${username}@'${host}':${port} IDENTIFIED BY ${escape(password)} DATA DIRECTORY='${target}' REQUIRE SSL`,
+      `CLONE INSTANCE FROM ${username}@'${host}':${port} IDENTIFIED BY ${quoteString(password)} DATA DIRECTORY='${target}' REQUIRE SSL`,
     )
     .catch(() => undefined);
   endClone = async () => {

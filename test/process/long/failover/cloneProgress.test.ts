@@ -17,8 +17,8 @@ beforeAll(async () => {
   lab = await MysqldLab.open();
   const { replica, followAction } = await startSemiSyncPair(lab);
   clone = { ...followAction, name: "clone", donor: replica.id };
-  member = await (await lab.member(3, { limits: { cloneStallMs: 3_000 } })).fromTemplate();
-  await member.run(1, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await lab.memberWithData(3, { limits: { cloneStallMs: 3_000 } });
+  await member.startMysqld(1);
   relay = await ThrottledRelay.open({ destination: lab.address(replica.id), sourceAddress: member.host });
   lab.addressOverrides.set(replica.id, relay.address);
 }, 300_000);

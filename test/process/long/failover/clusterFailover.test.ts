@@ -14,6 +14,7 @@ import {
   checkDataIntegrity,
 } from "../../../kit/clients/loopbackWriters";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import { initialiseCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 
@@ -38,8 +39,7 @@ async function waitForFailoverRecord(
 }
 
 test("three empty members form a cluster with one published primary and two replicas", async () => {
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  const primary = await initialiseCluster(cluster);
   await waitUntil("the endpoint", async () => (await cluster.endpoint())?.instance === primary.name);
   expect(await primary.probe("/primary")).toBe(200);
   for (const replica of cluster.instances.filter((each) => each !== primary)) {

@@ -3,29 +3,17 @@ import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  runFaultUnderWrites,
-  checkDataIntegrity,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
 import type { LoopbackInstance } from "../../../kit/process/instance";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
 
 async function startCluster(members: number): Promise<LoopbackInstance> {
-  cluster = await LoopbackCluster.start({
-    subnet: 31,
-    usesCachedData: true,
-    members,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 31, members });
+  const primary = await initialiseForWriters(cluster);
   return primary;
 }
 const datadir = ({ directory }: LoopbackInstance): string => join(directory, "data/mysql");
@@ -37,8 +25,7 @@ async function empty(instance: LoopbackInstance): Promise<void> {
 
 test("a replica with an emptied data directory is cloned and rejoins without data loss", async () => {
   const primary = await startCluster(3);
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   const { memberId } = await replica.status();
   const { writers } = await runFaultUnderWrites(cluster, "emptied", async () => {
     await replica.terminate();

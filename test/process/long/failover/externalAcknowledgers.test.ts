@@ -18,11 +18,11 @@ import {
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const INIT_CONNECT = "SET @greeting = 'a;b'";
 const MEMBER_LOGIN = { user: "porpoise_repl", password: TEST_MYSQL_ACCOUNTS.system.password };
@@ -132,15 +132,12 @@ async function waitUntilAccepted(client: BinlogClient): Promise<void> {
 
 describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
   beforeAll(async () => {
-    cluster = await LoopbackCluster.start({
-      ...RELAXED_FAILOVER_TIMING,
+    cluster = await startRelaxedCluster({
       subnet: 140,
-      usesCachedData: true,
       programs: await buildReleasedPrograms(RELEASE_0_3_0),
       config: { performance_schema: performanceSchema },
     });
-    primary = await cluster.waitForPrimary();
-    await cluster.putIntent({ initialised: true });
+    primary = await initialiseCluster(cluster);
     const accounts = ["cdc", "stubborn", "together", "promoted"].flatMap(buildBinlogAccountStatements);
     const table = ["CREATE DATABASE shop", "CREATE TABLE shop.items (id SERIAL PRIMARY KEY)"];
     for (const statement of [...accounts, ...table]) await primary.sql(statement);

@@ -11,12 +11,12 @@ import {
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
 import { requestSwitchover } from "../../../kit/process/switchover";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 172, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 172 });
   await cluster.waitForPrimary();
 }, 300_000);
 afterAll(() => cluster.close());

@@ -1,9 +1,12 @@
 /** Clones in a Group Replication cluster. */
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
-import { prepareBackupJobConfig, startBackupJobProcess } from "../../../kit/backup/backupJob";
+import {
+  getDirectoryStore,
+  prepareBackupJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/backup/backupJob";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { createWideTable } from "../../../kit/lab/wideTable";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
@@ -21,7 +24,7 @@ testInNamespace(
     await primary.sql("CREATE TABLE app.t (id INT PRIMARY KEY)");
     await createWideTable(primary);
 
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const store = getDirectoryStore(cluster);
     const request = prepareBackupJobConfig(cluster, donor, {
       store,
       uid: "11111111",

@@ -1,23 +1,13 @@
 /** Tests changes of a group's primary while a session's lock blocks the applier of each secondary. */
-import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { expect, onTestFinished } from "vitest";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  type LoopbackCluster,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
+import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { connectAsSystem, runAsApplication } from "../../../kit/loopback/sessions";
 
 const POLL = { timeout: 30_000, interval: 250 };
 /** This is longer than a former primary stays closed after the primary Service has stopped naming it. */
 const SLOW_PROMOTION_MS = 6_000;
-
-async function runAsApplication(instance: LoopbackInstance, sql: string): Promise<void> {
-  const connection = await instance.connect();
-  await connection.query(sql).finally(() => connection.destroy());
-}
 
 /** A session that has read the table and keeps its transaction open. */
 interface IdleReader {
@@ -127,13 +117,8 @@ testInNamespace("a group's former primary rejects clients throughout a slow fail
   const primary = await waitForCurrentMembers(cluster);
   const { term } = await primary.status();
   // A promotion spares the agent's account, so its locks stand in for a backlog that takes long to apply.
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const locks = await Promise.all(
-    cluster.instances
-      .filter((one) => one !== primary)
-      .map(({ directory }) =>
-        createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password }),
-      ),
+    cluster.instances.filter((one) => one !== primary).map((replica) => connectAsSystem(replica)),
   );
   const unlock = (): void => locks.forEach((connection) => connection.destroy());
   onTestFinished(unlock);

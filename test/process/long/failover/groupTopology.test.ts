@@ -7,17 +7,13 @@ import { waitUntil } from "../../../kit/waits";
 import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { ReconnectingWriters } from "../../../kit/clients/reconnectingWriters";
+import { runAsApplication } from "../../../kit/loopback/sessions";
 
 const SIZE_LIMIT = "group_replication_transaction_size_limit";
 const MARKER = "text-that-must-be-encrypted";
 const CREATE_NOTES = "CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGTEXT)";
 const INSERT_NOTE = `INSERT INTO notes (body) VALUES ('${MARKER}')`;
 const POLL = { timeout: 30_000, interval: 250 };
-
-async function runAsApplication(instance: LoopbackInstance, sql: string): Promise<void> {
-  const connection = await instance.connect();
-  await connection.query(sql).finally(() => connection.destroy());
-}
 
 async function expectOnAllMembers(
   cluster: LoopbackCluster,

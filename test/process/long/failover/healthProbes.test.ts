@@ -3,9 +3,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { DISK_TEST_PATH } from "../../../../api/wire/diskProbe";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const waitForStatus = (
   description: string,
@@ -42,11 +42,7 @@ async function checkProbes(cluster: LoopbackCluster): Promise<void> {
 }
 
 test("the probes report latencies and errors, and the write probe follows the primary", async () => {
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 183,
-    usesCachedData: true,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 183 });
   onTestFinished(() => cluster.close());
   await checkProbes(cluster);
 });

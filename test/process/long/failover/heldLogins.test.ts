@@ -1,23 +1,18 @@
 /** Clients that reach the switchover target early are held until it accepts writes. */
-import { join } from "node:path";
-import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  connectAsApplication,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 const releases: (() => void)[] = [];
 const releaseAll = () => releases.splice(0).forEach((release) => release());
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 174, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 174 });
   await cluster.waitForPrimary();
   await createWriterTable(cluster);
 }, 300_000);
@@ -36,9 +31,8 @@ const readInitConnect = async (member: LoopbackInstance) =>
   (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
 
 /** Holds a table lock that blocks `read_only`. Fencing does not disconnect the system account. */
-async function blockReadOnly({ directory }: LoopbackInstance): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const holder = await createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password });
+async function blockReadOnly(instance: LoopbackInstance): Promise<void> {
+  const holder = await connectAsSystem(instance);
   releases.push(() => holder.destroy());
   await holder.query("LOCK TABLES porpoise.term WRITE");
 }
@@ -49,7 +43,7 @@ async function startBlockedSwitchover(
 ): Promise<{ successor: LoopbackInstance; firstStatement: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
     const leader = await cluster.waitForPrimary();
-    const successor = cluster.instances.find((one) => one !== leader) as LoopbackInstance;
+    const successor = findReplica(cluster, leader);
     const { term } = await leader.status();
     await blockReadOnly(leader);
     await leader.requestAgent("POST", "/v1/transfer", { to: successor.name, reason: "a test" });

@@ -4,21 +4,14 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  runFaultUnderWrites,
-  checkDataIntegrity,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 216, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 216 });
+  await initialiseForWriters(cluster);
 }, 300_000);
 afterAll(() => cluster.close());
 

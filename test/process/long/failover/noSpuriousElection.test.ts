@@ -2,30 +2,22 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  runFaultUnderWrites,
-  checkDataIntegrity,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 22, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 22 });
+  await initialiseForWriters(cluster);
 });
 afterAll(() => cluster.close());
 
 test("killing a replica's agent causes neither an election nor a mysqld restart", async () => {
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   const [mysqld, agent] = [await replica.mysqldPid(), await replica.agentPid()];
   const { outageMs, writers } = await runFaultUnderWrites(cluster, "follower-agent", async () => {
     process.kill(agent, "SIGKILL");
@@ -43,8 +35,7 @@ test("killing a replica's agent causes neither an election nor a mysqld restart"
 
 test("SIGTERM to a replica's pod stops mysqld cleanly without waiting for sessions", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   await replica.terminate();
   const log = await readFile(replica.logFile, "utf8");
   expect(log).toContain("Shutdown complete");
@@ -56,8 +47,7 @@ test("SIGTERM to a replica's pod stops mysqld cleanly without waiting for sessio
 test("POST /v1/transfer switches over to the requested instance", async () => {
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
-  const target = cluster.instances.find((each) => each !== primary);
-  if (!target) throw new Error("no target");
+  const target = findReplica(cluster, primary);
   expect((await target.requestAgent("POST", "/v1/transfer", { reason: "test" })).status).toBe(409);
   const { outageMs, writers } = await runFaultUnderWrites(cluster, "transfer", async () => {
     const reply = await primary.requestAgent("POST", "/v1/transfer", { to: target.name, reason: "test" });
@@ -76,8 +66,7 @@ test("POST /v1/transfer switches over to the requested instance", async () => {
 
 test("I9: a replica with an errant transaction stops serving and keeps its data until it is rebuilt", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   await replica.sql("SET GLOBAL super_read_only=OFF");
   await replica.sql("SET GLOBAL read_only=OFF");
   const client = await replica.connect();

@@ -4,9 +4,8 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import type { Ext4Volume } from "../../../kit/faults/ext4Volume";
@@ -19,6 +18,8 @@ import {
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
 import { freezeProcess } from "../../../kit/faults/freeze";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 /** The shutdown timeout of a pod with the default grace period. */
 const DEFAULT_SHUTDOWN_LIMIT_MS = "115000";
@@ -30,12 +31,7 @@ const env: Record<string, string> = {
 };
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 47,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    env,
-  });
+  cluster = await startRelaxedCluster({ subnet: 47, env });
   await settled();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
@@ -53,8 +49,7 @@ const settled = (more: Parameters<LoopbackCluster["waitForPrimary"]>[0] = {}): P
 async function replica(): Promise<LoopbackInstance> {
   const primary = await settled();
   // A member relaxes durability once it is replicating.
-  const found = cluster.instances.find((each) => each !== primary);
-  if (!found) throw new Error("no replica");
+  const found = findReplica(cluster, primary);
   await waitUntil("relaxed durability", async () => (await readHostState(found)).relaxed === true);
   return found;
 }
@@ -190,9 +185,7 @@ test("SIGTERM to the agent alone restarts it while mysqld keeps running", async 
 
 test("a terminating primary starts flushing dirty pages only after the switchover", async () => {
   const primary = await settled();
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(primary.directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
+  const connection = await connectAsSystem(primary);
   connection.on("error", () => undefined);
   const seen = new Set<string>();
   const watch = async (): Promise<never> => {

@@ -10,7 +10,8 @@ import type { Ext4Volume } from "../../../kit/faults/ext4Volume";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
-import { checkDataIntegrity, createWriterTable, NO_DATA_LOSS } from "../../../kit/clients/loopbackWriters";
+import { checkDataIntegrity, NO_DATA_LOSS } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters } from "../../../kit/loopback/steps";
 
 const RECOVERED = expect.stringMatching(/^RecoveredAfterPowerLoss/);
 const CLONED = expect.stringMatching(/^Cloned/);
@@ -26,9 +27,7 @@ let datadir: string;
 beforeAll(async () => {
   const data = IS_ENCRYPTED ? { encryptionKey: "k".repeat(44) } : { usesCachedData: true };
   cluster = await LoopbackCluster.start({ subnet: 168, ...data, ...RELAXED_FAILOVER_TIMING });
-  primary = await cluster.waitForPrimary({ limitMs: 200_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  primary = await initialiseForWriters(cluster, 200_000);
   replica = cluster.instances.find((one) => one !== primary) ?? primary;
   await replica.terminate();
   volume = await moveToPowerLossVolume(replica);

@@ -5,18 +5,17 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 21, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 21 });
 });
 afterAll(() => cluster.close());
 
 test("a writable mysqld that starts shutting down is killed, and the cluster fails over", async () => {
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  await initialiseCluster(cluster);
   const primary = await cluster.waitForPrimary();
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();

@@ -6,14 +6,14 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../../../api/mysql/gtid";
-import type { ElectedLeaderInfo, MysqldAction } from "../../../../agent/raft/core/types";
+import type { ElectedLeaderInfo } from "../../../../agent/raft/core/types";
 import {
   readLastBinlogName,
   overwriteWithZeros,
   decodeDiscardedBinlog,
 } from "../../../kit/faults/binaryLogs";
 import { readStableChecksums } from "../../../kit/process/checksums";
-import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { buildFollowAction, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
   LAB_CLUSTER_ID,
@@ -31,9 +31,9 @@ const phases: Record<string, number> = {};
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1)).fromTemplate();
-  b = await (await lab.member(2)).fromTemplate();
-  c = await (await lab.member(3, { limits: { maxReplayTransactions: 5 } })).fromTemplate();
+  a = await lab.memberWithData(1);
+  b = await lab.memberWithData(2);
+  c = await lab.memberWithData(3, { limits: { maxReplayTransactions: 5 } });
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -75,11 +75,6 @@ const describeElection = async (leader: LabMember, electedSet: GtidText): Promis
   clusterId: LAB_CLUSTER_ID,
   markers: "",
 });
-const buildFollowAction = async (leader: LabMember, electedSet: GtidText): Promise<MysqldAction> => ({
-  name: "follow",
-  ...(await describeElection(leader, electedSet)),
-  acknowledge: true,
-});
 
 async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promise<void> {
   const wanted = parseGtidSet(await leader.executedGtids());
@@ -90,9 +85,7 @@ async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promis
 }
 
 test("three empty members start fenced and without GTIDs", async () => {
-  const boots = await Promise.all(
-    [a, b, c].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
-  );
+  const boots = await Promise.all([a, b, c].map((member) => member.startMysqld(0)));
   for (const ready of boots) expect(ready).toMatchObject({ type: "mysqldReady", received: "" });
   const row = (
     await a.sql("SELECT @@super_read_only r, @@offline_mode o, @@rpl_semi_sync_source_enabled s")
@@ -201,7 +194,7 @@ test("I10: all members have equal checksums once writes stop", async () => {
 
 test("a wiped member replays a long history only if no donor can provide a clone", async () => {
   await empty(c);
-  await c.run(2, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await c.startMysqld(2);
   const verb = {
     name: "follow",
     ...(await describeElection(b, await getElectedSet(b))),
@@ -375,7 +368,7 @@ test("a member is cloned even if mysqld cannot start on its data", async () => {
 
 test("never clones from a donor whose volume was emptied, and falls back to the primary", async () => {
   await empty(c);
-  await c.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await c.startMysqld(3);
   const election = await describeElection(a, await a.executedGtids());
   const cloneFromEmptyDonor = { name: "clone", ...election, donor: c.id, leader: c.id } as const;
   expect(await b.tryRun(3, cloneFromEmptyDonor)).toMatchObject({
@@ -395,11 +388,11 @@ test("a clone uses the configured bandwidth limit, follows changes to it and mak
   await empty(c);
   const limits = "clone_max_data_bandwidth = 1\nclone_max_concurrency = 1\n";
   await writeFile(join(c.directory, "user.cnf"), limits);
-  await c.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await c.startMysqld(3);
   const election = await describeElection(a, await a.executedGtids());
   // Start this member first: on a slow machine, initialisation takes as long as the clone.
   await empty(b);
-  await b.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await b.startMysqld(3);
   const cloned = c.run(3, { name: "clone", donor: a.id, ...election }, MYSQLD_BOOT_TIMEOUT_MS);
   const limit = async (): Promise<unknown> =>
     (await c.sql("SELECT @@clone_max_data_bandwidth mib"))[0]?.["mib"];

@@ -13,8 +13,8 @@ let b: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
-  b = await (await lab.member(2, { limits: { drainStallMs: STALL_MS } })).fromTemplate();
+  a = await lab.memberWithData(1, { graceMs: 600_000 });
+  b = await lab.memberWithData(2, { limits: { drainStallMs: STALL_MS } });
   await startFirstTerm(a, [b]);
 }, 300_000);
 afterAll(() => lab.close());

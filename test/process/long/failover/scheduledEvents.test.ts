@@ -1,13 +1,7 @@
 /** Scheduled events (CREATE EVENT) must keep running on whichever member is the primary. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Connection } from "mysql2/promise";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
 
 let lab: MysqldLab;
@@ -16,9 +10,9 @@ let b: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1)).fromTemplate();
-  b = await (await lab.member(2)).fromTemplate();
-  await Promise.all([a, b].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)));
+  a = await lab.memberWithData(1);
+  b = await lab.memberWithData(2);
+  await Promise.all([a, b].map((member) => member.startMysqld(0)));
   await follow(a, b, { term: 1, electedSet: "" });
   await open(a, 1);
   await waitUntil("the application's account", async () => {
@@ -149,7 +143,7 @@ test("an event that is due during promotion waits until the primary is writable,
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
   await a.waitForExit(from);
-  await a.run(3, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  await a.startMysqld(3);
   await follow(a, b, { term: 4, electedSet: await a.executedGtids() });
   await a.sql("SET GLOBAL super_read_only=OFF"); // Simulates a slow barrier.
   await sleep(3_000);

@@ -96,8 +96,8 @@ test("I7: the watchdog suspends mysqld when the agent's heartbeat expires, and n
 async function openWatchdogLab(): Promise<MysqldLab> {
   await lab.close();
   const fresh = await MysqldLab.open();
-  a = await (await fresh.member(1, { graceMs: 100 })).fromTemplate();
-  await a.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  a = await fresh.memberWithData(1, { graceMs: 100 });
+  await a.startMysqld(0);
   return fresh;
 }
 

@@ -7,6 +7,8 @@ import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/clu
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsApplication } from "../../../kit/loopback/sessions";
 
 /** Longer than a member stays closed after it has left the primary Service. */
 const OBSERVATION_MS = 6_000;
@@ -15,25 +17,14 @@ const READ_ONLY_ERROR = "ER_OPTION_PREVENTS_STATEMENT";
 let cluster: LoopbackCluster;
 beforeAll(async () => {
   const env = { ...RELAXED_FAILOVER_TIMING.env, PORPOISE_SHUTDOWN_LIMIT_MS: "115000" };
-  cluster = await LoopbackCluster.start({
-    subnet: 176,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    env,
-  });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 176, env });
+  const primary = await initialiseCluster(cluster);
   await waitUntil("the application's table", async () => {
     await runAsApplication(primary, "CREATE TABLE IF NOT EXISTS t (id INT AUTO_INCREMENT PRIMARY KEY)");
     return true;
   });
 }, 300_000);
 afterAll(() => cluster.close());
-
-async function runAsApplication(instance: LoopbackInstance, statement: string): Promise<void> {
-  const connection = await instance.connect();
-  await connection.query(statement).finally(() => connection.destroy());
-}
 
 /** Returns "ok" or the error code. */
 const tryWrite = (instance: LoopbackInstance): Promise<string> =>

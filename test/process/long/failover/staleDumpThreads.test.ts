@@ -21,7 +21,7 @@ let toFollow: LabFollowAction;
 beforeEach(async () => {
   lab = await MysqldLab.open();
   const member = async (number: number) =>
-    (await lab.member(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS })).fromTemplate();
+    lab.memberWithData(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS });
   [leader, successor, third] = [await member(1), await member(2), await member(3)];
   toFollow = await startFirstTerm(leader, [successor, third]);
   await leader.run(1, { name: "quiesce" });

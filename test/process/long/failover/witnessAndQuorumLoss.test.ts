@@ -11,9 +11,9 @@ import {
   type LoopbackClusterOptions,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let writer: UniqueIdWriter | undefined;
@@ -25,10 +25,8 @@ afterEach(async () => {
 });
 
 async function start(options: LoopbackClusterOptions): Promise<LoopbackInstance> {
-  cluster = await LoopbackCluster.start({ ...options, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster(options);
+  const primary = await initialiseForWriters(cluster);
   writer = new UniqueIdWriter(cluster, "majority");
   await waitForWrites(20);
   return primary;

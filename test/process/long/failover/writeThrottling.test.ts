@@ -1,9 +1,9 @@
 /** Tests `failover.catchUpDelay`: the primary delays commits only while a voter is lagging. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const USER_DELAY_US = 7;
 const THROTTLED_DELAY_US = 20_000;
@@ -12,7 +12,7 @@ let cluster: LoopbackCluster;
 let writer: UniqueIdWriter;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 175, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 175 });
   await cluster.waitForPrimary();
   const onlineConfig = { binlog_group_commit_sync_delay: String(USER_DELAY_US) };
   await cluster.putIntent({ initialised: true, catchUpDelayMs: 20, onlineConfig });

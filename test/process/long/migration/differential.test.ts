@@ -52,6 +52,7 @@ import {
   type BehaviourProbe,
 } from "../../../kit/migration/behaviourFixture";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
+import { getSocketLogin } from "../../../kit/loopback/sessions";
 
 const PORTS = { source: 29_811, link: 29_812 };
 const LIMIT_MS = 400_000;
@@ -190,8 +191,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
     });
     link = startReplicationLinkProcess(cluster, PORTS.link, config);
     primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
-    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    clusterRoot = { socketPath: join(primary.directory, "run/mysqld.sock"), user, password };
+    clusterRoot = getSocketLogin(primary);
   }, 2 * LIMIT_MS);
 
   afterAll(async () => {

@@ -7,7 +7,6 @@ import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   readContentsWithChecksums,
@@ -18,14 +17,10 @@ import { MYDUMPER_RECORDING_NAME, RECORDED_DUMPS_DIRECTORY } from "../../../kit/
 import { runDocumentedDumpCommands } from "../../../kit/dumps/terminal";
 import { readDocCommands } from "../../../samples/docCommands";
 import { readStableChecksums } from "../../../kit/process/checksums";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  connectAsApplication,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -33,14 +28,8 @@ let directory: string;
 
 beforeAll(async () => {
   const members = Number(process.env["MEMBERS"] ?? 3);
-  cluster = await LoopbackCluster.start({
-    subnet: 43,
-    usesCachedData: true,
-    members,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 43, members });
+  primary = await initialiseCluster(cluster);
   await waitUntil("the application's account", async () => {
     (await connectAsApplication(primary.host)).destroy();
     return true;
@@ -54,14 +43,8 @@ afterAll(async () => {
 
 /** Reads as the system account, because root and the application cannot see everything. */
 async function contents(database: string, readContents = readDatabaseContents): Promise<DatabaseContents> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(primary.directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password, database });
-  try {
-    return await readContents(connection);
-  } finally {
-    connection.destroy();
-  }
+  const connection = await connectAsSystem(primary, { database });
+  return readContents(connection).finally(() => connection.destroy());
 }
 
 const importDump = async (mark: string, dump: Buffer, file: string): Promise<void> => {

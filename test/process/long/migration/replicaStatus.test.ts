@@ -13,6 +13,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
+import { getSocketLogin, runAndClose } from "../../../kit/loopback/sessions";
 
 const PORTS = { source: 29_581, link: 29_582 };
 const LIMIT_MS = 180_000;
@@ -43,20 +44,8 @@ async function sampleStatus(): Promise<(SiteReplicationStatus | undefined)[]> {
   return samples;
 }
 
-async function changeReplicaOnly(statement: string): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await connectToMysqld({
-    socketPath: join(primary.directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
-  try {
-    await connection.query("SET sql_log_bin=0");
-    await connection.query(statement);
-  } finally {
-    connection.destroy();
-  }
-}
+const changeReplicaOnly = async (statement: string): Promise<void> =>
+  runAndClose(await connectToMysqld(getSocketLogin(primary)), ["SET sql_log_bin=0", statement]);
 
 beforeAll(async () => {
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };

@@ -26,6 +26,7 @@ import { queryOnNewConnection } from "../../../kit/process/query";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
+import { getSocketLogin } from "../../../kit/loopback/sessions";
 
 const PORTS = { source: 29_732, link: 29_733 };
 const LIMIT_MS = 40_000;
@@ -135,9 +136,8 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
     primary = await cluster.waitForPrimary({ limitMs: 180_000, ready: 1 });
     if (isPlain) {
       const anchor = formatGtidSet(buildAnchorGtidSet(await session.readBinlogEnd()));
-      const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
       await queryOnNewConnection(
-        { socketPath: join(primary.directory, "run/mysqld.sock"), user, password, multipleStatements: true },
+        { ...getSocketLogin(primary), multipleStatements: true },
         `SET gtid_next='${anchor}'; BEGIN; COMMIT`,
       );
     }

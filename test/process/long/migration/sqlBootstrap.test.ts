@@ -8,7 +8,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { InitJobConfig, InitSqlSource } from "../../../../api/wire/backups";
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
@@ -18,14 +17,15 @@ import {
   startBackupJobProcess,
   type BackupJobExit,
 } from "../../../kit/backup/backupJob";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, connectAsApplication } from "../../../kit/process/cluster";
+import { TEST_MYSQL_ACCOUNTS, connectAsApplication } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../kit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
 import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
 import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 let directory: string;
 let clients: InitJobConfig["clients"];
@@ -98,13 +98,7 @@ test("loads SQL files in every supported encoding and makes the application thei
   const options = { default_time_zone: "Europe/Berlin", character_set_server: "utf8mb4" };
   expect(await run(sql, { store, collation: "utf8mb4_bin", options })).toEqual({ code: 0, result: {} });
   expect(listLeftoverFiles(data()).sort()).toEqual(["mysql", "restored.json"]);
-  const cluster = await LoopbackCluster.start({
-    subnet: 82,
-    usesCachedData: true,
-    members: 1,
-    restoredVolume: data(),
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 82, members: 1, restoredVolume: data() });
   try {
     const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
     await waitUntil("the application's account", async () => {
@@ -127,9 +121,7 @@ test("loads SQL files in every supported encoding and makes the application thei
       "GRANT USAGE ON *.* TO `app`@`%`",
     ]);
     app.destroy();
-    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    const own = { socketPath: join(primary.directory, "run/mysqld.sock"), user, password, database: "shop" };
-    const connection = await createConnection(own);
+    const connection = await connectAsSystem(primary, { database: "shop" });
     const recorded = readFileSync(join(RECORDED_DUMPS_DIRECTORY, "mariadb-11.8/contents.json"), "utf8");
     expect(await readDatabaseContents(connection)).toEqual(JSON.parse(recorded) as DatabaseContents);
     const [accounts] = await connection.query(

@@ -1,46 +1,37 @@
 /** Tests recovery from applier errors and the reported causes of replication lag. */
 import path from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsSystem } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 17, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 17 });
+  await initialiseForWriters(cluster);
   for (const each of cluster.instances)
     await waitUntil(`the table on ${each.name}`, () => each.sql("SELECT 1 FROM app.ids").then(() => true));
 });
 afterAll(() => cluster.close());
 
 /** Runs a statement directly on a replica, bypassing the binary log and super_read_only. */
-async function runUnlogged(instance: LoopbackInstance, statement: string): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = path.join(instance.directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
-  const all = [
+const runUnlogged = (instance: LoopbackInstance, statement: string): Promise<void> =>
+  runAsSystem(
+    instance,
     "SET sql_log_bin=0",
     "SET GLOBAL super_read_only=OFF",
     statement,
     "SET GLOBAL super_read_only=ON",
-  ];
-  for (const one of all) await connection.query(one);
-  connection.destroy();
-}
+  );
 
 const readApplierState = async (instance: LoopbackInstance): Promise<unknown> =>
   (await instance.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
 
 test("the applier restarts automatically once a conflicting table is dropped", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   await runUnlogged(replica, "CREATE TABLE app.in_the_way (id INT PRIMARY KEY)");
   const client = await primary.connect();
   await client.query("CREATE TABLE app.in_the_way (id INT PRIMARY KEY, v INT)");
@@ -63,8 +54,7 @@ const readLagCause = async (): Promise<string> =>
 
 test("reports the table, the connection and the remedy when an open transaction blocks the applier", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   const [writer, reader] = [await primary.connect(), await replica.connect()];
   await writer.query("CREATE TABLE app.report (id INT PRIMARY KEY)");
   await waitUntil("the table", () => replica.sql("SELECT 1 FROM app.report").then(() => true));
@@ -83,8 +73,7 @@ test("reports the table, the connection and the remedy when an open transaction 
 
 test("reports row locks on a replica that block the applier", async () => {
   const primary = await cluster.waitForPrimary();
-  const replica = cluster.instances.find((each) => each !== primary);
-  if (!replica) throw new Error("no replica");
+  const replica = findReplica(cluster, primary);
   const [writer, reader] = [await primary.connect(), await replica.connect()];
   await writer.query("CREATE TABLE app.locked (id INT PRIMARY KEY, v INT)");
   await writer.query("INSERT INTO app.locked VALUES (1, 1)");

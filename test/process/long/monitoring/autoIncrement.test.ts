@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { queryAutoIncrementUsage } from "../../../../workloads/metrics/autoIncrement";
 import { connectAsExporter, createExporterAccount } from "../../../kit/monitoring/processes";
 import { connectAsApplication, LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const SLOW_MS = 120_000;
 
@@ -29,15 +29,8 @@ async function scan(): Promise<Record<string, number>> {
 }
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 52,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    intentLimitMs: SLOW_MS,
-  });
-  await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 52, members: 1, intentLimitMs: SLOW_MS });
+  await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   await connect();
   for (const [table, type, value, options = ""] of [

@@ -8,8 +8,8 @@ import { readProcessUsage } from "../../../kit/cluster/usage";
 import { createExporterAccount, startMetricsPod } from "../../../kit/monitoring/processes";
 import { AlertTestHarness } from "../../../kit/monitoring/alertHarness";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
@@ -24,14 +24,8 @@ let harness: AlertTestHarness;
 let frozen: readonly number[] = [];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 59,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    intentLimitMs: SLOW_MS,
-  });
-  await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 59, intentLimitMs: SLOW_MS });
+  await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   harness = await AlertTestHarness.start(29_221, async (started) => [
     new URL((await startMetricsPod(started, cluster, 29_224)).url).host,

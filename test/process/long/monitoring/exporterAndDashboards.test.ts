@@ -24,9 +24,9 @@ import {
   type LoopbackMetricsPod,
 } from "../../../kit/monitoring/processes";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { AdmissionMetrics } from "../../../../webhooks/metrics";
+import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const DASHBOARDS = {
   fleet: FLEET_DASHBOARD,
@@ -62,14 +62,8 @@ let pod: LoopbackMetricsPod;
 
 beforeAll(async () => {
   await installMonitoringPackages();
-  cluster = await LoopbackCluster.start({
-    subnet: 52,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    intentLimitMs: SLOW_MS,
-  });
-  primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 52, intentLimitMs: SLOW_MS });
+  primary = await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
@@ -182,9 +176,7 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
     const fromMs = Date.now();
     await sleep(PICTURE_MS / 2);
     primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-    const { term } = await primary.status();
-    process.kill(await primary.mysqldPid(), "SIGKILL");
-    await cluster.waitForPrimary({ above: term, limitMs: SLOW_MS });
+    await crashPrimary(cluster, primary, SLOW_MS);
     await sleep(PICTURE_MS / 2);
     const variableValues = { namespace: "retail", cluster: "shop", instance: ".*" };
     const empty = async (): Promise<readonly string[]> =>

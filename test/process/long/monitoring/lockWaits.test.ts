@@ -5,23 +5,17 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { installMonitoringPackages } from "../../../kit/monitoring/packages";
 import { createExporterAccount, startMetricsPod, TestProcessGroup } from "../../../kit/monitoring/processes";
-import { connectAsApplication, LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { connectAsApplication } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const SLOW_MS = 120_000;
 
 test("reports the age of row and metadata lock waits, whatever the server's time zone", async () => {
   await installMonitoringPackages();
-  const cluster = await LoopbackCluster.start({
-    subnet: 52,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    intentLimitMs: SLOW_MS,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 52, intentLimitMs: SLOW_MS });
   onTestFinished(() => cluster.close());
-  await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  await cluster.putIntent({ initialised: true });
+  await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   const processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-locks-")));

@@ -27,11 +27,11 @@ import {
 import { startPrometheus, type TestPrometheus } from "../../../kit/monitoring/prometheus";
 import { writeCertificates } from "../../../kit/certificates";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { writeDirectlyToReplica } from "../../../kit/faults/errantWrites";
 import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
@@ -55,12 +55,7 @@ const table: string[] = [];
 /** Starts the members, their exporter and the archiver. */
 async function withMembers({ ownVolumes = false } = {}): Promise<void> {
   await startAlertReceiver();
-  cluster = await LoopbackCluster.start({
-    subnet: 53,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-    intentLimitMs: SLOW_MS,
-  });
+  cluster = await startRelaxedCluster({ subnet: 53, intentLimitMs: SLOW_MS });
   cleanups.push(() => cluster.close());
   await certificateFor(60);
   await cluster.waitForPrimary({ limitMs: SLOW_MS });

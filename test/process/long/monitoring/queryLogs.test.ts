@@ -12,6 +12,7 @@ import type { LogOutputSettings } from "../../../../api/wire/intent";
 import { waitUntil } from "../../../kit/waits";
 import { startFirstTerm } from "../../../kit/lab/firstTerm";
 import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { runAndClose } from "../../../kit/loopback/sessions";
 
 let lab: MysqldLab;
 let a: LabMember;
@@ -22,8 +23,8 @@ const folder = mkdtempSync(join(tmpdir(), "logs-"));
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } })).fromTemplate();
-  await startFirstTerm(a, [await (await lab.member(2)).fromTemplate()]);
+  a = await lab.memberWithData(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } });
+  await startFirstTerm(a, [await lab.memberWithData(2)]);
   watch = new QueryLogWatcher(
     {
       getSettings: () => wanted,
@@ -44,14 +45,8 @@ afterAll(async () => {
   await lab.close();
 });
 
-async function run(...statements: string[]): Promise<void> {
-  const client = await a.connect(LAB_SECRETS.root, true);
-  try {
-    for (const statement of statements) await client.query(statement);
-  } finally {
-    client.destroy();
-  }
-}
+const run = async (...statements: string[]): Promise<void> =>
+  runAndClose(await a.connect(LAB_SECRETS.root, true), statements);
 
 async function waitForLogLine(
   description: string,

@@ -11,8 +11,8 @@ let nowMs = Date.parse("2026-11-21T12:00:00Z");
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  a = await (await lab.member(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } })).fromTemplate();
-  await startFirstTerm(a, [await (await lab.member(2)).fromTemplate()]);
+  a = await lab.memberWithData(1, { graceMs: 600_000, limits: { readOnlyTimeoutMs: 20_000 } });
+  await startFirstTerm(a, [await lab.memberWithData(2)]);
   collector = new StatementCostHistory(a.mysql, () => nowMs);
   await run("CREATE TABLE app.orders (id INT PRIMARY KEY, customer INT, note VARCHAR(20))");
   await run(

@@ -1,18 +1,12 @@
 /** Tests which statements real agents report to `kubectl porpoise top`. */
 import { expect, onTestFinished, test } from "vitest";
 import type { TopStatementsReport } from "../../../../api/wire/statements";
-import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 test("the agents report the application's statements and none of their own", async () => {
-  const cluster = await LoopbackCluster.start({
-    subnet: 14,
-    members: 2,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 14, members: 2 });
   onTestFinished(() => cluster.close());
   const primary = await cluster.waitForPrimary();
   const listTexts = async (instance = primary): Promise<string[]> => {
@@ -32,6 +26,6 @@ test("the agents report the application's statements and none of their own", asy
   ];
   expect((await listTexts()).sort()).toEqual(written);
   // A replica also counts the statements that it applies to the application's database.
-  const applied = await listTexts(cluster.instances.find((one) => one !== primary));
+  const applied = await listTexts(findReplica(cluster, primary));
   expect(applied.filter((text) => !/^(BEGIN$|CREATE .*`app`)/.test(text))).toEqual([]);
 }, 180_000);

@@ -1,13 +1,14 @@
 /** Compares the tables that a group's primary reports as unwritable with those that MySQL rejects. */
-import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { expect, onTestFinished, test } from "vitest";
 import { getMysqlErrorNumber } from "../../../../agent/mysqld/connections/session";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { POD_ENV } from "../../../../api/wire/paths";
-import { LoopbackCluster, TEST_MYSQL_ACCOUNTS } from "../../../kit/process/cluster";
+import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster } from "../../../kit/loopback/steps";
+import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const buildChild = (reference: string): string =>
   `(id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES ${reference})`;
@@ -60,8 +61,7 @@ test("a group's primary reports the tables that return error 3098 in each mode",
     config: { admin_port: String(MYSQL_ADMIN_PORT), show_gipk_in_create_table_and_information_schema: "OFF" },
   });
   onTestFinished(() => cluster.close());
-  const primary = await cluster.waitForPrimary({ limitMs: 120_000 });
-  await cluster.putIntent({ initialised: true });
+  const primary = await initialiseCluster(cluster, 120_000);
   await waitUntil("the accounts", async () => !(await primary.status()).accountsDue);
   const readReport = async () => (await primary.status()).unwritableTables;
   const listReportedTables = async (): Promise<string[]> =>
@@ -70,9 +70,7 @@ test("a group's primary reports the tables that return error 3098 in each mode",
       .sort();
   await expect.poll(readReport, { timeout: 30_000 }).toEqual({});
 
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(primary.directory, "run/mysqld.sock");
-  const session = await createConnection({ socketPath, user, password, multipleStatements: true });
+  const session = await connectAsSystem(primary, { multipleStatements: true });
   onTestFinished(() => session.destroy());
   await session.query(`CREATE DATABASE lab; USE lab; CREATE VIEW a_view AS SELECT 1;
     SET sql_generate_invisible_primary_key=ON; CREATE TABLE invisible_key (id INT);

@@ -21,11 +21,11 @@ import {
   TEST_MYSQL_ACCOUNTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { freezeProcess } from "../../../kit/faults/freeze";
 import { framePackets } from "../../../../lib/mysqlProtocol/packets";
 import { getConnectionSocket } from "../../../../lib/mysqlProtocol/mysql2Client";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const CLIENT_ADDRESS = "127.0.173.200";
 const IDENTIFIED = `IDENTIFIED BY '${BINLOG_PASSWORD}'`;
@@ -37,15 +37,8 @@ beforeAll(async () => {
   const config = { binlog_row_metadata: "FULL" };
   // Starting Java takes the CPU from the agents for seconds.
   const timing = { heartbeatMs: 500, electionTimeoutMs: 10_000 };
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    timing,
-    subnet: 173,
-    usesCachedData: true,
-    config,
-  });
-  primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ timing, subnet: 173, config });
+  primary = await initialiseCluster(cluster);
   await primary.sql(`CREATE USER cdc ${IDENTIFIED}`);
   await primary.sql(
     "GRANT SELECT, SHOW DATABASES, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT, FLUSH_TABLES ON *.* TO cdc",

@@ -28,7 +28,6 @@ import {
   TEST_MYSQL_ACCOUNTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import {
   PROXYSQL_BINARY_PATH,
   startProxysqlPod,
@@ -38,6 +37,7 @@ import {
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const NET = 161;
 const WAIT_MS = 15_000;
@@ -118,12 +118,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
     const config = { max_connections: "100" };
-    cluster = await LoopbackCluster.start({
-      subnet: NET,
-      usesCachedData: true,
-      ...RELAXED_FAILOVER_TIMING,
-      config,
-    });
+    cluster = await startRelaxedCluster({ subnet: NET, config });
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
     primary = await waitForWritableCluster(cluster);
   }, PROXY_TEST_TIMEOUT_MS);

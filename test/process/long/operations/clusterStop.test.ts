@@ -4,18 +4,16 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 18, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 18 });
+  await initialiseForWriters(cluster);
   writers = [1, 2, 3, 4].map((each) => new UniqueIdWriter(cluster, `stop-${each}`));
 });
 afterAll(async () => {

@@ -1,18 +1,12 @@
 /** Data verification under write load must give no false positives and must detect a single changed value. */
-import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseVerificationResponse } from "../../../../lib/agentClient/parseResponses";
 import type { DataVerificationReport } from "../../../../api/wire/verification";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  connectAsApplication,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsSystem } from "../../../kit/loopback/sessions";
 
 const LIMIT_MS = 120_000;
 const TYPES = `n BIGINT, f FLOAT, d DOUBLE, m DECIMAL(20, 5), t TEXT, j JSON, b BLOB, e ENUM('x', 'y'), at TIMESTAMP(3) NULL,
@@ -23,15 +17,8 @@ let cluster: LoopbackCluster;
 let writers: readonly UniqueIdWriter[] = [];
 let primary: LoopbackInstance;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 215,
-    usesCachedData: true,
-    members: 2,
-  });
-  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 215, members: 2 });
+  primary = await initialiseForWriters(cluster, LIMIT_MS);
   const endpoint = await cluster.endpoint();
   const client = await connectAsApplication(endpoint?.ip ?? "");
   const columns = "n, f, d, m, t, j, b, e, at, g, flags";
@@ -54,16 +41,8 @@ afterAll(async () => {
 });
 
 /** Runs the statements in one session, so that they can disable binary logging. */
-async function runInOneSession(
-  { directory }: LoopbackInstance,
-  statements: readonly string[],
-): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(directory, "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
-  for (const statement of statements) await connection.query(statement);
-  connection.destroy();
-}
+const runInOneSession = (instance: LoopbackInstance, statements: readonly string[]) =>
+  runAsSystem(instance, ...statements);
 
 async function verifyData(id: string): Promise<DataVerificationReport> {
   let report: DataVerificationReport | undefined;
@@ -86,7 +65,7 @@ test("verification finds no differences under write load", async () => {
 }, 300_000);
 
 test("verification reports the table, key range and instance of a difference without revealing row data", async () => {
-  const replica = cluster.instances.find((one) => one !== primary)!;
+  const replica = findReplica(cluster, primary);
   await runInOneSession(replica, [
     "SET GLOBAL super_read_only=OFF",
     "SET SESSION sql_log_bin=0",

@@ -1,14 +1,9 @@
 /** A fenced member keeps mysqld stopped across restarts, while the other members keep serving. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  checkDataIntegrity,
-  UniqueIdWriter,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const LIMIT_MS = 120_000;
 const FENCE = { by: "alice", since: "2026-11-21T12:00:00Z" };
@@ -16,10 +11,8 @@ const FENCE = { by: "alice", since: "2026-11-21T12:00:00Z" };
 let cluster: LoopbackCluster;
 let writers: readonly UniqueIdWriter[] = [];
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, subnet: 214, usesCachedData: true });
-  await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 214 });
+  await initialiseForWriters(cluster, LIMIT_MS);
   writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 20));
 });
 afterAll(async () => {

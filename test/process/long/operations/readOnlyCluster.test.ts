@@ -11,8 +11,8 @@ let b: LabMember;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { readOnlyTimeoutMs: 20_000 };
-  a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
-  b = await (await lab.member(2)).fromTemplate();
+  a = await lab.memberWithData(1, { graceMs: 600_000, limits });
+  b = await lab.memberWithData(2);
 }, 300_000);
 afterAll(() => lab.close());
 

@@ -6,19 +6,15 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  checkDataIntegrity,
-  UniqueIdWriter,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const ACCOUNTS =
   "SELECT user, host, plugin, HEX(authentication_string) password, account_locked FROM mysql.user ORDER BY 1, 2";
@@ -29,15 +25,13 @@ let path: string;
 const writers: UniqueIdWriter[] = [];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 66, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 66 });
+  const primary = await initialiseForWriters(cluster, 300_000);
   member = cluster.instances.find((each) => each !== primary) ?? primary;
 }, 600_000);
 afterAll(() => cluster.close());
 
-const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
+const store = () => getDirectoryStore(cluster);
 const clones = async () => (await cluster.events()).filter((event) => event.startsWith("Cloned"));
 
 /** Writes before, during and after the action. */

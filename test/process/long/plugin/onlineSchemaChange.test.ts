@@ -17,9 +17,9 @@ import { DEBIAN_LIBRARY_DIRECTORY, DebianPackageSet } from "../../../kit/debian"
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { connectAsApplication } from "../../../kit/process/instance";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const TOOLKIT = new DebianPackageSet("percona-toolkit", ["percona-toolkit"]);
 const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");
@@ -37,7 +37,7 @@ let schemaChange: ChildProcess | undefined;
 
 beforeAll(async () => {
   await TOOLKIT.install();
-  cluster = await LoopbackCluster.start({ subnet: 163, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
+  cluster = await startRelaxedCluster({ subnet: 163 });
   primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await createWriterTable(cluster);
   accounts = new LoopbackAccountsController(cluster);
@@ -99,7 +99,7 @@ async function startInToolbox(script: string): Promise<ChildProcess> {
 }
 
 test("the documented recipe pauses while a replica lags, and then changes the table on every member", async () => {
-  const replica = cluster.instances.find((one) => one !== primary)!;
+  const replica = findReplica(cluster, primary);
   const countCopiedRows = async (instance: LoopbackInstance) =>
     Number((await instance.sql("SELECT COUNT(*) n FROM app._orders_new"))[0]["n"]);
   // An open transaction delays the triggers, and so the copy, until the replica lags.

@@ -1,8 +1,8 @@
 /** Shrinking the buffer pool must release memory before the container's limit can be lowered. */
 import { afterEach, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const MIB = 2 ** 20;
 let cluster: LoopbackCluster;
@@ -14,12 +14,7 @@ const readMemoryMib = async (only: LoopbackInstance): Promise<number> =>
 
 test("mysqld's reported memory usage falls when the buffer pool shrinks", async () => {
   const pool = (mib: number) => ({ innodb_buffer_pool_size: String(mib * MIB) });
-  cluster = await LoopbackCluster.start({
-    subnet: 57,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 57, members: 1 });
   const only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: pool(512) });
   await waitUntil("a large pool", async () => (await only.status()).options?.pending !== true);

@@ -7,15 +7,9 @@ import type { Connection } from "mysql2/promise";
 import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildDumpThreadsByUuidQuery } from "../../../../agent/mysqld/sql";
 import type { RaftEvent } from "../../../../agent/raft/core/types";
-import {
-  MYSQLD_BOOT_TIMEOUT_MS,
-  LAB_CLUSTER_ID,
-  MysqldLab,
-  LAB_SECRETS,
-  type LabMember,
-} from "../../../kit/lab/mysqldLab";
+import { LAB_CLUSTER_ID, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { sleep, waitUntil } from "../../../kit/waits";
-import { waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
+import { buildFollowAction, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import { TruncatingRelay } from "../../../kit/faults/truncatingRelay";
 
 type Observed = Extract<RaftEvent, { type: "observed" }>;
@@ -29,12 +23,10 @@ let app: Connection;
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { maxBinlogTransactions: LOG_TRANSACTIONS };
-  a = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
-  b = await (await lab.member(2, { limits })).fromTemplate();
-  c = await (await lab.member(3)).fromTemplate();
-  await Promise.all(
-    [a, b, c].map((member) => member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS)),
-  );
+  a = await lab.memberWithData(1, { graceMs: 600_000, limits });
+  b = await lab.memberWithData(2, { limits });
+  c = await lab.memberWithData(3);
+  await Promise.all([a, b, c].map((member) => member.startMysqld(0)));
   await a.run(1, { name: "drain" });
   await a.run(1, { name: "arm", requiredAcks: 1 });
   await follow(b, true);
@@ -60,14 +52,7 @@ afterAll(() => lab.close());
 const LOCKED = "SELECT host FROM mysql.user WHERE user = 'porpoise_repl' AND account_locked = 'Y'";
 
 async function follow(member: LabMember, acknowledge: boolean): Promise<void> {
-  const of = {
-    leader: a.id,
-    electedSet: "",
-    leaderUuid: await a.uuid(),
-    clusterId: LAB_CLUSTER_ID,
-    markers: "",
-  };
-  await member.run(1, { name: "follow", ...of, acknowledge });
+  await member.run(1, { ...(await buildFollowAction(a)), acknowledge });
 }
 
 async function status(name: string): Promise<string> {

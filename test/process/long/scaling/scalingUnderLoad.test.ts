@@ -2,18 +2,16 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackCluster } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let writers: UniqueIdWriter[];
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 13, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 13 });
+  await initialiseForWriters(cluster);
   writers = [1, 2].map((each) => new UniqueIdWriter(cluster, `scaling-${each}`, 10));
   await waitForWrites(20);
 });
@@ -95,8 +93,7 @@ test("scaling from 5 to 3 instances requires one acknowledgement again", async (
 test("a member with a wiped volume is replaced automatically", async () => {
   const primary = await cluster.waitForPrimary({ ready: 3 });
   const before = await primary.status();
-  const wiped = cluster.instances.find((each) => each !== primary);
-  if (!wiped) throw new Error("no replica");
+  const wiped = findReplica(cluster, primary);
   const { memberId } = await wiped.status();
   await wiped.wipe();
   await cluster.putIntent({}, [wiped]); // The controller sends the intent to every agent that it sees.

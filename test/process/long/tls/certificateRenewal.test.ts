@@ -19,8 +19,8 @@ beforeAll(async () => {
   files = join(lab.directory, "tls");
   // Disable the write probe, so that any new transaction is caused by the renewal.
   const limits = { secretPollMs: 200, probeIntervalMs: 600_000 };
-  leader = await (await lab.member(1, { limits })).fromTemplate();
-  follower = await (await lab.member(2, { limits })).fromTemplate();
+  leader = await lab.memberWithData(1, { limits });
+  follower = await lab.memberWithData(2, { limits });
   toFollow = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());

@@ -10,17 +10,12 @@ import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { digestActiveCertificate } from "../../../../api/plan/activeCertificate";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../../kit/certificates";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { renewLoopbackCertificate, readPresentedCommonName } from "../../../kit/lab/certificates";
 import { startFirstTerm } from "../../../kit/lab/firstTerm";
 import { MysqldLab } from "../../../kit/lab/mysqldLab";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  checkDataIntegrity,
-  UniqueIdWriter,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { crashPrimary, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 /** Members restart slowly on a busy machine. */
 const TIMEOUT_MS = 180_000;
@@ -30,10 +25,8 @@ let writer: UniqueIdWriter;
 let company: TestCertificateAuthority;
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 21, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 21 });
+  await initialiseForWriters(cluster, TIMEOUT_MS);
   writer = new UniqueIdWriter(cluster, "certificates", 50);
   company = await createTestCa("Example Corp");
 });
@@ -61,9 +54,7 @@ async function restart(instance: LoopbackInstance): Promise<void> {
 /** Kills the primary's mysqld and waits until all members follow a new primary. */
 async function failover(): Promise<void> {
   const primary = await cluster.waitForPrimary({ limitMs: TIMEOUT_MS });
-  const { term } = await primary.status();
-  process.kill(await primary.mysqldPid(), "SIGKILL");
-  await cluster.waitForPrimary({ above: term, limitMs: TIMEOUT_MS });
+  await crashPrimary(cluster, primary, TIMEOUT_MS);
 }
 
 const readPresentedNames = (): string[] =>
@@ -164,8 +155,8 @@ test("clones a member through the replication port after its certificate is rene
       userConfig: `admin_port=${MYSQL_ADMIN_PORT}`,
       limits: { secretPollMs: 200, probeIntervalMs: 600_000 },
     };
-    const donor = await (await lab.member(1, options)).fromTemplate();
-    const copied = await (await lab.member(2, options)).fromTemplate();
+    const donor = await lab.memberWithData(1, options);
+    const copied = await lab.memberWithData(2, options);
     const { name: _, ...known } = await startFirstTerm(donor, [copied]);
     await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === MYSQL_ADMIN_PORT);
     const replicationPort = { host: donor.host, port: MYSQL_ADMIN_PORT };

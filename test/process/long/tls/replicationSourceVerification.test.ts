@@ -17,8 +17,8 @@ let replica: LabMember;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
-  source = await (await lab.member(1)).fromTemplate();
-  replica = await (await lab.member(2)).fromTemplate();
+  source = await lab.memberWithData(1);
+  replica = await lab.memberWithData(2);
   for (const member of [source, replica]) await member.run(1, { name: "startMysqld" });
   await source.sql("SET GLOBAL offline_mode=OFF");
 }, 300_000);

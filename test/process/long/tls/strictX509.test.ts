@@ -20,7 +20,7 @@ import {
   type LeafCertificateRequest,
 } from "../../../../capabilities/core/cluster/secrets/certificates";
 import { createLegacyCa, issueLegacyCertificate } from "../../../samples/legacyCertificates";
-import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
 import { waitUntil } from "../../../kit/waits";
 
 const DAY_MS = 86_400_000;
@@ -48,8 +48,8 @@ beforeAll(async () => {
   const renewed = (await addKeyIdentifiersToCa(ca))!;
   next = { ca: renewed, leaf: await issueCertificate(renewed, request) };
   mount(former);
-  member = await (await lab.member(1, { limits: { secretPollMs: 200 } })).fromTemplate();
-  await member.run(0, { name: "startMysqld" }, MYSQLD_BOOT_TIMEOUT_MS);
+  member = await lab.memberWithData(1, { limits: { secretPollMs: 200 } });
+  await member.startMysqld(0);
 }, 300_000);
 afterAll(() => lab.close());
 

@@ -11,11 +11,12 @@ import { buildAccountsDocument } from "../../../../capabilities/accounts/users/d
 import { TLS_HANDSHAKE_ERROR_CODE, probeLoginTransports } from "../../../kit/clients/transports";
 import { TestProcessGroup } from "../../../kit/monitoring/processes";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type ProxyPodOptions } from "../../../kit/proxy/processes";
 import { waitUntil } from "../../../kit/waits";
 import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../../../kit/proxy/scenarios";
+import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { buildTestUser } from "../../../kit/desiredUser";
 
 const NET = 163;
 const ACCESS_DENIED = 1045;
@@ -33,13 +34,7 @@ beforeAll(async () => {
   await MYSQL_ROUTER_PACKAGES.install();
   started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-tls-")));
   const config = { admin_port: String(MYSQL_ADMIN_PORT) };
-  cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: NET,
-    members: 1,
-    usesCachedData: true,
-    config,
-  });
+  cluster = await startRelaxedCluster({ subnet: NET, members: 1, config });
   primary = await waitForWritableCluster(cluster);
   const cwd = join(started.directory, "tls");
   await mkdir(cwd);
@@ -85,19 +80,7 @@ test("Router enforces REQUIRE SSL per account, and other accounts still log in w
   const probe = await startRouter("rsa");
   await primary.sql(`CREATE USER manual IDENTIFIED BY '${password}' REQUIRE SSL`);
   const declare = async (require: "ssl" | "none") => {
-    const user = {
-      owner: "retail/declared",
-      name: "declared",
-      present: true,
-      adopt: false,
-      hosts: ["%"],
-      hashes: [hashMysqlPassword(password)],
-      require,
-      grants: [],
-      roles: [],
-      limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
-      locked: false,
-    };
+    const user = buildTestUser("declared", { hashes: [hashMysqlPassword(password)], require });
     const document = buildAccountsDocument(cluster.intent.clusterId, { users: [user], behindRouter: true });
     expect((await primary.requestAgent("PUT", "/v1/accounts", document)).status).toBe(200);
     const isApplied = async () =>

@@ -8,32 +8,24 @@ import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { AgentUpdateResponse } from "../../../../api/wire/agentUpdate";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  checkDataIntegrity,
-  UniqueIdWriter,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 let bundle: string;
 const computeSha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 12, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 12 });
+  const primary = await initialiseForWriters(cluster);
   bundle = await readFile(path.join(primary.binDirectory, "agent.js"), "utf8");
 });
 afterAll(() => cluster.close());
 
 async function pickReplica(): Promise<LoopbackInstance> {
   const primary = await cluster.waitForPrimary();
-  const found = cluster.instances.find((each) => each !== primary);
-  if (!found) throw new Error("no follower");
+  const found = findReplica(cluster, primary);
   return found;
 }
 
@@ -136,12 +128,7 @@ test("rolls back an accepted bundle that keeps exiting, and reports why", async 
 });
 
 test("upgrades a single instance's agent and resumes writes without restarting mysqld", async () => {
-  const alone = await LoopbackCluster.start({
-    subnet: 16,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const alone = await startRelaxedCluster({ subnet: 16, members: 1 });
   try {
     const only = await alone.waitForPrimary();
     const { term } = await only.status();

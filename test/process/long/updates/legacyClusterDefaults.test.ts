@@ -4,15 +4,10 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  connectAsApplication,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { createWriterTable } from "../../../kit/clients/loopbackWriters";
+import { getSocketLogin, runAndClose } from "../../../kit/loopback/sessions";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 /** Puts mysqld into the state that the earlier release left it in. */
 const RESET_TO_LEGACY_STATE = [
@@ -28,23 +23,13 @@ const RESET_TO_LEGACY_STATE = [
   "SET GLOBAL sql_mode='STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION'",
 ];
 
-async function runStatements(instance: LoopbackInstance, statements: readonly string[]): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await connectToMysqld({
-    socketPath: `${instance.directory}/run/mysqld.sock`,
-    user,
-    password,
-  });
-  for (const statement of statements) await connection.query(statement);
-  connection.destroy();
-}
+const runStatements = async (instance: LoopbackInstance, statements: readonly string[]): Promise<void> =>
+  runAndClose(await connectToMysqld(getSocketLogin(instance)), statements);
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({ subnet: 44, usesCachedData: true, ...RELAXED_FAILOVER_TIMING });
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  cluster = await startRelaxedCluster({ subnet: 44 });
+  const primary = await initialiseForWriters(cluster);
   // The primary creates this account last.
   const all = "SELECT name FROM porpoise.account WHERE name = 'system:porpoise'";
   for (const instance of cluster.instances) {

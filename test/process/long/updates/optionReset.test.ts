@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { selectDynamicOptions } from "../../../../api/plan/effectiveOptions";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 /**
  * Covers numbers, enums, sets, booleans and strings, including options with a Porpoise default and options
@@ -48,14 +48,8 @@ const settled = (): Promise<void> =>
   waitUntil("its options", async () => (await only.status()).options?.pending !== true);
 
 beforeAll(async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 52,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  only = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 52, members: 1 });
+  only = await initialiseCluster(cluster);
   await settled();
   defaults = await values();
 });

@@ -7,8 +7,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
+import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
@@ -22,12 +22,6 @@ async function writeWithoutChecksums(only: LoopbackInstance, table: string): Pro
   await only.sql(`INSERT INTO porpoise.${table} VALUES (1), (2)`);
 }
 
-async function crash(only: LoopbackInstance): Promise<void> {
-  const { term } = await only.status();
-  process.kill(await only.mysqldPid(), "SIGKILL");
-  await cluster.waitForPrimary({ above: term });
-}
-
 const areChecksumsEnabled = async (only: LoopbackInstance): Promise<boolean> =>
   JSON.stringify(await only.sql("SELECT @@innodb_log_checksums checked")) === '[{"checked":1}]';
 
@@ -39,14 +33,8 @@ const countRows = (only: LoopbackInstance, table: string) =>
   only.sql(`SELECT COUNT(*) n FROM porpoise.${table}`);
 
 test("an upgraded agent enables redo log checksums without a restart, and later crashes lose no commit", async () => {
-  cluster = await LoopbackCluster.start({
-    subnet: 48,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
-  const only = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
+  cluster = await startRelaxedCluster({ subnet: 48, members: 1 });
+  const only = await initialiseCluster(cluster);
   await waitUntil("its options", async () => (await only.status()).options?.pending !== true);
   await writeWithoutChecksums(only, "before");
   const { term, pid } = await only.status();
@@ -56,31 +44,25 @@ test("an upgraded agent enables redo log checksums without a restart, and later 
   await waitUntil("checksums", () => areChecksumsEnabled(only));
   expect(await only.mysqldPid()).toBe(pid?.mysqld);
   await only.sql("INSERT INTO porpoise.before VALUES (3)");
-  await crash(only);
+  await crashPrimary(cluster, only);
   expect(await countRows(only, "before")).toEqual([{ n: 3 }]);
   await waitUntil("its pages are written", () => isCheckpointed(only), 60_000);
   await only.sql("INSERT INTO porpoise.before VALUES (4)");
-  await crash(only);
+  await crashPrimary(cluster, only);
   expect(await countRows(only, "before")).toEqual([{ n: 4 }]);
 });
 
 test("a crash just after removing innodb_log_checksums=OFF loses no commit", async () => {
   const config = { innodb_log_checksums: "OFF" };
-  cluster = await LoopbackCluster.start({
-    subnet: 48,
-    members: 1,
-    usesCachedData: true,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  cluster = await startRelaxedCluster({ subnet: 48, members: 1, config });
   const only = await cluster.waitForPrimary();
   await cluster.putIntent({ initialised: true, onlineConfig: config });
   await waitUntil("checksums", () => areChecksumsEnabled(only));
   await writeWithoutChecksums(only, "removed");
   await cluster.writeConfig({});
-  await crash(only);
+  await crashPrimary(cluster, only);
   expect(await countRows(only, "removed")).toEqual([{ n: 2 }]);
   await waitUntil("its pages are written", () => isCheckpointed(only), 60_000);
-  await crash(only);
+  await crashPrimary(cluster, only);
   expect(await countRows(only, "removed")).toEqual([{ n: 2 }]);
 });

@@ -6,6 +6,7 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
@@ -13,14 +14,9 @@ import {
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
-import {
-  NO_DATA_LOSS,
-  createWriterTable,
-  runFaultUnderWrites,
-  checkDataIntegrity,
-} from "../../../kit/clients/loopbackWriters";
+import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const [NEXT, SKIPPING] = ["8.4", "9.7"];
 const isEnabled = TESTED_MYSQL_SERIES === "8.0";
@@ -30,7 +26,7 @@ const UPGRADE_MS = 500_000;
 let cluster: LoopbackCluster;
 beforeAll(async () => {
   if (!isEnabled) return;
-  cluster = await LoopbackCluster.start({ ...RELAXED_FAILOVER_TIMING, usesCachedData: true });
+  cluster = await startRelaxedCluster();
 });
 afterAll(() => (isEnabled ? cluster.close() : undefined));
 
@@ -51,13 +47,10 @@ async function restartOn(instance: LoopbackInstance, series: string): Promise<vo
   await cluster.putIntent({}, [instance]);
 }
 
-const pickReplica = (primary: LoopbackInstance): LoopbackInstance =>
-  cluster.instances.find((each) => each !== primary) as LoopbackInstance;
+const pickReplica = (primary: LoopbackInstance): LoopbackInstance => findReplica(cluster, primary);
 
 test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped member", async () => {
-  const primary = await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  const primary = await initialiseForWriters(cluster);
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
   const { outageMs, writers } = await runFaultUnderWrites(cluster, "sigkill", async () => {
@@ -86,7 +79,7 @@ test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped
 });
 
 test.runIf(isEnabled)("an 8.0 backup restores on 8.4, and 9.7 rejects it with the upgrade path", async () => {
-  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const store = getDirectoryStore(cluster);
   const made = prepareBackupJobConfig(cluster, pickReplica(await cluster.waitForPrimary()), {
     store,
     uid: "11111111",

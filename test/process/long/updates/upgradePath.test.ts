@@ -16,6 +16,7 @@ import {
 } from "../../../../workloads/job/mysqld";
 import { ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
+  getDirectoryStore,
   prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
@@ -44,7 +45,7 @@ const primaryService = createServer((client) => {
     );
 });
 
-const getStore = () => ({ kind: "directory", path: join(driver.cluster.directory, "store") }) as const;
+const getStore = () => getDirectoryStore(driver.cluster);
 
 async function backUp(series: string): Promise<void> {
   const { cluster } = driver;
