@@ -7,7 +7,12 @@ import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { kubectl } from "../../../sandbox/kube";
 import { patchClusterSpec } from "../support/members";
-import { E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "../support/sharedCluster";
+import {
+  kubectlInNamespace,
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  ensureHealthyCluster,
+} from "../support/sharedCluster";
 
 const captureRejection = async (work: Promise<string>): Promise<string> =>
   work.then(
@@ -106,14 +111,12 @@ test("kubectl lists the Porpoise kinds and explains their fields", async () => {
   );
   const explained = [...others].map((kind) => kubectl(["explain", `${kind.toLowerCase()}.spec.cluster`]));
   for (const text of await Promise.all(explained)) expect(text).toContain("Name of the MySQLCluster");
-  const listed = await kubectl(["-n", E2E_NAMESPACE, "get", "porpoise", "-o", "name"]);
+  const listed = await kubectlInNamespace("get", "porpoise", "-o", "name");
   expect(listed).toContain("mysqlcluster.porpoise.dev/shop");
 });
 
 test("the schema rejects an invalid kubectl scale, which bypasses the webhooks", async () => {
-  const text = await captureRejection(
-    kubectl(["-n", E2E_NAMESPACE, "scale", "mysqlcluster", "shop", "--replicas=10"]),
-  );
+  const text = await captureRejection(kubectlInNamespace("scale", "mysqlcluster", "shop", "--replicas=10"));
   expect(text).toContain(
     "spec.instances: must be 1 to 9; got 10. Set stopped: true to keep data without pods.",
   );
@@ -123,7 +126,7 @@ test("a cluster with deletion protection cannot be deleted", async () => {
   await patchClusterSpec(SHOP_CLUSTER, { deletion: { protect: true } });
   try {
     const text = await captureRejection(
-      kubectl(["-n", E2E_NAMESPACE, "delete", "mysqlcluster", "shop", "--wait=false", "--dry-run=server"]),
+      kubectlInNamespace("delete", "mysqlcluster", "shop", "--wait=false", "--dry-run=server"),
     );
     expect(text).toContain("shop has deletion protection enabled. Set spec.deletion.protect: false first.");
   } finally {

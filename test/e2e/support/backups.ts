@@ -6,6 +6,7 @@ import type { KubeObject } from "../../../lib/kube/objects";
 import { applyManifests } from "../../../sandbox/kube";
 import { readApplicationCredentials, connectWithCredentials } from "../../kit/clients/access";
 import { getSandboxKubeClient, readCluster, readInstancePods, type ClusterRef } from "../../kit/cluster/read";
+import { ensureNamespace } from "../../kit/cluster/create";
 import { WaitAbandonedError, waitFor } from "../../kit/waits";
 import { readPrimaryStatus } from "./members";
 import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
@@ -34,6 +35,12 @@ export async function queryPrimary(ref: ClusterRef, sql: string): Promise<RowDat
 export const countTableRows = async (ref: ClusterRef, table: string): Promise<number> =>
   Number((await queryPrimary(ref, `SELECT COUNT(*) found FROM ${table}`))[0]?.["found"]);
 
+export const waitForTableRows = (ref: ClusterRef, table: string, count: number): Promise<void> =>
+  waitFor(`${ref.name} to have ${count} rows in ${table}`, { deadlineMs: 60_000 }, async () => {
+    const found = await countTableRows(ref, table);
+    return found === count ? { value: undefined } : `it has ${found}`;
+  });
+
 const buildBackupRef = (name: string, namespace = E2E_NAMESPACE) => ({
   apiVersion: API_VERSION,
   kind: "MySQLBackup",
@@ -41,9 +48,11 @@ const buildBackupRef = (name: string, namespace = E2E_NAMESPACE) => ({
   namespace,
 });
 
-export async function createBackupClaim(name: string): Promise<void> {
+/** Creates a claim for a backup store, and its namespace if necessary. */
+export async function createBackupClaim(name: string, namespace = E2E_NAMESPACE): Promise<void> {
+  await ensureNamespace(namespace);
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
-  const metadata = { name, namespace: E2E_NAMESPACE };
+  const metadata = { name, namespace };
   await applyManifests([{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }]);
 }
 

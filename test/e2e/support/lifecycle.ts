@@ -16,10 +16,15 @@ import type { ClusterStateSnapshot } from "../../kit/cluster/snapshot";
 import { TESTED_MYSQL_SERIES } from "../../kit/process/mysqlPackage";
 import { waitFor } from "../../kit/waits";
 import { WriteLoadGenerator } from "../../kit/clients/writers";
-import { kubectl } from "../../../sandbox/kube";
 import { waitForRemainingObjects, listClusterClaims } from "./leftovers";
 import { listInstanceNames, patchClusterSpec } from "./members";
-import { createSharedCluster, E2E_NAMESPACE, SHOP_CLUSTER, ensureHealthyCluster } from "./sharedCluster";
+import {
+  kubectlInNamespace,
+  createSharedCluster,
+  E2E_NAMESPACE,
+  SHOP_CLUSTER,
+  ensureHealthyCluster,
+} from "./sharedCluster";
 
 const ROWS = 20;
 
@@ -37,7 +42,7 @@ async function writeRows(): Promise<WriteLoadGenerator> {
 
 /** Checks that the cluster reports Ready in the form that Kubernetes tools expect. */
 async function expectReady({ cluster, pods }: ClusterStateSnapshot): Promise<void> {
-  await kubectl(["-n", E2E_NAMESPACE, "wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s"]);
+  await kubectlInNamespace("wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s");
   const status = cluster?.status;
   expect(status).toMatchObject({ ready: "3/3", instances: 3, phase: "Ready" });
   expect(status?.version).toContain(TESTED_MYSQL_SERIES);
@@ -46,7 +51,7 @@ async function expectReady({ cluster, pods }: ClusterStateSnapshot): Promise<voi
     expect(conditions.get(good), good).toBe("True");
   for (const bad of ["Reconciling", "Stalled"]) expect(conditions.get(bad), bad).toBe("False");
   expect(new Set(pods.map(({ node }) => node)).size, "one instance per node").toBe(3);
-  const line = (await kubectl(["-n", E2E_NAMESPACE, "get", "mysql", "shop", "--no-headers"])).split(/\s+/);
+  const line = (await kubectlInNamespace("get", "mysql", "shop", "--no-headers")).split(/\s+/);
   expect(line.slice(0, 6)).toEqual(["shop", "raft", status?.primary, "3/3", status?.version, "Ready"]);
 }
 

@@ -5,8 +5,8 @@ import { expect } from "vitest";
 import type { MySQLOperation } from "../../../api/kinds/mysqloperation";
 import { waitFor } from "../../kit/waits";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
-import { applyManifests, kubectl, kubectlJson } from "../../../sandbox/kube";
-import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
+import { applyManifests, kubectlJson } from "../../../sandbox/kube";
+import { kubectlInNamespace, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
 export const readOperation = (name: string): Promise<MySQLOperation> =>
   kubectlJson<MySQLOperation>(["-n", E2E_NAMESPACE, "get", "mysqloperation", name]);
@@ -42,7 +42,7 @@ export async function applyExampleOperation(
   name: string,
   change = (text: string): string => text,
 ): Promise<void> {
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", `shop-${name}`, "--ignore-not-found"]);
+  await kubectlInNamespace("delete", "mysqloperation", `shop-${name}`, "--ignore-not-found");
   const text = readFileSync(join(CHECKOUT_ROOT, "examples", "operations", `${name}.yaml`), "utf8");
   await applyManifests(change(text).replace("metadata: {", `metadata: { namespace: ${E2E_NAMESPACE},`));
 }

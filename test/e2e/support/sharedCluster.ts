@@ -3,6 +3,7 @@
  * writers, inject a fault and verify the data.
  */
 import { expect, test } from "vitest";
+import { kubectl } from "../../../sandbox/kube";
 import { resourceNames } from "../../../api/kinds/names";
 import { E2E_NAMESPACE } from "../../kit/cluster/e2eRun";
 import {
@@ -42,6 +43,10 @@ export const LIGHT_WRITE_LOAD: WriteLoadOptions = { pauseMs: 50 };
 
 export const getNamespacedPodName = (instance: string, ref: ClusterRef = SHOP_CLUSTER): string =>
   `${ref.namespace}/${resourceNames.pod(instance)}`;
+
+/** Runs kubectl in the namespace of the shared cluster. */
+export const kubectlInNamespace = (...args: readonly string[]): Promise<string> =>
+  kubectl(["-n", E2E_NAMESPACE, ...args]);
 
 /** Defines a test that saves the cluster's diagnostics if it fails. */
 export function clusterTest(name: string, run: () => Promise<void>, ref: ClusterRef = SHOP_CLUSTER): void {

@@ -4,10 +4,10 @@ import { describe, expect } from "vitest";
 import { readCluster, readClusterEvents, readInstancePods } from "../../kit/cluster/read";
 import { waitFor } from "../../kit/waits";
 import { getSandboxPaths } from "../../../sandbox/config";
-import { kubectl } from "../../../sandbox/kube";
 import { runHostCommand } from "../../../scripts/lib/run";
 import { waitForClusterMembers, listInstanceNames, patchClusterSpec } from "../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
   clusterTest,
@@ -76,9 +76,9 @@ describe("the change plan", () => {
       expect(switchovers[0]?.atMs).toBeGreaterThanOrEqual(restarts[1]?.atMs ?? NaN);
       expect(switchovers[0]?.atMs).toBeLessThanOrEqual(restarts[2]?.atMs ?? NaN);
       expect(await readDryRunPlan(CHANGE)).toEqual(["plan: nothing changes"]);
-      await kubectl(["-n", E2E_NAMESPACE, "annotate", "mysqlcluster", "shop", "porpoise.dev/quiet="]);
+      await kubectlInNamespace("annotate", "mysqlcluster", "shop", "porpoise.dev/quiet=");
       expect(await readDryRunPlan({ config: { max_connections: 178 } })).toEqual([]);
-      await kubectl(["-n", E2E_NAMESPACE, "annotate", "mysqlcluster", "shop", "porpoise.dev/quiet-"]);
+      await kubectlInNamespace("annotate", "mysqlcluster", "shop", "porpoise.dev/quiet-");
     }),
   );
 });

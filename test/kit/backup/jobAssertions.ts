@@ -1,7 +1,13 @@
-/** Assertions about the outcome of a backup or restore Job. */
+/** Waits for backup and restore Jobs, and checks their outcome. */
 import { expect } from "vitest";
-import type { BackupJobResult } from "../../../api/wire/backups";
-import type { BackupJobProcess } from "./backupJob";
+import type { BackupJobConfig, BackupJobResult } from "../../../api/wire/backups";
+import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
+import {
+  getDirectoryStore,
+  prepareBackupJobConfig,
+  startBackupJobProcess,
+  type BackupJobProcess,
+} from "./backupJob";
 
 export type BackupJobSuccess = Extract<BackupJobResult, { path: string }>;
 
@@ -14,4 +20,19 @@ export async function expectJobSuccess(job: BackupJobProcess): Promise<BackupJob
 export async function expectJobFailure(job: BackupJobProcess, reason: RegExp): Promise<void> {
   const { code, result } = await job.exit;
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
+}
+
+/** Takes a physical backup of `source`, by default into the store of `getDirectoryStore`. Returns its path. */
+export async function takeTestBackup(
+  cluster: LoopbackCluster,
+  source: LoopbackInstance,
+  overrides: Partial<BackupJobConfig> & { readonly uid?: string } = {},
+): Promise<string> {
+  const config = prepareBackupJobConfig(cluster, source, {
+    store: getDirectoryStore(cluster),
+    uid: "11111111",
+    ...overrides,
+  });
+  await expectJobSuccess(startBackupJobProcess(cluster.directory, "backup", config));
+  return config.path;
 }

@@ -1,6 +1,5 @@
 /** Reads a sandbox cluster as an administrator could: from the API server and the agents' plain HTTP port. */
-import type { V1Endpoint } from "@kubernetes/client-node";
-import { KubeConfig } from "@kubernetes/client-node";
+import { type V1Endpoint, KubeConfig } from "@kubernetes/client-node";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -46,6 +45,10 @@ export function readCluster({ namespace, name }: ClusterRef): Promise<MySQLClust
     name,
   });
 }
+
+/** Returns undefined if the cluster does not exist or lacks the condition. */
+export const readClusterCondition = async (ref: ClusterRef, type: string) =>
+  (await readCluster(ref))?.status?.conditions?.find((condition) => condition.type === type);
 
 interface Pod extends KubeObject {
   readonly spec?: { readonly nodeName?: string };

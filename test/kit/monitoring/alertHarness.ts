@@ -2,9 +2,6 @@
  * Triggers alerts through real faults, using Debian's Prometheus and Alertmanager, and measures how quickly
  * each one fires and resolves. It uses the shipped rules with `for` set to zero.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import {
   buildClusterRuleGroups,
   buildInstallationRuleGroups,
@@ -57,7 +54,7 @@ export class AlertTestHarness {
     startTargets: (started: TestProcessGroup) => Promise<readonly string[]>,
   ): Promise<AlertTestHarness> {
     await installMonitoringPackages();
-    const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
+    const started = await TestProcessGroup.createTemporary("causes");
     try {
       const targets = await startTargets(started);
       const pager = await startAlertmanager(started, port + 2);
@@ -112,6 +109,6 @@ export class AlertTestHarness {
     if (this.timingRows.length > 0) console.log(["", ...this.timingRows].join("\n"));
     this.alertmanager.close();
     await this.processes.close();
-    await rm(this.processes.directory, { recursive: true });
+    await this.processes.removeDirectory();
   }
 }

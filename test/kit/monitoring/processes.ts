@@ -1,7 +1,8 @@
 /** Runs the processes of the MySQL metrics pod on loopback. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { openSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, writeFile, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { selectExporterCollectors } from "../../../api/kinds/collectors";
@@ -32,6 +33,16 @@ export class TestProcessGroup {
   private readonly children: ChildProcess[] = [];
 
   constructor(readonly directory: string) {}
+
+  /** Creates a group with a new temporary directory, whose name includes `label`. */
+  static async createTemporary(label: string): Promise<TestProcessGroup> {
+    return new TestProcessGroup(await mkdtemp(join(tmpdir(), `porpoise-${label}-`)));
+  }
+
+  /** Deletes the directory with the logs, unless the variable KEEP is set. */
+  async removeDirectory(): Promise<void> {
+    if (process.env["KEEP"] === undefined) await rm(this.directory, { recursive: true });
+  }
 
   run(name: string, command: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
     const log = openSync(join(this.directory, `${name}.log`), "a");

@@ -1,7 +1,4 @@
 /** Tests the routing of `spec.proxy.type: haproxy` with real members, Debian's HAProxy and the proxy sidecar. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
@@ -34,12 +31,12 @@ const identifyBackend = (port: number): Promise<string> => memberBehind(cluster,
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await bundlePodPrograms();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
+  started = await TestProcessGroup.createTemporary("haproxy");
 }, PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
   await started.close();
   await cluster?.close();
-  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 test(

@@ -9,6 +9,7 @@ import { drainNode, uncordonNode } from "../../../../sandbox/faults";
 import { kubectl } from "../../../../sandbox/kube";
 import { readFirstPrimaryChangeReason, patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
+  kubectlInNamespace,
   readSharedClusterView,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -100,7 +101,7 @@ describe("kubectl drain under load", () => {
     await patchClusterSpec(SHOP_CLUSTER, { paused: true });
     try {
       // Remove the pod so that nothing recreates it, as with an exhausted quota.
-      await kubectl(["-n", E2E_NAMESPACE, "scale", "statefulset", gone, "--replicas=0"]);
+      await kubectlInNamespace("scale", "statefulset", gone, "--replicas=0");
       await waitFor(`the pod of ${gone} to be deleted`, { deadlineMs: 60_000, intervalMs: 500 }, async () => {
         const found = (await readInstancePods(SHOP_CLUSTER)).some(({ instance }) => instance === gone);
         return found ? "the pod still exists" : { value: undefined };
@@ -111,7 +112,7 @@ describe("kubectl drain under load", () => {
           return reason?.includes("disruption budget") ? { value: undefined } : `response: ${reason}`;
         });
     } finally {
-      await kubectl(["-n", E2E_NAMESPACE, "scale", "statefulset", gone, "--replicas=1"]);
+      await kubectlInNamespace("scale", "statefulset", gone, "--replicas=1");
       await patchClusterSpec(SHOP_CLUSTER, { paused: null });
     }
     await ensureHealthyCluster();

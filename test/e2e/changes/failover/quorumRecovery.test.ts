@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect } from "vitest";
 import { resourceNames } from "../../../../api/kinds/names";
 import {
+  readClusterCondition,
   waitForHealthyCluster,
-  readCluster,
   readClusterEvents,
   type ClusterRef,
 } from "../../../kit/cluster/read";
@@ -70,8 +70,7 @@ describe("permanent quorum loss", () => {
         "the status to report NoQuorum",
         { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
-          const conditions = (await readCluster(LOST))?.status?.conditions ?? [];
-          const available = conditions.find(({ type }) => type === "Available");
+          const available = await readClusterCondition(LOST, "Available");
           return available?.reason === "NoQuorum"
             ? { value: undefined }
             : (available?.message ?? "no status");

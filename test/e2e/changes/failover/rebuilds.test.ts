@@ -7,14 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { resourceNames } from "../../../../api/kinds/names";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
-import { readCluster } from "../../../kit/cluster/read";
+import { applyManifests } from "../../../../sandbox/kube";
+import { readClusterCondition } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
 import { writeErrantTransaction } from "../../support/errantTransaction";
 import { waitForOperationSuccess, buildOperationManifest } from "../../support/operations";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
   clusterTest,
@@ -34,8 +35,7 @@ clusterTest("a diverged replica reports its errant transactions and is rebuilt o
       "the condition",
       { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
       async () => {
-        const conditions = (await readCluster(SHOP_CLUSTER))?.status?.conditions ?? [];
-        const found = conditions.find(({ type }) => type === "Replicating");
+        const found = await readClusterCondition(SHOP_CLUSTER, "Replicating");
         return found?.reason === "Diverged" ? { value: found.message } : (found?.message ?? "no status");
       },
     );
@@ -71,13 +71,12 @@ clusterTest("a diverged replica reports its errant transactions and is rebuilt o
 const CLAIMS = [0, 1, 2].map((ordinal) => resourceNames.dataVolume(resourceNames.instance("shop", ordinal)));
 const REPLACED_MS = 600_000;
 
-const readStorageCondition = async () =>
-  (await readCluster(SHOP_CLUSTER))?.status?.conditions?.find(({ type }) => type === "StorageHealthy");
+const readStorageCondition = () => readClusterCondition(SHOP_CLUSTER, "StorageHealthy");
 
 /** Returns the UIDs of the claims that are not being deleted. */
 async function listLiveClaimUids(): Promise<readonly string[]> {
   const path = '{range .items[*]}{.metadata.uid} {.metadata.deletionTimestamp}{"\\n"}{end}';
-  const found = await kubectl(["-n", E2E_NAMESPACE, "get", "pvc", ...CLAIMS, "-o", `jsonpath=${path}`]);
+  const found = await kubectlInNamespace("get", "pvc", ...CLAIMS, "-o", `jsonpath=${path}`);
   return found.split("\n").flatMap((line) => {
     const [uid = "", deletedAt] = line.trim().split(" ");
     return uid !== "" && deletedAt === undefined ? [uid] : [];
@@ -88,7 +87,7 @@ clusterTest("replaces all volumes without data loss when their claims are delete
   runUnderWriteLoad(LIGHT_WRITE_LOAD, async () => {
     const former = await listLiveClaimUids();
     expect(former).toHaveLength(3);
-    await kubectl(["-n", E2E_NAMESPACE, "delete", "pvc", ...CLAIMS, "--wait=false"]);
+    await kubectlInNamespace("delete", "pvc", ...CLAIMS, "--wait=false");
     await waitFor(
       "StorageHealthy to report the deletion",
       { deadlineMs: 30_000, intervalMs: 300 },
@@ -98,7 +97,7 @@ clusterTest("replaces all volumes without data loss when their claims are delete
       },
     );
     const stop = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", '{"spec":{"stopped":true}}'];
-    await expect(kubectl(["-n", E2E_NAMESPACE, ...stop])).rejects.toThrow(
+    await expect(kubectlInNamespace(...stop)).rejects.toThrow(
       "deleted while in use would be lost with their pods",
     );
     await waitFor("three new volumes", { deadlineMs: REPLACED_MS, intervalMs: 2_000 }, async () => {

@@ -7,7 +7,7 @@ import { waitFor } from "../../../kit/waits";
 import { disconnectNode, reconnectNode } from "../../../../sandbox/faults";
 import { applyManifests, kubectl } from "../../../../sandbox/kube";
 import {
-  E2E_NAMESPACE,
+  kubectlInNamespace,
   SHOP_CLUSTER,
   clusterTest,
   runUnderWriteLoad,
@@ -80,7 +80,7 @@ describe("permanent loss of a replica's node", () => {
             return message.includes(remedy) ? { value: message } : message;
           },
         );
-        await kubectl(["-n", E2E_NAMESPACE, ...remedy.split(" ").slice(1)]);
+        await kubectlInNamespace(...remedy.split(" ").slice(1));
         await waitForOperationSuccess("replace");
         const after = await ensureHealthyCluster();
         expect(after.pods.find((pod) => pod.instance === instance)?.node).not.toBe(node);

@@ -3,7 +3,7 @@ import { describe, expect } from "vitest";
 import { readCluster, readClusterEvents, readInstancePods } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests } from "../../../../sandbox/kube";
 import {
   applyExampleOperation,
   runExampleOperation,
@@ -13,7 +13,7 @@ import {
 } from "../../support/operations";
 import { switchPrimaryTo } from "../../support/members";
 import {
-  E2E_NAMESPACE,
+  kubectlInNamespace,
   SHOP_CLUSTER,
   clusterTest,
   runUnderWriteLoad,
@@ -60,14 +60,14 @@ describe("MySQLOperations under load", () => {
         },
       );
       const volume = async (): Promise<string> =>
-        kubectl(["-n", E2E_NAMESPACE, "get", "pvc", "data-shop-2-0", "-o", "jsonpath={.metadata.uid}"]);
+        kubectlInNamespace("get", "pvc", "data-shop-2-0", "-o", "jsonpath={.metadata.uid}");
       const old = await volume();
       await runExampleOperation("rebuild");
       expect(await volume(), "the volume was replaced").not.toBe(old);
 
       await ensureHealthyCluster();
       const before = new Set((await readInstancePods(SHOP_CLUSTER)).map(({ uid }) => uid));
-      await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", "second", "--ignore-not-found"]);
+      await kubectlInNamespace("delete", "mysqloperation", "second", "--ignore-not-found");
       await applyExampleOperation("restart");
       await applyManifests(buildOperationManifest("second", { type: "switchover" }));
       await waitFor(
@@ -92,9 +92,7 @@ describe("MySQLOperations under load", () => {
       const cluster = await readCluster(SHOP_CLUSTER);
       expect(cluster?.status).toMatchObject({ phase: "Stopped" });
       expect(await readInstancePods(SHOP_CLUSTER)).toEqual([]);
-      expect(await kubectl(["-n", E2E_NAMESPACE, "get", "endpointslices", "-o", "name"])).not.toContain(
-        "shop-primary",
-      );
+      expect(await kubectlInNamespace("get", "endpointslices", "-o", "name")).not.toContain("shop-primary");
       await runExampleOperation("start");
       expect(getPrimaryAndTerm(await ensureHealthyCluster()).term).toBeGreaterThan(term);
       const reasons = (await readClusterEvents(SHOP_CLUSTER, at - 1_000)).map(({ reason }) => reason);

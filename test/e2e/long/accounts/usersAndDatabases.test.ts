@@ -13,6 +13,7 @@ import { readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { sleep, waitFor } from "../../../kit/waits";
 import { readPrimaryStatus } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   clusterTest,
   SHOP_CLUSTER,
@@ -107,15 +108,7 @@ clusterTest("users and databases applied before their cluster are created once i
 clusterTest("a manual GRANT is reverted, even after a failover", async () => {
   const view = await ensureHealthyCluster();
   const { name: leader } = await readPrimaryStatus(SHOP_CLUSTER);
-  await kubectl([
-    "-n",
-    E2E_NAMESPACE,
-    "delete",
-    "pod",
-    resourceNames.pod(leader),
-    "--grace-period=0",
-    "--force",
-  ]);
+  await kubectlInNamespace("delete", "pod", resourceNames.pod(leader), "--grace-period=0", "--force");
   await waitForClusterRecovery(view, { allowSameTerm: false });
   await awaitReady("mysqluser", "orders-api");
   await queryAs("dba", "GRANT DROP ON orders.* TO `orders-api`@`%`");
@@ -129,15 +122,13 @@ clusterTest("a manual GRANT is reverted, even after a failover", async () => {
     },
   );
   await waitFor("the event", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
-    const events = await kubectl([
-      "-n",
-      E2E_NAMESPACE,
+    const events = await kubectlInNamespace(
       "get",
       "events",
       "--field-selector=reason=Reverted",
       "-o",
       "jsonpath={.items[*].message}",
-    ]);
+    );
     return /DROP on `orders`\.\* revoked/.test(events) ? { value: undefined } : "none yet";
   });
 });
@@ -146,7 +137,7 @@ clusterTest("an edited password works within seconds while the previous password
   const { password: former = "" } = await readSecret(E2E_NAMESPACE, "orders-api-mysql");
   const password = "edited-by-hand-4711";
   const patch = JSON.stringify({ stringData: { password } });
-  await kubectl(["-n", E2E_NAMESPACE, "patch", "secret", "orders-api-mysql", "--type=merge", "-p", patch]);
+  await kubectlInNamespace("patch", "secret", "orders-api-mysql", "--type=merge", "-p", patch);
   const refused: string[] = [];
   await waitFor("the new password", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 }, async () => {
     if (!(await canLogIn("orders-api", { password: former }))) refused.push(new Date().toISOString());
@@ -167,7 +158,7 @@ clusterTest("an edited password works within seconds while the previous password
   const logs = await Promise.all([
     kubectl(["-n", "pepr-system", "logs", "-l", "app=pepr-porpoise-watcher", "--tail=-1"]),
     ...(await readInstancePods(SHOP_CLUSTER)).map(({ name }) =>
-      kubectl(["-n", E2E_NAMESPACE, "logs", name, "--tail=-1"]),
+      kubectlInNamespace("logs", name, "--tail=-1"),
     ),
   ]);
   for (const secret of [password, former]) expect(logs.some((text) => text.includes(secret))).toBe(false);
@@ -186,7 +177,7 @@ clusterTest("with passwords.rotate, the application's previous password stays va
     return login.then((connection) => (connection.destroy(), "in"), String);
   };
   const change = (kind: string, name: string, patch: object): Promise<string> =>
-    kubectl(["-n", E2E_NAMESPACE, "patch", kind, name, "--type=merge", "-p", JSON.stringify(patch)]);
+    kubectlInNamespace("patch", kind, name, "--type=merge", "-p", JSON.stringify(patch));
   await change("mysqlcluster", SHOP_CLUSTER.name, { spec: { passwords: { rotate: "90d" } } });
   await waitFor(
     "the password hashes in the Secret",
@@ -211,7 +202,7 @@ clusterTest("with passwords.rotate, the application's previous password stays va
 clusterTest("a MySQLUser in another namespace works only if allowedNamespaces lists it", async () => {
   const spec = { clusterNamespace: E2E_NAMESPACE, grants: [{ scope: "orders.*", preset: "readOnly" }] };
   const admit = (allowedNamespaces: readonly string[] | null): Promise<string> =>
-    kubectl(["-n", E2E_NAMESPACE, "patch", "mysqlcluster", SHOP_CLUSTER.name, "--type=merge", "-p", JSON.stringify({ spec: { allowedNamespaces } })]); // prettier-ignore
+    kubectlInNamespace("patch", "mysqlcluster", SHOP_CLUSTER.name, "--type=merge", "-p", JSON.stringify({ spec: { allowedNamespaces } })); // prettier-ignore
   await expect(applyManifests([buildResource("MySQLUser", "reports", spec, SALES)])).rejects.toThrow(
     /does not allow namespace/,
   );
@@ -231,8 +222,8 @@ clusterTest("deleting users and databases honours their deletionPolicy", async (
   await applyManifests([database("scratch", { deletionPolicy: "delete" }), user("temp")]);
   await awaitReady("mysqldatabase", "scratch");
   await awaitReady("mysqluser", "temp");
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqldatabase", "scratch", "orders", "--timeout=120s"]);
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqluser", "temp", "--timeout=120s"]);
+  await kubectlInNamespace("delete", "mysqldatabase", "scratch", "orders", "--timeout=120s");
+  await kubectlInNamespace("delete", "mysqluser", "temp", "--timeout=120s");
   const found = await queryAs("dba", "SHOW DATABASES WHERE `Database` IN ('orders', 'scratch')");
   expect(found).toEqual([{ Database: "orders" }]);
   expect(await queryAs("dba", "SELECT user FROM mysql.user WHERE user = 'temp'")).toEqual([]);

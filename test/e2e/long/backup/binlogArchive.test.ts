@@ -7,7 +7,7 @@ import type { BackupManifest } from "../../../../api/wire/backups";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import { WRITE_LOAD_TABLE } from "../../../kit/clients/member";
 import { WriteLoadGenerator } from "../../../kit/clients/writers";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
   waitForHealthyCluster,
   getSandboxKubeClient,
@@ -37,7 +37,6 @@ const store = { name: "disk", pvc: { claimName: CLAIM, path: FOLDER } };
 let writers: WriteLoadGenerator;
 
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim(CLAIM);
   await applyCluster(JOURNAL, {
     deletion: { volumes: "delete" },

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect } from "vitest";
 import { kubectl } from "../../../../sandbox/kube";
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
-import { applyCluster, deleteCluster, deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster, deleteNamespace } from "../../../kit/cluster/create";
 import { readInstancePods, waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { sleep, waitFor } from "../../../kit/waits";
 import {
@@ -13,7 +13,12 @@ import {
   RESTORE_TIMEOUT_MS,
 } from "../../support/backups";
 import { readPrimaryStatus } from "../../support/members";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import {
+  kubectlInNamespace,
+  clusterTest,
+  E2E_NAMESPACE,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 
 const CLAIM = "farewell-backups";
 const RESTORED: ClusterRef = { namespace: E2E_NAMESPACE, name: "farewell-again" };
@@ -39,10 +44,7 @@ const CASES = [
   },
 ];
 
-const run = (...args: string[]) => kubectl(["-n", E2E_NAMESPACE, ...args]);
-
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim(CLAIM);
 });
 
@@ -82,19 +84,19 @@ for (const { name, description, instances, finalBackup, cascade } of CASES) {
       await waitForHealthyCluster(ref, { deadlineMs: HEALTHY_TIMEOUT_MS, instances });
       await queryPrimary(ref, "CREATE TABLE entries (id INT PRIMARY KEY)");
       if (!finalBackup) await createBackupAndWait(`${name}-first`, { cluster: name });
-      const uid = await run("get", "mysqlcluster", name, "-o=jsonpath={.metadata.uid}");
+      const uid = await kubectlInNamespace("get", "mysqlcluster", name, "-o=jsonpath={.metadata.uid}");
       const acknowledged: number[] = [];
       const inserting = insertUntilClosed(ref, acknowledged);
       await waitFor("the first rows", { deadlineMs: 60_000 }, async () =>
         acknowledged.length >= 20 ? { value: undefined } : `${acknowledged.length} rows`,
       );
 
-      await run("delete", "mysqlcluster", name, `--cascade=${cascade}`, "--wait=false");
+      await kubectlInNamespace("delete", "mysqlcluster", name, `--cascade=${cascade}`, "--wait=false");
       await waitFor(
         `the deletion of ${name}`,
         { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
-          const left = await run(
+          const left = await kubectlInNamespace(
             "get",
             "mysqlcluster",
             name,
@@ -105,11 +107,15 @@ for (const { name, description, instances, finalBackup, cascade } of CASES) {
         },
       );
       await inserting;
-      const events = await run("get", "events", `--field-selector=involvedObject.uid=${uid.trim()}`);
+      const events = await kubectlInNamespace(
+        "get",
+        "events",
+        `--field-selector=involvedObject.uid=${uid.trim()}`,
+      );
       expect(events).toContain("archived its last commits");
-      expect(await run("get", "pvc", "-o=name")).not.toContain(`/data-${name}-`);
+      expect(await kubectlInNamespace("get", "pvc", "-o=name")).not.toContain(`/data-${name}-`);
 
-      const final = await run(
+      const final = await kubectlInNamespace(
         "get",
         "mysqlbackup",
         "-l",

@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { getBackupSizeBytes, type MySQLBackup } from "../../../../api/kinds/mysqlbackup";
-import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
+import { kubectlJson } from "../../../../sandbox/kube";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { applyCluster, deleteCluster, deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster, deleteNamespace } from "../../../kit/cluster/create";
 import type { ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks, readDocCommands } from "../../../samples/docCommands";
-import { queryPrimary, RESTORE_TIMEOUT_MS } from "../../support/backups";
+import { createBackupClaim, queryPrimary, RESTORE_TIMEOUT_MS } from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
 import { waitForClusterMembers } from "../../support/members";
 import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
@@ -36,10 +36,7 @@ const waitUntilInUse = (name: string): Promise<string> =>
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-differential-"));
   symlinkSync(join(CHECKOUT_ROOT, "examples"), join(directory, "examples"));
-  await ensureNamespace(namespace);
-  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
-  const metadata = { name: "backups", namespace };
-  await applyManifests([{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }]);
+  await createBackupClaim("backups", namespace);
   // The sandbox's volumes are local, so the in-place restore needs the store's volume on the member's node.
   await applyCluster(SHOP, {
     instances: 1,

@@ -4,7 +4,7 @@ import { LABEL } from "../../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../../api/kinds/names";
 import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { createBackupAndWait, createBackupClaim, RESTORE_TIMEOUT_MS } from "../../support/backups";
@@ -29,7 +29,6 @@ const waitForBackups = (description: string, isDone: (backups: readonly MySQLBac
   });
 
 beforeAll(async () => {
-  await ensureNamespace(namespace);
   await createBackupClaim("ledger-backups");
   await createLedger();
   const spec = { cluster: LEDGER.name, schedule: "0 0 1 1 *", keep: { last: 1 } };

@@ -6,7 +6,7 @@ import { API_VERSION } from "../../../../api/kinds/names";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import { applyManifests } from "../../../../sandbox/kube";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
   waitForHealthyCluster,
   getSandboxKubeClient,
@@ -82,7 +82,6 @@ const conclude = (name: string, decision: "accept" | "revert"): Promise<unknown>
   getSandboxKubeClient().patch(buildRestoreRef(name), { spec: { conclude: decision } });
 
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim("till-backups");
   await applyCluster(TILL, { backup: { stores: [{ name: "disk", pvc: { claimName: "till-backups" } }] } });
   await waitForHealthyCluster(TILL, { deadlineMs: HEALTHY_TIMEOUT_MS });

@@ -2,7 +2,7 @@
 import { afterAll, expect } from "vitest";
 import { applyManifests } from "../../../../sandbox/kube";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { readCluster, readInstancePods, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import {
@@ -45,7 +45,6 @@ afterAll(async () => {
 clusterTest(
   "an error in the init SQL is reported and can be fixed, and a dump restores data and accounts",
   async () => {
-    await ensureNamespace(E2E_NAMESPACE);
     await createBackupClaim("orders-dumps");
     await applyManifests([schema(SCHEMA.replace("CREATE VIEW", "CREATE VEIW"))]);
     const own = { instances: 2, deletion: { volumes: "delete" } } as const;

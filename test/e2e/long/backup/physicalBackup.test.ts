@@ -1,20 +1,14 @@
 /** Backs up a cluster under load to a volume and to S3, and bootstraps a new cluster from each backup. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
-import { buildGoTestTool } from "../../../../sandbox/binaries";
 import { SANDBOX_NETWORK } from "../../../../sandbox/config";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
-import {
-  findFreePorts,
-  startBackgroundProcess,
-  type BackgroundProcess,
-} from "../../../kit/apiserver/backgroundProcess";
+import { applyManifests } from "../../../../sandbox/kube";
 import { WRITE_LOAD_TABLE } from "../../../kit/clients/member";
 import { WriteLoadGenerator } from "../../../kit/clients/writers";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import {
   createBackupAndWait,
@@ -32,19 +26,23 @@ import {
 } from "../../support/members";
 import { waitForOperationSuccess, buildOperationManifest } from "../../support/operations";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   clusterTest,
   LIGHT_WRITE_LOAD,
   HEALTHY_TIMEOUT_MS,
 } from "../../support/sharedCluster";
+import { TEST_STORE_CREDENTIALS, startS3Server, type ObjectStoreServer } from "../../../kit/stores/servers";
 
 const LEDGER: ClusterRef = { namespace: E2E_NAMESPACE, name: "ledger" };
 const ROWS = 2_000;
-const KEYS = { AWS_ACCESS_KEY_ID: "porpoise-e2e", AWS_SECRET_ACCESS_KEY: "a-secret-of-this-test" };
+const KEYS = {
+  AWS_ACCESS_KEY_ID: TEST_STORE_CREDENTIALS.id,
+  AWS_SECRET_ACCESS_KEY: TEST_STORE_CREDENTIALS.key,
+};
 
-let s3: BackgroundProcess;
+let s3: ObjectStoreServer;
 let directory: string;
-let port: number;
 
 const stores = () => [
   { name: "disk", pvc: { claimName: "ledger-backups", path: "mysql" } },
@@ -54,7 +52,7 @@ const stores = () => [
     s3: {
       bucket: "backups",
       prefix: "e2e",
-      endpoint: `http://${SANDBOX_NETWORK.host}:${port}`,
+      endpoint: `http://${SANDBOX_NETWORK.host}:${s3.port}`,
       pathStyle: true,
     },
   },
@@ -65,22 +63,7 @@ const backUpTo = (store: string): Promise<MySQLBackup> =>
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-backups-"));
-  mkdirSync(join(directory, "data", "backups"), { recursive: true });
-  [port = 0] = await findFreePorts(1);
-  const command = [
-    await buildGoTestTool("versitygw"),
-    "--quiet",
-    "--port",
-    `${SANDBOX_NETWORK.host}:${port}`,
-  ];
-  const env = { ROOT_ACCESS_KEY: KEYS.AWS_ACCESS_KEY_ID, ROOT_SECRET_KEY: KEYS.AWS_SECRET_ACCESS_KEY };
-  s3 = startBackgroundProcess({
-    name: "versitygw",
-    directory,
-    env,
-    command: [...command, "posix", join(directory, "data")],
-  });
-  await ensureNamespace(E2E_NAMESPACE);
+  s3 = await startS3Server(directory, undefined, SANDBOX_NETWORK.host);
   await createBackupClaim("ledger-backups");
   await applyManifests([
     {
@@ -98,7 +81,7 @@ afterAll(async () => {
   for (const name of ["ledger-disk", "ledger-away"]) await deleteBackup(name);
   for (const name of ["from-disk", "from-away", "from-final", LEDGER.name])
     await deleteCluster({ namespace: E2E_NAMESPACE, name });
-  await s3?.stop();
+  await s3?.child.stop();
   rmSync(directory, { recursive: true, force: true });
 }, 600_000);
 
@@ -158,7 +141,7 @@ describe("physical backups", () => {
       await queryPrimary(LEDGER, "INSERT INTO entries VALUES (-2, 'the last one')");
       await deleteCluster(LEDGER, RESTORE_TIMEOUT_MS);
       const final = "porpoise.dev/final-backup-of";
-      const left = await kubectl(["-n", E2E_NAMESPACE, "get", "mysqlbackup", "-l", final, "-o", "name"]);
+      const left = await kubectlInNamespace("get", "mysqlbackup", "-l", final, "-o", "name");
       const backup = left.trim().split("/")[1] ?? "";
       expect(backup).toMatch(/^ledger-final-\d{12}$/);
       const ref = { namespace: E2E_NAMESPACE, name: "from-final" };

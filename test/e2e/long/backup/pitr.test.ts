@@ -1,6 +1,6 @@
 /** Tests point-in-time recovery to a time after the last backup and before an accidental DELETE and DROP. */
 import { afterAll, beforeAll, expect } from "vitest";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import {
   waitForArchiveToReach,
@@ -25,7 +25,6 @@ const SINGLE_INSTANCE = { instances: 1, deletion: { volumes: "delete" } };
 const BATCH_ROWS = 500;
 
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim(CLAIM);
   await applyCluster(DIARY, { ...SINGLE_INSTANCE, backup });
   await waitForHealthyCluster(DIARY, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });

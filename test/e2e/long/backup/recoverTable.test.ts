@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { kubectl } from "../../../../sandbox/kube";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { sleep } from "../../../kit/waits";
 import { extractShellCommands, readDocCodeBlocks } from "../../../samples/docCommands";
@@ -70,7 +70,6 @@ async function addOrdersDuring(work: () => Promise<void>): Promise<number> {
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "porpoise-table-"));
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim(CLAIM);
   const backup = { stores: [{ name: "disk", pvc: { claimName: CLAIM } }], archive: { interval: "5s" } };
   await applyCluster(KIOSK, { backup, deletion: { volumes: "delete" } });

@@ -6,11 +6,11 @@ import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLBackupSchedule } from "../../../../api/kinds/mysqlbackupschedule";
 import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks } from "../../../samples/docCommands";
-import { queryPrimary, waitForArchiveToReach } from "../../support/backups";
+import { createBackupClaim, queryPrimary, waitForArchiveToReach } from "../../support/backups";
 import { runInUserShell } from "../../changes/userShell";
 import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
@@ -37,11 +37,9 @@ const waitForCleanup = () =>
 
 beforeAll(async () => {
   symlinkSync(join(CHECKOUT_ROOT, "examples"), join(directory, "examples"));
-  await ensureNamespace(namespace);
-  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
+  await createBackupClaim("backups", namespace);
   const stringData = { key: "0123456789abcdef".repeat(4) };
   await applyManifests([
-    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "backups", namespace }, spec },
     { apiVersion: "v1", kind: "Secret", metadata: { name: "backup-key", namespace }, stringData },
   ]);
   await applyCluster(SHOP, {

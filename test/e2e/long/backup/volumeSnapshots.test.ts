@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLClusterSpec } from "../../../../api/kinds/mysqlcluster";
 import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../../sandbox/csi";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { formatThrownValue } from "../../../kit/errors";
@@ -50,7 +50,6 @@ const SINGLE_INSTANCE = {
 
 beforeAll(async () => {
   await startCsiDriver();
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim("depot-backups");
   await applyCluster(DEPOT, { storage, backup });
   await waitForHealthyCluster(DEPOT, { deadlineMs: HEALTHY_TIMEOUT_MS });

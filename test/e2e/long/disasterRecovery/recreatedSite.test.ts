@@ -6,7 +6,7 @@ import { afterAll, expect } from "vitest";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
-import { countTableRows, queryPrimary } from "../../support/backups";
+import { waitForTableRows, queryPrimary } from "../../support/backups";
 import { clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
@@ -21,12 +21,6 @@ import {
 const buildSpecAllowing = (other: ClusterRef) => ({ instances: 1, allowedNamespaces: [other.namespace] });
 const applyReplica = (ref: ClusterRef, source: ClusterRef): Promise<void> =>
   applyCluster(ref, { ...buildSpecAllowing(source), replicaOf: buildSourceReference(source) });
-
-const awaitNotes = (ref: ClusterRef, count: number): Promise<void> =>
-  waitFor(`${ref.name} to have ${count} notes`, { deadlineMs: 60_000 }, async () => {
-    const found = await countTableRows(ref, "notes");
-    return found === count ? { value: undefined } : `it has ${found}`;
-  });
 
 afterAll(deleteSiteClusters, 300_000);
 
@@ -61,7 +55,7 @@ clusterTest(
     );
     expect(accepted).toBe(0);
     await expect(queryPrimary(EAST_CLUSTER, "INSERT INTO notes VALUES (99)")).rejects.toThrow(/read-only/);
-    await awaitNotes(EAST_CLUSTER, 2);
+    await waitForTableRows(EAST_CLUSTER, "notes", 2);
   },
   EAST_CLUSTER,
 );
@@ -80,7 +74,7 @@ clusterTest(
       },
     );
     await queryPrimary(WEST_CLUSTER, "INSERT INTO notes VALUES (3)");
-    await awaitNotes(EAST_CLUSTER, 3);
+    await waitForTableRows(EAST_CLUSTER, "notes", 3);
   },
   WEST_CLUSTER,
 );

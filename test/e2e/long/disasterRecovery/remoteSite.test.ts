@@ -5,12 +5,11 @@
 import { load } from "js-yaml";
 import { afterAll, beforeAll, expect } from "vitest";
 import { applyManifests } from "../../../../sandbox/kube";
-import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
-import { waitFor } from "../../../kit/waits";
 import {
+  waitForTableRows,
   createBackupAndWait,
-  countTableRows,
   deleteBackup,
   createBackupClaim,
   queryPrimary,
@@ -40,14 +39,7 @@ async function linkTo(ref: ClusterRef) {
   return { clusterId: await readClusterId(ref), endpoints, secretName: secret.metadata.name };
 }
 
-const waitForNoteCount = (ref: ClusterRef, count: number): Promise<void> =>
-  waitFor(`${ref.name} to have ${count} notes`, { deadlineMs: 60_000 }, async () => {
-    const has = await countTableRows(ref, "notes");
-    return has === count ? { value: undefined } : `it has ${has}`;
-  });
-
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim("far-store");
   await applyCluster(HERE, { instances: 1, backup: { stores: STORES, archive: { interval: "5s" } } });
   await waitForHealthyCluster(HERE, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
@@ -97,7 +89,7 @@ clusterTest(
     });
     await waitUntilReplicating(VAULT);
     await queryPrimary(HERE, "INSERT INTO notes VALUES (2)");
-    await waitForNoteCount(VAULT, 2);
+    await waitForTableRows(VAULT, "notes", 2);
     expect(await runPluginCommand(VAULT, "status")).toContain("Replicating from the binary log archive");
     await expect
       .poll(() => runPluginCommand(VAULT, "status"), { timeout: 60_000, interval: 1_000 })
@@ -115,11 +107,11 @@ clusterTest(
     await queryPrimary(THERE, "INSERT INTO notes VALUES (4), (5)");
     await runPluginCommand(HERE, "start");
     await waitUntilReplicating(HERE);
-    await waitForNoteCount(HERE, 4);
+    await waitForTableRows(HERE, "notes", 4);
     expect((await readReplicaClusterStatus(HERE))?.givenUp).toMatch(/^1 transaction /);
     await runPluginCommand(HERE, "promote");
     await queryPrimary(HERE, "INSERT INTO notes VALUES (3)");
-    await waitForNoteCount(THERE, 5);
+    await waitForTableRows(THERE, "notes", 5);
   },
   HERE,
 );

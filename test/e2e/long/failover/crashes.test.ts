@@ -1,7 +1,6 @@
 /** Crashes of one agent and of all members, and the linearizability of reads and writes across failovers. */
 import { describe, expect } from "vitest";
 import { killPodProcess, listPodProcesses, matchesProcessName } from "../../../../sandbox/faults";
-import { kubectl } from "../../../../sandbox/kube";
 import { buildLinearizabilityChecker, checkLinearizability } from "../../../faults/members/history";
 import { findLongestWriteGap } from "../../../kit/clients/outage";
 import { readClusterSnapshot, readInstancePods } from "../../../kit/cluster/read";
@@ -12,6 +11,7 @@ import {
 } from "../../../kit/faults/incident";
 import { sleep } from "../../../kit/waits";
 import {
+  kubectlInNamespace,
   MAX_WRITE_OUTAGE_MS,
   getNamespacedPodName,
   SHOP_CLUSTER,
@@ -19,7 +19,6 @@ import {
   runUnderWriteLoad,
   waitForClusterRecovery,
   ensureHealthyCluster,
-  E2E_NAMESPACE,
   HEALTHY_TIMEOUT_MS,
 } from "../../support/sharedCluster";
 import { recordWriteGap } from "../../support/writeGapResults";
@@ -70,14 +69,7 @@ describe("a cluster restarts with every acknowledged row after", () => {
     runUnderWriteLoad({}, async (writers) => {
       const before = await ensureHealthyCluster();
       const uids = before.pods.map(({ uid }) => uid);
-      await kubectl([
-        "-n",
-        E2E_NAMESPACE,
-        "delete",
-        "pods",
-        "--wait=false",
-        ...before.pods.map(({ name }) => name),
-      ]);
+      await kubectlInNamespace("delete", "pods", "--wait=false", ...before.pods.map(({ name }) => name));
       await waitForClusterRecovery(before, { allowSameTerm: false });
       const now = (await readInstancePods(SHOP_CLUSTER)).map(({ uid }) => uid);
       expect(now.filter((uid) => uids.includes(uid))).toEqual([]);

@@ -9,8 +9,8 @@ import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import type { InstancePodSnapshot, ClusterStateSnapshot } from "../../../kit/cluster/snapshot";
 import { waitFor } from "../../../kit/waits";
 import { killPodProcess, freezePodProcess } from "../../../../sandbox/faults";
-import { kubectl } from "../../../../sandbox/kube";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
@@ -48,18 +48,7 @@ async function emptyReplica(start: ClusterStateSnapshot): Promise<number> {
   const at = Date.now();
   // Freeze mysqld, which would otherwise create new files or exit during the deletion.
   await freezePodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
-  await kubectl([
-    "-n",
-    E2E_NAMESPACE,
-    "exec",
-    replica,
-    "-c",
-    "mysql",
-    "--",
-    "sh",
-    "-c",
-    "rm -rf /data/mysql/*",
-  ]);
+  await kubectlInNamespace("exec", replica, "-c", "mysql", "--", "sh", "-c", "rm -rf /data/mysql/*");
   await killPodProcess(`${E2E_NAMESPACE}/${replica}`, "mysqld");
   return at;
 }

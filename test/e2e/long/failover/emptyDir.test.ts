@@ -23,6 +23,7 @@ import {
   switchPrimaryTo,
 } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   clusterTest,
   LIGHT_WRITE_LOAD,
@@ -81,7 +82,7 @@ clusterTest(
         const leader = getPrimaryAndTerm(await waitUntilUp()).primary;
         const first = await readVoterIds();
         const deleted = Date.now();
-        await kubectl(["-n", E2E_NAMESPACE, "delete", "pod", resourceNames.pod(leader), "--wait=false"]);
+        await kubectlInNamespace("delete", "pod", resourceNames.pod(leader), "--wait=false");
         await waitForRebuild(first, [leader]);
         checkWriteGap("the primary's pod deleted, with its data", writers, deleted);
 
@@ -99,7 +100,7 @@ clusterTest(
         await disconnectNode(node);
         try {
           await kubectl(["cordon", node]);
-          await kubectl(["-n", E2E_NAMESPACE, "delete", "pod", resourceNames.pod(lost), "--force"]);
+          await kubectlInNamespace("delete", "pod", resourceNames.pod(lost), "--force");
           await waitForRebuild(third, [lost]);
         } finally {
           await reconnectNode(node);
@@ -121,7 +122,7 @@ clusterTest(
   async () => {
     await waitUntilUp();
     const pods = ALL.map((name) => resourceNames.pod(name));
-    await kubectl(["-n", E2E_NAMESPACE, "delete", "pod", ...pods, "--force", "--grace-period=0"]);
+    await kubectlInNamespace("delete", "pod", ...pods, "--force", "--grace-period=0");
     await waitFor("DataLost", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
       const { conditions = [], phase } = (await readCluster(BRIEF))?.status ?? {};
       const stalled = conditions.find(({ type }) => type === "Stalled");

@@ -4,7 +4,7 @@
  * folder.
  */
 import { afterAll, beforeAll, describe, expect } from "vitest";
-import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
+import { readClusterCondition, waitForHealthyCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
   waitForPrimaryInNewTerm,
@@ -115,8 +115,7 @@ describe("the primary's disk is full", () => {
   afterAll(() => deleteCluster(TIGHT), 150_000);
 
   const readStorageReason = async (): Promise<string> => {
-    const conditions = (await readCluster(TIGHT))?.status?.conditions ?? [];
-    return conditions.find(({ type }) => type === "StorageHealthy")?.reason ?? "unknown";
+    return (await readClusterCondition(TIGHT, "StorageHealthy"))?.reason ?? "unknown";
   };
 
   clusterTest(

@@ -14,6 +14,7 @@ import {
   switchPrimaryTo,
 } from "../../support/members";
 import {
+  kubectlInNamespace,
   readSharedClusterView,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
@@ -46,7 +47,7 @@ const waitForSecondZoneState = (state: string): Promise<void> =>
   );
 
 async function removePool(): Promise<void> {
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqlreadpool", "shop-reports", "--ignore-not-found"]);
+  await kubectlInNamespace("delete", "mysqlreadpool", "shop-reports", "--ignore-not-found");
   await patchClusterSpec(SHOP_CLUSTER, { readReplicas: null });
 }
 
@@ -101,7 +102,7 @@ describe("zones and pools under load", () => {
       const metadata = { name: "shop-reports", namespace: E2E_NAMESPACE };
       const spec = { cluster: SHOP_CLUSTER.name, pool: "reports" };
       await applyManifests([{ apiVersion: "porpoise.dev/v1", kind: "MySQLReadPool", metadata, spec }]);
-      await kubectl(["-n", E2E_NAMESPACE, "scale", "mysqlreadpool", "shop-reports", "--replicas=2"]);
+      await kubectlInNamespace("scale", "mysqlreadpool", "shop-reports", "--replicas=2");
       const pool = [0, 1].map((n) => resourceNames.poolInstance(SHOP_CLUSTER.name, "reports", n));
       await waitForClusterMembers(
         SHOP_CLUSTER,

@@ -8,7 +8,7 @@ import { API_VERSION } from "../../../../api/kinds/names";
 import { buildMysqlSeriesImage } from "../../../kit/seriesImage";
 import { killPodProcess } from "../../../../sandbox/faults";
 import { loadImageArchive } from "../../../../sandbox/images";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests } from "../../../../sandbox/kube";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster } from "../../../kit/cluster/read";
 import { readPrimaryPodKey } from "../../../kit/faults/incident";
@@ -21,7 +21,12 @@ import {
   queryPrimary,
 } from "../../support/backups";
 import { patchClusterSpec } from "../../support/members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import {
+  kubectlInNamespace,
+  E2E_NAMESPACE,
+  clusterTest,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 import {
   waitUntilReplicating,
   switchWritableSite,
@@ -112,7 +117,7 @@ clusterTest(
       metadata: { name: "mover", namespace: E2E_NAMESPACE },
     };
     await applyManifests([{ ...user, spec: { cluster: GREY.name, grants } }]);
-    await kubectl(["-n", E2E_NAMESPACE, "wait", "mysqluser/mover", "--for=condition=Ready", "--timeout=60s"]);
+    await kubectlInNamespace("wait", "mysqluser/mover", "--for=condition=Ready", "--timeout=60s");
     const old = {
       endpoints: [{ host: `grey-primary.${E2E_NAMESPACE}.svc` }],
       secretName: "mover-mysql",

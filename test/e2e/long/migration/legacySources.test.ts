@@ -15,7 +15,7 @@ import { SANDBOX_NETWORK } from "../../../../sandbox/config";
 import { getKubectlTarget } from "../../../../sandbox/kube";
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
 import { deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
-import { readCluster, readInstancePods } from "../../../kit/cluster/read";
+import { readClusterCondition, readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { buildKubectlPlugin } from "../../../kit/plugin/program";
 import { sleep, waitUntil } from "../../../kit/waits";
 import type { ExternalTestServer } from "../../../kit/migration/externalServer";
@@ -166,7 +166,7 @@ describe.concurrent.each([
     let gtid: string | undefined;
     const isStalled = async (): Promise<boolean> => {
       await sleep(1_000);
-      const stalled = (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "Stalled");
+      const stalled = await readClusterCondition(ref, "Stalled");
       gtid = /transaction (\S+) failed/.exec(stalled?.message ?? "")?.[1];
       return gtid !== undefined;
     };
@@ -177,8 +177,7 @@ describe.concurrent.each([
   }
 
   async function expectWarningAboutLateWrite(): Promise<void> {
-    const readWarning = async () =>
-      (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "FormerSourceIdle")?.message;
+    const readWarning = async () => (await readClusterCondition(ref, "FormerSourceIdle"))?.message;
     expect(await readWarning()).toBeUndefined();
     await source.run(["SET GLOBAL read_only=OFF", "INSERT INTO shop.orders (id) VALUES (-2)"]);
     await waitUntil(

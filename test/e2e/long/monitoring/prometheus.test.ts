@@ -3,8 +3,6 @@
  * Targets are discovered by annotation, and alerts fire only for real problems.
  */
 import { writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { CLUSTER_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/cluster";
@@ -12,7 +10,6 @@ import { CONTROLLER_DASHBOARD } from "../../../../capabilities/monitoring/dashbo
 import { FLEET_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/fleet";
 import { MYSQL_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/mysql";
 import { killPodProcess } from "../../../../sandbox/faults";
-import { kubectl } from "../../../../sandbox/kube";
 import { readCluster, readInstancePods, readClusterSnapshot } from "../../../kit/cluster/read";
 import { findLongestWriteGap } from "../../../kit/clients/outage";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
@@ -29,6 +26,7 @@ import { sleep, waitFor } from "../../../kit/waits";
 import { recordWriteGap } from "../../support/writeGapResults";
 import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
@@ -46,7 +44,7 @@ let prometheus: TestPrometheus;
 
 beforeAll(async () => {
   await loadMysqldExporterImage();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
+  started = await TestProcessGroup.createTemporary("monitoring");
   const options = {
     port: 29_191,
     scrapeConfigs: await loadSandboxScrapeConfigs(),
@@ -57,7 +55,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await started.close();
-  await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
   await patchClusterSpec(SHOP_CLUSTER, { monitoring: null }).catch(() => undefined);
 }, 120_000);
 
@@ -177,11 +175,11 @@ clusterTest(
     const sets = others.map((name) => `statefulset/${name}`);
     // Pause the cluster, or the controller would scale them back up immediately.
     await patchClusterSpec(SHOP_CLUSTER, { paused: true });
-    await kubectl(["-n", E2E_NAMESPACE, "scale", ...sets, "--replicas=0"]);
+    await kubectlInNamespace("scale", ...sets, "--replicas=0");
     await measureTimeUntil("PorpoiseNobodyWrites firing", downMs, () => isFiring("PorpoiseNobodyWrites"));
     const upMs = Date.now();
     await patchClusterSpec(SHOP_CLUSTER, { paused: false });
-    await kubectl(["-n", E2E_NAMESPACE, "scale", ...sets, "--replicas=1"]);
+    await kubectlInNamespace("scale", ...sets, "--replicas=1");
     await ensureHealthyCluster();
     await measureTimeUntil(
       "PorpoiseNobodyWrites resolved",

@@ -7,12 +7,13 @@ import { afterAll, expect } from "vitest";
 import type { QueryLogLine } from "../../../../agent/diagnostics/logs/logLine";
 import type { TopQueriesResponse, LiveClusterMetrics } from "../../../../cli/console/model/wire";
 import { resourceNames } from "../../../../api/kinds/names";
-import { getKubectlTarget, kubectl } from "../../../../sandbox/kube";
+import { getKubectlTarget } from "../../../../sandbox/kube";
 import { readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { buildKubectlPlugin, createPluginCommandRunner } from "../../../kit/plugin/program";
 import { waitFor } from "../../../kit/waits";
 import { patchClusterSpec } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   clusterTest,
   SHOP_CLUSTER,
@@ -28,15 +29,13 @@ afterAll(() => void consoleProcess?.kill());
 
 /** Returns the MySQL log entries in the primary's pod log. */
 async function readMysqlLogs(): Promise<QueryLogLine[]> {
-  const text = await kubectl([
-    "-n",
-    E2E_NAMESPACE,
+  const text = await kubectlInNamespace(
     "logs",
     resourceNames.pod(await primary()),
     "-c",
     "mysql",
     "--tail=2000",
-  ]);
+  );
   return text
     .split("\n")
     .flatMap((line) => (line.startsWith('{"log":') ? [JSON.parse(line) as QueryLogLine] : []));

@@ -30,6 +30,7 @@ import { waitFor } from "../../../kit/waits";
 import { runInUserShell } from "../../changes/userShell";
 import { listInstanceNames, readPrimaryStatus } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   getNamespacedPodName,
   HEALTHY_TIMEOUT_MS,
@@ -54,7 +55,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   host.stop();
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqluser/cdc", "--ignore-not-found", "--wait=false"]);
+  await kubectlInNamespace("delete", "mysqluser/cdc", "--ignore-not-found", "--wait=false");
   await deleteCluster(SHOP_CLUSTER);
 }, 300_000);
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect } from "vitest";
 import { resourceNames } from "../../../../api/kinds/names";
 import { killPodProcess } from "../../../../sandbox/faults";
 import { kubectlJson } from "../../../../sandbox/kube";
-import { readCluster, readInstancePods } from "../../../kit/cluster/read";
+import { readClusterCondition, readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { findLongestWriteGap } from "../../../kit/clients/outage";
 import type { WriteLoadGenerator } from "../../../kit/clients/writers";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
@@ -37,9 +37,6 @@ function recordLongestGap(row: string, writers: WriteLoadGenerator, from: number
   recordWriteGap(row, ms);
   console.log(`${row}: ${ms} ms`);
 }
-
-const readCondition = async (type: string) =>
-  (await readCluster(SHOP_CLUSTER))?.status?.conditions?.find((one) => one.type === type);
 
 /** Switches over, records the write gap and returns the new primary. */
 async function measureSwitchover(row: string, writers: WriteLoadGenerator): Promise<string> {
@@ -93,7 +90,7 @@ clusterTest(
     await runUnderWriteLoad(await buildProxyWriterOptions(), async () => {
       await patchClusterSpec(SHOP_CLUSTER, { proxy: { config: "timeout client 1h\ntimeout cliend 1h\n" } });
       await waitFor("the configuration error", { deadlineMs: 180_000, intervalMs: 1_000 }, async () => {
-        const found = await readCondition("ConfigApplied");
+        const found = await readClusterCondition(SHOP_CLUSTER, "ConfigApplied");
         return found?.message?.includes("line 2 of spec.proxy.config") === true
           ? { value: undefined }
           : JSON.stringify(found);
@@ -104,7 +101,7 @@ clusterTest(
         "the corrected configuration to be applied",
         { deadlineMs: 240_000, intervalMs: 1_000 },
         async () => {
-          const found = await readCondition("ConfigApplied");
+          const found = await readClusterCondition(SHOP_CLUSTER, "ConfigApplied");
           return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
         },
       );

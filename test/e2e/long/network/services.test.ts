@@ -27,6 +27,7 @@ import {
   switchPrimaryTo,
 } from "../../support/members";
 import {
+  kubectlInNamespace,
   readSharedClusterView,
   E2E_NAMESPACE,
   getNamespacedPodName,
@@ -65,7 +66,7 @@ async function simulateLoadBalancer(service: string): Promise<void> {
   const ingress = [{ ip: BALANCER.ip }, { ip: BALANCER.ipv6 }];
   const patch = JSON.stringify({ status: { loadBalancer: { ingress } } });
   const patchArgs = ["--subresource=status", "--type=merge", "-p", patch];
-  await kubectl(["-n", E2E_NAMESPACE, "patch", "service", service, ...patchArgs]);
+  await kubectlInNamespace("patch", "service", service, ...patchArgs);
 }
 
 async function awaitService(name: string, holds: (service: Service) => boolean): Promise<Service> {
@@ -247,9 +248,7 @@ clusterTest(
           isWritable: false,
         };
         const nodes = await Promise.all(
-          pods.map((pod) =>
-            kubectl(["-n", E2E_NAMESPACE, "get", "pod", pod, "-o", "jsonpath={.spec.nodeName}"]),
-          ),
+          pods.map((pod) => kubectlInNamespace("get", "pod", pod, "-o", "jsonpath={.spec.nodeName}")),
         );
         for (const node of SANDBOX_NODES) {
           const local = pods.filter((_, index) => nodes[index]?.trim() === node.name).sort();
@@ -302,7 +301,7 @@ clusterTest(
   async () => {
     const before = await read(PRIMARY);
     const [{ nodePort }] = before.spec.ports;
-    await kubectl(["-n", E2E_NAMESPACE, "annotate", "service", PRIMARY, "example.com/by-hand=kept"]);
+    await kubectlInNamespace("annotate", "service", PRIMARY, "example.com/by-hand=kept");
     await setServices({ primary: { type: "NodePort", sourceRanges: null } });
     const ported = await awaitService(PRIMARY, ({ spec }) => spec.type === "NodePort");
     expect(ported.spec).toMatchObject({ clusterIPs: before.spec.clusterIPs, ports: [{ nodePort }] });
@@ -321,7 +320,7 @@ clusterTest(
       "the EndpointSlices of the second IP family to be deleted",
       { deadlineMs: 60_000, intervalMs: 500 },
       async () => {
-        const slices = await kubectl(["-n", E2E_NAMESPACE, "get", "endpointslices", "-o", "name"]);
+        const slices = await kubectlInNamespace("get", "endpointslices", "-o", "name");
         return slices.includes(".second") ? slices : { value: undefined };
       },
     );

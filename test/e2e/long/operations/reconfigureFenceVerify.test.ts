@@ -3,11 +3,11 @@ import { describe, expect } from "vitest";
 import { readCluster } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests } from "../../../../sandbox/kube";
 import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../support/operations";
 import { switchPrimaryTo } from "../../support/members";
 import {
-  E2E_NAMESPACE,
+  kubectlInNamespace,
   SHOP_CLUSTER,
   clusterTest,
   runUnderWriteLoad,
@@ -17,7 +17,7 @@ import {
 import { checkWriteGap } from "../../support/writeGap";
 
 async function submitOperation(name: string, spec: object): Promise<void> {
-  await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", name, "--ignore-not-found"]);
+  await kubectlInNamespace("delete", "mysqloperation", name, "--ignore-not-found");
   await applyManifests(buildOperationManifest(name, spec));
 }
 
@@ -66,17 +66,7 @@ describe("MySQLOperations under load", () => {
       await executeOperation("off", { type: "fence", fence: { instances: [replica] } });
       const member = (await readCluster(SHOP_CLUSTER))?.status?.members?.find(({ name }) => name === replica);
       expect(member?.phase).toMatch(/^fenced by .+ since /);
-      await kubectl([
-        "-n",
-        E2E_NAMESPACE,
-        "exec",
-        `${replica}-0`,
-        "-c",
-        "mysql",
-        "--",
-        "ls",
-        "/data/mysql/mysql.ibd",
-      ]);
+      await kubectlInNamespace("exec", `${replica}-0`, "-c", "mysql", "--", "ls", "/data/mysql/mysql.ibd");
       await executeOperation("on", { type: "unfence", unfence: { instances: [replica] } });
       await ensureHealthyCluster();
       checkWriteGap("fence and unfence a replica", writers, off);

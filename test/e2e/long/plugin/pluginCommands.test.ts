@@ -4,8 +4,8 @@
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { resourceNames } from "../../../../api/kinds/names";
-import { getKubectlTarget, kubectl } from "../../../../sandbox/kube";
-import { deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
+import { getKubectlTarget } from "../../../../sandbox/kube";
+import { deleteCluster } from "../../../kit/cluster/create";
 import {
   waitForHealthyCluster,
   getSandboxKubeClient,
@@ -15,7 +15,12 @@ import {
 import { createPluginCommandRunner, type PluginCommandRunner } from "../../../kit/plugin/program";
 import { createBackupClaim } from "../../support/backups";
 import { listInstanceNames, patchClusterSpec } from "../../support/members";
-import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import {
+  kubectlInNamespace,
+  E2E_NAMESPACE,
+  clusterTest,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 
 const DESK: ClusterRef = { namespace: E2E_NAMESPACE, name: "desk" };
 const COMMAND_TIMEOUT_MS = 400_000;
@@ -40,7 +45,6 @@ const replicas = async (): Promise<string[]> => {
 };
 
 beforeAll(async () => {
-  await ensureNamespace(E2E_NAMESPACE);
   await createBackupClaim("desk-backups");
   invokePlugin = await createPluginCommandRunner(getKubectlTarget(), COMMAND_TIMEOUT_MS);
 }, 60_000);
@@ -115,16 +119,8 @@ clusterTest(
     );
     const lost = await replicas();
     const of = (name: (instance: string) => string): string[] => lost.map(name);
-    await kubectl(["-n", E2E_NAMESPACE, "delete", "pvc", ...of(resourceNames.dataVolume), "--wait=false"]);
-    await kubectl([
-      "-n",
-      E2E_NAMESPACE,
-      "delete",
-      "pod",
-      ...of(resourceNames.pod),
-      "--force",
-      "--grace-period=0",
-    ]);
+    await kubectlInNamespace("delete", "pvc", ...of(resourceNames.dataVolume), "--wait=false");
+    await kubectlInNamespace("delete", "pod", ...of(resourceNames.pod), "--force", "--grace-period=0");
     expect(await runCommand("recover", "desk", "--yes")).toContain(
       "is the primary, and the other members are being cloned from it",
     );

@@ -11,6 +11,7 @@ import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { patchClusterSpec, switchPrimaryTo } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   getNamespacedPodName,
   clusterTest,
@@ -88,7 +89,7 @@ clusterTest(
         /volumes cannot shrink/,
       );
       const at = Date.now();
-      await kubectl(["-n", E2E_NAMESPACE, "annotate", "mysqlcluster", "lean", "porpoise.dev/allow=shrink"]);
+      await kubectlInNamespace("annotate", "mysqlcluster", "lean", "porpoise.dev/allow=shrink");
       await patchClusterSpec(LEAN, { storage: { size: "2Gi" } });
       await awaitVolumes("smaller volumes", (name, has) => !name.startsWith("data-") || has === "2Gi");
       await waitUntilUp();

@@ -5,7 +5,7 @@ import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { readCluster, readInstancePods, type ClusterRef } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor, waitUntil } from "../../../kit/waits";
-import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
+import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
 import {
   waitForClusterMembers,
   listInstanceNames,
@@ -13,6 +13,7 @@ import {
   switchPrimaryTo,
 } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
   clusterTest,
@@ -124,7 +125,7 @@ describe("an autoscaled pool", () => {
         },
       );
       expect(pods).toHaveLength(2);
-      await kubectl(["-n", E2E_NAMESPACE, "delete", "hpa,mysqlreadpool", metadata.name]);
+      await kubectlInNamespace("delete", "hpa,mysqlreadpool", metadata.name);
       expect((await readCluster(NEWS))?.spec.readReplicas?.[0]?.instances).toBe(2);
     },
     NEWS,

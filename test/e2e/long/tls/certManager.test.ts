@@ -13,10 +13,11 @@ import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
 import { createTestCa } from "../../../kit/certificates";
 import { readApplicationCredentials } from "../../../kit/clients/access";
 import { connectWithCredentials, type ApplicationCredentials } from "../../../kit/clients/member";
-import { readCluster, readInstancePods, readSecret } from "../../../kit/cluster/read";
+import { readClusterCondition, readCluster, readInstancePods, readSecret } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   clusterTest,
   SHOP_CLUSTER,
@@ -60,8 +61,7 @@ async function createCompanyIssuer(): Promise<void> {
 
 async function waitForTlsMessage(text: string): Promise<void> {
   await waitFor(`"${text}" in TLSValid`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
-    const { conditions = [] } = (await readCluster(SHOP_CLUSTER))?.status ?? {};
-    const { message = "nothing" } = conditions.find(({ type }) => type === "TLSValid") ?? {};
+    const { message = "nothing" } = (await readClusterCondition(SHOP_CLUSTER, "TLSValid")) ?? {};
     return message.includes(text) ? { value: undefined } : message;
   });
 }
@@ -145,15 +145,7 @@ beforeAll(async () => {
 }, BUILD_MS);
 afterAll(async () => {
   await patchClusterSpec(SHOP_CLUSTER, { tls: { issuer: null } });
-  await kubectl([
-    "-n",
-    E2E_NAMESPACE,
-    "delete",
-    "mysqluser",
-    "auditor",
-    "--ignore-not-found",
-    "--wait=false",
-  ]);
+  await kubectlInNamespace("delete", "mysqluser", "auditor", "--ignore-not-found", "--wait=false");
   await removeCertManager();
 }, 600_000);
 
@@ -290,7 +282,7 @@ clusterTest("clients can verify a certificate from a self-signed Issuer", async 
 
 clusterTest("MySQL returns to the operator-managed certificate when the issuer is removed", async () => {
   await patchClusterSpec(SHOP_CLUSTER, { tls: { issuer: null } });
-  await kubectl(["-n", E2E_NAMESPACE, "wait", "--for=delete", `certificate/${ISSUED}`, "--timeout=60s"]);
+  await kubectlInNamespace("wait", "--for=delete", `certificate/${ISSUED}`, "--timeout=60s");
   await waitFor(
     "the operator-managed certificate",
     { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },

@@ -3,7 +3,7 @@ import { afterAll, describe, expect } from "vitest";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { resourceNames } from "../../../../api/kinds/names";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../kit/cluster/create";
-import { readCluster, type ClusterRef } from "../../../kit/cluster/read";
+import { readClusterCondition, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { waitFor } from "../../../kit/waits";
 import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
@@ -63,8 +63,7 @@ async function readImageAdoptionTime(ref: ClusterRef): Promise<number> {
 /** Waits for a matching message in the ConfigApplied condition. */
 async function waitForConfigMessage(ref: ClusterRef, pattern: RegExp): Promise<string> {
   return waitFor(`${ref.name}: ${pattern}`, { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 }, async () => {
-    const { status } = (await readCluster(ref)) ?? {};
-    const message = status?.conditions?.find(({ type }) => type === "ConfigApplied")?.message ?? "";
+    const message = (await readClusterCondition(ref, "ConfigApplied"))?.message ?? "";
     return pattern.test(message) ? { value: message } : message;
   });
 }
@@ -112,8 +111,7 @@ describe("automatic maintenance", () => {
         "the broken image to fail the preflight check of bank",
         { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 500 },
         async () => {
-          const conditions = (await readCluster(BANK))?.status?.conditions ?? [];
-          const { reason, message = "no status" } = conditions.find(({ type }) => type === "Stalled") ?? {};
+          const { reason, message = "no status" } = (await readClusterCondition(BANK, "Stalled")) ?? {};
           return reason === "PreflightFailed" ? { value: undefined } : message;
         },
       );

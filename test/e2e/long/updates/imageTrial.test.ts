@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import type { Pod } from "../../../../lib/kube/objects";
 import { tagImageOnNodes } from "../../../../sandbox/images";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
-import { getSandboxKubeClient, readCluster, type ClusterRef } from "../../../kit/cluster/read";
+import { readClusterCondition, getSandboxKubeClient, type ClusterRef } from "../../../kit/cluster/read";
 import { waitUntil } from "../../../kit/waits";
 import { waitForRemainingObjects } from "../../support/leftovers";
 import { patchClusterSpec, readPrimaryStatus } from "../../support/members";
@@ -18,8 +18,7 @@ async function readPod(name = POD.name) {
   return { uid: pod?.metadata.uid, image: pod?.spec?.containers[0]?.image ?? "", isReady };
 }
 
-const readCondition = async (wanted: string) =>
-  (await readCluster(SOLO))?.status?.conditions?.find(({ type }) => type === wanted);
+const readCondition = (type: string) => readClusterCondition(SOLO, type);
 
 const waitUntilStalled = () =>
   waitUntil(

@@ -9,10 +9,11 @@ import { readCluster, readInstancePods } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
 import { tagImageOnNodes } from "../../../../sandbox/images";
-import { applyManifests, kubectl, kubectlJson } from "../../../../sandbox/kube";
+import { applyManifests, kubectlJson } from "../../../../sandbox/kube";
 import { listInstanceNames, switchPrimaryTo } from "../../support/members";
 import { waitForOperationSuccess, buildOperationManifest, readOperation } from "../../support/operations";
 import {
+  kubectlInNamespace,
   E2E_NAMESPACE,
   SHOP_CLUSTER,
   clusterTest,
@@ -83,7 +84,7 @@ describe("a MySQL image upgrade under load", () => {
       expect(getPrimaryAndTerm(await ensureHealthyCluster()).primary).toBe(leader);
       expect((await readCluster(SHOP_CLUSTER))?.spec.image).toBe(image);
 
-      await kubectl(["-n", E2E_NAMESPACE, "delete", "mysqloperation", "upgrade-next", "upgrade-broken"]);
+      await kubectlInNamespace("delete", "mysqloperation", "upgrade-next", "upgrade-broken");
     }),
   );
 });

@@ -1,7 +1,7 @@
 /** The upgrade check's Job and its temporary account on Kubernetes. */
 import { expect } from "vitest";
 import { loadImageArchive } from "../../../../sandbox/images";
-import { applyManifests, kubectl } from "../../../../sandbox/kube";
+import { applyManifests } from "../../../../sandbox/kube";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import type { ClusterRef } from "../../../kit/cluster/read";
 import { buildMysqlSeriesImage } from "../../../kit/seriesImage";
@@ -9,7 +9,12 @@ import { waitFor } from "../../../kit/waits";
 import { queryPrimary } from "../../support/backups";
 import { waitForClusterMembers } from "../../support/members";
 import { buildOperationManifest, readOperation } from "../../support/operations";
-import { clusterTest, E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
+import {
+  kubectlInNamespace,
+  clusterTest,
+  E2E_NAMESPACE,
+  HEALTHY_TIMEOUT_MS,
+} from "../../support/sharedCluster";
 
 const CHECKED: ClusterRef = { namespace: E2E_NAMESPACE, name: "checked" };
 const WAIT = { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 };
@@ -36,7 +41,7 @@ clusterTest(
     });
     expect(result).toMatch(/^The procedure \w+\.reserved cannot be created on MySQL 9\.7 .*LIBRARY/);
     await waitFor("the account to be removed", WAIT, async () => {
-      const users = await kubectl(["-n", E2E_NAMESPACE, "get", "mysqlusers", "-o", "name"]);
+      const users = await kubectlInNamespace("get", "mysqlusers", "-o", "name");
       return users.includes("upgrade-check") ? users : { value: undefined };
     });
     await deleteCluster(CHECKED);

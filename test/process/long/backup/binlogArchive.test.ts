@@ -19,12 +19,7 @@ import {
 import { bundlePodPrograms } from "../../../../scripts/images/bundle";
 import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
-import {
-  getDirectoryStore,
-  prepareBackupJobConfig,
-  writeMysqldWrapperScript,
-  startBackupJobProcess,
-} from "../../../kit/backup/backupJob";
+import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { queryOnNewConnection } from "../../../kit/process/query";
 import { createSeededRandom } from "../../../kit/random";
@@ -37,6 +32,7 @@ import { startSemiSyncPair, startBlockedCommits } from "../../../kit/lab/semiSyn
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 import { openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { promoteAlone } from "../../../kit/lab/firstTerm";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const KEY = "fedcba9876543210".repeat(4);
 const SOCKET = "/tmp/restored.sock";
@@ -81,10 +77,7 @@ describe("binary log archive of a three-instance cluster", () => {
   const backUp = async (uid: string): Promise<string> => {
     const primary = await cluster.waitForPrimary(LONG_WAIT);
     const source = cluster.instances.find((each) => each !== primary) ?? primary;
-    const store = getDirectoryStore(cluster);
-    const config = prepareBackupJobConfig(cluster, source, { store, uid, key });
-    expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
-    return config.path;
+    return takeTestBackup(cluster, source, { uid, key });
   };
   const waitUntilArchived = async (primary: LoopbackInstance): Promise<void> => {
     const wanted = await readExecutedGtids(primary);

@@ -12,7 +12,6 @@ import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
@@ -30,7 +29,7 @@ import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 import { connectAsSystem, runAsSystem } from "../../../kit/loopback/sessions";
 import { openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { expectJobFailure } from "../../../kit/backup/jobAssertions";
+import { takeTestBackup, expectJobFailure } from "../../../kit/backup/jobAssertions";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;
@@ -112,11 +111,7 @@ beforeAll(async () => {
     "GRANT EXECUTE ON FUNCTION shop.twice TO joe",
     "GRANT SELECT (name) ON shop.customers TO joe",
   );
-  const config = prepareBackupJobConfig(cluster, await waitForPrimary(), { store: store(), uid: "11111111" });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).result).toMatchObject(
-    succeeded,
-  );
-  ({ path } = config);
+  path = await takeTestBackup(cluster, await waitForPrimary());
   archive = startClusterArchiver(cluster, service);
   await run("INSERT INTO shop.sales VALUES (2025, 3)", "INSERT INTO app.notes VALUES (1)");
   good = { shop: await contents("shop"), stock: await contents("stock") };

@@ -16,7 +16,6 @@ import { buildSampleCluster } from "../../../kit/controller/fakes";
 import { RestoreTestHarness } from "../../../kit/controller/restoreHarness";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
@@ -28,6 +27,7 @@ import { validateUser } from "../../../../webhooks/mysqluser/admission";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { runAsApplication } from "../../../kit/loopback/sessions";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 /** Shorter than the test timeout, so that a failure reports what it was waiting for. */
 const TIMEOUT_MS = 570_000;
@@ -49,9 +49,7 @@ beforeAll(async () => {
     "CREATE TABLE app.sales (id INT PRIMARY KEY)",
     "INSERT INTO app.sales VALUES (1), (2), (3)",
   );
-  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid: "11111111" });
-  ({ path } = config);
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
+  path = await takeTestBackup(cluster, primary);
   await runAsApplication(
     member(),
     "INSERT INTO app.sales VALUES (4), (5)",

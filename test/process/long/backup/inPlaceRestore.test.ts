@@ -18,12 +18,11 @@ import { waitUntil } from "../../../kit/waits";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import {
   measureLongestWriteGapMs,
-  createWriterTable,
   runFaultUnderWrites,
   checkDataIntegrity,
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
-import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 let cluster: LoopbackCluster;
 /** The instance on whose volume the data is swapped. */
@@ -34,10 +33,8 @@ let exchange: InPlaceRestoreDriver;
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 191 });
-  chosen = await cluster.waitForPrimary({ limitMs: 300_000 });
+  chosen = await initialiseForWriters(cluster, 300_000);
   exchange = new InPlaceRestoreDriver(cluster, chosen);
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
 });
 afterAll(() => cluster.close());
 

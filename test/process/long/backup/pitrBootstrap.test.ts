@@ -9,7 +9,6 @@ import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
@@ -22,6 +21,7 @@ import {
   UniqueIdWriter,
 } from "../../../kit/clients/loopbackWriters";
 import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 let cluster: LoopbackCluster;
 let service: LoopbackService;
@@ -32,11 +32,7 @@ beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 55, members: 1 });
   await initialiseForWriters(cluster, 300_000);
   service = await openPrimaryService(cluster);
-  const config = prepareBackupJobConfig(cluster, await cluster.waitForPrimary(), {
-    store: store(),
-    uid: "11111111",
-  });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).code).toBe(0);
+  await takeTestBackup(cluster, await cluster.waitForPrimary());
   archive = startClusterArchiver(cluster, service);
 });
 afterAll(async () => {

@@ -17,7 +17,6 @@ import {
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
@@ -25,6 +24,7 @@ import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/clu
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const LIMIT_MS = 120_000;
 
@@ -42,7 +42,7 @@ beforeAll(async () => {
   await primary.sql("CREATE DATABASE shop");
   await primary.sql("CREATE TABLE shop.notes (label VARCHAR(20), n INT, PRIMARY KEY (label, n))");
   await insert("early", 3);
-  firstBackup = await backUp("11111111");
+  firstBackup = await takeTestBackup(cluster, primary, { uid: "11111111" });
 });
 afterAll(async () => {
   await archive?.kill();
@@ -51,14 +51,6 @@ afterAll(async () => {
 
 async function insert(label: string, count: number): Promise<void> {
   for (let n = 0; n < count; n += 1) await primary.sql(`INSERT INTO shop.notes VALUES ('${label}', ${n})`);
-}
-
-async function backUp(uid: string): Promise<string> {
-  const config = prepareBackupJobConfig(cluster, primary, { store: store(), uid });
-  expect((await startBackupJobProcess(cluster.directory, "backup", config).exit).result).not.toHaveProperty(
-    "error",
-  );
-  return config.path;
 }
 
 /** Runs the archiver until it has everything. @returns its last report */
@@ -124,7 +116,7 @@ test("starts a new timeline although the GTID counter has caught up, and restore
   expect(await restore({ latest: true })).toEqual(expect.stringMatching(/Timeline 2 needs a backup/));
   expect(gap?.fork).toEqual({ timeline: 2, cause: "diverged" });
 
-  const newBackup = await backUp("22222222");
+  const newBackup = await takeTestBackup(cluster, primary, { uid: "22222222" });
   await insert("later", 5);
   const state = await archiveAll();
   expect(state.gap).toBeUndefined();
@@ -137,7 +129,7 @@ test("does not combine the archive with a backup of abandoned transactions that 
   await archiveAll();
   await copyVolume();
   await insert("unarchived", 10);
-  const abandonedBackup = await backUp("33333333");
+  const abandonedBackup = await takeTestBackup(cluster, primary, { uid: "33333333" });
 
   await rollBackAndWrite("kept");
   expect((await archiveAll()).gap, "the archive itself has not forked").toBeUndefined();
@@ -149,7 +141,7 @@ test("does not combine the archive with a backup of abandoned transactions that 
 
 test("reports a lost segment, archives the newest one again, and restores on each side of the hole", async () => {
   await archiveAll();
-  await backUp("44444444");
+  await takeTestBackup(cluster, primary, { uid: "44444444" });
   for (const label of ["before", "within", "after"]) {
     await insert(label, 2);
     await archiveAll();
@@ -163,7 +155,7 @@ test("reports a lost segment, archives the newest one again, and restores on eac
   expect(gap).toMatchObject({ firstMissing: within.number, number: after.number });
   expect(archive?.segments.at(-1)?.gtids).toBe(after.gtids);
 
-  await backUp("55555555");
+  await takeTestBackup(cluster, primary, { uid: "55555555" });
   await insert("newest", 2);
   const state = await archiveAll();
   expect([state.gap, state.hole?.firstMissing]).toEqual([undefined, within.number]);

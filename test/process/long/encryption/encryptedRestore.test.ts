@@ -13,7 +13,6 @@ import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
@@ -26,6 +25,7 @@ import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
 const LONG_MS = 300_000;
@@ -49,14 +49,7 @@ beforeAll(async () => {
   writeFileSync(key, "0123456789abcdef".repeat(4));
   await write("early");
   const encryption = buildJobEncryptionConfig(cluster, "backup");
-  const config = prepareBackupJobConfig(cluster, chosen, {
-    store: store(),
-    uid: "11111111",
-    key,
-    encryption,
-  });
-  expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
-  ({ path } = config);
+  path = await takeTestBackup(cluster, chosen, { key, encryption });
   archive = startClusterArchiver(cluster, service, { key });
 }, 600_000);
 afterAll(async () => {

@@ -8,7 +8,6 @@ import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   buildJobEncryptionConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
@@ -18,6 +17,7 @@ import { waitUntil } from "../../../kit/waits";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const FIRST_KEY = "first key, long enough\n";
 const LONG_MS = 300_000;
@@ -154,10 +154,9 @@ test("restoring a backup of encrypted data requires the user's key", async () =>
   const source = cluster.instances.find((each) => each !== primary) ?? primary;
   const store = getDirectoryStore(cluster);
   const encryption = buildJobEncryptionConfig(cluster, "backup");
-  const config = prepareBackupJobConfig(cluster, source, { store, uid: "11111111", encryption });
-  expect(await startBackupJobProcess(cluster.directory, "backup", config).exit).toMatchObject({ code: 0 });
+  const path = await takeTestBackup(cluster, source, { encryption });
   const data = join(cluster.directory, "restored");
-  const wanted = { store, path: config.path, data, clusterId: cluster.intent.clusterId };
+  const wanted = { store, path, data, clusterId: cluster.intent.clusterId };
   const without = startBackupJobProcess(
     cluster.directory,
     "restore",

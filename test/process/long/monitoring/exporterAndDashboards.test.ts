@@ -1,7 +1,5 @@
 /** Tests `spec.monitoring` with real members, Debian's mysqld_exporter and the metrics sidecar. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CLUSTER_DASHBOARD } from "../../../../capabilities/monitoring/dashboards/cluster";
@@ -66,7 +64,7 @@ beforeAll(async () => {
   primary = await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-monitoring-")));
+  started = await TestProcessGroup.createTemporary("monitoring");
   pod = await startMetricsPod(started, cluster, 29_104, {
     collectors: ["info_schema.tables"],
     queries: QUERIES,
@@ -75,7 +73,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await started.close();
   await cluster.close();
-  await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 interface Sample {

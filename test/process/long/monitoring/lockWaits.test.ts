@@ -1,7 +1,4 @@
 /** Checks the age of lock waits through a real server, mysqld_exporter and the metrics server. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { installMonitoringPackages } from "../../../kit/monitoring/packages";
 import { createExporterAccount, startMetricsPod, TestProcessGroup } from "../../../kit/monitoring/processes";
@@ -18,8 +15,8 @@ test("reports the age of row and metadata lock waits, whatever the server's time
   await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  const processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-locks-")));
-  onTestFinished(() => processes.close().then(() => rm(processes.directory, { recursive: true })));
+  const processes = await TestProcessGroup.createTemporary("locks");
+  onTestFinished(() => processes.close().then(() => processes.removeDirectory()));
   const pod = await startMetricsPod(processes, cluster, 29_104);
   const readAge = async (): Promise<number> =>
     Number(

@@ -4,8 +4,7 @@
  * duration. See also operatorAlerts.test.ts.
  */
 import { execFileSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -27,11 +26,12 @@ import {
 import { startPrometheus, type TestPrometheus } from "../../../kit/monitoring/prometheus";
 import { writeCertificates } from "../../../kit/certificates";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { writeDirectlyToReplica } from "../../../kit/faults/errantWrites";
 import { moveToPowerLossVolume } from "../../../kit/faults/powerLossVolume";
 import { createWriterTable, UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
-import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
@@ -82,8 +82,8 @@ async function mountVolume(instance: LoopbackInstance): Promise<void> {
 
 async function startAlertReceiver(): Promise<void> {
   await installMonitoringPackages();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
-  cleanups.push(() => rm(started.directory, { recursive: true }));
+  started = await TestProcessGroup.createTemporary("causes");
+  cleanups.push(() => started.removeDirectory());
   cleanups.push(() => started.close());
   alertmanager = await startAlertmanager(started, 29_203);
   cleanups.push(() => alertmanager.close());
@@ -143,19 +143,12 @@ async function certificateFor(days: number): Promise<void> {
 const listReplicas = (primary: LoopbackInstance): LoopbackInstance[] =>
   cluster.instances.filter((each) => each !== primary);
 
-async function pickReplica(): Promise<LoopbackInstance> {
-  const [replica] = listReplicas(await cluster.waitForPrimary({ limitMs: SLOW_MS }));
-  if (!replica) throw new Error("no replica");
-  return replica;
-}
+const pickReplica = async () => findReplica(cluster, await cluster.waitForPrimary({ limitMs: SLOW_MS }));
 
 async function switchOver(): Promise<void> {
   const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
   const { term } = await primary.status();
-  await waitUntil("the switchover", async () => {
-    const { status } = await primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
-    return status === 200;
-  });
+  await requestSwitchover(primary);
   await cluster.waitForPrimary({ above: term, limitMs: SLOW_MS });
 }
 

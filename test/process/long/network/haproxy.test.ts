@@ -2,8 +2,7 @@
  * Tests `spec.proxy.type: haproxy` with real members, Debian's HAProxy and the proxy sidecar. Compares
  * proxied and direct writers during the same faults.
  */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
@@ -37,7 +36,7 @@ const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port }
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await bundlePodPrograms();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-haproxy-")));
+  started = await TestProcessGroup.createTemporary("haproxy");
   cluster = await startProxyTestCluster(61);
   await waitForWritableCluster(cluster);
   pod = await startProxyPod(started, cluster, { host: "127.0.61.100" });
@@ -46,7 +45,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await started.close();
   await cluster?.close();
-  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 /** Measures the write downtime of direct and proxied clients during the same fault. */

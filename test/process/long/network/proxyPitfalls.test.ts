@@ -5,9 +5,6 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
@@ -53,7 +50,7 @@ beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
   await bundlePodPrograms();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-traps-")));
+  started = await TestProcessGroup.createTemporary("traps");
   cluster = await startProxyTestCluster(NET);
   pod = await startProxyPod(started, cluster, { host: `127.0.${NET}.100`, proxy: { type: "router" } });
   primary = await waitForWritableCluster(cluster);
@@ -63,7 +60,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await started.close();
   await cluster?.close();
-  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 /** Logs in as the application, unless `other` overrides that. */

@@ -2,9 +2,6 @@
  * Tests `spec.proxy.type: proxysql` with real members. Runs only if `PROXYSQL` is the path of a ProxySQL
  * binary.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildProxyPoolIntent } from "../../../../api/plan/proxyPool";
@@ -50,7 +47,7 @@ const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port }
 describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     await bundlePodPrograms();
-    started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
+    started = await TestProcessGroup.createTemporary("proxysql");
     cluster = await startProxyTestCluster(64);
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
     pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
@@ -59,7 +56,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   afterAll(async () => {
     await started.close();
     await cluster?.close();
-    if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+    await started.removeDirectory();
   });
 
   test(

@@ -3,9 +3,8 @@
  * only if `PROXYSQL` is the path of a ProxySQL binary.
  */
 import { once } from "node:events";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { connect as connectTcp } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   createConnection,
@@ -116,7 +115,7 @@ const waitForPoolSize = (pod: ProxysqlPod, size: number) =>
 
 describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
-    processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
+    processes = await TestProcessGroup.createTemporary("proxysql");
     const config = { max_connections: "100" };
     cluster = await startRelaxedCluster({ subnet: NET, config });
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
@@ -128,7 +127,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   });
   afterAll(async () => {
     await cluster?.close();
-    if (process.env["KEEP"] === undefined) await rm(processes.directory, { recursive: true });
+    await processes.removeDirectory();
   });
 
   test(

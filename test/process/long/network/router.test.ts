@@ -2,9 +2,6 @@
  * Tests `spec.proxy.type: router` with real members, Debian's MySQL Router and HAProxy, and the proxy
  * sidecar.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createConnection, type Connection, type ResultSetHeader } from "mysql2/promise";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
@@ -53,12 +50,12 @@ beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
   await bundlePodPrograms();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-router-")));
+  started = await TestProcessGroup.createTemporary("router");
 }, PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
   await started.close();
   await cluster?.close();
-  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 test(

@@ -1,7 +1,6 @@
 /** The cluster's TLS rules on the ports with a TLS context of their own: MySQL Router's and MySQL's admin port. */
 import { execFileSync } from "node:child_process";
-import { copyFile, mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
@@ -32,7 +31,7 @@ let nextHost = 100;
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
-  started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-tls-")));
+  started = await TestProcessGroup.createTemporary("tls");
   const config = { admin_port: String(MYSQL_ADMIN_PORT) };
   cluster = await startRelaxedCluster({ subnet: NET, members: 1, config });
   primary = await waitForWritableCluster(cluster);
@@ -46,7 +45,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await started.close();
   await cluster?.close();
-  if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
+  await started.removeDirectory();
 });
 
 /** Starts a Router pod, and returns a function that tries an account at its port. */

@@ -23,11 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-async function pickReplica(): Promise<LoopbackInstance> {
-  const primary = await cluster.waitForPrimary();
-  const found = findReplica(cluster, primary);
-  return found;
-}
+const pickReplica = async () => findReplica(cluster, await cluster.waitForPrimary());
 
 /** Waits for a new agent process that runs the bundle. */
 async function waitForBundle(instance: LoopbackInstance, sha256: string, before: number): Promise<void> {

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   getDirectoryStore,
-  prepareBackupJobConfig,
   prepareRestoreJobConfig,
   startBackupJobProcess,
   type BackupJobExit,
@@ -17,6 +16,7 @@ import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../../../kit/process/m
 import { waitUntil } from "../../../kit/waits";
 import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const [NEXT, SKIPPING] = ["8.4", "9.7"];
 const isEnabled = TESTED_MYSQL_SERIES === "8.0";
@@ -47,8 +47,6 @@ async function restartOn(instance: LoopbackInstance, series: string): Promise<vo
   await cluster.putIntent({}, [instance]);
 }
 
-const pickReplica = (primary: LoopbackInstance): LoopbackInstance => findReplica(cluster, primary);
-
 test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped member", async () => {
   const primary = await initialiseForWriters(cluster);
   const { term } = await primary.status();
@@ -63,7 +61,7 @@ test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped
   // Purging the binary logs forces a clone.
   await next.sql("FLUSH BINARY LOGS");
   await next.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
-  const emptied = pickReplica(next);
+  const emptied = findReplica(cluster, next);
   await emptied.wipe();
   await cluster.putIntent({}, [emptied]);
   await cluster.waitForVoters(
@@ -80,14 +78,10 @@ test.runIf(isEnabled)("MySQL 8.0 fails over without data loss and clones a wiped
 
 test.runIf(isEnabled)("an 8.0 backup restores on 8.4, and 9.7 rejects it with the upgrade path", async () => {
   const store = getDirectoryStore(cluster);
-  const made = prepareBackupJobConfig(cluster, pickReplica(await cluster.waitForPrimary()), {
-    store,
-    uid: "11111111",
-  });
-  expect(await startBackupJobProcess(cluster.directory, "backup", made).exit).toMatchObject({ code: 0 });
+  const path = await takeTestBackup(cluster, findReplica(cluster, await cluster.waitForPrimary()));
   const restoreOn = (series: string): Promise<BackupJobExit> => {
     const directory = join(cluster.directory, `restore-${series}`);
-    const what = { store, path: made.path, data: join(directory, "volume") };
+    const what = { store, path, data: join(directory, "volume") };
     const config = prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage(series) }, what);
     return startBackupJobProcess(directory, "restore", config).exit;
   };
@@ -97,11 +91,11 @@ test.runIf(isEnabled)("an 8.0 backup restores on 8.4, and 9.7 rejects it with th
       error: expect.stringMatching(/cannot skip a release series\. Restore it into a MySQL 8\.4 cluster,/),
     },
   });
-  expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path: made.path } });
+  expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path } });
 });
 
 test.runIf(isEnabled)("skipping a series fails, reports why and leaves the data unchanged", async () => {
-  const replica = pickReplica(await cluster.waitForPrimary());
+  const replica = findReplica(cluster, await cluster.waitForPrimary());
   await restartOn(replica, SKIPPING);
   const refused = async (): Promise<boolean> => /Cannot upgrade from/.test((await replica.status()).phase);
   await waitUntil("the refusal", refused, UPGRADE_MS);
