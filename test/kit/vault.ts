@@ -101,9 +101,7 @@ export async function startVault(namespace: string): Promise<SandboxVault> {
   const initialised = await waitFor(
     "Vault to listen",
     { deadlineMs: 120_000, intervalMs: 1_000 },
-    async () => ({
-      value: await post("sys/init", { secret_shares: 1, secret_threshold: 1 }),
-    }),
+    async () => ({ value: await post("sys/init", { secret_shares: 1, secret_threshold: 1 }) }),
   );
   const { keys, root_token: token } = JSON.parse(initialised) as { keys: string[]; root_token: string };
   const unseal = () => post("sys/unseal", { key: keys[0] });

@@ -84,10 +84,7 @@ export async function verifyClusterLifecycle(): Promise<void> {
   expect(again.cluster?.status?.term).toBeGreaterThan(first.cluster?.status?.term ?? NaN);
   expect(await readAppPassword()).toBe(password);
   const after = await writeRows();
-  const written = [before, after].map((writers) => ({
-    run: writers.run,
-    entries: writers.entries(),
-  }));
+  const written = [before, after].map((writers) => ({ run: writers.run, entries: writers.entries() }));
   const consistency = await checkDataConsistency(SHOP_CLUSTER, written);
   expect(isDataConsistent(consistency), formatConsistencyReport(consistency)).toBe(true);
 

@@ -6,12 +6,7 @@ const STAT = "42 (a) b) S 1 42 42 0 -1 4194304 100 0 0 0 150 50 7 8 20 0 11 0 26
 test("parses CPU time and memory from /proc even if the process name contains a parenthesis", () => {
   expect(
     parseProcessUsage(42, STAT, "Name:\ta) b\nVmHWM:\t   3072 kB\nVmRSS:\t   2048 kB\nThreads:\t1\n"),
-  ).toEqual({
-    pid: 42,
-    cpuMs: 2000,
-    rssBytes: 2 * 1024 ** 2,
-    peakBytes: 3 * 1024 ** 2,
-  });
+  ).toEqual({ pid: 42, cpuMs: 2000, rssBytes: 2 * 1024 ** 2, peakBytes: 3 * 1024 ** 2 });
 });
 
 test("computes a CPU percentage only from two samples of the same process", () => {

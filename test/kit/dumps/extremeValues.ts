@@ -102,10 +102,7 @@ const NUMERIC_COLUMNS: readonly ColumnGenerator[] = [
       [30, 30],
       [1, 0],
     ] as const
-  ).map(([all, scale]) => ({
-    type: `decimal(${all},${scale})`,
-    value: decimal(all - scale, scale),
-  })),
+  ).map(([all, scale]) => ({ type: `decimal(${all},${scale})`, value: decimal(all - scale, scale) })),
   ...["float", "float unsigned", "float(7,4)", "float(20,3)"].map((type) => ({
     type,
     value: (random: RandomNumberSource) => randomFloat(random, 4),

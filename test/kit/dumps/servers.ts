@@ -15,10 +15,7 @@ import { TEST_CACHE_DIRECTORY } from "../process/mysqlPackage";
 const TOOLS = ["bash", "coreutils", "dash", "grep", "hostname", "sed"];
 
 const CHROOTS = {
-  bookworm: {
-    suite: "bookworm",
-    packages: [...TOOLS, "mariadb-server-core", "mariadb-client"],
-  },
+  bookworm: { suite: "bookworm", packages: [...TOOLS, "mariadb-server-core", "mariadb-client"] },
   trixie: { suite: "trixie", packages: [...TOOLS, "mariadb-server-core", "mariadb-client"] },
   mariadb: { suite: "sid", packages: [...TOOLS, "mariadb-server-core", "mariadb-client", "mydumper"] },
   mysql: { suite: "sid", packages: [...TOOLS, "mysql-server-core", "mysql-client-core", "mydumper"] },

@@ -137,10 +137,7 @@ export class ExternalTestServer {
 
   /** Connects through the socket, without a password. */
   async connect(user = "root"): Promise<Connection> {
-    const connection = await createConnection({
-      socketPath: join(this.directory, "s"),
-      user,
-    });
+    const connection = await createConnection({ socketPath: join(this.directory, "s"), user });
     connection.on("error", () => undefined);
     return connection;
   }

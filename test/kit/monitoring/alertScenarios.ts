@@ -267,9 +267,7 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
     firingAfter: "10m",
   },
   PorpoiseWebhookCertificateEnds: {
-    series: {
-      porpoise_webhook_served_certificate_expiration_timestamp_seconds: `${10 * 86_400}x400`,
-    },
+    series: { porpoise_webhook_served_certificate_expiration_timestamp_seconds: `${10 * 86_400}x400` },
     firingAfter: "2h",
   },
 };

@@ -155,9 +155,7 @@ export class BackupMetricsHarness {
     const port = Number(this.address.split(":")[1] ?? 0);
     const { address, server } = await startTestMetricsServer(
       [this.metrics.registry, ...this.extraRegistries],
-      {
-        port,
-      },
+      { port },
     );
     [this.address, this.server] = [address, server];
   }

@@ -12,10 +12,7 @@ import { sampleVariants } from "../../kit/variants";
 const SEED = Number(process.env["SEED"] || 20_808);
 const SIZE = 250;
 const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAfterCreation }).map(
-  (settings, at) => ({
-    settings,
-    at,
-  }),
+  (settings, at) => ({ settings, at }),
 );
 
 test.each(sampleVariants(groups, groups.length))(

@@ -51,12 +51,7 @@ beforeAll(async () => {
   await kube.apply({ apiVersion: "v1", kind: "ServiceAccount", metadata: account });
   for (const name of ["growing", "fixed"]) {
     const own = { provisioner: "none", allowVolumeExpansion: name === "growing" };
-    await kube.apply({
-      apiVersion: "storage.k8s.io/v1",
-      kind: "StorageClass",
-      ...meta(name),
-      ...own,
-    });
+    await kube.apply({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", ...meta(name), ...own });
   }
 }, 180_000);
 afterAll(() => api?.stop());

@@ -59,11 +59,7 @@ const runShell = (line: string, env: Record<string, string> = {}): Promise<strin
   runHostCommand(
     "setsid",
     ["--wait", "bash", "--norc", "-euo", "pipefail", "-c", `${LOWER_CPU_PRIORITY}\n${line} 2>&1`],
-    {
-      cwd: CHECKOUT_ROOT,
-      env: { ...environment(), ...env },
-      timeoutMs: COMMAND_MS,
-    },
+    { cwd: CHECKOUT_ROOT, env: { ...environment(), ...env }, timeoutMs: COMMAND_MS },
   );
 
 async function runDocumentedBlock(mark: string): Promise<string> {

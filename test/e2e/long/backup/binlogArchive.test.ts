@@ -74,19 +74,10 @@ async function waitUntilRestorable(deadlineMs = STATUS_TIMEOUT_MS): Promise<Back
 async function findStoreDirectory(): Promise<string> {
   const claim = await getSandboxKubeClient().get<
     KubeObject & { readonly spec: { readonly volumeName: string } }
-  >({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace: E2E_NAMESPACE,
-    name: CLAIM,
-  });
+  >({ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace: E2E_NAMESPACE, name: CLAIM });
   const volume = await getSandboxKubeClient().get<
     KubeObject & { readonly spec: Readonly<Record<string, { path?: string }>> }
-  >({
-    apiVersion: "v1",
-    kind: "PersistentVolume",
-    name: claim?.spec.volumeName ?? "",
-  });
+  >({ apiVersion: "v1", kind: "PersistentVolume", name: claim?.spec.volumeName ?? "" });
   const path = volume?.spec["local"]?.path ?? volume?.spec["hostPath"]?.path ?? "";
   const folder = join(path, FOLDER);
   if (!existsSync(folder)) throw new Error(`${CLAIM}: no directory ${folder} on this machine`);

@@ -72,10 +72,7 @@ clusterTest(
       databases: ["orders"],
     });
     expect(status?.path).toMatch(/\/dump\//);
-    await applyCluster(COPY, {
-      ...own,
-      bootstrap: { restore: { backup: DUMP } },
-    });
+    await applyCluster(COPY, { ...own, bootstrap: { restore: { backup: DUMP } } });
     await waitForClusterMembers(COPY, { members: ["orders-copy-0", "orders-copy-1"] }, RESTORE_TIMEOUT_MS);
     // The source's application account was restored with its password and privileges.
     const [former, { ca }] = [

@@ -118,10 +118,7 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
           });
           load = begun;
           await sleep(200);
-          return {
-            ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)),
-            undo: () => begun.stop(),
-          };
+          return { ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)), undo: () => begun.stop() };
         });
         expect(after.term).toBeGreaterThan(before.term);
         const [primary] = await listServersPrimaryFirst();

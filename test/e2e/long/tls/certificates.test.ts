@@ -54,11 +54,7 @@ clusterTest("MySQL serves a user-provided certificate and fails over without dat
     `${resourceNames.primaryService(SHOP_CLUSTER.name)}.${E2E_NAMESPACE}.svc.cluster.local`,
   ]);
   const metadata = { name: SECRET, namespace: E2E_NAMESPACE };
-  const stringData = {
-    "tls.crt": leaf.certificate,
-    "tls.key": leaf.key,
-    "ca.crt": company.certificate,
-  };
+  const stringData = { "tls.crt": leaf.certificate, "tls.key": leaf.key, "ca.crt": company.certificate };
   await runUnderWriteLoad(LIGHT_LOAD, async () => {
     await applyManifests([{ apiVersion: "v1", kind: "Secret", metadata, stringData }]);
     await patchClusterSpec(SHOP_CLUSTER, { tls: { secretName: SECRET } });

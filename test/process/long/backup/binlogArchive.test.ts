@@ -177,10 +177,7 @@ describe("binary log archive of a three-instance cluster", () => {
       execFileSync(
         "bash",
         ["-euo", "pipefail", "-c", readDocCommands(mark, "manual-restore.md").join("\n")],
-        {
-          cwd,
-          env,
-        },
+        { cwd, env },
       );
     const folder = join(cluster.directory, "store", base);
     run("decrypt", folder);
@@ -188,11 +185,7 @@ describe("binary log archive of a three-instance cluster", () => {
     const server = spawn(
       "bash",
       ["-c", `exec ${readDocCommands("start to replay", "manual-restore.md").join("\n")}`],
-      {
-        cwd: folder,
-        env,
-        stdio: "ignore",
-      },
+      { cwd: folder, env, stdio: "ignore" },
     );
     const ended = new Promise((resolve) => server.once("exit", resolve));
     try {

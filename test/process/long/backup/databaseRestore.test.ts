@@ -193,10 +193,7 @@ test("restores databases to a point in time without affecting others, and revert
   expect({
     shop: { ...(await contents("shop", replica)), events: [] },
     stock: await contents("stock", replica),
-  }).toEqual({
-    shop: { ...shop, events: [] },
-    stock,
-  });
+  }).toEqual({ shop: { ...shop, events: [] }, stock });
 
   await run("INSERT INTO shop.sales VALUES (2026, 4)");
   expect(await runSwapJob("aaaaaaaa", "giveUp")).toEqual({

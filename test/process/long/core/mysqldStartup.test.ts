@@ -63,10 +63,7 @@ test("restarts an interrupted initialisation", async () => {
   await fresh.waitForEvent("the failure", (event): event is typeof event => event.type === "failed", {
     from: 0,
   });
-  expect(await fresh.startMysqld(0)).toMatchObject({
-    type: "mysqldReady",
-    received: "",
-  });
+  expect(await fresh.startMysqld(0)).toMatchObject({ type: "mysqldReady", received: "" });
 });
 
 test("an existing member does not reinitialise a missing data directory unless it is about to be cloned", async () => {
@@ -80,7 +77,5 @@ test("an existing member does not reinitialise a missing data directory unless i
     dataLost: true,
   });
   await member.store.save({ ...member.store.durable, abstain: true, cloning: true });
-  expect(await member.startMysqld(1)).toMatchObject({
-    received: "",
-  });
+  expect(await member.startMysqld(1)).toMatchObject({ received: "" });
 });

@@ -109,10 +109,7 @@ test("admission accepts every MySQL default value", () => {
   const { stdout } = run("--verbose", "--help");
   const table = stdout.split(/^-{20,} -+$/m)[1] ?? "";
   const defaults = [...table.matchAll(/^([a-z][a-z0-9-]*) +(\S.*)$/gm)].map(
-    ([, option = "", value = ""]) => ({
-      option: option.replaceAll("-", "_"),
-      value: value.trim(),
-    }),
+    ([, option = "", value = ""]) => ({ option: option.replaceAll("-", "_"), value: value.trim() }),
   );
   const checked = defaults.filter(
     ({ option, value }) =>

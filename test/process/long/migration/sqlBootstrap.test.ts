@@ -51,16 +51,7 @@ async function run(sql: readonly InitSqlSource[], more: Partial<InitJobConfig> =
   mkdirSync(data(), { recursive: true });
   const { username: owner, database } = TEST_MYSQL_ACCOUNTS.app;
   const mysqld = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
-  const config: InitJobConfig = {
-    data: data(),
-    options: {},
-    database,
-    owner,
-    sql,
-    mysqld,
-    clients,
-    ...more,
-  };
+  const config: InitJobConfig = { data: data(), options: {}, database, owner, sql, mysqld, clients, ...more };
   return startBackupJobProcess(directory, "init", config).exit;
 }
 
