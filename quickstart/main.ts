@@ -60,8 +60,8 @@ async function demonstrateFailover(target: QuickstartCluster): Promise<void> {
   const incidents: [PrimaryFaultScenario, FaultImpact][] = [];
   try {
     console.log();
-    for (const loss of target.faultScenarios)
-      incidents.push([loss, await injectPrimaryFault(target, loss, writers)]);
+    for (const scenario of target.faultScenarios)
+      incidents.push([scenario, await injectPrimaryFault(target, scenario, writers)]);
   } finally {
     await writers.stop();
   }
@@ -108,22 +108,22 @@ async function verifyCommits(
   incidents: readonly [PrimaryFaultScenario, FaultImpact][],
 ): Promise<void> {
   const entries = writers.entries();
-  const judged = await checkDataConsistency(cluster, [{ run: writers.run, entries }]);
+  const report = await checkDataConsistency(cluster, [{ run: writers.run, entries }]);
   const path = writeBenchmarkResult({
     name: "quickstart",
     seed: null,
-    rows: incidents.flatMap(([loss, one]) =>
-      summariseMeasurements(loss.resultName, "ms", one.outage ? [one.outage.durationMs] : []),
+    rows: incidents.flatMap(([scenario, one]) =>
+      summariseMeasurements(scenario.resultName, "ms", one.outage ? [one.outage.durationMs] : []),
     ),
-    lost: judged.lost.length,
-    divergent: judged.divergent.length,
+    lost: report.lost.length,
+    divergent: report.divergent.length,
     falseFailovers: incidents.reduce((sum, [, one]) => sum + one.unexplainedElections, 0),
     faults: incidents.length,
   });
-  if (!isDataConsistent(judged))
-    throw new Error(`${formatConsistencyReport(judged)} (client log: ${writers.logFile})`);
+  if (!isDataConsistent(report))
+    throw new Error(`${formatConsistencyReport(report)} (client log: ${writers.logFile})`);
   writers.deleteLog();
-  printCompletedStep(formatConsistencyReport(judged));
+  printCompletedStep(formatConsistencyReport(report));
   printCompletedStep(`measurements saved to ${path}`);
 }
 

@@ -78,10 +78,10 @@ export async function pushImages(environment: NodeJS.ProcessEnv): Promise<void> 
   }
 }
 
-async function push(part: ImagePush["component"], image: string): Promise<void> {
-  const file = join(CHECKOUT_ROOT, "dist", `${part}.tar`);
+async function push(component: ImagePush["component"], image: string): Promise<void> {
+  const file = join(CHECKOUT_ROOT, "dist", `${component}.tar`);
   try {
-    await SAVE[part](file);
+    await SAVE[component](file);
     await runHostCommand("skopeo", [...buildSkopeoPushArgs(image, file)], { timeoutMs: PUSH_TIMEOUT_MS });
   } finally {
     rmSync(file, { force: true });

@@ -5,7 +5,7 @@ import { trimKubeClientPlugin } from "../cli/plugin/trimKubeClient";
 import { bundleEntryPoint } from "../scripts/images/bundle";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
 import { SANDBOX_CONTROL_PLANE, SANDBOX_NETWORK, SANDBOX_NODES, getSandboxPaths } from "./config";
-import { applyManifests } from "./kube";
+import { runInNetns, applyManifests } from "./kube";
 import { SANDBOX_PKI_FILES } from "./pki";
 import { renderCorefile } from "./render";
 import { writeFileWithParents, runHostCommand, pollUntilTrue } from "../scripts/lib/run";
@@ -67,13 +67,7 @@ export async function startVolumeProvisioner(): Promise<void> {
     env: { KUBECONFIG: SANDBOX_PKI_FILES.kubeconfig("addons"), NO_PROXY: "*", no_proxy: "*" },
   });
   await pollUntilTrue("DNS", 20_000, async () => {
-    await runHostCommand("nsenter", [
-      `--net=/run/netns/${SANDBOX_CONTROL_PLANE.netns}`,
-      "--",
-      "busybox",
-      "nslookup",
-      ...dnsQuery,
-    ]);
+    await runInNetns(SANDBOX_CONTROL_PLANE.netns, ["busybox", "nslookup", ...dnsQuery]);
     return true;
   });
 }

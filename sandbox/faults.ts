@@ -15,7 +15,7 @@ import {
 import { join } from "node:path";
 import { formatDeviceNumber } from "../agent/member/health/diskIo";
 import { getSandboxNode, getSandboxPaths, SANDBOX_NODES } from "./config";
-import { findRunningPod, listContainerProcesses, type RunningPod } from "./containers";
+import { findRunningPod, listContainerProcesses } from "./containers";
 import { kubectl, getPodIp, parsePodReference } from "./kube";
 import { findDaemonPid, type HostProcess } from "./processes";
 import { UserFacingError, runHostCommand } from "../scripts/lib/run";
@@ -29,7 +29,6 @@ export type ProcessName = MysqlPodProcess | (string & {});
 /** The processes that received a signal, and the time in epoch milliseconds. */
 export interface SignalledProcesses {
   readonly pids: readonly number[];
-  /** When the signal was sent, in epoch milliseconds. */
   readonly at: number;
 }
 
@@ -52,17 +51,10 @@ export async function killPodProcess(
   name: ProcessName,
   signal: NodeJS.Signals = "SIGKILL",
 ): Promise<SignalledProcesses> {
-  return signalAll(await findRunningPod(pod), { pod, name, signal });
-}
-
-function signalAll(
-  found: RunningPod,
-  target: { pod: string; name: ProcessName; signal: NodeJS.Signals },
-): SignalledProcesses {
-  const hit = listContainerProcesses(found).filter((candidate) => matchesProcessName(candidate, target.name));
-  if (hit.length === 0) throw new Error(`no process ${target.name} in pod ${target.pod}`);
+  const hit = (await listPodProcesses(pod)).filter((candidate) => matchesProcessName(candidate, name));
+  if (hit.length === 0) throw new Error(`no process ${name} in pod ${pod}`);
   const at = Date.now();
-  for (const { pid } of hit) process.kill(pid, target.signal);
+  for (const { pid } of hit) process.kill(pid, signal);
   return { pids: hit.map(({ pid }) => pid), at };
 }
 
@@ -282,7 +274,7 @@ export async function removeVolumeFiller(pod: string, path: string): Promise<voi
  * valid only while that process runs.
  */
 export async function resolvePodPathOnHost(pod: string, path: string): Promise<string> {
-  for (const { pid } of listContainerProcesses(await findRunningPod(pod))) {
+  for (const { pid } of await listPodProcesses(pod)) {
     const dir = `/proc/${pid}/root${path}`;
     if (existsSync(dir)) return dir;
   }

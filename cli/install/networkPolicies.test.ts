@@ -31,43 +31,33 @@ interface Flow {
 const mysql = buildClusterLabels("shop", "instance");
 const unrelatedPod = { app: "nginx" };
 
+const ingress = (description: string, pod: Flow["pod"], port: number): Flow => ({
+  description,
+  pod,
+  direction: "ingress",
+  port,
+});
+const egress = (description: string, pod: Flow["pod"], port: number): Flow => ({
+  ...ingress(description, pod, port),
+  direction: "egress",
+});
+
 const ALLOWED: readonly Flow[] = [
-  { description: "webhook calls from the API server", pod: "admission", direction: "ingress", port: 3000 },
-  { description: "the kubelet's probes", pod: "watcher", direction: "ingress", port: 8081 },
-  { description: "the kubelet's probes", pod: "admission", direction: "ingress", port: 8081 },
-  {
-    description: "Prometheus",
-    pod: "watcher",
-    direction: "ingress",
-    port: 8081,
-    peerLabels: { app: "prometheus" },
-    namespace: "monitoring",
-  },
-  { description: "admission's reads from the API server", pod: "admission", direction: "egress", port: 6443 },
-  { description: "API requests through the Service port", pod: "watcher", direction: "egress", port: 443 },
-  {
-    description: "the controller's writes to the API server",
-    pod: "watcher",
-    direction: "egress",
-    port: 6443,
-  },
-  { description: "DNS over UDP", pod: "watcher", direction: "egress", port: 53, protocol: "UDP" },
-  { description: "DNS over TCP", pod: "admission", direction: "egress", port: 53 },
-  {
-    description: "OpenShift's DNS, behind its Service",
-    pod: "watcher",
-    direction: "egress",
-    port: 5353,
-    protocol: "UDP",
-  },
+  ingress("webhook calls from the API server", "admission", 3000),
+  ingress("the kubelet's probes", "watcher", 8081),
+  ingress("the kubelet's probes", "admission", 8081),
+  { ...ingress("Prometheus", "watcher", 8081), peerLabels: { app: "prometheus" }, namespace: "monitoring" },
+  egress("admission's reads from the API server", "admission", 6443),
+  egress("API requests through the Service port", "watcher", 443),
+  egress("the controller's writes to the API server", "watcher", 6443),
+  { ...egress("DNS over UDP", "watcher", 53), protocol: "UDP" },
+  egress("DNS over TCP", "admission", 53),
+  { ...egress("OpenShift's DNS, behind its Service", "watcher", 5353), protocol: "UDP" },
 ];
 
 /** A request from the controller to an agent. */
 const call = (description: string, namespace: string, peerLabels = mysql): Flow => ({
-  description,
-  pod: "watcher",
-  direction: "egress",
-  port: 9443,
+  ...egress(description, "watcher", 9443),
   peerLabels,
   namespace,
 });
@@ -78,23 +68,17 @@ const REFUSED: readonly Flow[] = [
   { ...call("MySQL connections from admission", "retail"), pod: "admission", port: 3306 },
   { ...call("requests from admission to agents", "retail"), pod: "admission" },
   call("the agent port of an unrelated pod", "retail", unrelatedPod),
-  { description: "the agent port outside the cluster", pod: "watcher", direction: "egress", port: 9443 },
-  { description: "HTTP to the internet", pod: "watcher", direction: "egress", port: 80 },
-  { description: "the nodes' metadata service", pod: "admission", direction: "egress", port: 80 },
-  { description: "webhook calls to the controller", pod: "watcher", direction: "ingress", port: 3000 },
+  egress("the agent port outside the cluster", "watcher", 9443),
+  egress("HTTP to the internet", "watcher", 80),
+  egress("the nodes' metadata service", "admission", 80),
+  ingress("webhook calls to the controller", "watcher", 3000),
   {
-    description: "other ports of the controller",
-    pod: "watcher",
-    direction: "ingress",
-    port: 9229,
+    ...ingress("other ports of the controller", "watcher", 9229),
     peerLabels: unrelatedPod,
     namespace: "retail",
   },
   {
-    description: "requests from agents to the controller",
-    pod: "watcher",
-    direction: "ingress",
-    port: 9443,
+    ...ingress("requests from agents to the controller", "watcher", 9443),
     peerLabels: mysql,
     namespace: "retail",
   },

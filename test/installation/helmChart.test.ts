@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { V1DeploymentSpec } from "@kubernetes/client-node";
 import { loadAll } from "js-yaml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
@@ -39,6 +40,9 @@ async function render(values: object = {}): Promise<KubernetesManifest[]> {
   });
   return loadAll(output).filter(Boolean) as KubernetesManifest[];
 }
+
+const listDeploymentSpecs = (manifests: readonly KubernetesManifest[]) =>
+  manifests.filter(({ kind }) => kind === "Deployment").map(({ spec }) => spec as V1DeploymentSpec);
 
 const getManifestKey = ({ kind, metadata }: KubernetesManifest): string =>
   `${kind} ${metadata.namespace ?? ""}/${metadata.name}`;
@@ -105,10 +109,10 @@ describe("the Helm chart", () => {
       imagePullSecrets: [{ name: "pull" }],
       logLevel: "warn",
     });
-    const deployments = rendered.filter(({ kind }) => kind === "Deployment") as unknown as Deployment[];
-    expect(deployments.map(({ spec }) => spec.replicas).sort()).toEqual([1, 3]);
-    for (const { spec } of deployments) {
-      const pod = spec.template.spec;
+    const deployments = listDeploymentSpecs(rendered);
+    expect(deployments.map(({ replicas }) => replicas).sort()).toEqual([1, 3]);
+    for (const spec of deployments) {
+      const pod = spec.template.spec!;
       expect(pod).toMatchObject({ nodeSelector, imagePullSecrets: [{ name: "pull" }] });
       expect(pod.tolerations).toContainEqual(toleration);
       expect(pod.tolerations).toContainEqual(
@@ -140,10 +144,10 @@ describe("the Helm chart", () => {
 
   test("mounts and trusts a user-provided webhook certificate instead of generating one", async () => {
     const rendered = await render({ webhook: { existingSecret: "own-tls", caBundle: "T1dO" } });
-    const deployments = rendered.filter(({ kind }) => kind === "Deployment") as unknown as Deployment[];
+    const deployments = listDeploymentSpecs(rendered);
     expect(deployments).toHaveLength(2);
-    for (const { spec } of deployments) {
-      const { volumes, containers } = spec.template.spec;
+    for (const spec of deployments) {
+      const { volumes = [], containers } = spec.template.spec!;
       expect(volumes.flatMap(({ secret }) => secret?.secretName ?? [])).toEqual(["own-tls"]);
       expect(containers[0]?.env).toContainEqual({ name: "PORPOISE_WEBHOOK_CERTIFICATE", value: "external" });
     }
@@ -179,19 +183,6 @@ describe("the Helm chart", () => {
     await expect(render(values)).rejects.toThrow(name);
   });
 });
-
-interface Deployment {
-  readonly spec: {
-    readonly replicas: number;
-    readonly template: {
-      readonly spec: {
-        readonly containers: readonly { readonly resources: object; readonly env: readonly object[] }[];
-        readonly tolerations: readonly object[];
-        readonly volumes: readonly { readonly secret?: { readonly secretName: string } }[];
-      };
-    };
-  };
-}
 
 interface Webhook {
   readonly clientConfig: { readonly caBundle?: string };

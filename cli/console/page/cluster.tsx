@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../plugin/framework/times";
-import { getClusterPhaseTone } from "../../plugin/status/accessors";
+import { describeHiddenResources, getClusterPhaseTone } from "../../plugin/status/accessors";
 import { buildReplicationSourceRows } from "../../plugin/status/replicationSource";
 import { buildRestoreTestRows } from "../../plugin/status/restoreTests";
 import { listClusterProblems, listClusterProgress } from "../../plugin/status/problems";
@@ -196,8 +196,6 @@ function Details({ facts: { cluster, schedules, nowMs } }: SectionProps): JSX.El
 
 function HiddenResources({ facts }: SectionProps): JSX.Element | null {
   const { operations, restores, backups, schedules, events } = facts;
-  const hidden = Object.entries({ operations, restores, backups, schedules, events }).flatMap(
-    ([name, listing]) => ("hidden" in listing ? [`${name}: ${listing.hidden}`] : []),
-  );
+  const hidden = describeHiddenResources({ operations, restores, backups, schedules, events });
   return hidden.length === 0 ? null : <NoticeBanner>Not shown. {hidden.join("; ")}.</NoticeBanner>;
 }

@@ -1,7 +1,7 @@
 /** Shows past, running and scheduled activity, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatShortDuration, formatUtcTimestamp } from "../../plugin/framework/times";
+import { formatRelativeTime, formatUtcTimestamp } from "../../plugin/framework/times";
 import { collapseSuccessfulBackups, buildTimeline, type TimelineEntry } from "../model/timeline";
 import type { ClusterDetailsResponse } from "../model/wire";
 import { MessageText, StatusDot } from "./components";
@@ -53,12 +53,10 @@ function Entry({
 }): JSX.Element {
   const { category, atMs, timeLabel, tone, title, detail, linkedAction } = entry;
   const { nowMs, cluster } = facts;
-  const distance =
-    atMs > nowMs ? `in ${formatShortDuration(atMs - nowMs)}` : `${formatShortDuration(nowMs - atMs)} ago`;
   return (
     <li class={category}>
       <time dateTime={new Date(atMs).toISOString()} title={formatUtcTimestamp(atMs)}>
-        {timeLabel ?? distance}
+        {timeLabel ?? formatRelativeTime(atMs, nowMs)}
       </time>
       <StatusDot tone={tone} />
       <div>

@@ -26,8 +26,8 @@ function putBackup(name: string, endTime: string, gtid?: string): void {
 
 const restores = (): MySQLRestore[] => cli.api.all("MySQLRestore") as MySQLRestore[];
 const becomes = (status: MySQLRestoreStatus) => (): void => {
-  const [one] = restores();
-  if (one) cli.api.put({ ...one, status });
+  const [updated] = restores().map((one) => ({ ...one, status }));
+  if (updated) cli.api.put(updated);
 };
 
 describe("an in-place restore", () => {

@@ -42,12 +42,8 @@ kubectl porpoise sql shop < changes.sql`,
     }
     const terminal =
       call.host.inputIsTerminal && call.host.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
-    const exec = [
-      "exec",
-      ...(await buildKubectlConnectionFlags(connectedCall)),
-      `--namespace=${namespace}`,
-      ...terminal,
-    ];
+    const flags = await buildKubectlConnectionFlags(connectedCall);
+    const exec = ["exec", ...flags, `--namespace=${namespace}`, ...terminal];
     return runKubectl(call.host, [
       ...[...exec, session.pod, "--container=mysql", "--"],
       ...buildMysqlClientCommand(session, call.trailingArgs),

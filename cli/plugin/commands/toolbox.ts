@@ -51,10 +51,7 @@ kubectl porpoise toolbox shop --account=admin -- \\
     const { api } = await call.connect();
     await api.create(pod);
     try {
-      const cancelCommand = formatKubectlDelete("pod", {
-        name: pod.metadata.name,
-        namespace: cluster.metadata.namespace,
-      });
+      const cancelCommand = formatKubectlDelete("pod", { ...cluster.metadata, name: pod.metadata.name });
       const isReady = await waitForCompletion(call, pod, {
         getProgress: getToolboxProgress,
         cancelCommand,
@@ -77,10 +74,6 @@ async function execInToolbox(
   const terminal = isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
   const into = [`--namespace=${metadata.namespace}`, ...terminal, metadata.name, "--container=toolbox", "--"];
   const command = trailingArgs.length > 0 ? trailingArgs : ["sh", "-c", "exec $(command -v bash || echo sh)"];
-  return runKubectl(host, [
-    "exec",
-    ...(await buildKubectlConnectionFlags({ globalFlags, connect })),
-    ...into,
-    ...command,
-  ]);
+  const flags = await buildKubectlConnectionFlags({ globalFlags, connect });
+  return runKubectl(host, ["exec", ...flags, ...into, ...command]);
 }

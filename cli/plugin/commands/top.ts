@@ -51,11 +51,7 @@ kubectl porpoise top shop --digest=8a2d3739`,
   async run(call) {
     const cluster = await resolveClusterArgument(call, call.args[0]);
     const { by = "time", digest, replica, instance: requested } = call.flags;
-    const { instance, role } = selectSqlSessionTarget(cluster, {
-      account: "app",
-      replica,
-      instance: requested,
-    });
+    const { instance, role } = selectSqlSessionTarget(cluster, { replica, instance: requested });
     const { name, namespace = "default" } = cluster.metadata;
     const member = { cluster: name, namespace, instance };
     const limit = parseLimit(call.flags.limit);

@@ -44,7 +44,7 @@ const holding = (first: number, last: number, ...matches: readonly (number | Sea
     .map((message) => `${JSON.stringify(message)}\n`)
     .join("");
 
-let user: CliTestHarness;
+let cli: CliTestHarness;
 let outputs: Record<string, string>;
 let requests: Record<string, SearchRequest>;
 
@@ -64,23 +64,23 @@ const ARCHIVER = {
 };
 
 beforeEach(() => {
-  user = new CliTestHarness();
-  user.environment["TZ"] = "Europe/Berlin";
+  cli = new CliTestHarness();
+  cli.environment["TZ"] = "Europe/Berlin";
   const members = ["primary", "witness", "replica", "replica"].map((role, at) => ({
     name: `shop-${at}`,
     role,
     ready: true,
   }));
   const cluster = buildSampleCluster({ backup: { stores: [{ name: "local" }] } });
-  user.api.put({ ...cluster, status: { primary: "shop-0", members } } as never);
-  user.api.put(ARCHIVER);
+  cli.api.put({ ...cluster, status: { primary: "shop-0", members } } as never);
+  cli.api.put(ARCHIVER);
   requests = {};
   outputs = {
     "shop-2-0": holding(5_000, 5_990),
     "shop-0-0": holding(5_500, 6_000),
     archiver: holding(1, 5_900),
   };
-  user.onCapture = (program, input) => {
+  cli.onCapture = (program, input) => {
     const pod = program[program.indexOf("--stdin") + 1] ?? "";
     requests[pod] = JSON.parse(input) as SearchRequest;
     const out = outputs[pod];
@@ -90,7 +90,7 @@ beforeEach(() => {
   };
 });
 
-const run = (...flags: string[]) => user.runCommand("transactions", "shop", ...flags);
+const run = (...flags: string[]) => cli.runCommand("transactions", "shop", ...flags);
 const listNumbers = (out: string): number[] =>
   [...out.matchAll(/9562:(\d+)/g)].map(([, number]) => Number(number));
 
@@ -118,13 +118,13 @@ test("each pod skips what the previous ones have, and the results are merged in 
     ":100-6000",
   ]);
   expect(err).toContain("The available binary logs start at 2026-11-21 08:05:05Z.");
-  expect(user.executedCommands[2]?.join(" ")).toMatch(
+  expect(cli.executedCommands[2]?.join(" ")).toMatch(
     /archiver --container=backup -- node .* \/bin\/backup.js transactions \/job.json$/,
   );
 });
 
 test("a period that the primary covers needs neither the archive nor permission to list pods", async () => {
-  user.api.isAllowed = (verb) => verb === "get";
+  cli.api.isAllowed = (verb) => verb === "get";
   const { code } = await run("--since=10:40", "--until=1h ago", "--kind=insert,DELETE", "--table=`a.b`.c");
   expect([code, Object.keys(requests)]).toEqual([0, ["shop-2-0", "shop-0-0"]]);
   expect(requests["shop-0-0"]?.filter).toEqual({
@@ -211,7 +211,7 @@ describe("when a pod cannot be searched", () => {
   });
 
   test("an archiver that is not running makes the list incomplete", async () => {
-    user.api.put({ ...ARCHIVER, status: { phase: "Pending" } } as never);
+    cli.api.put({ ...ARCHIVER, status: { phase: "Pending" } } as never);
     expect(await run()).toMatchObject({
       code: 1,
       err: expect.stringContaining("the archiver's pod is not running"),
@@ -219,27 +219,27 @@ describe("when a pod cannot be searched", () => {
   });
 
   test("a user who may not run commands in pods gets no list", async () => {
-    user.onCapture = () => ({
+    cli.onCapture = () => ({
       code: 1,
       out: "",
       err: 'Error from server (Forbidden): pods "shop-2-0" is forbidden\n',
     });
     expect(await run()).toMatchObject({ code: 3, out: "" });
-    expect(user.executedCommands).toHaveLength(1);
+    expect(cli.executedCommands).toHaveLength(1);
   });
 });
 
 test("an agent is started with the flag that keeps an older release from starting a second agent", async () => {
   await run();
-  expect(user.executedCommands[0]?.slice(-3)).toEqual(["/porpoise/agent.js", "transactions", "--check"]);
+  expect(cli.executedCommands[0]?.slice(-3)).toEqual(["/porpoise/agent.js", "transactions", "--check"]);
 });
 
 test("Ctrl-C stops the search in the pod without a warning", async () => {
-  user.startProcess = async () => {
+  cli.startProcess = async () => {
     let stop = (): void => undefined;
     const stopped = new Promise<void>((resolve) => (stop = resolve));
     async function* readLines(): AsyncGenerator<string> {
-      user.stop();
+      cli.stop();
       await stopped;
       yield* [];
     }

@@ -48,13 +48,10 @@ export async function connectToPrimary(
     throw new Error(
       `cluster ${cluster.metadata.name} has no primary; run "kubectl porpoise status" to see why`,
     );
-  const target = selectSqlSessionTarget(cluster, { account, replica: false, instance: undefined });
+  const target = selectSqlSessionTarget(cluster, { account });
+  const flags = await buildKubectlConnectionFlags(connectedCall);
   const exec = [
-    ...[
-      "exec",
-      ...(await buildKubectlConnectionFlags(connectedCall)),
-      `--namespace=${cluster.metadata.namespace}`,
-    ],
+    ...["exec", ...flags, `--namespace=${cluster.metadata.namespace}`],
     ...["--stdin", target.pod, "--container=mysql", "--", "sh", "-c", WRAPPER, "sh"],
   ];
   return (program, args) =>

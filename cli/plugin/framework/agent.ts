@@ -45,33 +45,15 @@ export async function callAgentViaExec(
   { path, body }: { readonly path: string; readonly body?: object },
 ): Promise<unknown> {
   const { cluster, namespace, instance } = member;
-  const into = [
-    `--namespace=${namespace}`,
-    "--stdin",
-    resourceNames.pod(instance),
-    "--container=mysql",
-    "--",
-  ];
+  const pod = resourceNames.pod(instance);
+  const into = [`--namespace=${namespace}`, "--stdin", pod, "--container=mysql", "--"];
   const script = buildAgentRequestScript(POD_PATHS.agentTls, AGENT_PORT);
-  const program = [
-    `${POD_PATHS.bin}/node`,
-    "-e",
-    script,
-    buildInstanceHostname(cluster, instance, namespace),
-    path,
-  ];
-  const args = [
-    "exec",
-    ...(await buildKubectlConnectionFlags(call)),
-    "--request-timeout=30s",
-    ...into,
-    ...program,
-  ];
-  const { code, out, err } = await captureKubectlOutput(
-    call.host,
-    args,
-    body === undefined ? "" : JSON.stringify(body),
-  );
+  const hostname = buildInstanceHostname(cluster, instance, namespace);
+  const program = [`${POD_PATHS.bin}/node`, "-e", script, hostname, path];
+  const flags = await buildKubectlConnectionFlags(call);
+  const args = ["exec", ...flags, "--request-timeout=30s", ...into, ...program];
+  const input = body === undefined ? "" : JSON.stringify(body);
+  const { code, out, err } = await captureKubectlOutput(call.host, args, input);
   if (code !== 0 || out === "")
     throw new Error(err.trim().split("\n").at(-1) || `kubectl exited with code ${code}`);
   return JSON.parse(out);

@@ -24,10 +24,11 @@ function formatTwoUnits(ms: number, [large, first]: Unit, [small, second]: Unit)
 export function formatTimestampWithAge(text: string | undefined, nowMs: number): string | undefined {
   const ms = Date.parse(text ?? "");
   if (text === undefined || Number.isNaN(ms)) return text;
-  const distance =
-    ms > nowMs ? `in ${formatShortDuration(ms - nowMs)}` : `${formatShortDuration(nowMs - ms)} ago`;
-  return `${formatUtcTimestamp(ms)} (${distance})`;
+  return `${formatUtcTimestamp(ms)} (${formatRelativeTime(ms, nowMs)})`;
 }
+
+export const formatRelativeTime = (ms: number, nowMs: number): string =>
+  ms > nowMs ? `in ${formatShortDuration(ms - nowMs)}` : `${formatShortDuration(nowMs - ms)} ago`;
 
 /** Returns, for example, "2026-11-21 02:31:10Z". */
 export const formatUtcTimestamp = (ms: number): string =>

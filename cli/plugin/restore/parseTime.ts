@@ -3,7 +3,7 @@
  * time zone.
  */
 import { createUsageError } from "../framework/errors";
-import { formatShortDuration } from "../framework/times";
+import { formatRelativeTime } from "../framework/times";
 import { parseCandidateDates } from "./days";
 import {
   findInstantsForWallClock,
@@ -162,9 +162,7 @@ export function describePointInTime(pointInTime: ParsedPointInTime, nowMs: numbe
   const clock = [wall.hour, wall.minute, wall.second].map((one) => String(one).padStart(2, "0")).join(":");
   const zoneLabel =
     zone === "UTC" || /^[+-]/.test(zone) ? zone : `${zone} (${formatUtcOffset(getUtcOffsetMs(ms, zone))})`;
-  const distance =
-    ms > nowMs ? `in ${formatShortDuration(ms - nowMs)}` : `${formatShortDuration(nowMs - ms)} ago`;
-  return `${day.replace(/^(\w+) /, "$1, ")}, ${clock} in ${zoneLabel}; ${formatRfc3339Time(pointInTime)}, ${distance}`;
+  return `${day.replace(/^(\w+) /, "$1, ")}, ${clock} in ${zoneLabel}; ${formatRfc3339Time(pointInTime)}, ${formatRelativeTime(ms, nowMs)}`;
 }
 
 function formatUtcOffset(ms: number): string {

@@ -19,11 +19,7 @@ type Caller = Pick<CommandInvocation, "host" | "globalFlags" | "connect">;
 
 /** Selects the primary unless an instance is named. @throws CliError */
 export function selectMember(cluster: MySQLCluster, requested?: string): ClusterMemberRef {
-  const { instance } = selectSqlSessionTarget(cluster, {
-    account: "app",
-    replica: false,
-    instance: requested,
-  });
+  const { instance } = selectSqlSessionTarget(cluster, { instance: requested });
   const { name, namespace = "default" } = cluster.metadata;
   return { cluster: name, namespace, instance };
 }

@@ -5,6 +5,7 @@ import { formatTextTable } from "../framework/output";
 import { formatShortDuration } from "../framework/times";
 
 const HEAD = ["ID", "ACCOUNT", "AGE", "STATE", "DIGEST", "STATEMENT"];
+/** Long enough to identify a query with --digest. */
 export const DIGEST_PREFIX_LENGTH = 8;
 /** A queue can have thousands of sessions. */
 const MAX_WAITERS_PER_BLOCKER = 5;

@@ -16,15 +16,15 @@ export interface SqlSessionTarget {
 }
 
 export interface SqlSessionRequest {
-  readonly account: SqlSessionAccount;
-  readonly replica: boolean;
-  readonly instance: string | undefined;
+  readonly account?: SqlSessionAccount;
+  readonly replica?: boolean;
+  readonly instance?: string;
 }
 
 /** @throws CliError if no instance matches */
 export function selectSqlSessionTarget(
   cluster: MySQLCluster,
-  { account, replica, instance }: SqlSessionRequest,
+  { account = "app", replica, instance }: SqlSessionRequest,
 ): SqlSessionTarget {
   const { members = [], primary, phase } = cluster.status ?? {};
   const buildTarget = (name: string): SqlSessionTarget => {

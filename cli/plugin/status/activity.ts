@@ -2,8 +2,8 @@
 import type { PorpoiseResource } from "../../../api/kinds/object";
 import { formatTextTable } from "../framework/output";
 import { formatAge } from "../framework/times";
-import type { ClusterWithRelatedResources, ResourceListResult } from "./clusterResources";
-import { getEventTimestamp } from "./accessors";
+import type { ClusterWithRelatedResources } from "./clusterResources";
+import { getVisibleItems, getEventTimestamp } from "./accessors";
 
 interface Progress {
   readonly step?: string;
@@ -37,10 +37,10 @@ export function formatRunningActions({
   backups,
   nowMs,
 }: ClusterWithRelatedResources): string[] {
-  const open = [...listActions(operations), ...listActions(restores), ...listActions(backups)];
+  const open = [operations, restores, backups].flatMap((listing) => getVisibleItems<ActionResource>(listing));
   return formatTextTable(
-    open.filter(isInProgress).map((act) => {
-      const { kind, metadata, status = {} } = act;
+    open.filter(isInProgress).map((action) => {
+      const { kind, metadata, status = {} } = action;
       const message = status.conditions?.find(({ type }) => type === "Complete")?.message;
       return [
         `${kind} ${metadata.name}`,
@@ -51,9 +51,6 @@ export function formatRunningActions({
     }),
   );
 }
-
-const listActions = (listing: ResourceListResult<ActionResource>): readonly ActionResource[] =>
-  "all" in listing ? listing.all : [];
 
 function formatProgress({ progress }: ActionStatus): string {
   if (progress === undefined || typeof progress === "string") return progress ?? "";

@@ -13,11 +13,16 @@ import {
   formatTimestampWithAge,
   formatShortDuration,
 } from "../framework/times";
-import type { ClusterWithRelatedResources, ResourceListResult } from "./clusterResources";
+import type { ClusterWithRelatedResources } from "./clusterResources";
 import { buildReplicationSourceRows } from "./replicationSource";
 import { buildRestoreTestRows } from "./restoreTests";
 import { formatRecentEvents, formatRunningActions } from "./activity";
-import { formatWriteOutage, getVisibleItems, getClusterPhaseTone } from "./accessors";
+import {
+  describeHiddenResources,
+  formatWriteOutage,
+  getVisibleItems,
+  getClusterPhaseTone,
+} from "./accessors";
 import { formatMemberTable } from "./members";
 import { isUnknownConditionType, listClusterProblems, listClusterProgress } from "./problems";
 
@@ -64,25 +69,19 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
 
 export function formatClusterStatus(facts: ClusterWithRelatedResources, colourise: TextColouriser): string[] {
   const { cluster } = facts;
+  const formatSection = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : ["", colourise("strong", title), ...lines.map((line) => `  ${line}`)];
   return [
     ...formatTextTable(buildSummaryRows(facts, colourise), ""),
     "",
     ...formatMemberTable(cluster, facts.nowMs, colourise),
-    ...formatSection("Problems", formatProblems(facts, colourise), colourise),
-    ...formatSection("Pending changes", cluster.status?.pending ?? [], colourise),
-    ...formatSection(
-      "In progress",
-      [...listClusterProgress(cluster), ...formatRunningActions(facts)],
-      colourise,
-    ),
-    ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster), colourise),
-    ...formatSection("Events", formatRecentEvents(facts), colourise),
-    ...formatSection("Not shown", formatHiddenResources(facts), colourise),
+    ...formatSection("Problems", formatProblems(facts, colourise)),
+    ...formatSection("Pending changes", cluster.status?.pending ?? []),
+    ...formatSection("In progress", [...listClusterProgress(cluster), ...formatRunningActions(facts)]),
+    ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster)),
+    ...formatSection("Events", formatRecentEvents(facts)),
+    ...formatSection("Not shown", formatHiddenResources(facts)),
   ];
-}
-
-function formatSection(title: string, lines: readonly string[], colourise: TextColouriser): string[] {
-  return lines.length === 0 ? [] : ["", colourise("strong", title), ...lines.map((line) => `  ${line}`)];
 }
 
 type Row = readonly [label: string, value: string];
@@ -114,14 +113,14 @@ function buildSummaryRows(facts: ClusterWithRelatedResources, colourise: TextCol
 function formatPhase({ metadata, status, spec }: MySQLCluster, colourise: TextColouriser): string {
   if (!status?.phase)
     return `${UNKNOWN_PLACEHOLDER}: not reconciled yet. Check that the controller is running and watches this namespace.`;
-  const { phase, ready, quorum, observedGeneration: seen } = status;
+  const { phase, ready, quorum, observedGeneration } = status;
   const votes = quorum && `${quorum.alive ?? "?"} of ${quorum.voters ?? "?"} voters reachable`;
   const parts = [
     colourise(getClusterPhaseTone(phase), phase),
     ...(ready === undefined ? [] : [`${ready} instances ready`]),
     ...(votes === undefined ? [] : [votes]),
     ...(spec.paused ? ["reconciliation paused"] : []),
-    ...(seen !== undefined && seen < (metadata.generation ?? 0)
+    ...(observedGeneration !== undefined && observedGeneration < (metadata.generation ?? 0)
       ? ["latest spec change not reconciled yet"]
       : []),
   ];
@@ -241,21 +240,7 @@ function formatUnknownStatus({ status = {} }: MySQLCluster): string[] {
   ];
 }
 
-function formatHiddenResources({
-  operations,
-  restores,
-  backups,
-  schedules,
-  users,
-  events,
-}: ClusterWithRelatedResources): string[] {
-  const each: readonly (readonly [string, ResourceListResult<unknown>])[] = [
-    ["operations", operations],
-    ["restores", restores],
-    ["backups", backups],
-    ["schedules", schedules],
-    ["accounts", users],
-    ["events", events],
-  ];
-  return each.flatMap(([name, seen]) => ("hidden" in seen ? [`${name}: ${seen.hidden}`] : []));
+function formatHiddenResources(facts: ClusterWithRelatedResources): string[] {
+  const { operations, restores, backups, schedules, users: accounts, events } = facts;
+  return describeHiddenResources({ operations, restores, backups, schedules, accounts, events });
 }

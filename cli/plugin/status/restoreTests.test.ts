@@ -4,6 +4,7 @@ import type { RestoreTestStatus } from "../../../api/kinds/restoreTest";
 import { buildTimeline } from "../../console/model/timeline";
 import type { ClusterDetailsResponse } from "../../console/model/wire";
 import { formatClusterStatus } from "./page";
+import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const lastSuccess = { backup: "first", endTime: "2026-11-21T06:00:00Z", recoverySeconds: 250 };
 const lastResult = {
@@ -17,12 +18,7 @@ function buildFacts(restoreTest: RestoreTestStatus): ClusterDetailsResponse {
   const none = { all: [] };
   return {
     nowMs: Date.parse("2026-11-21T12:00:00Z"),
-    cluster: {
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLCluster",
-      metadata: { name: "shop", namespace: "retail" },
-      spec: {},
-    },
+    cluster: buildSampleCluster(),
     schedules: { all: [{ metadata: { name: "nightly" }, status: { restoreTest } } as MySQLBackupSchedule] },
     operations: none,
     restores: none,

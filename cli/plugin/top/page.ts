@@ -2,9 +2,8 @@
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
 import { sanitiseForTerminal, formatTextTable, truncateLine, type TextColouriser } from "../framework/output";
 import { formatQueryTime, formatInteger } from "./statistics";
+import { DIGEST_PREFIX_LENGTH } from "../sessions/table";
 
-/** Long enough to identify a query with --digest. */
-const DIGEST_PREFIX_LENGTH = 8;
 const HEAD = ["SHARE", "TIME", "CALLS", "AVG", "ROWS/CALL", "ERRORS", "DIGEST", "STATEMENT"];
 
 export interface QueryTableOptions {

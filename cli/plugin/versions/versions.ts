@@ -1,11 +1,12 @@
 /**
  * Reads the version of each component. A failed lookup is reported in its row and does not fail the command.
  */
+import type { V1Deployment } from "@kubernetes/client-node";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { listDeclaredMembers } from "../../../api/kinds/members";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { AGENT_HEALTH_PORT } from "../../../api/wire/agent";
-import type { KubeObject, Pod } from "../../../lib/kube/objects";
+import type { TypedKubeObject, Pod } from "../../../lib/kube/objects";
 import { toCliError } from "../framework/errors";
 import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
 import type { CliKubeClient } from "../framework/command";
@@ -46,11 +47,7 @@ export const fetchKubernetesVersion = (api: CliKubeClient): Promise<ComponentVer
     async () => ((await api.read("/version")) as { readonly gitVersion?: string }).gitVersion,
   );
 
-interface Deployment extends KubeObject {
-  readonly spec?: {
-    readonly template?: { readonly spec?: { readonly containers?: readonly { image?: string }[] } };
-  };
-}
+type Deployment = TypedKubeObject<V1Deployment>;
 
 /** Returns the Deployment's version label, or its image if it has none. */
 export const fetchControllerVersion = (api: CliKubeClient): Promise<ComponentVersion> =>
@@ -58,7 +55,7 @@ export const fetchControllerVersion = (api: CliKubeClient): Promise<ComponentVer
     const { namespace, app: name } = CONTROLLER_PODS;
     const found = await api.get<Deployment>({ apiVersion: "apps/v1", kind: "Deployment", namespace, name });
     if (!found) throw new Error(`Deployment ${namespace}/${name} not found`);
-    const [container] = found.spec?.template?.spec?.containers ?? [];
+    const [container] = found.spec?.template.spec?.containers ?? [];
     return found.metadata.labels?.["app.kubernetes.io/version"] ?? container?.image;
   });
 

@@ -1,7 +1,8 @@
 /** Waits until a Deployment's new pods are available and its old pods are gone. */
+import type { V1Deployment } from "@kubernetes/client-node";
 import { formatCount } from "../../../utils/formatCount";
 import { setTimeout as sleep } from "node:timers/promises";
-import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { type TypedKubeObject, toObjectRef } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { OPERATOR_NAMESPACE, type KubernetesManifest } from "../../install/manifest";
 import type { ProgressPrinter } from "./apply";
@@ -10,15 +11,7 @@ import { INSTALL_POLL_INTERVAL_MS } from "./poll";
 /** An autoscaler may have to add a node, which must then pull an image. */
 const TIMEOUT_MS = 600_000;
 
-interface Deployment extends KubeObject {
-  readonly spec?: { readonly replicas?: number };
-  readonly status?: {
-    readonly observedGeneration?: number;
-    readonly updatedReplicas?: number;
-    readonly availableReplicas?: number;
-    readonly replicas?: number;
-  };
-}
+type Deployment = TypedKubeObject<V1Deployment>;
 
 /** @throws after the timeout, with the state of the rollout */
 export async function waitForDeploymentRollout(

@@ -105,16 +105,10 @@ function listenOnFreePort(): Promise<ReturnType<typeof createServer>> {
   });
 }
 
+type HttpsEndpoint = { readonly port: number; readonly path: string; readonly ca: string };
+
 /** Returns whether an HTTPS server on 127.0.0.1 responds with 200. `ca` is in PEM format. */
-export function isHttpsEndpointHealthy({
-  port,
-  path,
-  ca,
-}: {
-  port: number;
-  path: string;
-  ca: string;
-}): Promise<boolean> {
+export function isHttpsEndpointHealthy({ port, path, ca }: HttpsEndpoint): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = request({ host: "127.0.0.1", port, path, ca, agent: false }, (response) => {
       response.resume();

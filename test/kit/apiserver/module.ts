@@ -10,6 +10,7 @@ import { fork } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { dump, loadAll } from "js-yaml";
+import type { V1DeploymentSpec } from "@kubernetes/client-node";
 import { build as bundleWith } from "esbuild";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { buildPeprModuleIfStale } from "../../../scripts/images/porpoise";
@@ -94,7 +95,7 @@ export async function startOperatorProcesses(
         httpsPort,
         metricsPort: admissionMetricsPort,
       });
-      await installWebhooks({ kubeconfig, manifests, httpsPort, bundle });
+      await installWebhooks(kubeconfig, manifests, httpsPort, bundle);
     }
     if (options.startsController === true) children.controller = await startController();
   } catch (error) {
@@ -226,14 +227,6 @@ async function startProcess(input: ProcessInput): Promise<BackgroundProcess> {
   return child;
 }
 
-interface Deployment {
-  readonly spec: { readonly template: { readonly spec: { readonly containers: readonly Container[] } } };
-}
-interface Container {
-  readonly env?: readonly { readonly name: string; readonly value?: string }[];
-  readonly resources?: { readonly limits?: { readonly memory?: string } };
-}
-
 /**
  * Returns the environment from the process's Deployment. The heap limit is half of the container's memory
  * limit, which is what Node.js 24 would choose.
@@ -243,9 +236,9 @@ function buildProcessEnvironment({ manifests, name }: ProcessInput): Record<stri
   const found = manifests.find(
     ({ kind, metadata }) => kind === "Deployment" && metadata.name === SERVICE_ACCOUNTS[name],
   );
-  const [container] = (found as unknown as Deployment | undefined)?.spec.template.spec.containers ?? [];
+  const [container] = (found?.["spec"] as V1DeploymentSpec | undefined)?.template.spec?.containers ?? [];
   const given = (container?.env ?? []).filter((one) => one.value !== undefined);
-  const limit = parseQuantity(container?.resources?.limits?.memory ?? 0);
+  const limit = parseQuantity(container?.resources?.limits?.["memory"] ?? 0);
   const heap = limit > 0 && { NODE_OPTIONS: `--max-old-space-size=${Math.floor(limit / 2 / 2 ** 20)}` };
   return { ...Object.fromEntries(given.map((one) => [one.name, one.value ?? ""])), ...heap };
 }
@@ -265,16 +258,13 @@ interface Webhook {
   readonly [field: string]: unknown;
 }
 
-async function installWebhooks(where: {
-  readonly kubeconfig: string;
-  readonly manifests: readonly KubernetesManifest[];
-  readonly httpsPort: number;
-  readonly bundle: string;
-}): Promise<void> {
-  const { kubeconfig, manifests, httpsPort, bundle } = where;
-  const caBundle = Buffer.from(readFileSync(getPkiFilePaths(dirname(kubeconfig)).cert("ca"))).toString(
-    "base64",
-  );
+async function installWebhooks(
+  kubeconfig: string,
+  manifests: readonly KubernetesManifest[],
+  httpsPort: number,
+  bundle: string,
+): Promise<void> {
+  const caBundle = readFileSync(getPkiFilePaths(dirname(kubeconfig)).cert("ca"), "base64");
   const bindings = await readBindings(bundle);
   const kube = createKubeClientFromFile(kubeconfig);
   for (const manifest of manifests.filter(({ kind }) => kind.endsWith("WebhookConfiguration"))) {

@@ -37,6 +37,7 @@ import {
 } from "./backgroundProcess";
 import { sleep } from "../waits";
 import { isProcessAlive } from "../../../scripts/lib/fileLock";
+import { buildCrdQuery, type CrdSpec } from "../../../cli/porpoise/installation/pendingDeletions";
 
 export interface TestApiServer {
   /** The administrator's kubeconfig (system:masters). */
@@ -282,8 +283,7 @@ export async function applyCrds(kubeconfig: string, crds: readonly KubeObject[])
 
 /** Polls by listing objects, because a CRD becomes Established slightly before it is served. */
 async function waitUntilServed(kube: HttpKubeClient, crd: KubeObject): Promise<void> {
-  const { group, names, versions } = (crd as unknown as { spec: CrdSpec }).spec;
-  const query = { apiVersion: `${group}/${versions[0]?.name}`, kind: names.kind };
+  const query = buildCrdQuery((crd as unknown as { spec: CrdSpec }).spec);
   const endMs = Date.now() + 15_000;
   for (;;) {
     try {
@@ -295,10 +295,4 @@ async function waitUntilServed(kube: HttpKubeClient, crd: KubeObject): Promise<v
     }
     await sleep(50);
   }
-}
-
-interface CrdSpec {
-  readonly group: string;
-  readonly names: { readonly kind: string };
-  readonly versions: readonly { readonly name: string }[];
 }
