@@ -41,9 +41,9 @@ export default async function setup({ name }: { readonly name: string }): Promis
 
 /** Concurrent runs would delete each other's clusters, so they take a lock. Returns its release function. */
 async function acquireRunLock(): Promise<() => Promise<void>> {
-  const held = readLockHolder(LOCK_FILE);
+  const holder = readLockHolder(LOCK_FILE);
   // Another project of the same run holds the lock, as in `vitest run --project e2e --project e2e-long`.
-  if (held?.pid === process.pid && isLockHolderAlive(held)) return () => Promise.resolve();
+  if (holder?.pid === process.pid && isLockHolderAlive(holder)) return () => Promise.resolve();
   let end: () => void = () => undefined;
   let turn: Promise<void> = Promise.resolve();
   await new Promise<void>((taken) => {

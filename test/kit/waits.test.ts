@@ -12,18 +12,18 @@ test("waitUntil retries a condition that rejects", async () => {
 });
 
 test("waitUntil's timeout names the condition, and includes an error only if the last attempt failed", async () => {
-  const refused = (): never => {
+  const throwRefused = (): never => {
     throw new Error("refused");
   };
-  await expect(waitUntil("the port", refused, 50)).rejects.toThrow(
+  await expect(waitUntil("the port", throwRefused, 50)).rejects.toThrow(
     'timed out after 50 ms waiting for "the port"; last error: Error: refused',
   );
   let attempts = 0;
-  const answers = (): boolean => {
+  const succeedsOnRetry = (): boolean => {
     attempts += 1;
-    return attempts === 1 ? refused() : false;
+    return attempts === 1 ? throwRefused() : false;
   };
-  await expect(waitUntil("success", answers, 50)).rejects.toThrow(
+  await expect(waitUntil("success", succeedsOnRetry, 50)).rejects.toThrow(
     /^timed out after 50 ms waiting for "success"$/,
   );
 });

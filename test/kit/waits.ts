@@ -29,9 +29,9 @@ export async function waitFor<T>(
   let last = "no result";
   do {
     try {
-      const answer = await awaitWithTimeout(Math.max(1000, end - Date.now()), Promise.resolve(probe()));
-      if (typeof answer !== "string") return answer.value;
-      last = answer;
+      const result = await awaitWithTimeout(Math.max(1000, end - Date.now()), Promise.resolve(probe()));
+      if (typeof result !== "string") return result.value;
+      last = result;
     } catch (cause) {
       if (cause instanceof WaitAbandonedError) throw cause;
       last = getFirstErrorLine(cause);

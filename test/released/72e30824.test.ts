@@ -12,7 +12,7 @@ import { ReleaseFixtures } from "./fixtures";
 
 const SHARED_NOTES = ["first", "été 東京 😀"];
 
-const released = new ReleaseFixtures("72e30824");
+const fixtures = new ReleaseFixtures("72e30824");
 const mysqlPackage = prepareMysqlPackage();
 let directory = "";
 
@@ -36,7 +36,7 @@ test.each([
     notes: ["after the rollback", "only in the archive"],
   },
 ])("restores $title", async ({ to, backup, notes }) => {
-  const store = { kind: "directory", path: released.unpack("store", join(directory, "store")) } as const;
+  const store = { kind: "directory", path: fixtures.unpack("store", join(directory, "store")) } as const;
   const data = join(directory, "volume");
   const config = prepareRestoreJobConfig(
     { directory, mysqlPackage },

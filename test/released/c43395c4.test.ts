@@ -32,18 +32,18 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const entry = (id: number, note: string, more: object = {}) => ({
+const entry = (id: number, note: string, overrides: object = {}) => ({
   id,
   note,
   d: null,
   t: null,
   j: null,
-  ...more,
+  ...overrides,
 });
 const BEFORE = entry(1, "before", { d: 0.1, t: "1797933600.123", j: '{"a": 1}' });
-const ABROAD = entry(2, "été 東京 😀", { d: -1e300 });
+const NON_ASCII_ENTRY = entry(2, "été 東京 😀", { d: -1e300 });
 const [CALLED, AFTER] = [entry(3, "by a procedure"), entry(4, "after the backup")];
-const LATEST = [ABROAD, CALLED, AFTER, entry(5, "after the mistake")];
+const LATEST = [NON_ASCII_ENTRY, CALLED, AFTER, entry(5, "after the mistake")];
 
 /** Checks the rows, the view over them, and the procedure that inserts another row. */
 async function expectEntries(
@@ -72,12 +72,12 @@ describe.each([
 
   const [base, dump] = [`${cluster}/base`, `${cluster}/dump`];
   const restores: [string, Pick<RestoreJobConfig, "path" | "to">, readonly { readonly id: number }[]][] = [
-    ["restores the physical backup", { path: base }, [BEFORE, ABROAD]],
-    ["restores the dump", { path: dump }, [BEFORE, ABROAD]],
+    ["restores the physical backup", { path: base }, [BEFORE, NON_ASCII_ENTRY]],
+    ["restores the dump", { path: dump }, [BEFORE, NON_ASCII_ENTRY]],
     [
       "restores to a point in time",
       { path: cluster, to: { time: "2026-12-22T13:22:47Z" } },
-      [BEFORE, ABROAD, CALLED, AFTER],
+      [BEFORE, NON_ASCII_ENTRY, CALLED, AFTER],
     ],
     ["restores to the latest transaction", { path: cluster, to: { latest: true } }, LATEST],
   ];
@@ -113,10 +113,10 @@ describe.each([
 describe("opens the data volume", () => {
   const start = (
     name: string,
-    more: Pick<ReleasedMemberOptions, "host" | "encryptionKey">,
+    overrides: Pick<ReleasedMemberOptions, "host" | "encryptionKey">,
   ): Promise<ReleasedMember> => {
     const own = { name, volume: `volume-${name}`, directory: join(directory, `cluster-${name}`) };
-    return ReleasedMember.start({ fixtures, ...own, ...more });
+    return ReleasedMember.start({ fixtures, ...own, ...overrides });
   };
 
   test("of a plain cluster", async () => {

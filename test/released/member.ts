@@ -82,9 +82,9 @@ export class ReleasedMember implements InstanceClusterContext {
 
   private async startWithIntent(intent: ClusterIntent): Promise<void> {
     const { instance } = this;
-    const patient = { ...intent, timing: RELAXED_FAILOVER_TIMING.timing };
+    const relaxedIntent = { ...intent, timing: RELAXED_FAILOVER_TIMING.timing };
     const put = async (): Promise<boolean> =>
-      (await instance.requestAgent("PUT", "/v1/intent", patient)).status === 200;
+      (await instance.requestAgent("PUT", "/v1/intent", relaxedIntent)).status === 200;
     await waitUntil("the agent takes the intent", put, START_MS);
     await waitUntil("it serves", async () => (await instance.status()).ready, START_MS);
   }

@@ -14,8 +14,8 @@ export async function saveFailureDiagnostics(test: string, ref: ClusterRef, caus
   const put = (file: string, text: string): void => writeFileSync(join(dir, file), text);
   put("error.txt", cause instanceof Error ? (cause.stack ?? cause.message) : String(cause));
   const saveKubectlOutput = async (file: string, args: readonly string[]): Promise<void> => {
-    const answer = kubectl(["--request-timeout=10s", ...args], { timeoutMs: 15_000 });
-    put(file, await answer.catch(getFirstErrorLine));
+    const response = kubectl(["--request-timeout=10s", ...args], { timeoutMs: 15_000 });
+    put(file, await response.catch(getFirstErrorLine));
   };
   const { namespace, name } = ref;
   await saveKubectlOutput("pods.txt", [

@@ -70,7 +70,7 @@ export async function verifyClusterLifecycle(): Promise<void> {
   );
   expect(claims).toEqual(expect.arrayContaining(data));
   const keys = [resourceNames.appSecret, resourceNames.rootSecret, resourceNames.systemSecret].map(
-    (of) => `secret/${of(SHOP_CLUSTER.name)}`,
+    (getName) => `secret/${getName(SHOP_CLUSTER.name)}`,
   );
   await deleteCluster(SHOP_CLUSTER);
   await waitForRemainingObjects(SHOP_CLUSTER, [...claims, ...keys]);

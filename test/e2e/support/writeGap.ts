@@ -15,9 +15,9 @@ export function checkWriteGap(
   at: number,
   maxMs = MAX_WRITE_OUTAGE_MS,
 ): number {
-  const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-  expect(silence, `${row}: clients wrote before and after`).toBeDefined();
-  const ms = silence?.durationMs ?? NaN;
+  const writeGap = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
+  expect(writeGap, `${row}: clients wrote before and after`).toBeDefined();
+  const ms = writeGap?.durationMs ?? NaN;
   console.log(`${row}: longest write gap ${ms} ms`);
   recordWriteGap(row, ms);
   expect(ms).toBeLessThan(maxMs);

@@ -19,14 +19,14 @@ import type { ApplicationFault, RevertApplicationFault, ApplicationTestCluster }
 import { initialiseCluster } from "../loopback/steps";
 
 /** The third octet of the addresses, 127.0.<net>.*. Concurrent clusters must override it. */
-const DEFAULT_NET = 61;
+const DEFAULT_SUBNET = 61;
 /** The freeze lasts longer than the default timeout of any client. */
 const FROZEN_MS = 15_000;
 
 export async function startLoopbackTarget(
   options: Pick<LoopbackClusterOptions, "timing" | "env" | "config" | "subnet"> = {},
 ): Promise<ApplicationTestCluster> {
-  const cluster = await LoopbackCluster.start({ subnet: DEFAULT_NET, usesCachedData: true, ...options });
+  const cluster = await LoopbackCluster.start({ subnet: DEFAULT_SUBNET, usesCachedData: true, ...options });
   try {
     return await createTarget(cluster);
   } catch (error) {

@@ -23,12 +23,12 @@ export async function prepareDebianChroot(
   suite: DebianRootSpec["suite"] = DEBIAN_RELEASE,
 ): Promise<string> {
   const dir = join(HOME, `root-${name}`);
-  const wanted = `${suite} ${packages.join(" ")}\n`;
+  const requested = `${suite} ${packages.join(" ")}\n`;
   const markerFile = `${dir}.made`;
-  if (existsSync(markerFile) && readFileSync(markerFile, "utf8") === wanted) return dir;
+  if (existsSync(markerFile) && readFileSync(markerFile, "utf8") === requested) return dir;
   await extractDebianRoot(dir, { suite, packages, prune: ["usr/share/doc", "usr/share/man"], users: [] });
   for (const folder of ["tmp", "dev", "run", "var/log"]) mkdirSync(join(dir, folder), { recursive: true });
-  writeFileSync(markerFile, wanted);
+  writeFileSync(markerFile, requested);
   return dir;
 }
 
@@ -44,11 +44,11 @@ export async function fetchMavenJar(artifact: string): Promise<string> {
 
 /** Unpacks one package without its dependencies, and returns its directory and version. */
 export async function fetchSingleDebianPackage(
-  wanted: DebianPackage,
+  requested: DebianPackage,
 ): Promise<{ dir: string; version: string }> {
-  const home = join(HOME, "packages", wanted.name);
+  const home = join(HOME, "packages", requested.name);
   const dir = join(home, "files");
-  if (!existsSync(dir)) await unpackDebianPackage(home, wanted, join(HOME, "apt"));
+  if (!existsSync(dir)) await unpackDebianPackage(home, requested, join(HOME, "apt"));
   const version = (findDebFile(home) ?? "").split("_")[1] ?? "";
   return { dir, version: version.replaceAll("%3a", ":") };
 }

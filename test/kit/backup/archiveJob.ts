@@ -44,7 +44,7 @@ export class ArchiverProcess {
     port,
     password,
     tls,
-    ...more
+    ...overrides
   }: ArchiverProcessOptions): ArchiverProcess {
     const [account, scratch] = [join(directory, "account"), join(directory, "scratch")];
     for (const each of [account, scratch]) mkdirSync(each, { recursive: true });
@@ -60,7 +60,7 @@ export class ArchiverProcess {
       source: { host: "127.0.0.1", port },
       intervalMs: 500,
       keepMs: 7 * 86_400_000,
-      ...more,
+      ...overrides,
     };
     return new ArchiverProcess(
       startBackupJobProcess(directory, "archive", config),

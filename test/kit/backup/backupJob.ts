@@ -93,7 +93,7 @@ export function startBackupJobProcess(
   directory: string,
   command: string,
   config: object,
-  { commandPrefix = [], env: more = {}, bundle = PROGRAM }: BackupJobProcessOptions = {},
+  { commandPrefix = [], env: extraEnv = {}, bundle = PROGRAM }: BackupJobProcessOptions = {},
 ): BackupJobProcess {
   const temporary = join(directory, "tmp");
   mkdirSync(temporary, { recursive: true });
@@ -103,7 +103,7 @@ export function startBackupJobProcess(
     PATH: process.env["PATH"],
     TMPDIR: temporary,
     PORPOISE_TERMINATION_LOG: "/dev/null",
-    ...more,
+    ...extraEnv,
   };
   const [first = POD_NODE_BINARY, ...rest] = [...commandPrefix, POD_NODE_BINARY, bundle, command, file];
   return new BackupJobProcess(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
@@ -116,7 +116,7 @@ export function prepareBackupJobConfig(
   {
     store,
     uid,
-    ...more
+    ...overrides
   }: { readonly store: BackupStoreConfig; readonly uid: string } & Partial<BackupJobConfig>,
 ): BackupJobConfig {
   const { clusterId } = cluster.intent;
@@ -140,7 +140,7 @@ export function prepareBackupJobConfig(
     scratch,
     tls: join(cluster.directory, "agent-tls"),
     mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)],
-    ...more,
+    ...overrides,
   };
 }
 
@@ -160,10 +160,10 @@ export const buildJobEncryptionConfig = (
 
 export function prepareRestoreJobConfig(
   cluster: Pick<LoopbackCluster, "directory" | "mysqlPackage">,
-  more: Omit<RestoreJobConfig, "mysqld">,
+  config: Omit<RestoreJobConfig, "mysqld">,
 ): RestoreJobConfig {
-  mkdirSync(more.data, { recursive: true });
-  return { mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)], ...more };
+  mkdirSync(config.data, { recursive: true });
+  return { mysqld: [writeMysqldWrapperScript(cluster.directory, cluster.mysqlPackage)], ...config };
 }
 
 export const listLeftoverFiles = (directory: string): string[] =>

@@ -43,11 +43,11 @@ export class BinlogHistoryServer {
 
   /** Starts mysqld. A missing data directory is first initialised like a cluster's. */
   async start(): Promise<this> {
-    const isThere = await readdir(this.datadir).then(
+    const isPresent = await readdir(this.datadir).then(
       () => true,
       () => false,
     );
-    if (!isThere) {
+    if (!isPresent) {
       await JobMysqld.initialise(this.mysqldConfig, this.datadir, {});
       const server = await JobMysqld.start(this.mysqldConfig, this.datadir, {});
       await server.query(REGISTER_HASHING_COMPONENT);

@@ -29,16 +29,16 @@ export async function declareRestoreAccount(
     grants: buildRestoreUserGrants(TESTED_MYSQL_SERIES),
   });
   const { clusterId } = cluster.intent;
-  const wanted = { clusterId, revision: "1", users: [user], databases };
+  const desired = { clusterId, revision: "1", users: [user], databases };
   await waitUntil(
     "the account",
     async () => {
       const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
       const report = JSON.parse((await primary.requestAgent("GET", "/v1/accounts")).body) as AccountsReport;
-      if (report.revision === undefined) await primary.requestAgent("PUT", "/v1/accounts", wanted);
+      if (report.revision === undefined) await primary.requestAgent("PUT", "/v1/accounts", desired);
       const all = [...report.users, ...report.databases];
-      const why = all.find((one) => one.why !== undefined)?.why;
-      if (why !== undefined) throw new Error(why);
+      const reason = all.find((one) => one.why !== undefined)?.why;
+      if (reason !== undefined) throw new Error(reason);
       return all.length > databases.length && all.every(({ state }) => state === "applied");
     },
     120_000,

@@ -29,12 +29,12 @@ export function startPodCommand(
   const instance = cluster.instances.find(({ name }) => resourceNames.pod(name) === pod);
   // The pod's name identifies the lock of a search, and all clusters on this machine share those locks.
   const environment = { ...instance?.environment(), [POD_ENV.pod]: `${basename(cluster.directory)}-${pod}` };
-  const words = [
+  const commandLine = [
     ...Object.entries(environment).map(([name, value]) => `${name}=${value}`),
     POD_NODE_BINARY,
-    ...args.map((word) => word.replace(new RegExp(`^${POD_PATHS.bin}/`), join(CHECKOUT_ROOT, "dist/agent/"))),
+    ...args.map((arg) => arg.replace(new RegExp(`^${POD_PATHS.bin}/`), join(CHECKOUT_ROOT, "dist/agent/"))),
   ];
-  return startStreamingProcess("env", words, input);
+  return startStreamingProcess("env", commandLine, input);
 }
 
 /** Has only the cluster and the archiver's pod. Benchmarks cannot load the fake API of the unit tests. */
@@ -70,9 +70,9 @@ export async function runTransactionsCommand(
     nowMs: Date.now,
     signal: new AbortController().signal,
     connect: async () => ({ api: createApi(searched), namespace: "test", context: "", contexts: [] }),
-    start(_, words, input) {
-      const pod = words[words.indexOf("--stdin") + 1] ?? "";
-      return startPodCommand(searched.cluster, pod, words.slice(words.indexOf("--") + 1), input);
+    start(_, commandLine, input) {
+      const pod = commandLine[commandLine.indexOf("--stdin") + 1] ?? "";
+      return startPodCommand(searched.cluster, pod, commandLine.slice(commandLine.indexOf("--") + 1), input);
     },
     program: KUBECTL_PLUGIN_PROGRAM,
     commands: [transactionsCommand],

@@ -34,14 +34,14 @@ export function createClusterProgressPrinter(
   print: (line: string) => void,
   now: () => number = Date.now,
 ): (view: ClusterStateSnapshot) => void {
-  const started = now();
+  const startedAt = now();
   const last = new Map<string, string>();
   return (view) => {
     for (const [who, what] of describeClusterProgress(view)) {
       const shape = what.replace(/\d+(\.\d+)?/g, "#");
       if (last.get(who) === shape) continue;
       last.set(who, shape);
-      print(`${((now() - started) / 1000).toFixed(1).padStart(5)} s  ${who.padEnd(8)} ${what}`);
+      print(`${((now() - startedAt) / 1000).toFixed(1).padStart(5)} s  ${who.padEnd(8)} ${what}`);
     }
   };
 }

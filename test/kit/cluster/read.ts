@@ -112,14 +112,14 @@ export async function readMemberStatuses(
   pods: readonly InstancePodSnapshot[],
   timeoutMs?: number,
 ): Promise<Map<string, MemberStatus>> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     pods.map(
       async ({ instance, ip }) =>
         [instance, ip === undefined ? undefined : await readMemberStatus(ip, timeoutMs)] as const,
     ),
   );
   return new Map(
-    answers.flatMap(([name, member]) => (member === undefined ? [] : [[name, member] as const])),
+    responses.flatMap(([name, member]) => (member === undefined ? [] : [[name, member] as const])),
   );
 }
 

@@ -73,14 +73,15 @@ function findMemberProblem(view: ClusterStateSnapshot, instances: number): strin
 
 function findServiceProblem(view: ClusterStateSnapshot): string | undefined {
   const primary = findWritablePrimary(view);
-  const ipOf = (instance?: string): string => view.pods.find((pod) => pod.instance === instance)?.ip ?? "?";
-  const primaryIp = ipOf(primary?.name);
+  const findPodIp = (instance?: string): string =>
+    view.pods.find((pod) => pod.instance === instance)?.ip ?? "?";
+  const primaryIp = findPodIp(primary?.name);
   const isAll = view.cluster?.spec?.group?.writers === "all";
-  const writers = (isAll ? [...view.members.keys()].map(ipOf) : [primaryIp]).sort().join();
+  const writers = (isAll ? [...view.members.keys()].map(findPodIp) : [primaryIp]).sort().join();
   if ([...view.primary.addresses].sort().join() !== writers) {
     return `the primary Service routes to [${view.primary.addresses.join()}], expected [${writers}]`;
   }
-  const readers = [...view.members.keys()].filter((name) => name !== primary?.name).map(ipOf);
+  const readers = [...view.members.keys()].filter((name) => name !== primary?.name).map(findPodIp);
   const replicaAddresses = [...view.replicas.addresses].sort().join();
   // In a single-instance cluster, the primary also serves reads, starting shortly after it becomes writable.
   const isAlone = readers.length === 0 && replicaAddresses === primaryIp;
@@ -97,8 +98,8 @@ function findStatusProblem(view: ClusterStateSnapshot): string | undefined {
   const primary = findWritablePrimary(view);
   if (status.observedGeneration !== cluster?.metadata.generation)
     return "the status describes an older generation";
-  const wanted = status.replicaOf?.state === "Following" ? "ReadOnly" : "Ready";
-  if (status.phase !== wanted) return `the phase is ${status.phase}`;
+  const expected = status.replicaOf?.state === "Following" ? "ReadOnly" : "Ready";
+  if (status.phase !== expected) return `the phase is ${status.phase}`;
   if (status.primary !== primary?.name)
     return `the status names ${status.primary} as primary, not ${primary?.name}`;
   if (status.term !== primary?.term) return `the status names term ${status.term}, not ${primary?.term}`;

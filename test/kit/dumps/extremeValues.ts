@@ -89,8 +89,8 @@ const randomDateTime = (random: RandomNumberSource): string =>
 const NUMERIC_COLUMNS: readonly ColumnGenerator[] = [
   ...Object.entries({ tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 }).flatMap(
     ([type, bits]) =>
-      ["", " unsigned", " unsigned zerofill"].map((more) => ({
-        type: `${type}${more}`,
+      ["", " unsigned", " unsigned zerofill"].map((attributes) => ({
+        type: `${type}${attributes}`,
         value: integer(bits),
       })),
   ),
@@ -172,9 +172,9 @@ const ENUM_AND_SET_COLUMNS: readonly ColumnGenerator[] = [
   ["'東','京'", " character set cp932"],
   ["'东','京'", " character set gbk"],
   ["'🐬','b'", " character set utf16"],
-].flatMap(([members = "", more = ""]) => [
-  { type: `enum(${members})${more}`, value: (random) => randomInteger(random, 8) },
-  { type: `set(${members})${more}`, value: (random) => randomInteger(random, 8) },
+].flatMap(([members = "", attributes = ""]) => [
+  { type: `enum(${members})${attributes}`, value: (random) => randomInteger(random, 8) },
+  { type: `set(${members})${attributes}`, value: (random) => randomInteger(random, 8) },
 ]);
 
 const SPATIAL_COLUMNS: readonly ColumnGenerator[] = Object.entries({

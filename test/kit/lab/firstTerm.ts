@@ -28,14 +28,14 @@ export async function startFirstTerm(
   followers: readonly LabMember[],
 ): Promise<LabFollowAction> {
   await Promise.all([leader, ...followers].map((member) => member.startMysqld(0)));
-  const toFollow = await buildFollowAction(leader);
+  const followAction = await buildFollowAction(leader);
   await leader.run(1, { name: "drain" });
   await leader.run(1, { name: "arm", requiredAcks: 1 });
-  await Promise.all(followers.map((follower) => follower.run(1, toFollow)));
+  await Promise.all(followers.map((follower) => follower.run(1, followAction)));
   await leader.run(1, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(1, { name: "open" });
   await waitForBuiltInAccounts(leader);
-  return toFollow;
+  return followAction;
 }
 
 /** Makes a member the writable primary of `term`, without requiring any acknowledgement. */

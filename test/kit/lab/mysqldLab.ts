@@ -211,10 +211,10 @@ export class LabMember {
   }
 
   /** Runs an action to completion. Throws with the recent log if it fails or times out. */
-  async run(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
-    const end = await this.tryRun(term, verb, limitMs);
+  async run(term: RaftTerm, action: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
+    const end = await this.tryRun(term, action, limitMs);
     if (end.type === "failed")
-      throw new Error(`${this.id} ${verb.name}: ${end.reason}\n${this.logLines.slice(-15).join("\n")}`);
+      throw new Error(`${this.id} ${action.name}: ${end.reason}\n${this.logLines.slice(-15).join("\n")}`);
     return end;
   }
 
@@ -223,23 +223,23 @@ export class LabMember {
   }
 
   /** Like `run`, but returns a failure instead of throwing. */
-  async tryRun(term: RaftTerm, verb: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
-    const ends = RESULT_EVENT_TYPES[verb.name];
-    const is = (event: RaftEvent): event is ActionResult =>
-      (event.type === "failed" && event.actionName === verb.name && event.term === term) ||
+  async tryRun(term: RaftTerm, action: MysqldAction, limitMs = 60_000): Promise<ActionResult> {
+    const ends = RESULT_EVENT_TYPES[action.name];
+    const matches = (event: RaftEvent): event is ActionResult =>
+      (event.type === "failed" && event.actionName === action.name && event.term === term) ||
       ends.includes(event.type);
     const from = this.events.length;
-    this.mysql.start(term, verb);
-    return this.waitForEvent(verb.name, is, { from, limitMs });
+    this.mysql.start(term, action);
+    return this.waitForEvent(action.name, matches, { from, limitMs });
   }
 
   /** Waits for the first matching event from index `from`, which defaults to the next event. */
   async waitForEvent<T extends RaftEvent>(
     name: string,
-    is: (event: RaftEvent) => event is T,
+    matches: (event: RaftEvent) => event is T,
     { from = this.events.length, limitMs = 60_000 } = {},
   ): Promise<T> {
-    const find = (): T | undefined => this.events.slice(from).find(is);
+    const find = (): T | undefined => this.events.slice(from).find(matches);
     try {
       await waitUntil(`${this.id}: ${name}`, () => find() !== undefined, limitMs);
     } catch (error) {
@@ -249,9 +249,9 @@ export class LabMember {
   }
 
   waitForExit(from = this.events.length): Promise<RaftEvent> {
-    const is = (event: RaftEvent): event is Extract<RaftEvent, { type: "mysqldExited" }> =>
+    const matches = (event: RaftEvent): event is Extract<RaftEvent, { type: "mysqldExited" }> =>
       event.type === "mysqldExited";
-    return this.waitForEvent("mysqldExited", is, { from });
+    return this.waitForEvent("mysqldExited", matches, { from });
   }
 
   async connect(account: { username: string; password: string }, viaSocket = false): Promise<Connection> {

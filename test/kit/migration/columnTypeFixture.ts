@@ -38,7 +38,8 @@ const COLUMNS: Readonly<Record<string, readonly [first: string, second: string]>
 };
 
 const all = Object.entries(COLUMNS).map(([type, values], at) => ({ name: `c${at}`, type, values }));
-const row = (id: number, of: 0 | 1): string => `(${id}, ${all.map(({ values }) => values[of]).join(", ")})`;
+const row = (id: number, valueIndex: 0 | 1): string =>
+  `(${id}, ${all.map(({ values }) => values[valueIndex]).join(", ")})`;
 
 /** Creates and fills the tables in the session's default database. */
 export const CREATE_ALL_TYPE_TABLES: readonly string[] = [

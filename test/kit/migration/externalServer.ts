@@ -69,8 +69,8 @@ async function resolveServerCommand(
 async function installMariadb(chroot: DumpChrootName, datadir: string): Promise<void> {
   const root = await ensureDumpChroot(chroot);
   const folder = await mkdtemp(join(root, "tmp/data-"));
-  const args = buildMariadbServerCommands(chroot).initialise.map((word) =>
-    word.replace("DATA", folder.slice(root.length)),
+  const args = buildMariadbServerCommands(chroot).initialise.map((arg) =>
+    arg.replace("DATA", folder.slice(root.length)),
   );
   await promisify(execFile)("chroot", [root, ...args]);
   await cp(folder, datadir, { recursive: true });

@@ -28,7 +28,7 @@ import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
   connectAsApplication,
-  LOOPBACK_PORTS as MEMBER,
+  LOOPBACK_PORTS,
 } from "../process/cluster";
 import { prepareMysqlPackage, TESTED_MYSQL_SERIES } from "../process/mysqlPackage";
 import { RELAXED_FAILOVER_TIMING } from "../process/options";
@@ -110,10 +110,10 @@ export function defineOnlineMigrationTests(origin: string): void {
   let isWriting = true;
   const acks: { id: string; at: number; isOnCluster: boolean }[] = [];
 
-  async function copy(more: Partial<ExternalServerConfig> = {}): Promise<string | undefined> {
+  async function copy(overrides: Partial<ExternalServerConfig> = {}): Promise<string | undefined> {
     const config: MigrationJobConfig = {
       ...source,
-      outside: { ...source.outside, ...more },
+      outside: { ...source.outside, ...overrides },
       data,
       options: {},
       mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
@@ -297,7 +297,7 @@ export function defineOnlineMigrationTests(origin: string): void {
   test("migrates only the selected databases and account, without privileges that bypass fencing", async () => {
     const primary = await waitForPrimary();
     expect(await primary.sql("SHOW DATABASES WHERE `Database` IN ('stays', 'also')")).toEqual([]);
-    const login = { host: primary.host, port: MEMBER.mysql, user: "api", password: "Api-old-1" };
+    const login = { host: primary.host, port: LOOPBACK_PORTS.mysql, user: "api", password: "Api-old-1" };
     const grants = await queryOnNewConnection(
       { ...login, ssl: { rejectUnauthorized: false } },
       "SHOW GRANTS",
@@ -327,10 +327,10 @@ export function defineOnlineMigrationTests(origin: string): void {
   });
 
   async function verifyData(id: string): Promise<DataVerificationReport> {
-    const wanted = { id, outside: true, databases: DATABASES };
+    const verifyRequest = { id, outside: true, databases: DATABASES };
     for (; ; await sleep(300)) {
       const report = JSON.parse(
-        (await (await waitForPrimary()).requestAgent("POST", "/v1/verify", wanted)).body,
+        (await (await waitForPrimary()).requestAgent("POST", "/v1/verify", verifyRequest)).body,
       ) as DataVerificationReport;
       if (report.done || report.failure !== undefined) return report;
     }
@@ -403,13 +403,13 @@ export function defineOnlineMigrationTests(origin: string): void {
       );
       await primary.sql("INSERT INTO app.ids VALUES ('after')");
       const old = await external.connect();
-      const hasIt = async (): Promise<boolean> => {
+      const hasCaughtUp = async (): Promise<boolean> => {
         const [[status]] = await old.query<RowDataPacket[]>("SHOW REPLICA STATUS");
         const [rows] = await old.query<RowDataPacket[]>("SELECT 1 FROM app.ids WHERE id = 'after'");
         if (rows.length === 0) throw new Error(`${status?.["Last_IO_Error"]} ${status?.["Last_SQL_Error"]}`);
         return true;
       };
-      await waitUntil("the old server has it", hasIt).finally(() => old.destroy());
+      await waitUntil("the old server has it", hasCaughtUp).finally(() => old.destroy());
     },
   );
 }

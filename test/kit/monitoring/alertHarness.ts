@@ -51,17 +51,17 @@ export class AlertTestHarness {
    */
   static async start(
     port: number,
-    startTargets: (started: TestProcessGroup) => Promise<readonly string[]>,
+    startTargets: (processes: TestProcessGroup) => Promise<readonly string[]>,
   ): Promise<AlertTestHarness> {
     await installMonitoringPackages();
-    const started = await TestProcessGroup.createTemporary("causes");
+    const processes = await TestProcessGroup.createTemporary("causes");
     try {
-      const targets = await startTargets(started);
-      const pager = await startAlertmanager(started, port + 2);
-      const prometheus = await startPrometheus(started, {
+      const targets = await startTargets(processes);
+      const alertmanager = await startAlertmanager(processes, port + 2);
+      const prometheus = await startPrometheus(processes, {
         port,
         intervalSeconds: SCRAPE_INTERVAL_SECONDS,
-        alertmanagerAddress: pager.address,
+        alertmanagerAddress: alertmanager.address,
         rules: RULES_WITHOUT_DELAY,
         scrapeConfigs: targets.map((one) => ({
           job_name: one,
@@ -72,9 +72,9 @@ export class AlertTestHarness {
       const areTargetsUp = async (): Promise<boolean> =>
         (await prometheus.queryInstant("up == 1")).length === targets.length;
       await waitUntil("all scrape targets to be up", areTargetsUp);
-      return new AlertTestHarness(started, pager);
+      return new AlertTestHarness(processes, alertmanager);
     } catch (error) {
-      await started.close();
+      await processes.close();
       throw error;
     }
   }

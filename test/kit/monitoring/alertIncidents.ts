@@ -28,7 +28,7 @@ const RISES = "0x9 1x#";
 const clusterMetric = (metric: string): string => `porpoise_${metric}{${shop}}`;
 const memberMetric = (metric: string, instance: number): string =>
   `porpoise_${metric}${formatLabels(instance)}`;
-const trouble = (condition: string, reason: string): Series => ({
+const buildConditionSeries = (condition: string, reason: string): Series => ({
   [`porpoise_cluster_trouble{${shop},condition="${condition}",reason="${reason}"}`]: "_x10 1x#",
 });
 
@@ -50,7 +50,7 @@ const loseMember = (instance: number): Series => ({
 export const TOTAL_LOSS: Series = {
   ...loseMember(0),
   ...loseMember(1),
-  ...trouble("Available", "NoQuorum"),
+  ...buildConditionSeries("Available", "NoQuorum"),
   [clusterMetric("cluster_available")]: FALLS,
 };
 const REPLICA_LOSS: Series = { ...loseMember(1), [memberMetric("voters_alive", 0)]: "3x9 2x#" };
@@ -99,11 +99,11 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
   },
   "one replica is unreachable": { series: REPLICA_LOSS, expectedAlerts: ["MemberDown", "NoSpareVoter"] },
   "a replica's pod is Pending": {
-    series: { ...REPLICA_LOSS, ...trouble("Stalled", "Unschedulable") },
+    series: { ...REPLICA_LOSS, ...buildConditionSeries("Stalled", "Unschedulable") },
     expectedAlerts: ["ClusterStalled", "MemberDown", "NoSpareVoter"],
   },
   "a new cluster's pods are Pending": {
-    series: { ...CREATION, ...trouble("Stalled", "Unschedulable") },
+    series: { ...CREATION, ...buildConditionSeries("Stalled", "Unschedulable") },
     expectedAlerts: ["ClusterStalled"],
   },
   "a replica is in an OOM loop": {
@@ -170,11 +170,17 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     expectedAlerts: ["ReplicationStopped"],
   },
   "clients and the exporter cannot reach the primary": {
-    series: { ...trouble("PrimaryReachable", "ServiceUnreachable"), [`mysql_up${primary}`]: FALLS },
+    series: {
+      ...buildConditionSeries("PrimaryReachable", "ServiceUnreachable"),
+      [`mysql_up${primary}`]: FALLS,
+    },
     expectedAlerts: ["PrimaryUnreachable", "MemberDown"],
   },
   "a page is corrupt": {
-    series: { ...trouble("StorageHealthy", "Corrupt"), [memberMetric("data_corrupt", 1)]: RISES },
+    series: {
+      ...buildConditionSeries("StorageHealthy", "Corrupt"),
+      [memberMetric("data_corrupt", 1)]: RISES,
+    },
     expectedAlerts: ["DataCorrupt"],
   },
   "most commits are slow": {

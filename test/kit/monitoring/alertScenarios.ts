@@ -7,8 +7,8 @@ export type Series = Readonly<Record<string, string>>;
 
 export const shop = 'namespace="retail",cluster="shop"';
 const nightly = `{${shop},schedule="nightly"}`;
-export const formatLabels = (instance: number, more = ""): string =>
-  `{${shop},instance="shop-${instance}"${more}}`;
+export const formatLabels = (instance: number, extraLabels = ""): string =>
+  `{${shop},instance="shop-${instance}"${extraLabels}}`;
 export const primary = formatLabels(0, ',role="primary"');
 export const replica = formatLabels(1, ',role="replica"');
 /** Builds the same series for the primary and the replica. Porpoise's own metrics have no role label. */

@@ -127,13 +127,13 @@ export async function startPrometheus(
   const reloadRules = async (groups: readonly PrometheusRuleGroup[]): Promise<void> => {
     await write(groups);
     child.kill("SIGHUP");
-    const wanted = groups.map(({ name }) => name).sort();
+    const expected = groups.map(({ name }) => name).sort();
     const isLoaded = async (): Promise<boolean> => {
       const response = await fetch(`http://127.0.0.1:${port}/api/v1/rules`);
       const { data } = (await response.json()) as {
         readonly data: { readonly groups: readonly PrometheusRuleGroup[] };
       };
-      return JSON.stringify(data.groups.map(({ name }) => name).sort()) === JSON.stringify(wanted);
+      return JSON.stringify(data.groups.map(({ name }) => name).sort()) === JSON.stringify(expected);
     };
     await waitUntil("Prometheus to reload its rules", isLoaded);
   };

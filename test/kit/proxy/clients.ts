@@ -19,15 +19,15 @@ const MAX_CONCURRENT_LOGINS = 20;
 
 /** Connects as the application. On port 3308 the proxy needs the password, which is sent only over TLS. */
 export async function connectToProxyPort(host: string, portName: ProxyPortName): Promise<Connection> {
-  const place = { host, port: PROXY_PORTS[portName] };
+  const endpoint = { host, port: PROXY_PORTS[portName] };
   const connection = await createConnection({
     user,
     password,
     database,
     connectTimeout: RESPONSE_TIMEOUT_MS,
     ...(portName === "announced"
-      ? { stream: await ReconnectingWriters.openProxyProtocolSocket(place) }
-      : place),
+      ? { stream: await ReconnectingWriters.openProxyProtocolSocket(endpoint) }
+      : endpoint),
     ...(portName === "split" && { ssl: { rejectUnauthorized: false } }),
   });
   connection.on("error", () => undefined);
@@ -67,10 +67,10 @@ export const [CONNECTION_CLOSED, CONNECTION_HUNG] = ["cut", "hang"];
 export function findMisroutedConnections(counts: ConnectionsByProxyPort, primary: string): string[] {
   return Object.entries(counts).flatMap(([portName, count]) =>
     Object.entries(count).flatMap(([where, n]) => {
-      const whose = `${n} connections of port ${PROXY_PORTS[portName as ProxyPortName]}`;
-      if (where === CONNECTION_HUNG) return [`${whose} are still open but get no response`];
-      const isRight = where === CONNECTION_CLOSED || where === primary || portName === "read";
-      return isRight ? [] : [`${whose} are on ${where}, and the primary is ${primary}`];
+      const description = `${n} connections of port ${PROXY_PORTS[portName as ProxyPortName]}`;
+      if (where === CONNECTION_HUNG) return [`${description} are still open but get no response`];
+      const isCorrect = where === CONNECTION_CLOSED || where === primary || portName === "read";
+      return isCorrect ? [] : [`${description} are on ${where}, and the primary is ${primary}`];
     }),
   );
 }
@@ -105,11 +105,11 @@ export class ProxyClientPool {
     this.errors.clear();
     const counts: Partial<Record<ProxyPortName, ConnectionsByBackend>> = {};
     for (const [portName, all] of this.connectionsByPort) {
-      const places = await Promise.all(
+      const locations = await Promise.all(
         [...all].map((connection) => this.locateConnection(connection, portName)),
       );
       const count: Record<string, number> = {};
-      for (const place of places) count[place] = (count[place] ?? 0) + 1;
+      for (const endpoint of locations) count[endpoint] = (count[endpoint] ?? 0) + 1;
       counts[portName] = count;
     }
     return counts;

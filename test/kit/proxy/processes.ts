@@ -76,8 +76,8 @@ export async function startProxyPod(
     sidecar: () => processes.run(`guide-${host}`, [POD_NODE_BINARY, sidecarBundle, sidecarConfigFile]),
   };
   const isHealthy = async (port: number): Promise<boolean> => {
-    const answer = await fetch(`http://${host}:${port}/healthz`).catch(() => undefined);
-    return answer?.status === 200;
+    const response = await fetch(`http://${host}:${port}/healthz`).catch(() => undefined);
+    return response?.status === 200;
   };
   const pod: LoopbackProxyPod = {
     host,

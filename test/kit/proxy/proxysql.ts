@@ -106,8 +106,8 @@ export async function startProxysqlPod(
       await rename(pathTo("accounts/new"), pathTo(`accounts/${PROXY_ACCOUNTS_FILE}`));
     },
     async isReady() {
-      const answer = await fetch(`http://${host}:${PROXY_PORTS.sidecar}/healthz`).catch(() => undefined);
-      return answer?.status === 200 && (await acceptsTcpConnections(host, PROXY_PORTS.write));
+      const response = await fetch(`http://${host}:${PROXY_PORTS.sidecar}/healthz`).catch(() => undefined);
+      return response?.status === 200 && (await acceptsTcpConnections(host, PROXY_PORTS.write));
     },
   };
   return pod;

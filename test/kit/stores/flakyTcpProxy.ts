@@ -24,10 +24,10 @@ export class FlakyTcpProxy {
   }
 
   static async to(port: number): Promise<FlakyTcpProxy> {
-    const wire = new FlakyTcpProxy(port);
-    wire.server.listen({ host: "127.0.0.1", port: 0 });
-    await once(wire.server, "listening");
-    return wire;
+    const proxy = new FlakyTcpProxy(port);
+    proxy.server.listen({ host: "127.0.0.1", port: 0 });
+    await once(proxy.server, "listening");
+    return proxy;
   }
 
   get port(): number {

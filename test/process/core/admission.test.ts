@@ -46,15 +46,15 @@ async function expectStored(description: string, reply: Promise<ApiServerReply>)
 
 /** Creates a resource with its status, as if it had already been reconciled. */
 async function put(resource: ResourceFixture, namespace: string): Promise<void> {
-  const here = resource.namespace ?? namespace;
+  const targetNamespace = resource.namespace ?? namespace;
   const create = {
     method: "POST",
-    path: buildFixtureApiPath(resource, here),
+    path: buildFixtureApiPath(resource, targetNamespace),
     body: buildFixtureManifest(resource),
   } as const;
   await expectStored(resource.name, sendRequest({ ...create, fieldManager: resource.fieldManager }));
   if (resource.status === undefined) return;
-  const path = `${buildFixtureApiPath(resource, here, resource.name)}/status`;
+  const path = `${buildFixtureApiPath(resource, targetNamespace, resource.name)}/status`;
   await expectStored(
     `${resource.name}'s status`,
     sendRequest({ method: "PATCH", path, body: { status: resource.status } }),

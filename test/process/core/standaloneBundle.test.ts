@@ -45,8 +45,8 @@ afterAll(async () => {
 test("the standalone bundle admits a cluster and creates its StatefulSets", async () => {
   const kube = createKubeClientFromFile(api.kubeconfig);
   const metadata = { name: "shop", namespace: "default" };
-  const made = await kube.create({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata });
-  expect(made && made.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop" });
+  const created = await kube.create({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata });
+  expect(created && created.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop" });
   const sets = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "default" };
   await waitUntil("three StatefulSets", async () => (await kube.list(sets)).length === 3);
 });

@@ -167,7 +167,7 @@ test("a renewed lease resumes a suspended mysqld", async () => {
 test.each([
   ["steps down", () => sendRequest({ do: "arm", armed: false })],
   ["exits", () => process.kill(Number(/agent started, pid (\d+)/.exec(output)?.[1]), "SIGKILL")],
-])("I7: a suspended mysqld is killed without being resumed when its agent %s", async (_what, end) => {
+])("I7: a suspended mysqld is killed without being resumed when its agent %s", async (_description, end) => {
   const pid = await startSuspendedMysqld();
   await end();
   await waitUntil("the watchdog", () => output.includes(`mysqld ${pid} exited: SIGKILL`));

@@ -50,8 +50,8 @@ test("switching sites and back loses no acknowledged row, despite a mysqld crash
     const leader = await sites.leader(site);
     await waitUntil(`${site} has every row`, async () => {
       const rows = await leader.sql("SELECT id FROM app.ids");
-      const there = new Set(rows.map(({ id }) => id));
-      return acknowledged.every((id) => there.has(id));
+      const storedIds = new Set(rows.map(({ id }) => id));
+      return acknowledged.every((id) => storedIds.has(id));
     });
   }
   const sums = await Promise.all(
@@ -87,7 +87,7 @@ test("the former primary site replicates even if the new one has purged its agen
 test("a delayed standby applies received transactions when the delay is removed, even without its source", async () => {
   const [a, b] = [await sites.leader("a"), await sites.leader("b")];
   const channel = async () => (await b.sql("SHOW REPLICA STATUS FOR CHANNEL 'site'"))[0] ?? {};
-  const has = async (): Promise<boolean> =>
+  const hasRow = async (): Promise<boolean> =>
     (await b.sql("SELECT 1 FROM app.ids WHERE id = 'late'")).length > 0;
   await sites.clusters.b.putIntent({ site: { ...sites.getSourceSettings("b"), delayMs: 3_600_000 } });
   await waitUntil("the delay", async () => Number((await channel())["SQL_Delay"]) === 3_600);
@@ -98,9 +98,9 @@ test("a delayed standby applies received transactions when the delay is removed,
     return containsGtidSet(parseGtidSet(`${String(came)},${String(done)}`), all);
   });
   await sites.waitForStatus("b", ({ isCurrent, lagMs = 0 }) => isCurrent === true && lagMs > 2_000);
-  expect(await has()).toBe(false);
+  expect(await hasRow()).toBe(false);
   await sites.stopLink("b");
   await sites.waitForStatus("b", ({ problem }) => problem !== undefined);
   await sites.clusters.b.putIntent({ site: sites.getSourceSettings("b") });
-  await waitUntil("the transaction to be applied", has);
+  await waitUntil("the transaction to be applied", hasRow);
 }, 400_000);

@@ -26,9 +26,9 @@ test("I2: fencing with waiting commits disconnects all clients, including root, 
   ];
   const { results, done } = await startBlockedCommits(pair, clients);
   const from = a.events.length;
-  const started = performance.now();
+  const startedAt = performance.now();
   expect(await a.run(2, { name: "fence" })).toEqual({ type: "fenced", term: 2, killed: true });
-  console.log(`fence with waiters: ${Math.round(performance.now() - started)} ms`);
+  console.log(`fence with waiters: ${Math.round(performance.now() - startedAt)} ms`);
   await done;
   expect(results).toEqual(["error", "error", "error"]);
   await a.waitForExit(from);
@@ -46,14 +46,14 @@ test("fencing without waiting commits keeps mysqld running, and it can then repl
   await b.run(2, { name: "drain" });
   await b.run(2, { name: "arm", requiredAcks: 1 });
   const electedSet = stopped.type === "receiverStopped" ? stopped.received : "";
-  const verb = {
+  const action = {
     leader: b.id,
     electedSet,
     leaderUuid: await b.uuid(),
     clusterId: LAB_CLUSTER_ID,
     markers: "",
   };
-  const followed = await a.run(2, { name: "follow", ...verb, acknowledge: true });
+  const followed = await a.run(2, { name: "follow", ...action, acknowledge: true });
   expect(followed).toEqual({ type: "followed", term: 2 });
   const row = await a.sql("SELECT @@super_read_only r, @@rpl_semi_sync_source_enabled s");
   expect(row).toEqual([{ r: 1, s: 0 }]);

@@ -8,7 +8,7 @@ import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster, type LoopbackInstance } from
 import { HAPROXY_PACKAGES } from "../../kit/proxy/packages";
 import { waitForProxyReady, startProxyPod, type LoopbackProxyPod } from "../../kit/proxy/processes";
 import { waitUntil } from "../../kit/waits";
-import { connectToEndpoint, identifyRoutedMember as memberBehind } from "../../kit/proxy/backend";
+import { connectToEndpoint, identifyRoutedMember } from "../../kit/proxy/backend";
 import { ReconnectingWriters, type ClientEndpoint } from "../../kit/clients/reconnectingWriters";
 import {
   PROXY_TEST_CLUSTER_ID,
@@ -20,23 +20,23 @@ import {
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackProxyPod;
 
 const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
 const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 
-const identifyBackend = (port: number): Promise<string> => memberBehind(cluster, proxyAddress(port));
+const identifyBackend = (port: number): Promise<string> => identifyRoutedMember(cluster, proxyAddress(port));
 
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await bundlePodPrograms();
-  started = await TestProcessGroup.createTemporary("haproxy");
+  processes = await TestProcessGroup.createTemporary("haproxy");
 }, PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster?.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 test(
@@ -44,7 +44,7 @@ test(
   async () => {
     const hosts = Array.from({ length: 3 }, (_, at) => `127.0.62.${at + 1}`);
     const intent = { clusterId: PROXY_TEST_CLUSTER_ID } as LoopbackCluster["intent"];
-    pod = await startProxyPod(started, { hosts: {}, intent }, { host: "127.0.62.100", hosts });
+    pod = await startProxyPod(processes, { hosts: {}, intent }, { host: "127.0.62.100", hosts });
     await waitForProxyReady(pod);
     cluster = await startProxyTestCluster(62);
     primary = await waitForWritableCluster(cluster);

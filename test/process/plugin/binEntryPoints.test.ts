@@ -20,10 +20,10 @@ current-context: none
 test.each([
   ["pepr", "deploy"],
   ["kubectl-porpoise.cjs", "status"],
-])("bin/%s %s starts and tries to reach the API server", (program, verb) => {
+])("bin/%s %s starts and tries to reach the API server", (program, subcommand) => {
   const file = join(folder, "kubeconfig");
   writeFileSync(file, KUBECONFIG);
-  const { stderr } = spawnSync(process.execPath, [join(__dirname, "../../../bin", program), verb], {
+  const { stderr } = spawnSync(process.execPath, [join(__dirname, "../../../bin", program), subcommand], {
     encoding: "utf8",
     timeout: 500_000,
     env: { ...process.env, KUBECONFIG: file },

@@ -23,10 +23,10 @@ const [bin, login, home] = ["bin", "login", "home"].map((name) => join(directory
 let server: JobMysqld;
 
 beforeAll(async () => {
-  const install = prepareMysqlPackage();
-  await copyDataDirectoryTemplate(join(directory, "data"), TEST_MYSQL_ACCOUNTS, install);
+  const mysqlPackage = prepareMysqlPackage();
+  await copyDataDirectoryTemplate(join(directory, "data"), TEST_MYSQL_ACCOUNTS, mysqlPackage);
   const program = {
-    command: [writeMysqldWrapperScript(directory, install)],
+    command: [writeMysqldWrapperScript(directory, mysqlPackage)],
     signal: new AbortController().signal,
   };
   server = await JobMysqld.start(program, join(directory, "data"), COPIED_DATA_MYSQLD_OPTIONS);

@@ -17,8 +17,8 @@ export async function listCommandLines(root: string): Promise<string[]> {
   ];
 }
 
-function listProgram(program: CliProgram, verbs: readonly CliCommand[]): string[] {
-  const subcommands = verbs.flatMap(({ name, args = [], flags }) => {
+function listProgram(program: CliProgram, commands: readonly CliCommand[]): string[] {
+  const subcommands = commands.flatMap(({ name, args = [], flags }) => {
     const operands = args.flatMap(({ choices = [] }) => choices);
     return [name, ...[...operands, ...listFlags(flags)].map((word) => `${name} ${word}`)];
   });

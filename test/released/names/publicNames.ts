@@ -68,7 +68,7 @@ function listCrdFields({ paths, read }: Sources): readonly string[] {
 const findMatches = (texts: readonly string[], pattern: RegExp): readonly string[] =>
   texts.flatMap((text) => [...text.matchAll(pattern)].map(([whole, first]) => first ?? whole));
 
-const sorted = (words: readonly string[]): readonly string[] => [...new Set(words)].sort();
+const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();
 
 /** Matches metrics, labels, annotations and environment variables. */
 const NAMES = /\bporpoise_[a-z][a-z_]+[a-z]\b|\bporpoise\.dev\/[a-z][\w-]+\b|\bPORPOISE_[A-Z_]+[A-Z]\b/g;

@@ -17,14 +17,14 @@ import { runHostCommand } from "../../../../scripts/lib/run";
 import { DEFAULT_WEBHOOK_PORT } from "../../../../cli/install/manifest";
 import {
   getNamespacedPodName,
-  clusterTest as storyOf,
+  clusterTest,
   HEALTHY_TIMEOUT_MS,
   runWithWriters,
 } from "../../support/sharedCluster";
 import { startPathPrefixProxy } from "../pathProxy";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-platforms", name: "shop" };
-const scenario = (name: string, body: () => Promise<void>): void => storyOf(name, body, SHOP);
+const scenario = (name: string, body: () => Promise<void>): void => clusterTest(name, body, SHOP);
 const POLICY = readFileSync(join(CHECKOUT_ROOT, "test/e2e/changes/openshift.yaml"), "utf8");
 
 /** Runs `npx pepr deploy` and returns its output. */

@@ -82,8 +82,8 @@ describe("permanent quorum loss", () => {
         "the recovery",
         { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 2_000 },
         async () => {
-          const answers = await recover(survivor, directory);
-          return /"clusterId"[^{]*$/.test(answers) ? { value: answers } : answers;
+          const responses = await recover(survivor, directory);
+          return /"clusterId"[^{]*$/.test(responses) ? { value: responses } : responses;
         },
       );
       expect(printed).toContain("mayBeLost");

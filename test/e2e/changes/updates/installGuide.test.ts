@@ -27,11 +27,11 @@ import {
   snapshotClusterPods,
   type ClusterPodSnapshot,
 } from "../../support/operatorUpgrade";
-import { MAX_WRITE_OUTAGE_MS, HEALTHY_TIMEOUT_MS, clusterTest as storyOf } from "../../support/sharedCluster";
+import { MAX_WRITE_OUTAGE_MS, HEALTHY_TIMEOUT_MS, clusterTest } from "../../support/sharedCluster";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-install", name: "shop" };
 /** Defines a test that saves the diagnostics of this file's cluster. */
-const scenario = (name: string, body: () => Promise<void>): void => storyOf(name, body, SHOP);
+const scenario = (name: string, body: () => Promise<void>): void => clusterTest(name, body, SHOP);
 /** `npx pepr deploy` has to compile with a third of the CPU that the writers leave. */
 const COMMAND_MS = 800_000;
 /** Building Helm from source takes minutes. */
@@ -214,8 +214,8 @@ describe("docs/install.md", () => {
         config: { digest: string };
         layers: { digest: string }[];
       };
-      const held = await runShell(`tar -tf ${file}`);
-      for (const { digest } of [manifest.config, ...manifest.layers]) expect(held).toContain(blob(digest));
+      const listing = await runShell(`tar -tf ${file}`);
+      for (const { digest } of [manifest.config, ...manifest.layers]) expect(listing).toContain(blob(digest));
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }

@@ -151,8 +151,8 @@ clusterTest("an edited password works within seconds while the previous password
     { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
     async () => {
       const { uri = "", ...secret } = await readSecret(E2E_NAMESPACE, "orders-api-mysql");
-      const isThere = uri.includes(`orders-api:${password}@`) && secret["password"] === password;
-      return isThere ? { value: undefined } : "the Secret still has the previous password";
+      const isPresent = uri.includes(`orders-api:${password}@`) && secret["password"] === password;
+      return isPresent ? { value: undefined } : "the Secret still has the previous password";
     },
   );
   const logs = await Promise.all([

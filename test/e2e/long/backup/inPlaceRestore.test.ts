@@ -65,9 +65,14 @@ const waitForRestorePhase = (name: string, expected: string): Promise<MySQLResto
     return restore && phase === expected ? { value: restore } : `${phase}: ${messages}`;
   });
 
-async function restore(name: string, more: Partial<MySQLRestoreSpec> = {}): Promise<void> {
+async function restore(name: string, overrides: Partial<MySQLRestoreSpec> = {}): Promise<void> {
   const { apiVersion, kind, ...metadata } = buildRestoreRef(name);
-  const spec: MySQLRestoreSpec = { cluster: TILL.name, backup: "till-monday", confirm: TILL.name, ...more };
+  const spec: MySQLRestoreSpec = {
+    cluster: TILL.name,
+    backup: "till-monday",
+    confirm: TILL.name,
+    ...overrides,
+  };
   await applyManifests([{ apiVersion, kind, metadata, spec }]);
   await waitForRestorePhase(name, "AwaitingConclusion");
   await waitForHealthyCluster(TILL, { deadlineMs: RESTORE_TIMEOUT_MS });

@@ -30,8 +30,8 @@ const readNotes = async (ref: ClusterRef): Promise<string> =>
 
 const waitForNotes = (ref: ClusterRef, expected: string): Promise<void> =>
   waitFor(`${ref.namespace} to have ${expected}`, { deadlineMs: 30_000 }, async () => {
-    const has = await readNotes(ref);
-    return has === expected ? { value: undefined } : has;
+    const actual = await readNotes(ref);
+    return actual === expected ? { value: undefined } : actual;
   });
 
 beforeAll(async () => {

@@ -65,7 +65,7 @@ const INCIDENTS = Array.from({ length: N }, (_, at) => ({
   step: pick(Object.keys(STEPS)),
   by: pick(["promote", "manifests"]),
   // The longest duration exceeds the timeout after which the old site resumes writes.
-  awayMs: pick([0, 2_000, 11_000]),
+  outageMs: pick([0, 2_000, 11_000]),
 })).slice(FROM - 1);
 type Incident = (typeof INCIDENTS)[number];
 
@@ -148,7 +148,7 @@ async function switchSitesWithFault(incident: Incident, from: ClusterRef): Promi
     return now && STEPS[incident.step](now, before) ? { value: undefined } : JSON.stringify(now);
   });
   const injected = await Promise.all(faults.map((inject) => inject()));
-  if (injected.some(({ undo }) => undo)) await sleep(incident.awayMs);
+  if (injected.some(({ undo }) => undo)) await sleep(incident.outageMs);
   // The link pod is deleted when its cluster is promoted.
   const undone = Promise.all(injected.map(async ({ undo }) => undo?.()));
   await (incident.part === "link" ? undone.catch(() => undefined) : undone);
@@ -160,8 +160,8 @@ async function waitForCounter(site: ClusterRef, highest: number): Promise<void> 
     await waitFor(`${instance} to have every commit`, { deadlineMs: 60_000 }, async () => {
       const connection = await connectAt(site, instance);
       const [rows] = await connection.query(READ_COUNTER_SQL).finally(() => connection.destroy());
-      const has = Number((rows as { n: number }[])[0]?.n);
-      return has >= highest ? { value: undefined } : `${has} of ${highest}`;
+      const actual = Number((rows as { n: number }[])[0]?.n);
+      return actual >= highest ? { value: undefined } : `${actual} of ${highest}`;
     });
 }
 

@@ -27,7 +27,7 @@ import {
 /** Changes the topology and waits until the FaultTolerant condition reflects it. */
 const changeTopology = async (topology: "raft" | "async"): Promise<void> => {
   await patchClusterSpec(SHOP_CLUSTER, { topology });
-  const wanted = topology === "async" ? "LossyAsync" : "AsExpected";
+  const expected = topology === "async" ? "LossyAsync" : "AsExpected";
   await waitFor(
     `topology ${topology} to take effect`,
     { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 250 },
@@ -35,7 +35,7 @@ const changeTopology = async (topology: "raft" | "async"): Promise<void> => {
       const { status, metadata } = (await readCluster(SHOP_CLUSTER)) ?? {};
       const found = status?.conditions?.find(({ type }) => type === "FaultTolerant")?.reason;
       const isNew = status?.observedGeneration === metadata?.generation;
-      return isNew && found === wanted ? { value: undefined } : `the reason is ${found}`;
+      return isNew && found === expected ? { value: undefined } : `the reason is ${found}`;
     },
   );
 };
@@ -61,10 +61,10 @@ describe("asynchronous replication", () => {
       await changeTopology("raft");
       checkWriteGap("async to raft", writers, back);
 
-      const beside = Date.now();
+      const startedAt = Date.now();
       await switchPrimaryTo(SHOP_CLUSTER, other);
       await ensureHealthyCluster();
-      checkWriteGap("baseline switchover with raft", writers, beside);
+      checkWriteGap("baseline switchover with raft", writers, startedAt);
     }),
   );
 

@@ -49,8 +49,8 @@ async function scaleController(replicas: number): Promise<void> {
         "-o",
         `jsonpath=${path}`,
       ]);
-      const wanted = replicas === 0 ? "/" : `${replicas}/${replicas}`;
-      return state === wanted || (replicas === 0 && state === "0/")
+      const expected = replicas === 0 ? "/" : `${replicas}/${replicas}`;
+      return state === expected || (replicas === 0 && state === "0/")
         ? { value: undefined }
         : `replicas/available ${state}`;
     },

@@ -43,9 +43,9 @@ describe("agent crash", () => {
       await waitForClusterRecovery(before, { allowSameTerm: true });
       expect(getPrimaryAndTerm(await readClusterSnapshot(SHOP_CLUSTER))).toEqual({ primary, term });
       expect(await mysqldPid(follower)).toBe(pid);
-      const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-      recordWriteGap("agent killed, follower", silence?.durationMs ?? NaN);
-      expect(silence?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+      const writeGap = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
+      recordWriteGap("agent killed, follower", writeGap?.durationMs ?? NaN);
+      expect(writeGap?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
     }),
   );
 
@@ -57,9 +57,9 @@ describe("agent crash", () => {
       await sleep(WATCH_MS);
       await writers.waitForCommit(Date.now(), 30_000);
       await waitForClusterRecovery(before, { allowSameTerm: true });
-      const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-      recordWriteGap("agent killed, leader", silence?.durationMs ?? NaN);
-      expect(silence?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
+      const writeGap = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
+      recordWriteGap("agent killed, leader", writeGap?.durationMs ?? NaN);
+      expect(writeGap?.durationMs).toBeLessThan(MAX_WRITE_OUTAGE_MS);
     }),
   );
 });

@@ -90,8 +90,8 @@ function waitForTriggerState(
     // Every recovery ends in a later term or with cloned data.
     const isNew = ({ name: memberName, ...one }: MemberStatus): boolean =>
       one.term > term || one.serverUuid !== start.members.get(memberName)?.serverUuid;
-    const isOver = members.length === 3 && members.every(({ ready }) => ready) && members.some(isNew);
-    if (found || isOver) return { value: found };
+    const isFinished = members.length === 3 && members.every(({ ready }) => ready) && members.some(isNew);
+    if (found || isFinished) return { value: found };
     return members.map(({ name: memberName, phase }) => `${memberName} ${phase}`).join("; ");
   });
 }

@@ -108,7 +108,7 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
         let load: BackgroundLoad | undefined;
         const { before, after } = await measureFaultImpact(SHOP_CLUSTER, writers, async (pod, ref) => {
           const [leader, ...replicas] = await listServersPrimaryFirst();
-          const begun = await BACKGROUND_LOADS[name]({
+          const startedLoad = await BACKGROUND_LOADS[name]({
             leader,
             replicas,
             table: `${database}.${WRITE_LOAD_TABLE}`,
@@ -116,9 +116,12 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
             largeTransactionMb: LARGE_MEGABYTES,
             idleConnections: IDLE_CONNECTIONS,
           });
-          load = begun;
+          load = startedLoad;
           await sleep(200);
-          return { ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)), undo: () => begun.stop() };
+          return {
+            ...(await PRIMARY_FAULT_INJECTORS["mysqld-sigkill"](pod, ref)),
+            undo: () => startedLoad.stop(),
+          };
         });
         expect(after.term).toBeGreaterThan(before.term);
         const [primary] = await listServersPrimaryFirst();

@@ -57,11 +57,11 @@ clusterTest(
       await waitUntilUp();
       checkWriteGap("switchover in a group", writers, planned);
 
-      const off = Date.now();
+      const startedAt = Date.now();
       const pods = await readInstancePods(TRIO);
       await Promise.all(pods.map(({ name }) => deletePod(`${E2E_NAMESPACE}/${name}`, { graceSeconds: 0 })));
       await waitUntilUp();
-      checkWriteGap("all pods of a group killed", writers, off);
+      checkWriteGap("all pods of a group killed", writers, startedAt);
     });
     const found = (await readCluster(TRIO))?.status?.conditions ?? [];
     expect(found.find(({ type }) => type === "FaultTolerant")).toMatchObject({ status: "True" });
@@ -78,16 +78,16 @@ const waitForCommitMode = (expected: string): Promise<unknown> =>
 /** Inserts five rows on all members concurrently. Returns "ok" or the MySQL error number for each. */
 async function insertAtEach(): Promise<unknown[]> {
   const access = await readApplicationCredentials(TRIO);
-  const answers = (await readInstancePods(TRIO)).map(async ({ ip = "" }) => {
+  const responses = (await readInstancePods(TRIO)).map(async ({ ip = "" }) => {
     const connection = await connectWithCredentials(access, ip, 5_000);
-    const answer = await connection.query("INSERT INTO numbered VALUES (), (), (), (), ()").then(
+    const response = await connection.query("INSERT INTO numbered VALUES (), (), (), (), ()").then(
       () => "ok",
       ({ errno }) => errno,
     );
     connection.destroy();
-    return answer;
+    return response;
   });
-  return (await Promise.all(answers)).sort();
+  return (await Promise.all(responses)).sort();
 }
 
 clusterTest(

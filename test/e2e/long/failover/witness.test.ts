@@ -96,10 +96,10 @@ describe("two instances, a witness and a read replica", () => {
         } finally {
           await reconnectNode(node);
         }
-        const silence = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
-        console.log(`two and a witness, node lost: write gap ${silence?.durationMs ?? "?"} ms`);
-        recordWriteGap("two and a witness, node lost", silence?.durationMs ?? NaN);
-        expect(silence?.durationMs).toBeLessThan(2 * MAX_WRITE_OUTAGE_MS);
+        const writeGap = findLongestWriteGap(writers.entries(), { from: at, to: Date.now() });
+        console.log(`two and a witness, node lost: write gap ${writeGap?.durationMs ?? "?"} ms`);
+        recordWriteGap("two and a witness, node lost", writeGap?.durationMs ?? NaN);
+        expect(writeGap?.durationMs).toBeLessThan(2 * MAX_WRITE_OUTAGE_MS);
         await waitForClusterMembers(DUO, { members: ALL, voters: VOTERS });
       }),
     DUO,

@@ -39,23 +39,23 @@ const SCRAPE_INTERVAL_SECONDS = 5;
 /** Matches panels that stay empty without backups, an archive or days of data. */
 const EXPECTED_EMPTY_PANELS = /backup|restor|archive/i;
 
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let prometheus: TestPrometheus;
 
 beforeAll(async () => {
   await loadMysqldExporterImage();
-  started = await TestProcessGroup.createTemporary("monitoring");
+  processes = await TestProcessGroup.createTemporary("monitoring");
   const options = {
     port: 29_191,
     scrapeConfigs: await loadSandboxScrapeConfigs(),
     intervalSeconds: SCRAPE_INTERVAL_SECONDS,
   };
-  prometheus = await startPrometheus(started, options);
+  prometheus = await startPrometheus(processes, options);
 }, 600_000);
 
 afterAll(async () => {
-  await started.close();
-  await started.removeDirectory();
+  await processes.close();
+  await processes.removeDirectory();
   await patchClusterSpec(SHOP_CLUSTER, { monitoring: null }).catch(() => undefined);
 }, 120_000);
 

@@ -156,13 +156,13 @@ async function runWithReconnectingClients(
   let [output, errors] = ["", ""];
   client.stdout?.on("data", (data) => (output += String(data)));
   client.stderr?.on("data", (data) => (errors += String(data)));
-  const ended = new Promise((done) => client.once("close", done));
+  const exited = new Promise((done) => client.once("close", done));
   client.stdin?.write(`${JSON.stringify(settings)}\n`);
   try {
     await run();
   } finally {
     client.stdin?.end();
-    await ended;
+    await exited;
   }
   if (output === "") throw new Error(`the clients produced no output: ${errors}`);
   return new Map(Object.entries(JSON.parse(output) as Record<string, EndpointStatistics>));
@@ -285,14 +285,14 @@ clusterTest("the API server accepts the load balancer examples and their generat
     const example = load(readFileSync(join(folder, file), "utf8")) as MySQLCluster;
     const metadata = { name: "door", namespace: E2E_NAMESPACE };
     const owner = { metadata: { ...metadata, uid: randomUUID() } };
-    const place = { cluster: owner, ...metadata, clusterDomain: SANDBOX_NETWORK.domain };
+    const address = { cluster: owner, ...metadata, clusterDomain: SANDBOX_NETWORK.domain };
     const objects = [
       { ...example, metadata },
-      ...buildClusterServices(place, applyClusterDefaults(example.spec)),
+      ...buildClusterServices(address, applyClusterDefaults(example.spec)),
     ];
     const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
-    const answer = await kubectl(["apply", "--dry-run=server", "-f", "-"], { input });
-    expect(answer, file).toMatch(/service\/door-primary created \(server dry run\)/);
+    const response = await kubectl(["apply", "--dry-run=server", "-f", "-"], { input });
+    expect(response, file).toMatch(/service\/door-primary created \(server dry run\)/);
   }
 });
 

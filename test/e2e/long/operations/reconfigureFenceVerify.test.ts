@@ -62,14 +62,14 @@ describe("MySQLOperations under load", () => {
 
       const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
       const replica = ["shop-2", "shop-1"].find((name) => name !== primary) ?? "";
-      const off = Date.now();
+      const fencedAt = Date.now();
       await executeOperation("off", { type: "fence", fence: { instances: [replica] } });
       const member = (await readCluster(SHOP_CLUSTER))?.status?.members?.find(({ name }) => name === replica);
       expect(member?.phase).toMatch(/^fenced by .+ since /);
       await kubectlInNamespace("exec", `${replica}-0`, "-c", "mysql", "--", "ls", "/data/mysql/mysql.ibd");
       await executeOperation("on", { type: "unfence", unfence: { instances: [replica] } });
       await ensureHealthyCluster();
-      checkWriteGap("fence and unfence a replica", writers, off);
+      checkWriteGap("fence and unfence a replica", writers, fencedAt);
 
       const compared = Date.now();
       expect(await executeOperation("same", { type: "verify" })).toMatch(

@@ -118,9 +118,9 @@ clusterTest(
       "has not lost its quorum",
     );
     const lost = await replicas();
-    const of = (name: (instance: string) => string): string[] => lost.map(name);
-    await kubectlInNamespace("delete", "pvc", ...of(resourceNames.dataVolume), "--wait=false");
-    await kubectlInNamespace("delete", "pod", ...of(resourceNames.pod), "--force", "--grace-period=0");
+    const listNames = (name: (instance: string) => string): string[] => lost.map(name);
+    await kubectlInNamespace("delete", "pvc", ...listNames(resourceNames.dataVolume), "--wait=false");
+    await kubectlInNamespace("delete", "pod", ...listNames(resourceNames.pod), "--force", "--grace-period=0");
     expect(await runCommand("recover", "desk", "--yes")).toContain(
       "is the primary, and the other members are being cloned from it",
     );

@@ -43,8 +43,8 @@ async function awaitVolumes(
     const { volumes = [], pending = [], phase } = status ?? {};
     const isSeen = status?.observedGeneration === metadata?.generation;
     const isSettled = isSeen && phase === "Ready" && pending.length === 0;
-    const isThere = volumes.length >= 3 && volumes.every(({ name, has }) => isDone(name, has));
-    return isSettled && isThere ? { value: undefined } : JSON.stringify({ phase, pending, volumes });
+    const isPresent = volumes.length >= 3 && volumes.every(({ name, has }) => isDone(name, has));
+    return isSettled && isPresent ? { value: undefined } : JSON.stringify({ phase, pending, volumes });
   });
 }
 

@@ -44,11 +44,11 @@ clusterTest("memory is increased and decreased in place under load", () =>
     const resizeMemory = async (row: string, memory: string): Promise<void> => {
       const at = Date.now();
       await patchClusterSpec(SHOP_CLUSTER, { resources: { limits: { memory } } });
-      const hasIt = async (): Promise<boolean> => {
+      const hasMemoryLimit = async (): Promise<boolean> => {
         const all = await Promise.all(names.map(readPod));
         return all.every((pod) => findMysqlContainer(pod)?.resources?.limits?.["memory"] === memory);
       };
-      await waitUntil(`${memory} in every container`, hasIt, HEALTHY_TIMEOUT_MS);
+      await waitUntil(`${memory} in every container`, hasMemoryLimit, HEALTHY_TIMEOUT_MS);
       await ensureHealthyCluster();
       checkWriteGap(row, writers, at);
     };

@@ -118,8 +118,8 @@ describe("an autoscaled pool", () => {
         async () => {
           const { spec, status } = (await readCluster(NEWS)) ?? {};
           const found = (await readInstancePods(NEWS)).filter(({ instance }) => instance.includes("reports"));
-          const isThere = status?.phase === "Ready" && found.length === 2;
-          return isThere
+          const isPresent = status?.phase === "Ready" && found.length === 2;
+          return isPresent
             ? { value: found }
             : `${found.length} pods, spec ${JSON.stringify(spec?.readReplicas)}`;
         },

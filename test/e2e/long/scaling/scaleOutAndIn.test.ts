@@ -93,8 +93,8 @@ describe("reverting a scale-in while its pod and volume are being deleted", () =
               namespace: E2E_NAMESPACE,
               name: resourceNames.dataVolume("pair-1"),
             });
-            const isGoing = claim === undefined || claim.metadata.deletionTimestamp !== undefined;
-            return isGoing ? { value: undefined } : "the claim has no deletionTimestamp";
+            const isBeingDeleted = claim === undefined || claim.metadata.deletionTimestamp !== undefined;
+            return isBeingDeleted ? { value: undefined } : "the claim has no deletionTimestamp";
           },
         );
         await scaleCluster(PAIR, 2);

@@ -100,8 +100,8 @@ async function logInByName(): Promise<void> {
   await waitFor("a login by name", { deadlineMs: HEALTHY_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
     const { name } = await readPrimaryStatus(SHOP_CLUSTER);
     const where = ["-n", E2E_NAMESPACE, "exec", "-i", resourceNames.pod(name), "-c", "mysql", "--"];
-    const answer = await kubectl([...where, "sh", "-c", `${account} && ${client}`], { input });
-    return answer === "let in\n" ? { value: undefined } : answer;
+    const response = await kubectl([...where, "sh", "-c", `${account} && ${client}`], { input });
+    return response === "let in\n" ? { value: undefined } : response;
   });
 }
 

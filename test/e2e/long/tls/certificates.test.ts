@@ -33,15 +33,15 @@ async function failOver(): Promise<void> {
 }
 
 /** Identifies the certificate by expiry: the test's expires tomorrow, the operator's much later. */
-async function waitForServedCertificate(whose: "company" | "cluster"): Promise<void> {
+async function waitForServedCertificate(issuer: "company" | "cluster"): Promise<void> {
   await waitFor(
-    `the ${whose}'s certificate`,
+    `the ${issuer}'s certificate`,
     { deadlineMs: CA_ROTATION_TIMEOUT_MS, intervalMs: 2_000 },
     async () => {
       const [row] = await queryPrimary(SHOP_CLUSTER, "SHOW SESSION STATUS LIKE 'Ssl_server_not_after'");
       const end = String(row?.["Value"]);
-      const isCompanys = Date.parse(end) < Date.now() + 2 * 86_400_000;
-      return isCompanys === (whose === "company")
+      const isCompanyCertificate = Date.parse(end) < Date.now() + 2 * 86_400_000;
+      return isCompanyCertificate === (issuer === "company")
         ? { value: end }
         : `the served certificate expires on ${end}`;
     },

@@ -151,8 +151,8 @@ describe("automatic maintenance", () => {
           { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
           async () => {
             const { spec, status } = (await readCluster(CLUB)) ?? {};
-            const isSo = (spec?.stopped ?? false) === expected;
-            return isSo ? { value: undefined } : (status?.pending?.join("; ") ?? "no status");
+            const isExpected = (spec?.stopped ?? false) === expected;
+            return isExpected ? { value: undefined } : (status?.pending?.join("; ") ?? "no status");
           },
         );
       await waitForStopped(true);

@@ -62,8 +62,8 @@ const FAULT_INJECTORS: readonly ((pods: readonly InstancePodSnapshot[]) => Promi
 /** Returns a value that changes with each step of the rollout. */
 async function readRolloutMarker(): Promise<string> {
   const { status } = (await readCluster(SHOP_CLUSTER)) ?? {};
-  const made = (await readInstancePods(SHOP_CLUSTER)).map(({ name, uid }) => `${name} ${uid}`).sort();
-  return JSON.stringify([status?.rollout?.updated, status?.primary, made]);
+  const pods = (await readInstancePods(SHOP_CLUSTER)).map(({ name, uid }) => `${name} ${uid}`).sort();
+  return JSON.stringify([status?.rollout?.updated, status?.primary, pods]);
 }
 
 const EXPECTED_SETTINGS = { token: "2", wait: "3600", slow: "2.000000", team: "ledger", memory: "2Gi" };
@@ -103,8 +103,8 @@ async function findMismatch(): Promise<string | undefined> {
   const isDone = status?.phase === "Ready" && status.observedGeneration === metadata?.generation;
   if (!isDone) return `the phase is ${status?.phase}`;
   const found = await Promise.all((await readInstancePods(SHOP_CLUSTER)).map(readInstanceSettings));
-  const wanted = JSON.stringify(EXPECTED_SETTINGS);
-  return found.map((one) => JSON.stringify(one)).find((one) => one !== wanted);
+  const expected = JSON.stringify(EXPECTED_SETTINGS);
+  return found.map((one) => JSON.stringify(one)).find((one) => one !== expected);
 }
 
 describe("ten changes in one apply", () => {
@@ -131,9 +131,11 @@ describe("ten changes in one apply", () => {
           const step = await readRolloutMarker();
           if (step !== before && victims.length < 9) {
             before = step;
-            const strike = FAULT_INJECTORS[victims.length % FAULT_INJECTORS.length];
+            const injectFault = FAULT_INJECTORS[victims.length % FAULT_INJECTORS.length];
             victims.push(
-              await strike(await readInstancePods(SHOP_CLUSTER)).catch((error: unknown) => String(error)),
+              await injectFault(await readInstancePods(SHOP_CLUSTER)).catch((error: unknown) =>
+                String(error),
+              ),
             );
           }
           const mismatch = await findMismatch().catch((error: unknown) => String(error));

@@ -53,12 +53,12 @@ describe("a MySQL image upgrade under load", () => {
 
       const image = `${(await readMysqlImage("shop-0")).replace(/:[^:/]*$/, "")}:next`;
       await tagImageOnNodes(await readMysqlImage("shop-0"), image);
-      const began = Date.now();
+      const startedAt = Date.now();
       await upgrade("upgrade-next", image);
       await waitForOperationSuccess("upgrade-next", 2 * HEALTHY_TIMEOUT_MS);
       await ensureHealthyCluster();
       expect(await Promise.all(all.map(readMysqlImage))).toEqual(all.map(() => image));
-      checkWriteGap("upgrade of MySQL", writers, began);
+      checkWriteGap("upgrade of MySQL", writers, startedAt);
 
       const before = await uids();
       const leader = getPrimaryAndTerm(await ensureHealthyCluster()).primary;
@@ -70,8 +70,8 @@ describe("a MySQL image upgrade under load", () => {
         { deadlineMs: 2 * HEALTHY_TIMEOUT_MS, intervalMs: 1_000 },
         async () => {
           const { status } = await readOperation("upgrade-broken");
-          const isOver = status?.phase === "Failed" || status?.phase === "Succeeded";
-          return isOver ? { value: status } : (status?.conditions?.[0]?.message ?? "not started");
+          const isFinished = status?.phase === "Failed" || status?.phase === "Succeeded";
+          return isFinished ? { value: status } : (status?.conditions?.[0]?.message ?? "not started");
         },
       );
       expect(ended.result).toMatch(

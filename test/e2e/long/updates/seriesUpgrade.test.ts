@@ -50,14 +50,14 @@ describe.runIf(process.env["MYSQL"] === "8.0")("MySQL 8.0", () => {
         await waitUntilUp();
         checkWriteGap("planned switchover of 8.0", writers, planned);
 
-        const began = Date.now();
+        const startedAt = Date.now();
         await patchClusterSpec(OLD, { version: "8.4" });
         await waitFor("8.4", { deadlineMs: UPGRADE_MS, intervalMs: 1_000 }, async () => {
           const version = await readVersion();
           return version.startsWith("8.4.") ? { value: version } : version;
         });
         await waitUntilUp(UPGRADE_MS);
-        checkWriteGap("upgrade from 8.0 to 8.4", writers, began);
+        checkWriteGap("upgrade from 8.0 to 8.4", writers, startedAt);
       };
       await runWithWriters(target, failOverAndUpgrade, LIGHT_WRITE_LOAD);
       await deleteCluster(OLD);

@@ -56,11 +56,11 @@ async function queryPanelSeries(
         (text, [name, is]) => text.replaceAll(`$${name}`, is),
         expr,
       );
-      const answer =
+      const response =
         type === "timeseries"
           ? await range(query, timeRange)
           : (await queryInstant(query)).map(({ metric, value }) => ({ metric, values: [value] }));
-      return answer.map(({ metric, values }) => ({
+      return response.map(({ metric, values }) => ({
         name: legendFormat.replace(/\{\{(\w+)\}\}/g, (_, label: string) => metric[label] ?? ""),
         points: values
           .map(([time, value]) => [time, Number(value)] as const)

@@ -192,20 +192,20 @@ function renderTimeSeriesPanel(
     unit,
   );
   const { fromMs, toMs } = renderInput;
-  const yOf = (value: number): number => plot.y + plot.height * (1 - value / max);
-  const xOf = (ms: number): number => plot.x + (plot.width * (ms - fromMs)) / (toMs - fromMs);
+  const toY = (value: number): number => plot.y + plot.height * (1 - value / max);
+  const toX = (ms: number): number => plot.x + (plot.width * (ms - fromMs)) / (toMs - fromMs);
   const marks = Array.from({ length: Math.round(max / step) + 1 }, (_, at) => at * step);
   const grid = marks.flatMap((value) => [
     renderSvgShape("line", {
       x1: plot.x,
       x2: plot.x + plot.width,
-      y1: yOf(value),
-      y2: yOf(value),
+      y1: toY(value),
+      y2: toY(value),
       stroke: LINE,
     }),
     renderSvgText(formatGrafanaValue(value, unit, toMs), {
       x: plot.x - 5,
-      y: yOf(value) + 4,
+      y: toY(value) + 4,
       fill: PALE,
       "font-size": 10,
       "text-anchor": "end",
@@ -215,41 +215,41 @@ function renderTimeSeriesPanel(
     const ms = fromMs + part * (toMs - fromMs);
     const clock = new Date(ms).toISOString().slice(11, 16);
     return renderSvgText(clock, {
-      x: xOf(ms),
+      x: toX(ms),
       y: plot.y + plot.height + 14,
       fill: PALE,
       "font-size": 10,
       "text-anchor": "middle",
     });
   });
-  const curves = series.map(({ points }, at) =>
+  const polylines = series.map(({ points }, at) =>
     renderSvgShape("polyline", {
-      points: points.map(([s, value]) => `${xOf(s * 1_000).toFixed(1)},${yOf(value).toFixed(1)}`).join(" "),
+      points: points.map(([s, value]) => `${toX(s * 1_000).toFixed(1)},${toY(value).toFixed(1)}`).join(" "),
       fill: "none",
       stroke: colour(at),
       "stroke-width": 1.4,
       "stroke-linejoin": "round",
     }),
   );
-  const under = plot.y + plot.height + 28;
+  const legendTop = plot.y + plot.height + 28;
   const names = legend.flatMap((line, row) =>
     line.flatMap(({ name, seriesIndex, x }) => [
       renderSvgShape("rect", {
         x: contentBox.x + x,
-        y: under + row * LEGEND_LINE_HEIGHT - 4,
+        y: legendTop + row * LEGEND_LINE_HEIGHT - 4,
         width: 10,
         height: 3,
         fill: colour(seriesIndex),
       }),
       renderSvgText(name, {
         x: contentBox.x + x + 14,
-        y: under + row * LEGEND_LINE_HEIGHT,
+        y: legendTop + row * LEGEND_LINE_HEIGHT,
         fill: INK,
         "font-size": FONT_SIZE,
       }),
     ]),
   );
-  return [...grid, ...times, ...curves, ...names];
+  return [...grid, ...times, ...polylines, ...names];
 }
 
 interface LegendEntry {

@@ -69,8 +69,8 @@ export class ShopWorkload {
     await client.query(`SELECT price FROM goods WHERE id = ${good} FOR UPDATE`);
     await client.query(`INSERT INTO sales (good, who, at) VALUES (${good}, ${at}, NOW())`);
     await client.commit();
-    const tide = (1 + Math.sin((2 * Math.PI * Date.now()) / LOAD_CYCLE_MS)) / 2;
-    await sleep(20 + 200 * tide);
+    const loadFactor = (1 + Math.sin((2 * Math.PI * Date.now()) / LOAD_CYCLE_MS)) / 2;
+    await sleep(20 + 200 * loadFactor);
   }
 
   private async runReportQuery(client: Connection): Promise<void> {

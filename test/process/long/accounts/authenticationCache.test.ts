@@ -61,8 +61,8 @@ async function declare(...passwords: readonly string[]): Promise<void> {
   const { clusterId } = cluster.intent;
   const hashes = passwords.map((password) => HASHES[password] ?? "");
   const leader = await cluster.waitForPrimary({ limitMs: LIMIT_MS });
-  const wanted = buildAccountsDocument(clusterId, { users: [{ ...USER, hashes }] });
-  expect((await leader.requestAgent("PUT", "/v1/accounts", wanted)).status).toBe(200);
+  const desired = buildAccountsDocument(clusterId, { users: [{ ...USER, hashes }] });
+  expect((await leader.requestAgent("PUT", "/v1/accounts", desired)).status).toBe(200);
   const request = { clusterId, passwords: Object.fromEntries(passwords.map((one) => [HASHES[one], one])) };
   for (const member of cluster.instances)
     expect((await member.requestAgent("POST", "/v1/passwords", request)).status).toBe(200);

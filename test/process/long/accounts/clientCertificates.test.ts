@@ -34,10 +34,15 @@ afterAll(async () => {
 const readCertificate = (name: string): Values => controller.readSecret(`${name}-client`) ?? {};
 
 /** Logs in with mysql2 and returns CURRENT_USER(). */
-async function logIn(name: string, held: Values = readCertificate(name)): Promise<unknown> {
+async function logIn(name: string, certificate: Values = readCertificate(name)): Promise<unknown> {
   const { host } = await cluster.waitForPrimary();
   const { username: user, password } = controller.readSecret(`${name}-mysql`) ?? {};
-  const ssl = { ca: held["ca.crt"], cert: held["tls.crt"], key: held["tls.key"], verifyIdentity: false };
+  const ssl = {
+    ca: certificate["ca.crt"],
+    cert: certificate["tls.crt"],
+    key: certificate["tls.key"],
+    verifyIdentity: false,
+  };
   const [row] = await queryOnNewConnection(
     { host, port: LOOPBACK_PORTS.mysql, user, password, ssl },
     "SELECT CURRENT_USER() who",
@@ -92,18 +97,18 @@ test("a renewed client certificate works immediately, and the previous one stays
 });
 
 test("a client certificate gives no access to a locked or deleted user", async () => {
-  const [held, login] = [readCertificate("api"), controller.readSecret("api-mysql")];
+  const [certificate, login] = [readCertificate("api"), controller.readSecret("api-mysql")];
   controller.applyUser("api", { ...WITH_CERTIFICATE, locked: true });
   await controller.waitUntilReady("MySQLUser", "api");
   await expect(logIn("api")).rejects.toThrow(/is locked/);
   controller.delete("MySQLUser", "api");
   await waitUntil("the MySQLUser to be deleted", () => controller.find("MySQLUser", "api") === undefined);
-  await expect(logIn("api", held)).rejects.toThrow(DENIED);
+  await expect(logIn("api", certificate)).rejects.toThrow(DENIED);
   // A user recreated with the same name gets a different certificate, even with the same password.
   controller.kube.objects.delete("Secret retail/api-client");
   controller.applyUser("api", WITH_CERTIFICATE);
   await controller.waitUntilReady("MySQLUser", "api");
   expect(controller.readSecret("api-mysql")?.["password"]).toBe(login?.["password"]);
-  await expect(logIn("api", held)).rejects.toThrow(DENIED);
+  await expect(logIn("api", certificate)).rejects.toThrow(DENIED);
   expect(await logIn("api")).toBe("api@%");
 });

@@ -41,9 +41,9 @@ const USER = buildTestUser("api.v2-$x", {
 
 /** Sends the accounts and passwords as the controller would. */
 async function sendAccounts(primary: LoopbackInstance): Promise<void> {
-  const wanted = buildAccountsDocument(cluster.intent.clusterId, { users: [USER] });
+  const desired = buildAccountsDocument(cluster.intent.clusterId, { users: [USER] });
   await waitUntil("the primary takes the document", async () => {
-    const { status, body } = await primary.requestAgent("PUT", "/v1/accounts", wanted);
+    const { status, body } = await primary.requestAgent("PUT", "/v1/accounts", desired);
     if (status === 400) throw new Error(body);
     return status === 200;
   });

@@ -40,24 +40,30 @@ function getCachedHash(password: string): string {
   return hash;
 }
 
-const user = (name: string, more: Partial<DesiredUser> = {}): DesiredUser =>
-  buildTestUser(name, { hashes: [getCachedHash("pw")], ...more });
+const user = (name: string, overrides: Partial<DesiredUser> = {}): DesiredUser =>
+  buildTestUser(name, { hashes: [getCachedHash("pw")], ...overrides });
 
-const database = (name: string, more: Partial<DesiredDatabase> = {}): DesiredDatabase => ({
+const database = (name: string, overrides: Partial<DesiredDatabase> = {}): DesiredDatabase => ({
   owner: `retail/${name}`,
   name,
   present: true,
   adopt: false,
   readOnly: false,
-  ...more,
+  ...overrides,
 });
 
 type Objects = Partial<Pick<DesiredAccounts, "users" | "databases" | "handover">>;
 
 /** Declares the objects and returns the report once all of them have been reconciled. */
 async function declare({ users = [], databases = [], handover }: Objects): Promise<AccountsReport> {
-  const wanted = { clusterId: LAB_CLUSTER_ID, revision: String((revision += 1)), users, databases, handover };
-  expect(leader.mysql.setDesiredAccounts(wanted)).toBeUndefined();
+  const desired = {
+    clusterId: LAB_CLUSTER_ID,
+    revision: String((revision += 1)),
+    users,
+    databases,
+    handover,
+  };
+  expect(leader.mysql.setDesiredAccounts(desired)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 400_000);
   return leader.mysql.getAccountsReport();
 }
@@ -128,11 +134,11 @@ test("hands an account and a database over to their namesakes in a new namespace
 });
 
 test("creates a working user and database, and runs no statements when nothing has changed", async () => {
-  const wanted = {
+  const desired = {
     databases: [database("shop", { charset: "latin1", collation: "latin1_bin" })],
     users: [user("api", { grants: [{ scope: "shop.*", preset: "readWrite" }] })],
   };
-  expect(listStates(await declare(wanted))).toEqual(["applied", "applied"]);
+  expect(listStates(await declare(desired))).toEqual(["applied", "applied"]);
   const client = (await logIn("api", "pw"))!;
   const [rows] = await client.query(
     "SELECT @@session.collation_database c FROM information_schema.schemata LIMIT 1",
@@ -141,7 +147,7 @@ test("creates a working user and database, and runs no statements when nothing h
   await expect(client.query("CREATE TABLE shop.t (id INT)")).rejects.toThrow(/denied/);
   client.destroy();
   const before = await countAccountChanges();
-  await declare(wanted);
+  await declare(desired);
   await sleep(3 * DRIFT_CHECK_INTERVAL_MS);
   expect(await countAccountChanges()).toBe(before);
 });
@@ -231,8 +237,8 @@ test("corrects and reports manual changes to a declared user", async () => {
   await leader.sql("CREATE PROCEDURE shop.p() SELECT 1");
   await leader.sql("CREATE ROLE IF NOT EXISTS extra");
   const limits = { connections: 5, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
-  const wanted = user("watched", { limits, grants: [{ scope: "shop.*", preset: "readWrite" }] });
-  expect(listStates(await declare({ users: [wanted] }))).toEqual(["applied"]);
+  const desired = user("watched", { limits, grants: [{ scope: "shop.*", preset: "readWrite" }] });
+  expect(listStates(await declare({ users: [desired] }))).toEqual(["applied"]);
   const before = await readGrants("watched");
   const manualChanges: [statement: string, correction: string][] = [
     ["GRANT DROP, SELECT ON shop.* TO watched", "DROP on `shop`.* revoked"],
@@ -414,8 +420,8 @@ test("a former primary discards the declared accounts document", async () => {
   await declare({ users: [user("api")] });
   await leader.run(2, { name: "fence" });
   expect(leader.mysql.getAccountsReport()).toEqual({ isComplete: false, users: [], databases: [] });
-  const wanted = { clusterId: LAB_CLUSTER_ID, revision: "x", users: [], databases: [] };
-  expect(leader.mysql.setDesiredAccounts(wanted)).toBe(
+  const desired = { clusterId: LAB_CLUSTER_ID, revision: "x", users: [], databases: [] };
+  expect(leader.mysql.setDesiredAccounts(desired)).toBe(
     "this member is not the primary, or is not writable yet",
   );
   await promoteAlone(leader, 2);

@@ -142,8 +142,8 @@ const APPLICATION_STATEMENTS = [
 ];
 
 test("an account with the owner preset on *.* works normally but cannot escalate its privileges", async () => {
-  const wanted = { ...buildUser([], 0), owner: "retail/everywhere", name: "everywhere" };
-  const users = [{ ...wanted, grants: [{ scope: "*.*", preset: "owner" as const }] }];
+  const desired = { ...buildUser([], 0), owner: "retail/everywhere", name: "everywhere" };
+  const users = [{ ...desired, grants: [{ scope: "*.*", preset: "owner" as const }] }];
   // Create the account as an earlier release left it.
   await leader.sql('CREATE USER everywhere ATTRIBUTE \'{"porpoise": "retail/everywhere"}\'');
   await leader.sql("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON *.* TO everywhere");

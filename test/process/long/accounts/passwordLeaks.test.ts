@@ -39,7 +39,7 @@ let scratch: string;
 const seen = new Set<string>();
 const passwords = new Set<string>();
 let sampling: Promise<void> | undefined;
-let isOver = false;
+let isFinished = false;
 
 const readPassword = (user: string): string => controller.readSecret(`${user}-mysql`)?.["password"] ?? "";
 const changedAt = (name: string): unknown =>
@@ -73,7 +73,7 @@ beforeAll(async () => {
   await initialiseCluster(cluster, 300_000);
   controller = new LoopbackAccountsController(cluster);
   const keepSampling = async (): Promise<void> => {
-    while (!isOver) {
+    while (!isFinished) {
       await sample();
       await sleep(100);
     }
@@ -81,7 +81,7 @@ beforeAll(async () => {
   sampling = keepSampling();
 });
 afterAll(async () => {
-  isOver = true;
+  isFinished = true;
   await sampling;
   await controller?.close();
   await cluster?.close();

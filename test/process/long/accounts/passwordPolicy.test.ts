@@ -37,15 +37,15 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 /** Declares the settings and waits until they have been reconciled. */
-async function declare(more: Partial<Pick<DesiredAccounts, "policy" | "logins">>): Promise<void> {
-  const wanted = {
+async function declare(overrides: Partial<Pick<DesiredAccounts, "policy" | "logins">>): Promise<void> {
+  const desired = {
     clusterId: LAB_CLUSTER_ID,
     revision: String((revision += 1)),
     users: [],
     databases: [],
-    ...more,
+    ...overrides,
   };
-  expect(leader.mysql.setDesiredAccounts(wanted)).toBeUndefined();
+  expect(leader.mysql.setDesiredAccounts(desired)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.getAccountsReport().isComplete, 400_000);
 }
 

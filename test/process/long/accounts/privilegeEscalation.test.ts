@@ -12,7 +12,7 @@ import { startFirstTerm, type LabFollowAction } from "../../../kit/lab/firstTerm
 let lab: MysqldLab;
 let leader: LabMember;
 let follower: LabMember;
-let toFollow: LabFollowAction;
+let followAction: LabFollowAction;
 let term = 1;
 
 /** Options that a cluster may still have from release 0.1.0. */
@@ -27,7 +27,7 @@ beforeAll(async () => {
   const limits = { secretPollMs: 200, secretPropagationMs: 0, fenceTimeoutMs: 10_000 };
   leader = await lab.memberWithData(1, { limits });
   follower = await lab.memberWithData(2, { limits, userConfig: FORMER_OPTIONS });
-  toFollow = await startFirstTerm(leader, [follower]);
+  followAction = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -43,7 +43,7 @@ async function runAs(account: { username: string; password: string }, statement:
 const DENIED = 1227;
 
 const REPLICATION = { username: "porpoise_repl", password: LAB_SECRETS.system.password };
-const logs = (what: RegExp): string[] => leader.logLines.filter((line) => what.test(line));
+const logs = (pattern: RegExp): string[] => leader.logLines.filter((line) => pattern.test(line));
 
 /** Promotes the same member in a new term, as after a failover. */
 async function startNextTerm(): Promise<void> {
@@ -52,19 +52,19 @@ async function startNextTerm(): Promise<void> {
   expect(await leader.run(term, { name: "fence" })).toMatchObject({ killed: false });
   await leader.run(term, { name: "drain" });
   await leader.run(term, { name: "arm", requiredAcks: 1 });
-  toFollow = { ...toFollow, electedSet: await leader.executedGtids() };
-  await follower.run(term, toFollow);
-  await leader.run(term, { name: "barrier", clusterId: toFollow.clusterId });
+  followAction = { ...followAction, electedSet: await leader.executedGtids() };
+  await follower.run(term, followAction);
+  await leader.run(term, { name: "barrier", clusterId: followAction.clusterId });
   await leader.run(term, { name: "open" });
 }
 
 describe("the replication account", () => {
   const takeOver = "ALTER USER porpoise_repl@'%' IDENTIFIED BY 'mine'";
   test("cannot be altered or dropped by a user with CREATE USER", async () => {
-    const boss = { username: "boss", password: "b" };
+    const administrator = { username: "boss", password: "b" };
     expect(await runAs(LAB_SECRETS.root, "CREATE USER boss@localhost IDENTIFIED BY 'b'")).toBe("done");
     expect(await runAs(LAB_SECRETS.root, "GRANT CREATE USER ON *.* TO boss@localhost")).toBe("done");
-    for (const account of [boss, LAB_SECRETS.root]) {
+    for (const account of [administrator, LAB_SECRETS.root]) {
       expect(await runAs(account, takeOver)).toBe(DENIED);
       expect(await runAs(account, "DROP USER porpoise_repl@'%'")).toBe(DENIED);
     }
@@ -76,9 +76,10 @@ describe("the replication account", () => {
     await leader.sql(revoke);
     expect(await runAs(LAB_SECRETS.root, "ALTER USER porpoise_repl@'%' COMMENT 'x'")).toBe("done");
     await startNextTerm();
-    const has = "SELECT 1 FROM mysql.global_grants WHERE user = 'porpoise_repl' AND priv = 'SYSTEM_USER'";
+    const selectGrant =
+      "SELECT 1 FROM mysql.global_grants WHERE user = 'porpoise_repl' AND priv = 'SYSTEM_USER'";
     for (const member of [leader, follower])
-      await waitUntil(member.id, async () => (await member.sql(has)).length === 1);
+      await waitUntil(member.id, async () => (await member.sql(selectGrant)).length === 1);
     expect(await runAs(LAB_SECRETS.root, takeOver)).toBe(DENIED);
   });
 });
@@ -87,7 +88,8 @@ describe("reserved names in the application Secret", () => {
   const { app } = LAB_SECRETS;
   const withApp = (change: object) => leader.setSecrets({ ...LAB_SECRETS, app: { ...app, ...change } });
   let from = 0;
-  const hasLogged = (what: string) => () => leader.logLines.slice(from).some((line) => line.includes(what));
+  const hasLogged = (pattern: string) => () =>
+    leader.logLines.slice(from).some((line) => line.includes(pattern));
   const names = (): unknown => leader.mysql.snapshot().reservedNames;
   beforeEach(() => {
     from = leader.logLines.length;
@@ -165,13 +167,13 @@ describe("stored account digests", () => {
   async function listRecreatedAccounts(): Promise<string[]> {
     await leader.sql(`DELETE FROM porpoise.account WHERE name = '${LAST_ACCOUNT}'`);
     const from = leader.logLines.length;
-    const made = (): string[] =>
+    const listProvisioned = (): string[] =>
       leader.logLines
         .slice(from)
         .flatMap((line) => /^provisioned the account .*"account":"(.*)"/.exec(line)?.[1] ?? []);
     await startNextTerm();
-    await waitUntil("all accounts to be checked", () => made().includes(LAST_ACCOUNT));
-    return made();
+    await waitUntil("all accounts to be checked", () => listProvisioned().includes(LAST_ACCOUNT));
+    return listProvisioned();
   }
 
   test("contain no fast password hash", async () => {
@@ -196,6 +198,6 @@ describe("stored account digests", () => {
 test("a replica uses operator-managed applier settings despite options left by an earlier release", async () => {
   expect(await follower.sql(SELECT_APPLIER_SETTINGS)).toEqual(MANAGED_SETTINGS);
   await follower.sql("SET GLOBAL init_replica='SET sql_mode=1', GLOBAL replica_exec_mode=IDEMPOTENT");
-  await follower.run(term, toFollow);
+  await follower.run(term, followAction);
   expect(await follower.sql(SELECT_APPLIER_SETTINGS)).toEqual(MANAGED_SETTINGS);
 });

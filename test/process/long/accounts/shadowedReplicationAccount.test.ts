@@ -17,14 +17,14 @@ import { runAndClose } from "../../../kit/loopback/sessions";
 let lab: MysqldLab;
 let leader: LabMember;
 let follower: LabMember;
-let toFollow: LabFollowAction;
+let followAction: LabFollowAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
   const limits = { secretPollMs: 200, ...LONG_FENCE_TIMEOUTS };
   leader = await lab.memberWithData(1, { limits });
   follower = await lab.memberWithData(2, { limits });
-  toFollow = await startFirstTerm(leader, [follower]);
+  followAction = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -53,7 +53,7 @@ test("the primary drops a shadowing account even while no replica can connect", 
   await createUnlogged();
   await waitUntil(
     "the replica to connect",
-    async () => (await follower.tryRun(1, toFollow)).type === "followed",
+    async () => (await follower.tryRun(1, followAction)).type === "followed",
   );
   await leader.sql("CREATE DATABASE acknowledged");
 });
@@ -67,7 +67,7 @@ test("a new primary drops a shadowing account before it needs acknowledgements",
   expect(await listShadowingAccounts(leader)).toEqual([]);
   const [row] = await leader.sql("SELECT @@gtid_executed electedSet");
   const electedSet = String(row?.["electedSet"]).replaceAll("\n", "");
-  expect(await follower.run(2, { ...toFollow, electedSet })).toEqual({ type: "followed", term: 2 });
+  expect(await follower.run(2, { ...followAction, electedSet })).toEqual({ type: "followed", term: 2 });
   await leader.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   await leader.run(2, { name: "open" });
 });

@@ -14,7 +14,7 @@ let lab: MysqldLab;
 let leader: LabMember;
 let follower: LabMember;
 let lateMember: LabMember;
-let toFollow: MysqldAction;
+let followAction: MysqldAction;
 
 const buildSecrets = (password: string): AccountSecrets => ({
   ...LAB_SECRETS,
@@ -29,7 +29,7 @@ beforeAll(async () => {
   const limits = { secretPollMs: 200 };
   leader = await lab.memberWithData(1, { limits });
   follower = await lab.memberWithData(2, { limits });
-  toFollow = await startFirstTerm(leader, [follower]);
+  followAction = await startFirstTerm(leader, [follower]);
   await leader.sql("CREATE USER watcher@localhost IDENTIFIED BY 'w'");
   await leader.sql("GRANT ALL ON *.* TO watcher@localhost");
   await waitUntil("the replica", async () => (await sql(follower, "SELECT 1")).length === 1);
@@ -55,7 +55,7 @@ async function killSessions(member: LabMember, condition: string): Promise<void>
 test("a replica that sees the new system password before the primary still reaches both servers", async () => {
   follower.setSecrets(buildSecrets("second"));
   await killSessions(follower, "user = 'porpoise'");
-  expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await follower.run(1, followAction)).toEqual({ type: "followed", term: 1 });
   expect(await acceptsPasswords(leader, buildSecrets("second"))).toBe(false);
 });
 
@@ -78,7 +78,7 @@ test("a receiver with an outdated password is reported as lost and reconnects", 
   const isLoss = (event: RaftEvent): event is Extract<RaftEvent, { type: "receiverLost" }> =>
     event.type === "receiverLost";
   await follower.waitForEvent("the loss", isLoss, { from });
-  expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await follower.run(1, followAction)).toEqual({ type: "followed", term: 1 });
 });
 
 test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
@@ -92,7 +92,7 @@ test("a member that missed the password changes starts fenced with the current S
     await lateMember.sql("SELECT @@gtid_executed gtids, @@super_read_only closed, @@offline_mode offline")
   )[0];
   expect(row).toEqual({ gtids: "", closed: 1, offline: 1 });
-  expect(await lateMember.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await lateMember.run(1, followAction)).toEqual({ type: "followed", term: 1 });
 });
 
 test("a replica that knows only the new password can connect even while commits wait for it", async () => {
@@ -100,11 +100,11 @@ test("a replica that knows only the new password can connect even while commits 
   await follower.mysql.stop({ clean: false, limitMs: 0 });
   await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
   await follower.startMysqld(1);
-  expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
+  expect(await follower.tryRun(1, followAction)).toMatchObject({ type: "failed" });
   leader.setSecrets(buildSecrets("fourth"));
   await waitUntil(
     "the replica to connect",
-    async () => (await follower.tryRun(1, toFollow)).type === "followed",
+    async () => (await follower.tryRun(1, followAction)).type === "followed",
     MYSQLD_BOOT_TIMEOUT_MS,
   );
   await waitUntil("the leader's accounts", () => acceptsPasswords(leader, buildSecrets("fourth")));

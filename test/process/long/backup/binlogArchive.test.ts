@@ -80,10 +80,10 @@ describe("binary log archive of a three-instance cluster", () => {
     return takeTestBackup(cluster, source, { uid, key });
   };
   const waitUntilArchived = async (primary: LoopbackInstance): Promise<void> => {
-    const wanted = await readExecutedGtids(primary);
+    const expected = await readExecutedGtids(primary);
     await waitUntil(
       "all is archived",
-      () => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), wanted),
+      () => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), expected),
       120_000,
     );
   };
@@ -107,9 +107,9 @@ describe("binary log archive of a three-instance cluster", () => {
     writers.push(...[1, 2].map((each) => new UniqueIdWriter(cluster, `w${each}`, 20)));
     cleanups.push(() => Promise.all(writers.map((writer) => writer.stop())));
     archive = start();
-    let isOver = false;
+    let isFinished = false;
     const killing = (async () => {
-      while (!isOver) {
+      while (!isFinished) {
         await sleep(500 + next() * 6_000);
         await archive.kill();
         archive = start();
@@ -125,7 +125,7 @@ describe("binary log archive of a three-instance cluster", () => {
         await primary.start();
       }
     } finally {
-      isOver = true;
+      isFinished = true;
       await killing;
     }
     await second.kill();
@@ -187,7 +187,7 @@ describe("binary log archive of a three-instance cluster", () => {
       ["-c", `exec ${readDocCommands("start to replay", "manual-restore.md").join("\n")}`],
       { cwd: folder, env, stdio: "ignore" },
     );
-    const ended = new Promise((resolve) => server.once("exit", resolve));
+    const exited = new Promise((resolve) => server.once("exit", resolve));
     try {
       const isUp = async () =>
         (await queryOnNewConnection({ socketPath: SOCKET, user: "root" }, "SELECT 1")).length === 1;
@@ -243,7 +243,7 @@ describe("binary log archive of a three-instance cluster", () => {
       expect(formatGtidSet(await readExecutedGtids(restored))).toBe(formatGtidSet(all));
     } finally {
       server.kill("SIGKILL");
-      await ended;
+      await exited;
     }
   });
 });
@@ -256,7 +256,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
   /** The address that the Service routes to. */
   let serving: { readonly host: string; readonly port: number };
 
-  const start = (more: Partial<ArchiverConfig> = {}): ArchiverProcess => {
+  const start = (overrides: Partial<ArchiverConfig> = {}): ArchiverProcess => {
     const one = ArchiverProcess.start({
       directory: join(lab.directory, "archive"),
       storeParentDirectory: lab.directory,
@@ -264,7 +264,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
       clusterId: LAB_CLUSTER_ID,
       password: LAB_SECRETS.system.password,
       tls: join(lab.directory, "tls"),
-      ...more,
+      ...overrides,
     });
     cleanups.push(() => one.kill());
     return one;

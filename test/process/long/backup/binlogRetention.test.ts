@@ -11,43 +11,45 @@ import { crashPrimary, startRelaxedCluster } from "../../../kit/loopback/steps";
 let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
 
-const listBinaryLogs = async (only: LoopbackInstance): Promise<readonly string[]> =>
-  (await only.sql("SHOW BINARY LOGS")).map((log) => String((log as { Log_name: string }).Log_name));
-const isAutoPurgeEnabled = async (only: LoopbackInstance): Promise<boolean> =>
-  JSON.stringify(await only.sql("SELECT @@binlog_expire_logs_auto_purge p")) === '[{"p":1}]';
+const listBinaryLogs = async (instance: LoopbackInstance): Promise<readonly string[]> =>
+  (await instance.sql("SHOW BINARY LOGS")).map((log) => String((log as { Log_name: string }).Log_name));
+const isAutoPurgeEnabled = async (instance: LoopbackInstance): Promise<boolean> =>
+  JSON.stringify(await instance.sql("SELECT @@binlog_expire_logs_auto_purge p")) === '[{"p":1}]';
 
 test("retained binary logs survive expiry and a restart, and are purged once the intent allows it", async () => {
   const config = { binlog_expire_logs_seconds: "1" };
   cluster = await startRelaxedCluster({ subnet: 50, members: 1, config });
-  const only = await cluster.waitForPrimary();
-  await waitUntil("mysqld's default", () => isAutoPurgeEnabled(only));
+  const instance = await cluster.waitForPrimary();
+  await waitUntil("mysqld's default", () => isAutoPurgeEnabled(instance));
   await cluster.putIntent({ initialised: true, onlineConfig: { binlog_expire_logs_auto_purge: "OFF" } });
-  await waitUntil("the intent", async () => !(await isAutoPurgeEnabled(only)));
-  await only.sql("FLUSH BINARY LOGS");
-  const before = await listBinaryLogs(only);
+  await waitUntil("the intent", async () => !(await isAutoPurgeEnabled(instance)));
+  await instance.sql("FLUSH BINARY LOGS");
+  const before = await listBinaryLogs(instance);
   await sleep(2_000);
-  await crashPrimary(cluster, only);
-  expect(await listBinaryLogs(only)).toEqual(expect.arrayContaining([...before]));
-  expect(await isAutoPurgeEnabled(only)).toBe(false);
+  await crashPrimary(cluster, instance);
+  expect(await listBinaryLogs(instance)).toEqual(expect.arrayContaining([...before]));
+  expect(await isAutoPurgeEnabled(instance)).toBe(false);
   await cluster.putIntent({ initialised: true, onlineConfig: { binlog_expire_logs_auto_purge: "ON" } });
-  await waitUntil("the intent", () => isAutoPurgeEnabled(only));
-  await only.sql("FLUSH BINARY LOGS");
-  expect(await listBinaryLogs(only)).not.toEqual(expect.arrayContaining([before[0]]));
+  await waitUntil("the intent", () => isAutoPurgeEnabled(instance));
+  await instance.sql("FLUSH BINARY LOGS");
+  expect(await listBinaryLogs(instance)).not.toEqual(expect.arrayContaining([before[0]]));
 });
 
 test("the size limit purges old binary logs, except those that the archiver still needs", async () => {
   cluster = await startRelaxedCluster({ subnet: 50, members: 1 });
-  const only = await cluster.waitForPrimary();
-  const archiver = startClusterArchiver(cluster, only);
+  const instance = await cluster.waitForPrimary();
+  const archiver = startClusterArchiver(cluster, instance);
   onTestFinished(() => archiver.kill());
   const writeToNewLog = async (database: string): Promise<string> => {
-    await only.sql("FLUSH BINARY LOGS");
-    await only.sql(`CREATE DATABASE ${database}`);
-    return (await listBinaryLogs(only)).at(-1) ?? "";
+    await instance.sql("FLUSH BINARY LOGS");
+    await instance.sql(`CREATE DATABASE ${database}`);
+    return (await listBinaryLogs(instance)).at(-1) ?? "";
   };
   await archiver.waitForState("the first round", ({ problem }) => problem === undefined, 30_000);
   const lastArchived = await writeToNewLog("archived");
-  const [{ executed, datadir } = {}] = await only.sql("SELECT @@gtid_executed executed, @@datadir datadir");
+  const [{ executed, datadir } = {}] = await instance.sql(
+    "SELECT @@gtid_executed executed, @@datadir datadir",
+  );
   const { gtids: archived } = await archiver.waitForState(
     "the commit",
     ({ gtids = "" }) => containsGtidText(gtids, String(executed)),
@@ -55,7 +57,7 @@ test("the size limit purges old binary logs, except those that the archiver stil
   );
   await archiver.kill();
   const unarchived = await writeToNewLog("unarchived");
-  const old = await listBinaryLogs(only);
+  const old = await listBinaryLogs(instance);
   const recent = [await writeToNewLog("recent"), await writeToNewLog("newest")];
   const anHourAgo = new Date(Date.now() - 3_600_000);
   for (const name of old) await utimes(join(String(datadir), name), anHourAgo, anHourAgo);
@@ -65,8 +67,8 @@ test("the size limit purges old binary logs, except those that the archiver stil
     { binlogLimit: { maxBytes: 1 }, kept: recent },
   ]) {
     await cluster.putIntent({ initialised: true, binlogLimit });
-    await waitUntil("the purge", async () => (await listBinaryLogs(only)).length <= kept.length, 30_000);
+    await waitUntil("the purge", async () => (await listBinaryLogs(instance)).length <= kept.length, 30_000);
     await sleep(1_000); // A purge that goes too far would continue immediately.
-    expect(await listBinaryLogs(only)).toEqual(kept);
+    expect(await listBinaryLogs(instance)).toEqual(kept);
   }
 });

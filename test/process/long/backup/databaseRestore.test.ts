@@ -64,10 +64,10 @@ const contents = async (database: string, instance?: LoopbackInstance): Promise<
 const databasesJob = (
   id: string,
   databases: readonly string[],
-  more: Partial<DatabaseRestoreConfig> = {},
+  overrides: Partial<DatabaseRestoreConfig> = {},
 ) => {
   const data = join(cluster.directory, `scratch-${id}`);
-  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, ...more });
+  const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, ...overrides });
   return startBackupJobProcess(cluster.directory, "databases", { ...config, id, databases, login, clients });
 };
 

@@ -56,13 +56,13 @@ beforeAll(async () => {
     "DELETE FROM app.sales WHERE id < 4",
   );
   harness = new RestoreTestHarness();
-  const accounts = async (method: "GET" | "PUT", wanted?: DesiredAccounts): Promise<AccountsReport> =>
-    JSON.parse((await member().requestAgent(method, "/v1/accounts", wanted)).body) as AccountsReport;
+  const accounts = async (method: "GET" | "PUT", desired?: DesiredAccounts): Promise<AccountsReport> =>
+    JSON.parse((await member().requestAgent(method, "/v1/accounts", desired)).body) as AccountsReport;
   declared = new AccountController({
     kube: harness.kube,
     agents: {
       accounts: () => accounts("GET"),
-      putAccounts: (_, __, wanted) => accounts("PUT", wanted),
+      putAccounts: (_, __, desired) => accounts("PUT", desired),
       inspectAccounts: createLoopbackAgentClient(cluster).inspectAccounts,
       putPasswords: () => Promise.resolve({ since: "", known: 0 }),
     },
@@ -80,11 +80,11 @@ beforeAll(async () => {
     failover: { heartbeat: "200ms", electionTimeout: "4s" },
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   };
-  const made = buildSampleCluster(spec, { creationTimestamp: new Date().toISOString() });
+  const resource = buildSampleCluster(spec, { creationTimestamp: new Date().toISOString() });
   const { clusterId } = cluster.intent;
-  const noted = { [ANNOTATION.clusterId]: clusterId, [ANNOTATION.initialised]: "true" };
-  const annotations = { ...made.metadata.annotations, ...noted };
-  harness.kube.put({ ...made, metadata: { ...made.metadata, annotations } });
+  const clusterAnnotations = { [ANNOTATION.clusterId]: clusterId, [ANNOTATION.initialised]: "true" };
+  const annotations = { ...resource.metadata.annotations, ...clusterAnnotations };
+  harness.kube.put({ ...resource, metadata: { ...resource.metadata, annotations } });
   await reconcile();
   harness.syncStatefulSets();
 });
@@ -113,10 +113,10 @@ function mountLogin(secretName: string): string {
   mkdirSync(folder, { recursive: true });
   const { data = {} } = harness.kube.find<Secret>(`Secret retail/${secretName}`) ?? {};
   const authority = readFileSync(join(cluster.directory, "agent-tls/ca.crt"), "utf8");
-  const here = { host: member().host, port: String(LOOPBACK_PORTS.mysql), "ca.crt": authority };
+  const endpoint = { host: member().host, port: String(LOOPBACK_PORTS.mysql), "ca.crt": authority };
   for (const [key, value] of Object.entries({ ...data }))
     writeFileSync(join(folder, key), Buffer.from(value, "base64"));
-  for (const [key, value] of Object.entries(here)) writeFileSync(join(folder, key), value);
+  for (const [key, value] of Object.entries(endpoint)) writeFileSync(join(folder, key), value);
   return folder;
 }
 

@@ -57,7 +57,7 @@ const readContents = (): Promise<DatabaseContents[]> =>
   );
 
 /** Creates databases with nested views, triggers, events and a cross-database foreign key. */
-async function makeDatabases(): Promise<void> {
+async function createDatabases(): Promise<void> {
   await inSession(async (_, connection) => {
     for (const each of SHOP_FIXTURE_STATEMENTS)
       await (typeof each === "string"
@@ -95,11 +95,11 @@ const MISTAKES = [
 beforeAll(async () => {
   server = await DumpSourceServer.start(buildMysqlServerCommands("/usr/sbin/mysqld"));
   await run("CREATE DATABASE porpoise", "CREATE USER joe");
-  await makeDatabases();
+  await createDatabases();
   restored = await readContents();
   record = await inSession((execute) => renameDatabasesForStaging(execute, ID, NAMES));
   await run("DROP DATABASE stock", "DROP DATABASE shop");
-  await makeDatabases();
+  await createDatabases();
   await run(...MISTAKES);
   former = await readContents();
   await inSession((execute) => createDatabaseRestoreRecord(execute, ID, record));
@@ -109,8 +109,8 @@ beforeEach(async () => {
   expect(await readContents()).toEqual(former);
 });
 
-const swapIn = (aside: StagingDatabaseRole): Promise<readonly string[]> =>
-  inSession((execute) => swapDatabases(execute, { id: ID, newLiveSet: aside }));
+const swapIn = (stagedSet: StagingDatabaseRole): Promise<readonly string[]> =>
+  inSession((execute) => swapDatabases(execute, { id: ID, newLiveSet: stagedSet }));
 
 test("swaps in complete databases, keeps routine privileges and can swap back", async () => {
   expect(await swapIn("restored")).toEqual([]);
@@ -118,10 +118,10 @@ test("swaps in complete databases, keeps routine privileges and can swap back", 
   expect(await swapIn("restored")).toEqual([]);
   const grants = await inSession((execute) => execute("SHOW GRANTS FOR joe"));
   expect(JSON.stringify(grants)).toContain("GRANT EXECUTE ON FUNCTION `shop`.`twice`");
-  const [aside] = await inSession((execute) =>
+  const [stagedSet] = await inSession((execute) =>
     execute(`SELECT COUNT(*) count FROM ${buildStagingDatabaseName(ID, "former", "shop")}.later`),
   );
-  expect(aside).toEqual({ count: 0 });
+  expect(stagedSet).toEqual({ count: 0 });
   expect(await swapIn("former")).toEqual([]);
 });
 
@@ -129,14 +129,14 @@ test("the swap waits for open transactions without blocking other sessions for l
   await inSession(async (execute) => {
     await execute("START TRANSACTION");
     await execute("SELECT * FROM shop.later");
-    const taking = swapIn("restored");
-    const began = performance.now();
+    const swap = swapIn("restored");
+    const startedAt = performance.now();
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     await run("SELECT * FROM shop.visits", "INSERT INTO shop.visits (id) VALUES (90)");
-    expect(performance.now() - began).toBeLessThan(20_000);
+    expect(performance.now() - startedAt).toBeLessThan(20_000);
     await run("DELETE FROM shop.visits WHERE id = 90");
     await execute("COMMIT");
-    expect(await taking).toEqual([]);
+    expect(await swap).toEqual([]);
   });
   expect(await readContents()).toEqual(restored);
   await swapIn("former");
@@ -193,20 +193,20 @@ test("a retry completes a swap that was killed at any statement", async () => {
     statementNumber += 1
   )
     for (const timing of ["before", "after"])
-      for (const aside of ["restored", "former"] as const) {
+      for (const stagedSet of ["restored", "former"] as const) {
         changes = 0;
         await inSession((execute, connection) =>
           swapDatabases(disconnectAtChange(execute, connection, { statementNumber, timing }), {
             id: ID,
-            newLiveSet: aside,
+            newLiveSet: stagedSet,
           }),
         ).catch(() => undefined);
         changeCount = Math.max(changeCount, changes + 1);
-        expect(await swapIn(aside)).toEqual([]);
+        expect(await swapIn(stagedSet)).toEqual([]);
         expect([statementNumber, timing, await readContents()]).toEqual([
           statementNumber,
           timing,
-          aside === "restored" ? restored : former,
+          stagedSet === "restored" ? restored : former,
         ]);
       }
 }, 1_200_000);

@@ -92,13 +92,13 @@ describe.each([
   });
   const buildBackupConfig = (uid: string, base?: string) =>
     prepareBackupJobConfig(cluster, primary, { ...buildCommonConfig(), uid, base });
-  const buildRestoreConfig = (more: Partial<RestoreJobConfig> = {}) => {
+  const buildRestoreConfig = (overrides: Partial<RestoreJobConfig> = {}) => {
     rmSync(locate("volume"), { recursive: true, force: true });
     return prepareRestoreJobConfig(cluster, {
       ...buildCommonConfig(),
       path: differential.path,
       data: locate("volume"),
-      ...more,
+      ...overrides,
     });
   };
   const readChecksums = async (instance = primary) => formatChecksums(await instance.sql(CHECKSUMS));

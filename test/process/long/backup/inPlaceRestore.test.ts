@@ -26,19 +26,19 @@ import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback
 
 let cluster: LoopbackCluster;
 /** The instance on whose volume the data is swapped. */
-let chosen: LoopbackInstance;
+let stagingInstance: LoopbackInstance;
 let before: UniqueIdWriter;
 let sinceBackup: UniqueIdWriter;
-let exchange: InPlaceRestoreDriver;
+let restoreDriver: InPlaceRestoreDriver;
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 191 });
-  chosen = await initialiseForWriters(cluster, 300_000);
-  exchange = new InPlaceRestoreDriver(cluster, chosen);
+  stagingInstance = await initialiseForWriters(cluster, 300_000);
+  restoreDriver = new InPlaceRestoreDriver(cluster, stagingInstance);
 });
 afterAll(() => cluster.close());
 
-const data = (): string => join(chosen.directory, "data");
+const data = (): string => join(stagingInstance.directory, "data");
 const listStagedFiles = (): string[] => listLeftoverFiles(join(data(), "restore")).sort();
 
 async function write(label: string): Promise<UniqueIdWriter> {
@@ -85,7 +85,7 @@ async function listWorkingLogins(): Promise<string[]> {
   const tries = ["dropped", "changed", "definer", "later"].flatMap((user) =>
     ["first", "second"].map(async (password) => {
       const login = {
-        host: chosen.host,
+        host: stagingInstance.host,
         port: LOOPBACK_PORTS.mysql,
         user,
         password,
@@ -103,13 +103,13 @@ test("stages a backup alongside the active data without interrupting writers", a
   before = await write("before");
   await onPrimary(ACCOUNTS);
   const store = getDirectoryStore(cluster);
-  const backup = prepareBackupJobConfig(cluster, chosen, { store, uid: "11111111" });
+  const backup = prepareBackupJobConfig(cluster, stagingInstance, { store, uid: "11111111" });
   expect((await startBackupJobProcess(cluster.directory, "backup", backup).exit).code).toBe(0);
   sinceBackup = await write("since");
   await onPrimary(LATER_ACCOUNT_CHANGES);
-  await chosen.sql("SET GLOBAL super_read_only=OFF").catch(() => undefined);
+  await stagingInstance.sql("SET GLOBAL super_read_only=OFF").catch(() => undefined);
   const writer = new UniqueIdWriter(cluster, "meanwhile", 10);
-  const app = await chosen.connect();
+  const app = await stagingInstance.connect();
   await app.query("DELETE FROM app.ids WHERE id LIKE 'before-%'");
   app.destroy();
   const config = prepareRestoreJobConfig(cluster, { store, path: backup.path, data: data(), beside: true });
@@ -126,18 +126,20 @@ test("stages a backup alongside the active data without interrupting writers", a
 
 test("rejects a data swap while the cluster accepts writes", async () => {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000199";
-  expect(await exchange.sendRequest({ step: "swap", take: "prepared", clusterId })).toMatchObject({
+  expect(await restoreDriver.sendRequest({ step: "swap", take: "prepared", clusterId })).toMatchObject({
     status: 409,
-    response: { reason: `${chosen.name} has not been notified yet that the cluster is closed to clients` },
+    response: {
+      reason: `${stagingInstance.name} has not been notified yet that the cluster is closed to clients`,
+    },
   });
-  expect((await cluster.waitForPrimary()).name).toBe(chosen.name);
+  expect((await cluster.waitForPrimary()).name).toBe(stagingInstance.name);
 });
 
 test("the data swap restores the deleted rows on all three members", async () => {
   const writers = [new UniqueIdWriter(cluster, "restored"), new UniqueIdWriter(cluster, "restored2")];
   await waitUntil("writes", () => writers.every(({ acks }) => acks.length > 10));
   const since = performance.now();
-  await exchange.swap("prepared");
+  await restoreDriver.swap("prepared");
   const from = writers.map(({ acks }) => acks.length);
   await waitUntil("writes after it", () =>
     writers.every(({ acks }, at) => acks.length > (from[at] ?? 0) + 10),
@@ -168,12 +170,12 @@ test("an in-place restore keeps the current accounts and passwords", async () =>
 });
 
 test("reverting an in-place restore recovers every row, even if the member is killed partway", async () => {
-  await chosen.sql("SELECT 1");
-  const clusterId = await exchange.requestSwap("former");
+  await stagingInstance.sql("SELECT 1");
+  const clusterId = await restoreDriver.requestSwap("former");
   await waitUntil("the order is on the volume", () => existsSync(join(data(), "restore/order.json")));
-  await chosen.kill(); // Kills the entire pod.
-  await chosen.start();
-  await exchange.completeSwap(clusterId);
+  await stagingInstance.kill(); // Kills the entire pod.
+  await stagingInstance.start();
+  await restoreDriver.completeSwap(clusterId);
   await cluster.waitForPrimary({ limitMs: 120_000 });
   expect([await countRowsPerMember("before"), await countRowsPerMember("since")]).toEqual([
     [0, 0, 0],
@@ -181,7 +183,7 @@ test("reverting an in-place restore recovers every row, even if the member is ki
   ]);
   expect(await listWorkingLogins()).toEqual(["changed: first"]);
   expect(listStagedFiles()).toEqual(["undone"]);
-  expect(await exchange.sendRequest({ step: "discard", what: "former" })).toEqual({
+  expect(await restoreDriver.sendRequest({ step: "discard", what: "former" })).toEqual({
     status: 200,
     response: { done: true },
   });

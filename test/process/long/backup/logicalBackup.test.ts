@@ -98,13 +98,13 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => cluster.close());
 
-const dumpJob = (uid: string, more: Partial<DumpJobConfig> = {}) => {
+const dumpJob = (uid: string, overrides: Partial<DumpJobConfig> = {}) => {
   const path = buildBackupPath(cluster.intent.clusterId, new Date(), uid, "dump");
   const config = {
     ...prepareBackupJobConfig(cluster, source, { store: getStore(), uid }),
     path,
     clients,
-    ...more,
+    ...overrides,
   };
   return { config, job: startBackupJobProcess(cluster.directory, "dump", config) };
 };
@@ -134,10 +134,10 @@ describe("an encrypted dump of all databases", () => {
 
   test("is taken from a replica under write load", async () => {
     writeFileSync(key(), KEY);
-    let isOver = false;
-    const writing = writePairs(() => isOver);
+    let isFinished = false;
+    const writing = writePairs(() => isFinished);
     const { config, job } = dumpJob("11111111", { key: key() });
-    const result = await expectJobSuccess(job).finally(() => (isOver = true));
+    const result = await expectJobSuccess(job).finally(() => (isFinished = true));
     path = result.path;
     expect(await writing).toBeGreaterThan(0);
     expect(listLeftoverFiles(join(getStore().path, path)).sort()).toEqual([
@@ -178,8 +178,8 @@ describe("an encrypted dump of all databases", () => {
       for (const member of [first, second]) {
         // Events are disabled on a replica.
         const events = member === first ? {} : { events: [] };
-        const there = { ...(await contents(member, "shop")), ...events };
-        expect(there).toEqual({ ...(await contents(primary, "shop")), ...events });
+        const actual = { ...(await contents(member, "shop")), ...events };
+        expect(actual).toEqual({ ...(await contents(primary, "shop")), ...events });
         expect(await member.sql("SELECT * FROM `a-b c`.people ORDER BY id LIMIT 1")).toEqual([
           { id: 1, name: "", doubled: 2 },
         ]);
@@ -298,8 +298,8 @@ async function assertAccounts(restored: LoopbackInstance): Promise<void> {
     expect(await restored.sql(grants)).toEqual(await primary.sql(grants));
   }
   expect(await restored.sql("SHOW GRANTS FOR ann@'%'")).toEqual(
-    ["USAGE ON *.*", "SELECT (`a`) ON `shop`.`narrowed`"].map((right) => ({
-      "Grants for ann@%": `GRANT ${right} TO \`ann\`@\`%\``,
+    ["USAGE ON *.*", "SELECT (`a`) ON `shop`.`narrowed`"].map((privilege) => ({
+      "Grants for ann@%": `GRANT ${privilege} TO \`ann\`@\`%\``,
     })),
   );
   const joe = { host: restored.host, port: LOOPBACK_PORTS.mysql, user: "joe", password: "Joe's-1" };

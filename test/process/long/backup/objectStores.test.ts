@@ -46,11 +46,11 @@ const BUILD_MS = 3_600_000;
 const SHORT_TIMEOUTS = { requestTimeoutMs: 1_500, retryTimeoutMs: 3_000 };
 
 const home = mkdtempSync(join(tmpdir(), "stores-"));
-const putter = join(home, "put.js");
+const uploadProgram = join(home, "put.js");
 
 beforeAll(async () => {
   for (const [name, value] of Object.entries(DISABLE_CLOUD_METADATA_ENV)) vi.stubEnv(name, value);
-  await bundleEntryPoint(ROOT, "test/kit/stores/put.main.ts", putter);
+  await bundleEntryPoint(ROOT, "test/kit/stores/put.main.ts", uploadProgram);
 });
 afterAll(() => {
   vi.unstubAllEnvs();
@@ -79,16 +79,16 @@ const KINDS = [
 describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
   const directory = join(home, kind.replaceAll(" ", ""));
   let server: ObjectStoreServer;
-  let wire: FlakyTcpProxy;
+  let proxy: FlakyTcpProxy;
   let store: BackupObjectStore;
   beforeAll(async () => {
     mkdirSync(directory);
     server = await start(directory);
-    wire = await FlakyTcpProxy.to(server.port);
-    store = await openBackupStore(server.config(wire.port));
+    proxy = await FlakyTcpProxy.to(server.port);
+    store = await openBackupStore(server.config(proxy.port));
   }, BUILD_MS);
   afterAll(async () => {
-    wire?.close();
+    proxy?.close();
     await server?.child.stop();
   });
 
@@ -96,9 +96,9 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
   describe("with broken connections", () => {
     test("completes an interrupted upload", async () => {
-      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 2 });
+      proxy.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 2 });
       await store.put("broken/up", Readable.from(generateTestBytes(LARGE)));
-      expect(wire.connectionsReset).toBe(2);
+      expect(proxy.connectionsReset).toBe(2);
       expect(await hashStreamSha256(await store.get("broken/up"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
@@ -106,57 +106,57 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
     test("resumes an interrupted download", async () => {
       await store.put("broken/down", Readable.from(generateTestBytes(LARGE)));
-      wire.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 3 });
+      proxy.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 3 });
       expect(await hashStreamSha256(await store.get("broken/down"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
-      expect(wire.connectionsReset).toBe(3);
+      expect(proxy.connectionsReset).toBe(3);
     });
 
     test("downloads ranges concurrently, and resumes those that are interrupted", async () => {
       const limits = { ...DEFAULT_STORE_LIMITS, downloadConcurrency: 4 };
-      const parallelStore = await openBackupStore(server.config(wire.port), limits);
+      const parallelStore = await openBackupStore(server.config(proxy.port), limits);
       await store.put("broken/ranges", Readable.from(generateTestBytes(LARGE)));
-      wire.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 2 });
+      proxy.scheduleResets({ direction: "response", afterBytes: 5 * MIB, resetCount: 2 });
       expect(await hashStreamSha256(await parallelStore.get("broken/ranges"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
-      expect(wire.connectionsReset).toBe(2);
+      expect(proxy.connectionsReset).toBe(2);
     });
 
     test("putIfAbsent recognises its own object after a lost response", async () => {
-      wire.scheduleResets({
+      proxy.scheduleResets({
         direction: "response",
         afterBytes: 0,
         requestPattern: /^(PUT|POST) /,
         resetCount: 1,
       });
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);
-      expect(wire.connectionsReset).toBe(1);
+      expect(proxy.connectionsReset).toBe(1);
       expect(await readStoredText(store, "broken/once")).toBe("mine");
     });
 
     test("completes an upload when one of four parallel parts is interrupted", async () => {
-      const parallelStore = await openBackupStore(server.config(wire.port), {
+      const parallelStore = await openBackupStore(server.config(proxy.port), {
         ...DEFAULT_STORE_LIMITS,
         uploadConcurrency: 4,
       });
-      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 1 });
+      proxy.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: 1 });
       await parallelStore.put("broken/four", Readable.from(generateTestBytes(LARGE)));
-      expect(wire.connectionsReset).toBe(1);
+      expect(proxy.connectionsReset).toBe(1);
       expect(await hashStreamSha256(await store.get("broken/four"))).toBe(
         await hashStreamSha256(generateTestBytes(LARGE)),
       );
     });
 
     test("fails within the timeout and leaves no object when every attempt is interrupted", async () => {
-      const shortTimeoutStore = await openBackupStore(server.config(wire.port), SHORT_TIMEOUTS);
-      wire.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: Infinity });
+      const shortTimeoutStore = await openBackupStore(server.config(proxy.port), SHORT_TIMEOUTS);
+      proxy.scheduleResets({ direction: "request", afterBytes: 5 * MIB, resetCount: Infinity });
       const message = await captureErrorMessage(
         shortTimeoutStore.put("broken/lost", Readable.from(generateTestBytes(LARGE))),
       );
       expect(message).toMatch(/: it is not responding \(\w+\); check its address/);
-      wire.scheduleResets({ direction: "request", afterBytes: 0, resetCount: 0 });
+      proxy.scheduleResets({ direction: "request", afterBytes: 0, resetCount: 0 });
       expect(await listStoredKeys(store, "broken/lost")).toEqual([]);
     });
   });
@@ -169,7 +169,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
         command: [
           POD_NODEJS_BINARY,
           "--max-semi-space-size=1",
-          putter,
+          uploadProgram,
           JSON.stringify(server.config()),
           `pod/${name}`,
           String(size),
@@ -240,10 +240,10 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       const silent: Server = createServer((socket) => socket.on("error", () => undefined).resume());
       const [port = 0] = await findFreePorts(1);
       await new Promise<void>((listening) => silent.listen(port, "127.0.0.1", listening));
-      const begun = performance.now();
+      const startedAt = performance.now();
       for (const message of await errors(server.config(port)))
         expect(message).toMatch(/: it is not responding \(ETIMEDOUT\); check its address/);
-      expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT_TIMEOUTS.retryTimeoutMs);
+      expect(performance.now() - startedAt).toBeLessThan(5 * 2 * SHORT_TIMEOUTS.retryTimeoutMs);
       silent.close();
     });
   });

@@ -185,7 +185,7 @@ describe.each([
     const unpack = page(members === 3 ? "decrypt" : "unpack");
     execFileSync("bash", ["-euo", "pipefail", "-c", unpack], { cwd: folder, env });
     const server = spawn("bash", ["-c", `exec ${page("start")}`], { cwd: folder, env, stdio: "ignore" });
-    const ended = new Promise((resolve) => server.once("exit", resolve));
+    const exited = new Promise((resolve) => server.once("exit", resolve));
     try {
       const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
       const root = { socketPath: "/tmp/restored.sock", user, password };
@@ -197,7 +197,7 @@ describe.each([
       expect((await queryOnNewConnection(root, SUM))[0]).toEqual(sum);
     } finally {
       server.kill("SIGKILL");
-      await ended;
+      await exited;
     }
   });
 });
@@ -205,11 +205,11 @@ describe.each([
 describe("B8: backup and restore failures are reported and leave no files behind", () => {
   let cluster: LoopbackCluster;
   let primary: LoopbackInstance;
-  const job = (uid: string, more = {}) => {
+  const job = (uid: string, overrides = {}) => {
     const config = prepareBackupJobConfig(cluster, primary, {
       store: getDirectoryStore(cluster),
       uid,
-      ...more,
+      ...overrides,
     });
     return { config, job: startBackupJobProcess(cluster.directory, "backup", config) };
   };
@@ -278,16 +278,16 @@ describe("B8: backup and restore failures are reported and leave no files behind
     const { config, job: made } = job("50000001", { key });
     await expectJobSuccess(made);
     const data = join(cluster.directory, "volume");
-    const restoring = (more = {}): BackupJobProcess => {
+    const restoring = (overrides = {}): BackupJobProcess => {
       const { path } = config;
-      const wanted = prepareRestoreJobConfig(cluster, {
+      const jobRequest = prepareRestoreJobConfig(cluster, {
         store: getDirectoryStore(cluster),
         path,
         data,
         key,
-        ...more,
+        ...overrides,
       });
-      return startBackupJobProcess(cluster.directory, "restore", wanted);
+      return startBackupJobProcess(cluster.directory, "restore", jobRequest);
     };
     const other = join(cluster.directory, "other-key");
     writeFileSync(other, "f".repeat(64));

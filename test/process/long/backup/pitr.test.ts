@@ -74,9 +74,9 @@ beforeAll(async () => {
   location = { store, clusterId: CLUSTER, key: Buffer.from(KEY, "hex") };
   writeFileSync(join(directory, "key"), KEY);
   const server = (name: string, options: Readonly<Record<string, string>>): BinlogHistoryServer => {
-    const made = new BinlogHistoryServer(mysqld, join(directory, name), options);
-    servers.push(made);
-    return made;
+    const created = new BinlogHistoryServer(mysqld, join(directory, name), options);
+    servers.push(created);
+    return created;
   };
   first = await server("first", REPLICATION).start();
   await first.sql(
@@ -84,9 +84,9 @@ beforeAll(async () => {
     "CREATE TABLE app.orders (id INT PRIMARY KEY, seen INT DEFAULT 0)",
     ...insert(0, 50),
   );
-  const held = await first.executedGtids();
+  const executed = await first.executedGtids();
   await first.stop();
-  await storeDatadirAsBackup(location, first.datadir, held);
+  await storeDatadirAsBackup(location, first.datadir, executed);
   const isWanted = (path: string): boolean =>
     dirname(path) !== first?.datadir || isIncludedInBackup(basename(path));
   cpSync(first.datadir, join(directory, "copy"), { recursive: true, filter: isWanted });
@@ -112,7 +112,7 @@ beforeAll(async () => {
   );
   // The second server catches up like a replica that is about to be promoted.
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
-  let known = await archiveNewTransactions(location, first, held, 20);
+  let known = await archiveNewTransactions(location, first, executed, 20);
   second = await server("second", { server_id: "8" }).start();
   await second.sql(TESTED_SERIES_FEATURES.resetBinlogSql);
   await second.sql(
@@ -155,11 +155,11 @@ async function run(
 ): Promise<{ readonly code: number | null; readonly result: BackupJobResult }> {
   if (fresh) rmSync(volume(), { recursive: true, force: true });
   const store = { kind: "directory", path: join(directory, "store") } as const;
-  const wanted = { store, path: CLUSTER, key: join(directory, "key"), data: volume(), ...request };
+  const jobRequest = { store, path: CLUSTER, key: join(directory, "key"), data: volume(), ...request };
   return startBackupJobProcess(
     directory,
     "restore",
-    prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage() }, wanted),
+    prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage() }, jobRequest),
   ).exit;
 }
 

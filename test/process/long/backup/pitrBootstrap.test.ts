@@ -49,7 +49,7 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
     return waitUntil("more rows", () => acknowledged().length > have + count, 120_000);
   };
   await more(20);
-  const wanted = acknowledged();
+  const expected = acknowledged();
   const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   const [row] = await primary.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
   const time = String(row?.["at"]);
@@ -74,16 +74,20 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
     clusterId: "7d3c1a52-0000-4000-8000-000000000056",
   });
   try {
-    const founder = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
-    const rows = new Set((await founder.sql("SELECT id FROM app.ids")).map(({ id }) => String(id)));
-    expect(wanted.filter((id) => !rows.has(id))).toEqual([]);
+    const firstPrimary = await restored.waitForPrimary({ ready: 1, limitMs: 300_000 });
+    const rows = new Set((await firstPrimary.sql("SELECT id FROM app.ids")).map(({ id }) => String(id)));
+    expect(expected.filter((id) => !rows.has(id))).toEqual([]);
     expect(rows.size).toBeLessThan(acknowledged().length - 10);
     await restored.putIntent({ initialised: true });
     const names = restored.instances.map(({ name }) => name);
     await restored.waitForVoters(names, 400_000);
     const after = await runFaultUnderWrites(restored, "after", async () => {});
-    const whole = await restored.waitForPrimary({ limitMs: 300_000 });
-    const { lostByInstance, divergentInstances } = await checkDataIntegrity(restored, whole, after.writers);
+    const finalPrimary = await restored.waitForPrimary({ limitMs: 300_000 });
+    const { lostByInstance, divergentInstances } = await checkDataIntegrity(
+      restored,
+      finalPrimary,
+      after.writers,
+    );
     expect([Object.values(lostByInstance).filter((count) => count > 0), divergentInstances]).toEqual([
       [],
       [],

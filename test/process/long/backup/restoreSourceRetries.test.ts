@@ -212,10 +212,10 @@ describe("a snapshot", () => {
       adoptSnapshotVolume({ ...base, ...programs, data, snapshot: "monday", options: {} }, dependencies),
   };
 
-  describe.each(Object.entries(JOBS))("of %s", (_, jobOn) => {
+  describe.each(Object.entries(JOBS))("of %s", (_, buildJob) => {
     test("is restored after a failure at every step", async () => {
       const data = provision();
-      await expectRestored({ data }, ["checking", "mysqld 3"], jobOn(data), () => provision(data));
+      await expectRestored({ data }, ["checking", "mysqld 3"], buildJob(data), () => provision(data));
     });
 
     test("is refused, with the reason, on a volume that a killed Job has used", async () => {
@@ -223,7 +223,9 @@ describe("a snapshot", () => {
       const target = resolveRestoreDestination({ data });
       renameSync(target.datadir, getPartialDatadir(target));
       for (let retry = 0; retry < 2; retry += 1)
-        await expect(jobOn(data)({}, realDependencies)).rejects.toThrow("has already modified this volume");
+        await expect(buildJob(data)({}, realDependencies)).rejects.toThrow(
+          "has already modified this volume",
+        );
       expect(existsSync(target.markerPath)).toBe(false);
     });
   });

@@ -54,12 +54,12 @@ beforeAll(async () => {
     "CREATE USER joe IDENTIFIED BY 'swordfish'",
     ...CREATE_INTERNAL_TABLES,
   );
-  const held = await source.executedGtids();
+  const executed = await source.executedGtids();
   await source.stop();
-  await storeDatadirAsBackup({ store, clusterId: CLUSTER }, source.datadir, held);
+  await storeDatadirAsBackup({ store, clusterId: CLUSTER }, source.datadir, executed);
   await source.start();
   await source.sql("INSERT INTO app.t VALUES (1)", "INSERT INTO app.t VALUES (2)");
-  await archiveNewTransactions({ store, clusterId: CLUSTER }, source, held, 1);
+  await archiveNewTransactions({ store, clusterId: CLUSTER }, source, executed, 1);
   await source.stop();
 });
 afterAll(async () => {

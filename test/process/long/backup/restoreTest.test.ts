@@ -37,10 +37,10 @@ const buildAccess = () => ({
 
 async function takeBackup(
   uid: string,
-  more: Partial<BackupJobConfig> = {},
+  overrides: Partial<BackupJobConfig> = {},
   command = "backup",
 ): Promise<string> {
-  const config = prepareBackupJobConfig(cluster, source, { ...buildAccess(), uid, ...more });
+  const config = prepareBackupJobConfig(cluster, source, { ...buildAccess(), uid, ...overrides });
   const { code, result } = await startBackupJobProcess(cluster.directory, command, config).exit;
   expect(code, JSON.stringify(result)).toBe(0);
   return config.path;
@@ -54,9 +54,9 @@ async function insertAndArchive(id: number): Promise<void> {
   await waitUntil(`order ${id} in the archive`, isArchived, 60_000);
 }
 
-async function runJob(more: Partial<RestoreTestConfig>) {
+async function runJob(overrides: Partial<RestoreTestConfig>) {
   const data = mkdtempSync(join(cluster.directory, "volume-"));
-  const config = prepareRestoreJobConfig(cluster, { ...buildAccess(), path: fullBackup, data, ...more });
+  const config = prepareRestoreJobConfig(cluster, { ...buildAccess(), path: fullBackup, data, ...overrides });
   const { code, result } = await startBackupJobProcess(cluster.directory, "restore-test", config).exit;
   expect(listLeftoverFiles(join(cluster.directory, "tmp"))).toEqual([]);
   return { code, result, config };

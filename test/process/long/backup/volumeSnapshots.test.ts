@@ -26,7 +26,7 @@ import { freezeProcess } from "../../../kit/faults/freeze";
 import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { expectJobSuccess } from "../../../kit/backup/jobAssertions";
 
-const NET = 93;
+const SUBNET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";
 const ROWS = 150;
 /** These statements get a GTID but change nothing in InnoDB. */
@@ -42,7 +42,7 @@ let service: LoopbackService;
 let archive: ArchiverProcess;
 
 beforeAll(async () => {
-  cluster = await startRelaxedCluster({ subnet: NET, members: 3 });
+  cluster = await startRelaxedCluster({ subnet: SUBNET, members: 3 });
   const primary = await initialiseForWriters(cluster, 300_000);
   source = cluster.instances.find((each) => each !== primary) ?? primary;
   service = await openPrimaryService(cluster);
@@ -147,23 +147,23 @@ test("a snapshot restores exactly its own transactions when its binary logs are 
   const isHeld = all.map(({ gtid }) => containsGtidSet(held, parseGtidSet(gtid)));
   const end = isHeld.lastIndexOf(true) + 1;
   expect(isHeld.indexOf(false)).toBe(end);
-  const rowsIn = (part: readonly BinlogEntry[]): number => part.filter(({ isRow }) => isRow).length;
-  expect(rowsIn(all) - rowsIn(all.slice(0, end))).toBeGreaterThan(ROWS / 2);
+  const countRows = (part: readonly BinlogEntry[]): number => part.filter(({ isRow }) => isRow).length;
+  expect(countRows(all) - countRows(all.slice(0, end))).toBeGreaterThan(ROWS / 2);
 
   const { path } = config;
-  const restore = (data: string, more: Partial<RestoreJobConfig> = {}): BackupJobProcess =>
+  const restore = (data: string, overrides: Partial<RestoreJobConfig> = {}): BackupJobProcess =>
     startBackupJobProcess(
       cluster.directory,
       "restore",
-      prepareRestoreJobConfig(cluster, { store, path, data, snapshot: data, ...more }),
+      prepareRestoreJobConfig(cluster, { store, path, data, snapshot: data, ...overrides }),
     );
   await expectJobSuccess(restore(volume));
   expect(readdirSync(volume).sort()).toEqual(["mysql", "restored.json"]);
-  expect(await countRestoredRows(volume, NET + 1)).toBe(rowsIn(all.slice(0, end)));
+  expect(await countRestoredRows(volume, SUBNET + 1)).toBe(countRows(all.slice(0, end)));
 
   const last = parseGtidSet(all.map(({ gtid }) => gtid).join(","));
   const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
   await expectJobSuccess(restore(later, { to: { latest: true } }));
-  expect(await countRestoredRows(later, NET + 1)).toBe(written());
+  expect(await countRestoredRows(later, SUBNET + 1)).toBe(written());
 }, 1_200_000);

@@ -60,13 +60,13 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Returns the output of `backup.js list` for each case. */
 function listBackups(cases: CloudIdentityScenario["cases"]): unknown[] {
-  const played: CloudIdentityScenario = {
+  const scenario: CloudIdentityScenario = {
     folder,
     cases,
     program: join(ROOT, "dist/agent/backup.js"),
     tls: { key: at("tls.key"), cert: at("tls.crt") },
   };
-  writeFileSync(at("played.json"), JSON.stringify(played));
+  writeFileSync(at("played.json"), JSON.stringify(scenario));
   const inside = `ip link set lo up && exec "${POD_NODEJS_BINARY}" "${at("played.js")}" "${at("played.json")}"`;
   const output = execFileSync("unshare", ["--net", "sh", "-c", inside], { encoding: "utf8" });
   return output

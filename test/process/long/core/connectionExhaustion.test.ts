@@ -85,18 +85,23 @@ test("a restarted replica reconnects while connections are exhausted", async () 
 
 test("the event scheduler does not count against max_connections=1", async () => {
   const config = { max_connections: "1" };
-  const alone = await startRelaxedCluster({ subnet: 46, members: 1, config });
+  const singleCluster = await startRelaxedCluster({ subnet: 46, members: 1, config });
   try {
-    const only = await alone.waitForPrimary();
-    await alone.putIntent({ initialised: true, onlineConfig: config });
+    const instance = await singleCluster.waitForPrimary();
+    await singleCluster.putIntent({ initialised: true, onlineConfig: config });
     const scheduler = "SELECT user FROM performance_schema.users WHERE user = 'event_scheduler'";
-    await waitUntil("the scheduler", async () => (await only.sql(scheduler)).length === 1);
-    expect(await only.sql(buildConnectionExhaustionQuery(["porpoise", "porpoise_repl"]))).toEqual([]);
+    await waitUntil("the scheduler", async () => (await instance.sql(scheduler)).length === 1);
+    expect(await instance.sql(buildConnectionExhaustionQuery(["porpoise", "porpoise_repl"]))).toEqual([]);
     const clients: Connection[] = [];
-    await waitUntil("a client", async () => clients.push(await connectAsApplication(only.host, 5_000)) > 0);
-    await waitUntil("the phase", async () => (await only.status()).phase.includes("1 in use by user app"));
+    await waitUntil(
+      "a client",
+      async () => clients.push(await connectAsApplication(instance.host, 5_000)) > 0,
+    );
+    await waitUntil("the phase", async () =>
+      (await instance.status()).phase.includes("1 in use by user app"),
+    );
     for (const client of clients) client.destroy();
   } finally {
-    await alone.close();
+    await singleCluster.close();
   }
 });

@@ -39,11 +39,11 @@ test.each(["MyISAM", "MEMORY", "ARCHIVE", "BLACKHOLE", "CSV"])(
       Code: 1266,
       Message: `Using storage engine InnoDB for table 't_${engine}'`,
     });
-    const made = `SELECT engine engine FROM information_schema.tables WHERE table_name = 't_${engine}'`;
-    expect(await rows(made)).toEqual([{ engine: "InnoDB" }]);
+    const selectEngine = `SELECT engine engine FROM information_schema.tables WHERE table_name = 't_${engine}'`;
+    expect(await rows(selectEngine)).toEqual([{ engine: "InnoDB" }]);
     await app.query(`CREATE TABLE u_${engine} (id INT NOT NULL)`);
     await app.query(`ALTER TABLE u_${engine} ENGINE=${engine}`);
-    expect(await rows(made.replace("t_", "u_"))).toEqual([{ engine: "InnoDB" }]);
+    expect(await rows(selectEngine.replace("t_", "u_"))).toEqual([{ engine: "InnoDB" }]);
   },
 );
 

@@ -37,12 +37,12 @@ test("SET PERSIST does not unfence the next start, and a clean shutdown is recor
 });
 
 test("applies interdependent dynamic options and reports a rejected option", async () => {
-  const wanted = {
+  const desired = {
     innodb_commit_concurrency: "4",
     innodb_io_capacity: "20000",
     innodb_io_capacity_max: "40000",
   };
-  member.mysql.applyOnlineConfig(wanted);
+  member.mysql.applyOnlineConfig(desired);
   await waitUntil("the options", () => member.mysql.snapshot().options?.refused !== undefined);
   const { options } = member.mysql.snapshot();
   expect(Object.keys(options?.refused ?? {})).toEqual(["innodb_commit_concurrency"]);
@@ -57,8 +57,8 @@ test("restarts an interrupted initialisation", async () => {
   const pid = (): string | undefined =>
     /mysqld started, pid (\d+) \(initialise\)/.exec(fresh.logLines.slice(from).join("\n"))?.[1];
   await waitUntil("initialisation to start", () => pid() !== undefined, MYSQLD_BOOT_TIMEOUT_MS);
-  const begun = join(fresh.directory, "mysql.init", "ibdata1");
-  await waitUntil("a part of the data", () => existsSync(begun), MYSQLD_BOOT_TIMEOUT_MS);
+  const partialFile = join(fresh.directory, "mysql.init", "ibdata1");
+  await waitUntil("a part of the data", () => existsSync(partialFile), MYSQLD_BOOT_TIMEOUT_MS);
   process.kill(Number(pid()), "SIGKILL");
   await fresh.waitForEvent("the failure", (event): event is typeof event => event.type === "failed", {
     from: 0,

@@ -94,8 +94,11 @@ test("backs up, archives and restores to a point in time on the official image",
   const data = join(cluster.directory, "volume");
   mkdirSync(data);
   const path = cluster.intent.clusterId;
-  const wanted: RestoreJobConfig = { store: store(), path, data, to: { time: String(row?.["at"]) } };
-  expect(await run("restore", wanted)).toMatchObject({ code: 0, result: { restoredTo: expect.any(String) } });
+  const jobRequest: RestoreJobConfig = { store: store(), path, data, to: { time: String(row?.["at"]) } };
+  expect(await run("restore", jobRequest)).toMatchObject({
+    code: 0,
+    result: { restoredTo: expect.any(String) },
+  });
   const clusterId = "7d3c1a52-0000-4000-8000-000000000057";
   const restored = await LoopbackCluster.start({
     subnet: 58,
@@ -106,8 +109,8 @@ test("backs up, archives and restores to a point in time on the official image",
     ...RELAXED_FAILOVER_TIMING,
   });
   try {
-    const founder = await restored.waitForPrimary({ limitMs: 300_000 });
-    const rows = await founder.sql("SELECT id FROM app.ids WHERE id IN ('before', 'after')");
+    const firstPrimary = await restored.waitForPrimary({ limitMs: 300_000 });
+    const rows = await firstPrimary.sql("SELECT id FROM app.ids WHERE id IN ('before', 'after')");
     expect(rows).toEqual([{ id: "before" }]);
   } finally {
     await restored.close();

@@ -58,17 +58,17 @@ async function runAlongsideCommits(
   statement: string,
 ): Promise<{ readonly errorText: string; readonly slowestMs: number }> {
   const [large, small] = [await client(), await client()];
-  let isOver = false;
+  let isFinished = false;
   let slowestMs = 0;
   const writes = (async () => {
-    while (!isOver) {
+    while (!isFinished) {
       const from = performance.now();
       await small.query("INSERT INTO seen () VALUES ()");
       slowestMs = Math.max(slowestMs, performance.now() - from);
     }
   })();
   const errorText = await large.query(statement).then(() => "the statement succeeded", String);
-  isOver = true;
+  isFinished = true;
   await writes;
   large.destroy();
   small.destroy();

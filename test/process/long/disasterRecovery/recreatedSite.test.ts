@@ -21,7 +21,7 @@ async function insert(site: TestSiteName, id: string): Promise<void> {
   await connection.query("INSERT INTO ids VALUES (?)", [id]).finally(() => connection.destroy());
 }
 
-const idsAt = async (site: TestSiteName): Promise<unknown[]> =>
+const readIds = async (site: TestSiteName): Promise<unknown[]> =>
   (await (await sites.leader(site)).sql("SELECT id FROM app.ids ORDER BY id")).map(({ id }) => id);
 
 /** Starts site a on its volume with the my.cnf of a re-created cluster, and returns the controller's verdict. */
@@ -82,7 +82,7 @@ test("a re-created writer opens only after its replica's data have confirmed it"
   );
   await sites.createSiteClient("a").order({ do: "reopen", confirmedEpoch: 0 });
   await insert("a", "2 confirmed");
-  await waitUntil("b to have the row", async () => (await idsAt("b")).includes("2 confirmed"));
+  await waitUntil("b to have the row", async () => (await readIds("b")).includes("2 confirmed"));
 });
 
 test("a lost site that is re-created after a forced promotion accepts no write and becomes a replica", async () => {
@@ -105,9 +105,9 @@ test("a lost site that is re-created after a forced promotion accepts no write a
     ({ isCurrent }) => isCurrent === true,
     () => advanceSiteRejoin(returning, { leader: sites.createSiteClient("b"), unreadyMembers: [] }),
   );
-  await waitUntil("a to have the row", async () => (await idsAt("a")).includes("3 promoted"));
+  await waitUntil("a to have the row", async () => (await readIds("a")).includes("3 promoted"));
   for (const site of ["a", "b"] as const)
-    expect(await idsAt(site)).toEqual(["1 reopened", "2 confirmed", "3 promoted"]);
+    expect(await readIds(site)).toEqual(["1 reopened", "2 confirmed", "3 promoted"]);
   await expect(insert("a", "replica")).rejects.toMatchObject(READ_ONLY);
 });
 

@@ -36,13 +36,14 @@ const SUM = "SELECT COUNT(*) n, SUM(CRC32(body)) sum FROM app.notes";
 
 /** Waits until the standby has all of the source's rows and replicates from the given origin. */
 async function waitForCatchUp(by: "archive" | "primary"): Promise<SiteReplicationStatus> {
-  const wanted = JSON.stringify(await writer.sql(SUM));
+  const expected = JSON.stringify(await writer.sql(SUM));
   let site: SiteReplicationStatus | undefined;
   const hasAll = async (): Promise<boolean> => {
-    const has = JSON.stringify(await (await leader()).sql(SUM));
+    const actual = JSON.stringify(await (await leader()).sql(SUM));
     ({ site } = await (await leader()).status());
-    if (has === wanted && site?.isCurrent && (site.archive !== undefined) === (by === "archive")) return true;
-    throw new Error(JSON.stringify({ has, wanted, site }));
+    if (actual === expected && site?.isCurrent && (site.archive !== undefined) === (by === "archive"))
+      return true;
+    throw new Error(JSON.stringify({ actual, expected, site }));
   };
   await waitUntil(`the standby to catch up from the ${by}`, hasAll, 60_000);
   return site as SiteReplicationStatus;

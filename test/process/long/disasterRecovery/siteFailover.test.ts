@@ -15,7 +15,7 @@ const sites = new TwoSiteHarness(146);
 beforeAll(() => sites.start({ a: 3, b: 1 }));
 afterAll(() => sites.close());
 
-const idsOn = async (instance: LoopbackInstance): Promise<unknown[]> =>
+const readIds = async (instance: LoopbackInstance): Promise<unknown[]> =>
   (await instance.sql("SELECT id FROM app.ids ORDER BY id")).map(({ id }) => id);
 
 test("does not forward an unacknowledged commit that a failover discards", async () => {
@@ -30,7 +30,7 @@ test("does not forward an unacknowledged commit that a failover discards", async
   await client.query("INSERT INTO app.ids VALUES ('before')");
   await waitUntil(
     "the first row at the replica site",
-    async () => (await idsOn(follower)).length === 1,
+    async () => (await readIds(follower)).length === 1,
     SITE_WAIT_TIMEOUT_MS,
   );
 
@@ -64,12 +64,12 @@ test("does not forward an unacknowledged commit that a failover discards", async
   await Promise.all(replicas.map((each) => each.start()));
   const successor = await source.waitForPrimary({ ready: 2, limitMs: SITE_WAIT_TIMEOUT_MS });
   await successor.sql("INSERT INTO app.ids VALUES ('after')");
-  expect(await idsOn(successor)).toEqual(["after", "before"]);
-  expect(await idsOn(follower)).not.toContain("unacknowledged");
+  expect(await readIds(successor)).toEqual(["after", "before"]);
+  expect(await readIds(follower)).not.toContain("unacknowledged");
   await waitUntil(
     "the new primary's row at the replica site",
-    async () => (await idsOn(follower)).includes("after"),
+    async () => (await readIds(follower)).includes("after"),
     SITE_WAIT_TIMEOUT_MS,
   );
-  expect(await idsOn(follower)).toEqual(["after", "before"]);
+  expect(await readIds(follower)).toEqual(["after", "before"]);
 });

@@ -77,7 +77,7 @@ afterAll(async () => {
 });
 
 /** Waits, without sending requests, until one site accepts writes, and returns it. */
-async function settled(): Promise<TestSiteName> {
+async function waitForStableSites(): Promise<TestSiteName> {
   for (const cluster of Object.values(sites.clusters))
     await cluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
   let writer: TestSiteName | undefined;
@@ -107,7 +107,7 @@ const incidents = Array.from({ length: N }, () => ({
 test.each(incidents)(
   `a site switchover loses no commit (seed ${SEED}): $fault on the $victim at fault point $faultPoint for $outageMs ms`,
   async ({ fault, victim, faultPoint, outageMs }) => {
-    const from = await settled();
+    const from = await waitForStableSites();
     const to = getOtherSite(from);
     const site = victim === "writer" ? from : to;
     const leader = await sites.leader(site);
@@ -118,12 +118,12 @@ test.each(incidents)(
       if (now++ === faultPoint) injected.push(FAULTS[fault](target));
       if (injected.length > 0 && fault === "controller crashed") throw new Error("injected controller crash");
     };
-    const withFaultInjection = (who: TestSiteName): SitePrimaryClient => ({
+    const withFaultInjection = (site: TestSiteName): SitePrimaryClient => ({
       async order(request) {
         passFaultPoint();
-        const answer = await sites.createSiteClient(who).order(request);
+        const response = await sites.createSiteClient(site).order(request);
         passFaultPoint();
-        return answer;
+        return response;
       },
     });
     const attempt = () => {
@@ -138,7 +138,7 @@ test.each(incidents)(
     for (let retries = 10; retries > 0 && injected.length === 0; retries--) outcome = await attempt();
     expect(injected.length, `faults injected before ${JSON.stringify(outcome)}`).toBe(1);
     await Promise.all(injected);
-    const writer = await settled();
+    const writer = await waitForStableSites();
     console.log(
       `${outcome.kind}: the ${writer === to ? "new" : "original"} site is writable, ${counter.returnedValues.length} commits so far`,
     );

@@ -59,8 +59,8 @@ test("a new pod rewinds an encrypted binary log, keeps the discarded part encryp
 
   const leaderUuid = await replica.uuid();
   await leader.run(2, { ...followAction, leader: replica.id, leaderUuid, electedSet });
-  const wanted = parseGtidSet(await replica.executedGtids());
-  const hasAll = async () => containsGtidSet(parseGtidSet(await leader.executedGtids()), wanted);
+  const expected = parseGtidSet(await replica.executedGtids());
+  const hasAll = async () => containsGtidSet(parseGtidSet(await leader.executedGtids()), expected);
   await waitUntil("the former primary to catch up", hasAll);
   expect(await leader.sql("SELECT id FROM app.t ORDER BY id")).toEqual([{ id: 100 }, { id: 200 }]);
   const [one, other] = await readStableChecksums([leader, replica]);

@@ -35,7 +35,7 @@ const TEXT = "known-text-0123456789";
 let cluster: LoopbackCluster;
 let service: LoopbackService;
 let archive: ArchiverProcess;
-let chosen: LoopbackInstance;
+let stagingInstance: LoopbackInstance;
 /** The backup's path in the store. */
 let path = "";
 let key = "";
@@ -43,13 +43,13 @@ const store = () => getDirectoryStore(cluster);
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 212, members: 2, encryptionKey: FIRST_KEY });
-  chosen = await initialiseForWriters(cluster, LONG_MS);
+  stagingInstance = await initialiseForWriters(cluster, LONG_MS);
   service = await openPrimaryService(cluster);
   key = join(cluster.directory, "key");
   writeFileSync(key, "0123456789abcdef".repeat(4));
   await write("early");
   const encryption = buildJobEncryptionConfig(cluster, "backup");
-  path = await takeTestBackup(cluster, chosen, { key, encryption });
+  path = await takeTestBackup(cluster, stagingInstance, { key, encryption });
   archive = startClusterArchiver(cluster, service, { key });
 }, 600_000);
 afterAll(async () => {
@@ -75,14 +75,14 @@ const countRowsByLabel = async (instance: LoopbackInstance): Promise<number[]> =
 };
 
 let written: number[] = [];
-let exchange: InPlaceRestoreDriver;
+let restoreDriver: InPlaceRestoreDriver;
 
 test("point-in-time recovery of an encrypted cluster restores exactly the rows before the target", async () => {
-  const early = (await countRowsByLabel(chosen))[0] ?? 0;
+  const early = (await countRowsByLabel(stagingInstance))[0] ?? 0;
   const later = await write("later");
-  const [row] = await chosen.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
+  const [row] = await stagingInstance.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
   written = [early, later, await write("last")];
-  const last = parseGtidSet(await queryExecutedGtidText(chosen));
+  const last = parseGtidSet(await queryExecutedGtidText(stagingInstance));
   const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
   await waitUntil("all is archived", isArchived, 120_000);
   expect(await findFilesContainingText(store().path, TEXT)).toEqual([]);
@@ -108,8 +108,8 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
     encryptionKey: FIRST_KEY,
   });
   try {
-    const founder = await restored.waitForPrimary({ limitMs: LONG_MS });
-    expect(await countRowsByLabel(founder)).toEqual([early, later, 0]);
+    const firstPrimary = await restored.waitForPrimary({ limitMs: LONG_MS });
+    expect(await countRowsByLabel(firstPrimary)).toEqual([early, later, 0]);
   } finally {
     await restored.close();
   }
@@ -118,7 +118,7 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
 /** Checks whether the active data directory's keyring can decrypt the binary log. */
 async function canDecryptLog(log: string): Promise<boolean> {
   const encryption = buildJobEncryptionConfig(cluster, "nobody");
-  const datadir = join(chosen.directory, "data/mysql");
+  const datadir = join(stagingInstance.directory, "data/mysql");
   const keys = await new KeyringManager({ datadir, command: [], encryption }).loadBinlogKeys();
   return scanBinlogFile(log, () => true, keys).then(
     () => true,
@@ -128,7 +128,7 @@ async function canDecryptLog(log: string): Promise<boolean> {
 
 /** Runs the Job that stages the backup alongside the active data. */
 const prepare = () => {
-  const data = join(chosen.directory, "data");
+  const data = join(stagingInstance.directory, "data");
   const encryption = buildJobEncryptionConfig(cluster, "beside");
   const config = prepareRestoreJobConfig(cluster, {
     store: store(),
@@ -142,12 +142,12 @@ const prepare = () => {
 };
 
 test("an in-place restore can be reverted after the key was replaced and the old key deleted", async () => {
-  exchange = new InPlaceRestoreDriver(cluster, chosen);
-  const data = join(chosen.directory, "data");
+  restoreDriver = new InPlaceRestoreDriver(cluster, stagingInstance);
+  const data = join(stagingInstance.directory, "data");
   expect(await prepare()).toMatchObject({ code: 0 });
   const log = join(cluster.directory, "binlog.before");
   await copyFile(join(data, "mysql/binlog.000001"), log);
-  await exchange.swap("prepared");
+  await restoreDriver.swap("prepared");
   await cluster.waitForPrimary({ limitMs: LONG_MS });
   for (const instance of cluster.instances)
     expect(await countRowsByLabel(instance)).toEqual([written[0], 0, 0]);
@@ -155,13 +155,13 @@ test("an in-place restore can be reverted after the key was replaced and the old
   // Earlier logs, such as those in discarded/, must stay readable.
   expect(await canDecryptLog(log)).toBe(true);
 
-  const before = await readKeyringSealingKeyId(chosen);
+  const before = await readKeyringSealingKeyId(stagingInstance);
   await cluster.writeKey({ current: SECOND_KEY, former: FIRST_KEY });
   for (const instance of cluster.instances)
     await waitUntil("the new key", async () => (await readKeyringSealingKeyId(instance)) !== before);
   await cluster.writeKey({ current: SECOND_KEY });
 
-  await exchange.swap("former");
+  await restoreDriver.swap("former");
   await cluster.waitForPrimary({ limitMs: LONG_MS });
   for (const instance of cluster.instances) expect(await countRowsByLabel(instance)).toEqual(written);
 });
@@ -173,11 +173,11 @@ test("restores an older backup in place with the previous key, and restarts afte
   await cluster.writeKey({ current: SECOND_KEY, former: FIRST_KEY });
   expect(await prepare()).toMatchObject({ code: 0 });
   await cluster.writeKey({ current: SECOND_KEY });
-  await exchange.swap("prepared");
-  expect(await exchange.sendRequest({ step: "discard", what: "former" })).toMatchObject({ status: 200 });
-  await chosen.kill();
-  await rm(chosen.tmpfsDirectory, { recursive: true });
-  await chosen.start();
+  await restoreDriver.swap("prepared");
+  expect(await restoreDriver.sendRequest({ step: "discard", what: "former" })).toMatchObject({ status: 200 });
+  await stagingInstance.kill();
+  await rm(stagingInstance.tmpfsDirectory, { recursive: true });
+  await stagingInstance.start();
   await cluster.waitForPrimary({ limitMs: LONG_MS });
   for (const instance of cluster.instances)
     expect(await countRowsByLabel(instance)).toEqual([written[0], 0, 0]);

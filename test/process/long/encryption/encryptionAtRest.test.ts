@@ -48,12 +48,12 @@ async function write(primary: LoopbackInstance, from: number, to: number): Promi
   await session.end();
 }
 
-const countOn = async (instance: LoopbackInstance): Promise<number> =>
+const countNotes = async (instance: LoopbackInstance): Promise<number> =>
   Number((await instance.sql("SELECT COUNT(*) n FROM app.notes"))[0]?.["n"]);
 
 const waitForRowCount = (rows: number): Promise<void> =>
   waitUntil(`${rows} rows on every member`, async () => {
-    const counts = await Promise.all(cluster.instances.map((each) => countOn(each).catch(() => -1)));
+    const counts = await Promise.all(cluster.instances.map((each) => countNotes(each).catch(() => -1)));
     return counts.every((count) => count === rows);
   });
 
@@ -156,17 +156,17 @@ test("restoring a backup of encrypted data requires the user's key", async () =>
   const encryption = buildJobEncryptionConfig(cluster, "backup");
   const path = await takeTestBackup(cluster, source, { encryption });
   const data = join(cluster.directory, "restored");
-  const wanted = { store, path, data, clusterId: cluster.intent.clusterId };
+  const jobRequest = { store, path, data, clusterId: cluster.intent.clusterId };
   const without = startBackupJobProcess(
     cluster.directory,
     "restore",
-    prepareRestoreJobConfig(cluster, wanted),
+    prepareRestoreJobConfig(cluster, jobRequest),
   );
   expect((await without.exit).result).toEqual({
     error: expect.stringContaining("data is encrypted at rest"),
   });
   const restore = prepareRestoreJobConfig(cluster, {
-    ...wanted,
+    ...jobRequest,
     encryption: buildJobEncryptionConfig(cluster, "restore"),
   });
   expect(await startBackupJobProcess(cluster.directory, "restore", restore).exit).toMatchObject({ code: 0 });

@@ -41,8 +41,8 @@ let service: LoopbackService;
 let login = "";
 let clients: DumpJobConfig["clients"];
 
-async function open(subnet: number, more: LoopbackClusterOptions): Promise<LoopbackCluster> {
-  const cluster = await startRelaxedCluster({ subnet, members: 1, ...more });
+async function open(subnet: number, overrides: LoopbackClusterOptions): Promise<LoopbackCluster> {
+  const cluster = await startRelaxedCluster({ subnet, members: 1, ...overrides });
   await initialiseCluster(cluster, LONG_MS);
   return cluster;
 }
@@ -126,13 +126,13 @@ async function withRestoredCluster<T>(
 }
 
 const notes = [{ note: TEXT }, { note: " /*!80016 ENCRYPTION='Y' */" }];
-const notesOn = (instance: LoopbackInstance) => instance.sql("SELECT note FROM shop.notes ORDER BY id");
+const readNotes = (instance: LoopbackInstance) => instance.sql("SELECT note FROM shop.notes ORDER BY id");
 const SELECT_UNENCRYPTED =
   "SELECT name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND name NOT IN ('innodb_system', 'innodb_temporary')";
 
 /** Asserts that the rows exist and that no file contains them in plain text. */
 async function assertEncrypted(instance: LoopbackInstance): Promise<void> {
-  expect(await notesOn(instance)).toEqual(notes);
+  expect(await readNotes(instance)).toEqual(notes);
   expect(await instance.sql(SELECT_UNENCRYPTED)).toEqual([]);
   expect(await findFilesContainingText(join(instance.directory, "data"), TEXT)).toEqual([]);
 }
@@ -145,7 +145,9 @@ test("a dump of an encrypted cluster loads into both encrypted and unencrypted c
   await withRestoredCluster(encrypted, kept.data, assertEncrypted);
   const opened = await restoreVolume(plain, encrypted, path);
   expect(opened).toMatchObject(done);
-  await withRestoredCluster(plain, opened.data, async (first) => expect(await notesOn(first)).toEqual(notes));
+  await withRestoredCluster(plain, opened.data, async (first) =>
+    expect(await readNotes(first)).toEqual(notes),
+  );
 });
 
 test("a dump of an unencrypted cluster is encrypted when loaded into an encrypted one", async () => {
@@ -224,9 +226,9 @@ test("a database restored into a running encrypted cluster is encrypted", async 
   const path = await backUp(encrypted, "backup");
   await run(encrypted, "DELETE FROM shop.notes");
   const data = join(encrypted.directory, "scratch-databases");
-  const wanted = { store: getDirectoryStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
+  const jobRequest = { store: getDirectoryStore(encrypted), path, data, ...jobKeys(encrypted, "databases") };
   const config = {
-    ...prepareRestoreJobConfig(encrypted, wanted),
+    ...prepareRestoreJobConfig(encrypted, jobRequest),
     id: "aaaaaaaa",
     databases: ["shop"],
     login,

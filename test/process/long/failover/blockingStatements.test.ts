@@ -46,7 +46,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   const from = a.events.length;
   const [loader, writer] = [await a.connect(LAB_SECRETS.app), await a.connect(LAB_SECRETS.app)];
   link.bytesPerSecond = 3 * MB;
-  const started = performance.now();
+  const startedAt = performance.now();
   const load = loader.query(buildLargeInsert(24));
   await waitUntil("the large commit waits for its replica", async () =>
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
@@ -56,7 +56,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   const pollTimer = setInterval(() => (by = a.mysql.snapshot().writesBlocked?.blocker ?? by), 200);
   await Promise.all([load, write]);
   clearInterval(pollTimer);
-  const ms = performance.now() - started;
+  const ms = performance.now() - startedAt;
   console.log(`24 MB at 3 MB/s: ${Math.round(ms)} ms; writes waited for ${by}`);
   expect(ms, "the commit must outlast the stall timeout").toBeGreaterThan(2 * STALLED_MS);
   expect(listEvents("stalled", from)).toEqual([]);
@@ -142,7 +142,7 @@ test("a switchover does not wait for a long statement to roll back", async () =>
     /^the transaction of connection \d+ \(app from 127\.0\.0\.1\), running for \d+ s with [\d,]+ rows changed$/,
   );
   const [from, rowsChanged] = [a.events.length, await changed()];
-  const started = performance.now();
+  const startedAt = performance.now();
   a.mysql.start(1, { name: "quiesce" });
   // The switchover can proceed after either event.
   await waitUntil(
@@ -150,7 +150,7 @@ test("a switchover does not wait for a long statement to roll back", async () =>
     () => listEvents("quiesced", from).length + listEvents("mysqldExited", from).length > 0,
     60_000,
   );
-  const ms = performance.now() - started;
+  const ms = performance.now() - startedAt;
   const outcome = listEvents("quiesced", from).length > 0 ? "mysqld quiesced" : "mysqld was killed";
   console.log(`closed after ${Math.round(ms)} ms, ${rowsChanged} rows to undo: ${outcome}`);
   expect(await update).toBe("an error");

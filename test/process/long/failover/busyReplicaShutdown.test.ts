@@ -9,24 +9,24 @@ import { TruncatingRelay } from "../../../kit/faults/truncatingRelay";
 let lab: MysqldLab;
 let a: LabMember;
 let b: LabMember;
-let wire: TruncatingRelay;
+let relay: TruncatingRelay;
 let app: Connection;
-let toFollow: LabFollowAction;
+let followAction: LabFollowAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
   a = await lab.memberWithData(1, { graceMs: 600_000 });
   b = await lab.memberWithData(2);
-  wire = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
-  lab.addressOverrides.set(a.id, wire.address);
-  toFollow = await startFirstTerm(a, [b]);
+  relay = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
+  lab.addressOverrides.set(a.id, relay.address);
+  followAction = await startFirstTerm(a, [b]);
   await a.run(1, { name: "setAcks", requiredAcks: 0 });
   app = await a.connect(LAB_SECRETS.app);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v TEXT)");
   await waitForCatchUp();
 });
 afterAll(async () => {
-  wire.close();
+  relay.close();
   await lab.close();
 });
 
@@ -41,15 +41,15 @@ async function expectCleanRestart(): Promise<void> {
   const end = () => b.logLines.find((line) => line.includes(`mysqld ${pid} exited`));
   await waitUntil("mysqld to exit", () => end() !== undefined);
   expect(end(), b.logLines.slice(-80).join("\n")).toContain("code 0");
-  wire.allow(Infinity);
+  relay.allow(Infinity);
   await b.startMysqld(1);
-  await b.run(1, toFollow);
+  await b.run(1, followAction);
   await waitForCatchUp();
   expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));
 }
 
 test("a replica shuts down cleanly without waiting a minute for a partially received transaction", async () => {
-  wire.allow(3_000_000); // The transaction is about 6 MB.
+  relay.allow(3_000_000); // The transaction is about 6 MB.
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
   );

@@ -12,7 +12,7 @@ import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
-const NET = 179;
+const SUBNET = 179;
 const INSERT = "INSERT INTO orders () VALUES ()";
 const options = { timeout: PROXY_TEST_TIMEOUT_MS };
 
@@ -20,7 +20,7 @@ let cluster: LoopbackCluster;
 let processes: TestProcessGroup;
 
 beforeAll(async () => {
-  cluster = await startRelaxedCluster({ subnet: NET });
+  cluster = await startRelaxedCluster({ subnet: SUBNET });
   processes = new TestProcessGroup(cluster.directory);
   await (
     await waitForWritableCluster(cluster)
@@ -122,7 +122,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)(
 
     test("survives a switchover, unless the application has used LAST_INSERT_ID()", async () => {
       const readId = "SELECT last_insert_id() + 0";
-      const client = await insertThroughNewProxy(`127.0.${NET}.101`);
+      const client = await insertThroughNewProxy(`127.0.${SUBNET}.101`);
       await switchOver();
       await expect(client.query(readId)).rejects.toMatchObject({ errno: 1148 });
       await waitUntil("LAST_INSERT_ID() to be allowed", () => client.query(readId).then(() => true));

@@ -40,10 +40,10 @@ const MAX_STALL_MS = 15_000;
 
 test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", async () => {
   const { username, password, database, port, ca } = target.login;
-  const place = { host: SERVICE, port, replicasHost: SERVICE };
-  const application = buildAppSecretValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
+  const address = { host: SERVICE, port, replicasHost: SERVICE };
+  const application = buildAppSecretValues(address, { username, password, database }, ca)["jdbc-url"] ?? "";
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
-  const ofUser = buildConnectionSecretValues({
+  const userValues = buildConnectionSecretValues({
     username,
     password,
     database,
@@ -59,7 +59,7 @@ test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", a
     expect(await drivers.runJdkTool(["java", ...known, ...program, application, username, password])).toMatch(
       /^TLS_/m,
     );
-    expect(await drivers.runJdkTool(["java", ...program, ofUser ?? ""])).toMatch(/^TLS_/m);
+    expect(await drivers.runJdkTool(["java", ...program, userValues ?? ""])).toMatch(/^TLS_/m);
   }
 });
 
@@ -79,18 +79,18 @@ test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s"
       at,
       outcome: n > 0 ? "ok" : "unknown",
     }));
-    const silence = findLongestWriteGap(entries, { from, to: Date.now() });
+    const writeGap = findLongestWriteGap(entries, { from, to: Date.now() });
     const errors = new Set(
       lines.flatMap(({ at, error }) => (at >= from && error !== undefined ? [error] : [])),
     );
-    console.log(`${fault}, ${name}: ${silence?.durationMs} ms; ${[...errors].join("; ")}`);
-    expect(silence?.durationMs, name).toBeLessThan(MAX_STALL_MS);
+    console.log(`${fault}, ${name}: ${writeGap?.durationMs} ms; ${[...errors].join("; ")}`);
+    expect(writeGap?.durationMs, name).toBeLessThan(MAX_STALL_MS);
   }
 });
 
 test("every row acknowledged to a driver exists and was written over TLS", async () => {
   drivers.stop();
   expect(await target.query("SELECT @@require_secure_transport only")).toEqual([{ only: 1 }]);
-  const there = new Set((await target.query(SELECT_DRIVER_ROWS)).map(({ id }) => String(id)));
-  expect(drivers.listAcknowledgedRows().filter((row) => !there.has(row))).toEqual([]);
+  const storedIds = new Set((await target.query(SELECT_DRIVER_ROWS)).map(({ id }) => String(id)));
+  expect(drivers.listAcknowledgedRows().filter((row) => !storedIds.has(row))).toEqual([]);
 });

@@ -73,8 +73,8 @@ test("a client held during a switchover runs its first statement on a writable p
 
 test("a client held during a switchover is subject to max_binlog_cache_size", async () => {
   await cluster.putIntent({ onlineConfig: { max_binlog_cache_size: String(2 ** 20) } });
-  const maker = await connectAsApplication((await cluster.waitForPrimary()).host);
-  await maker.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => maker.destroy());
+  const creator = await connectAsApplication((await cluster.waitForPrimary()).host);
+  await creator.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => creator.destroy());
   const { firstStatement } = await startBlockedSwitchover(async (connection) => {
     const insert = (rows: number) =>
       connection.query(`INSERT INTO app.large VALUES ${Array(rows).fill("(REPEAT('x', 7000))").join()}`);

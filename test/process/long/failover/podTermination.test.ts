@@ -32,7 +32,7 @@ const env: Record<string, string> = {
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 47, env });
-  await settled();
+  await waitForPrimary();
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
 });
@@ -43,11 +43,12 @@ afterAll(async () => {
 });
 
 /** Uses a long timeout because members restart several times, possibly on a slow machine. */
-const settled = (more: Parameters<LoopbackCluster["waitForPrimary"]>[0] = {}): Promise<LoopbackInstance> =>
-  cluster.waitForPrimary({ limitMs: 200_000, ...more });
+const waitForPrimary = (
+  overrides: Parameters<LoopbackCluster["waitForPrimary"]>[0] = {},
+): Promise<LoopbackInstance> => cluster.waitForPrimary({ limitMs: 200_000, ...overrides });
 
 async function replica(): Promise<LoopbackInstance> {
-  const primary = await settled();
+  const primary = await waitForPrimary();
   // A member relaxes durability once it is replicating.
   const found = findReplica(cluster, primary);
   await waitUntil("relaxed durability", async () => (await readHostState(found)).relaxed === true);
@@ -78,7 +79,7 @@ async function expectRejoinWithoutClone(
   writers: readonly UniqueIdWriter[],
 ): Promise<void> {
   await startElsewhere(instance);
-  const primary = await settled();
+  const primary = await waitForPrimary();
   expect(await countClones()).toBe(0);
   expect(await checkDataIntegrity(cluster, primary, writers)).toEqual(NO_DATA_LOSS);
 }
@@ -87,23 +88,23 @@ async function expectRejoinWithoutClone(
  * Terminates the pod and freezes mysqld as it starts to shut down. Returns its PID and a promise for the
  * pod's exit.
  */
-async function stopSlowly(instance: LoopbackInstance): Promise<{ pid: number; ended: Promise<void> }> {
+async function stopSlowly(instance: LoopbackInstance): Promise<{ pid: number; exited: Promise<void> }> {
   const pid = await instance.mysqldPid();
   const countShutdowns = async (): Promise<number> =>
     (await readFile(instance.logFile, "utf8")).split("Received SHUTDOWN").length;
   const before = await countShutdowns();
-  const ended = instance.terminate(150_000);
+  const exited = instance.terminate(150_000);
   await waitUntil("mysqld shuts down", async () => (await countShutdowns()) > before);
   await freezeProcess(pid);
-  return { pid, ended };
+  return { pid, exited };
 }
 
 test("mysqld can use the pod's grace period to shut down", async () => {
   const instance = await replica();
-  const { pid, ended } = await stopSlowly(instance);
+  const { pid, exited } = await stopSlowly(instance);
   await sleep(43_000);
   process.kill(pid, "SIGCONT");
-  await ended;
+  await exited;
   expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} exited: code 0`));
   expect(await readHostState(instance)).toMatchObject({ running: false });
   await expectRejoinWithoutClone(instance, []);
@@ -114,11 +115,11 @@ test("a mysqld that exceeds the grace period is killed and rejoins without a clo
   const instance = await replica();
   await instance.terminate();
   await instance.start(); // Picks up the shorter timeout.
-  await settled();
+  await waitForPrimary();
   env["PORPOISE_SHUTDOWN_LIMIT_MS"] = DEFAULT_SHUTDOWN_LIMIT_MS;
   await waitUntil("relaxed durability", async () => (await readHostState(instance)).relaxed === true);
-  const { pid, ended } = await stopSlowly(instance);
-  await ended;
+  const { pid, exited } = await stopSlowly(instance);
+  await exited;
   expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} exited: SIGKILL`));
   await expectRejoinWithoutClone(instance, []);
 });
@@ -128,7 +129,7 @@ test("a replica loses no data in a power cut once its shutdown has started", asy
   await instance.terminate();
   volume = await moveToPowerLossVolume(instance);
   await instance.start();
-  await settled();
+  await waitForPrimary();
   await waitUntil("relaxed durability", async () => (await readHostState(instance)).relaxed === true);
   const { writers } = await runFaultUnderWrites(cluster, "power", async () => {
     await sleep(1_000);
@@ -165,11 +166,11 @@ test("SIGTERM to all of a replica's processes shuts mysqld down cleanly and need
 });
 
 test("SIGTERM to all of the primary's processes fails over without data loss or a clone", async () => {
-  const primary = await settled();
+  const primary = await waitForPrimary();
   const { term } = await primary.status();
   const { outageMs, writers } = await runFaultUnderWrites(cluster, "primary", () => signalAll(primary));
   console.log(`SIGTERM to all of the primary's processes: longest pause ${outageMs} ms`);
-  const next = await settled({ above: term, ready: 2 });
+  const next = await waitForPrimary({ above: term, ready: 2 });
   expect(next.name).not.toBe(primary.name);
   await expectRejoinWithoutClone(primary, writers);
 });
@@ -179,12 +180,12 @@ test("SIGTERM to the agent alone restarts it while mysqld keeps running", async 
   const [agent, mysqld] = [await instance.agentPid(), await instance.mysqldPid()];
   process.kill(agent, "SIGTERM");
   await waitUntil("a new agent", async () => (await instance.agentPid()) !== agent);
-  await settled();
+  await waitForPrimary();
   expect(await instance.mysqldPid()).toBe(mysqld);
 });
 
 test("a terminating primary starts flushing dirty pages only after the switchover", async () => {
-  const primary = await settled();
+  const primary = await waitForPrimary();
   const connection = await connectAsSystem(primary);
   connection.on("error", () => undefined);
   const seen = new Set<string>();
@@ -203,23 +204,23 @@ test("a terminating primary starts flushing dirty pages only after the switchove
   expect([...seen].at(-1)).toBe("1 0.000000");
   expect([...seen], "flushing must not start while clients can write").not.toContain("0 0.000000");
   await primary.start();
-  await settled();
+  await waitForPrimary();
 });
 
 test("a stopping cluster flushes dirty pages early and restores the settings if the stop is cancelled", async () => {
   const selectDirtyPageLimits =
     "SELECT CONCAT(@@global.innodb_max_dirty_pages_pct, ' ', @@global.innodb_max_dirty_pages_pct_lwm) pages";
-  const everywhere = async (wanted: string): Promise<boolean> => {
+  const everywhere = async (expected: string): Promise<boolean> => {
     const seen = await Promise.all(
       cluster.instances.map(async (each) => (await each.sql(selectDirtyPageLimits))[0]),
     );
-    return seen.every((row) => row?.["pages"] === wanted);
+    return seen.every((row) => row?.["pages"] === expected);
   };
-  await settled();
+  await waitForPrimary();
   expect(await everywhere("90.000000 10.000000")).toBe(true);
   await cluster.putIntent({ stopped: true });
   await waitUntil("all members to flush dirty pages", () => everywhere("0.000000 0.000000"));
   await cluster.putIntent({ stopped: false });
-  await settled();
+  await waitForPrimary();
   await waitUntil("all members to restore their settings", () => everywhere("90.000000 10.000000"));
 });

@@ -30,22 +30,22 @@ test("a writable mysqld that starts shutting down is killed, and the cluster fai
 });
 
 test("a terminating former primary forwards late clients to the new primary", async () => {
-  const ending = await cluster.waitForPrimary();
-  const { term } = await ending.status();
-  const ended = ending.terminate();
+  const primary = await cluster.waitForPrimary();
+  const { term } = await primary.status();
+  const exited = primary.terminate();
   let servedBy: string | undefined;
   await waitUntil("the new primary to respond at the terminating pod's address", async () => {
-    const connection = await ending.connect();
+    const connection = await primary.connect();
     try {
       const [rows] = await connection.query("SELECT @@report_host AS host, @@read_only AS closed");
       const [{ host, closed }] = rows as [{ host: string; closed: number }];
       servedBy = host;
-      return host !== ending.host && closed === 0;
+      return host !== primary.host && closed === 0;
     } finally {
       connection.destroy();
     }
   });
-  await ended;
+  await exited;
   const next = await cluster.waitForPrimary({ above: term, ready: 2 });
   expect(servedBy).toBe(next.host);
 });

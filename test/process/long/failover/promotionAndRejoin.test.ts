@@ -46,16 +46,16 @@ interface Promotion {
 
 /** Promotes the election winner until it accepts writes, and repoints the followers to it. */
 async function promote({ leader, followers, term, electedSet }: Promotion): Promise<void> {
-  const started = performance.now();
+  const startedAt = performance.now();
   const lap = (name: string): void =>
-    void (phases[`${term} ${name}`] = Math.round(performance.now() - started));
+    void (phases[`${term} ${name}`] = Math.round(performance.now() - startedAt));
   await leader.run(term, { name: "drain" });
   lap("drained");
   await leader.run(term, { name: "arm", requiredAcks: 1 });
-  const verb = await buildFollowAction(leader, electedSet);
+  const action = await buildFollowAction(leader, electedSet);
   await Promise.all(
     followers.map(async (follower) =>
-      expect(await follower.run(term, verb)).toEqual({ type: "followed", term }),
+      expect(await follower.run(term, action)).toEqual({ type: "followed", term }),
     ),
   );
   lap("followed");
@@ -77,10 +77,10 @@ const describeElection = async (leader: LabMember, electedSet: GtidText): Promis
 });
 
 async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promise<void> {
-  const wanted = parseGtidSet(await leader.executedGtids());
+  const expected = parseGtidSet(await leader.executedGtids());
   for (const follower of followers)
     await waitUntil(`${follower.id} to catch up`, async () =>
-      containsGtidSet(parseGtidSet(await follower.executedGtids()), wanted),
+      containsGtidSet(parseGtidSet(await follower.executedGtids()), expected),
     );
 }
 
@@ -140,10 +140,10 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
   // Both receivers stop, as they do before voting, so later commits are not acknowledged.
   await Promise.all([b, c].map((member) => member.run(2, { name: "stopReceiver" })));
   const app = await a.connect(LAB_SECRETS.app);
-  let answer = "none";
+  let response = "none";
   const hanging = app.query("INSERT INTO app.t VALUES (666, 'tail')").then(
-    () => (answer = "OK"),
-    () => (answer = "error"),
+    () => (response = "OK"),
+    () => (response = "error"),
   );
   await waitUntil("a waiting commit", async () =>
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
@@ -152,7 +152,7 @@ test("I1, I2: after a crash with waiting commits, the new primary has exactly th
   process.kill(await a.pid(), "SIGKILL");
   await a.waitForExit(from);
   await hanging;
-  expect(answer).toBe("error");
+  expect(response).toBe("error");
 
   const stopped = await b.run(2, { name: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
@@ -195,13 +195,13 @@ test("I10: all members have equal checksums once writes stop", async () => {
 test("a wiped member replays a long history only if no donor can provide a clone", async () => {
   await empty(c);
   await c.startMysqld(2);
-  const verb = {
+  const action = {
     name: "follow",
     ...(await describeElection(b, await getElectedSet(b))),
     acknowledge: false,
   } as const;
-  expect(await c.run(2, verb)).toEqual({ type: "receiverLost", term: 2, purged: true });
-  expect(await c.run(2, { ...verb, replaysAllHistory: true })).toEqual({ type: "followed", term: 2 });
+  expect(await c.run(2, action)).toEqual({ type: "receiverLost", term: 2, purged: true });
+  expect(await c.run(2, { ...action, replaysAllHistory: true })).toEqual({ type: "followed", term: 2 });
   await waitForCatchUp(b, [c]);
   await expectEqual([b, c]);
 });

@@ -39,9 +39,9 @@ test("draining applies one long transaction to completion without treating it as
   process.kill(await a.pid(), "SIGKILL");
   await a.waitForExit(from);
   await b.run(2, { name: "stopReceiver" });
-  const started = performance.now();
+  const startedAt = performance.now();
   await b.run(2, { name: "drain" });
-  const took = performance.now() - started;
+  const took = performance.now() - startedAt;
   expect(took, "the transaction must outlast the stall timeout").toBeGreaterThan(2 * STALL_MS);
   // The agent's write probe may have added later transactions.
   expect(containsGtidSet(parseGtidSet(await b.executedGtids()), parseGtidSet(executed))).toBe(true);

@@ -57,11 +57,11 @@ async function switchOver(from: LabMember, to: LabMember, term: number): Promise
   await follow(to, from, { term, electedSet: stopped.received });
 }
 
-const insert = (what: string): string =>
-  `INSERT INTO app.runs (what, server) VALUES ('${what}', @@server_id)`;
+const insert = (label: string): string =>
+  `INSERT INTO app.runs (what, server) VALUES ('${label}', @@server_id)`;
 /** Returns the server ID of each run of the event. */
-async function runs(what: string): Promise<number[]> {
-  const rows = await b.sql(`SELECT server FROM app.runs WHERE what = '${what}' ORDER BY id`);
+async function runs(label: string): Promise<number[]> {
+  const rows = await b.sql(`SELECT server FROM app.runs WHERE what = '${label}' ORDER BY id`);
   return rows.map(({ server }) => Number(server));
 }
 /** Reads every user-defined attribute of each event. */
@@ -110,7 +110,7 @@ test("after a switchover, enabled events run only on the new primary, and disabl
   app.destroy();
   const before = await readEventDefinitions(a);
   await switchOver(a, b, 2);
-  const offs = (await runs("off")).length;
+  const disabledRuns = (await runs("off")).length;
   await sleep(dueAt + 1_000 - performance.now()); // The event becomes due while there is no primary.
   await open(b, 2);
 
@@ -125,7 +125,7 @@ test("after a switchover, enabled events run only on the new primary, and disabl
   });
   await sleep(2_000);
   expect([await runs("once"), await runs("due"), await runs("daily")]).toEqual([[101], [102], [101]]);
-  expect(await runs("off")).toHaveLength(offs);
+  expect(await runs("off")).toHaveLength(disabledRuns);
 });
 
 test("events return to the original primary after a second switchover", async () => {

@@ -67,10 +67,10 @@ test("a nudge transaction releases a commit whose acknowledgement was lost", asy
   await b.run(1, { ...pair.followAction, acknowledge: false });
   await waitUntil("b has it", async () => (await b.sql("SELECT id FROM app.t")).length === 1);
   expect(answered).toBe(false);
-  const started = performance.now();
+  const startedAt = performance.now();
   await b.run(1, pair.followAction);
   await commit; // This primary has no write probe, so only the nudge can release the commit.
-  console.log(`nudged after ${Math.round(performance.now() - started)} ms`);
+  console.log(`nudged after ${Math.round(performance.now() - startedAt)} ms`);
 });
 
 test("I7: the watchdog suspends mysqld when the agent's heartbeat expires, and not earlier, and then kills it", async () => {
@@ -103,7 +103,7 @@ async function openWatchdogLab(): Promise<MysqldLab> {
 
 test("a superseded action fails, as do later actions of its term", async () => {
   await b.run(1, { name: "stopReceiver" });
-  const ending = a.tryRun(1, {
+  const pendingMark = a.tryRun(1, {
     name: "mark",
     forMember: b.id,
     marker: `${LAB_CLUSTER_ID.slice(0, -1)}e:1000001`,
@@ -112,7 +112,7 @@ test("a superseded action fails, as do later actions of its term", async () => {
     (await a.sql("SHOW PROCESSLIST")).some((row) => /semi-sync ACK/.test(String(row["State"]))),
   );
   a.mysql.supersede(2);
-  expect(await ending).toMatchObject({
+  expect(await pendingMark).toMatchObject({
     type: "failed",
     actionName: "mark",
     reason: expect.stringMatching(/superseded/),
@@ -149,8 +149,8 @@ test("reports receiverLost when the primary has purged transactions that the rep
   b.mysql.start(1, pair.followAction);
   // Ignore `followed`, because the receiver connects before the primary rejects its request.
   const ends = ["diverged", "receiverLost", "failed"];
-  const is = (event: RaftEvent): event is RaftEvent => ends.includes(event.type);
-  expect(await b.waitForEvent("the end of follow", is, { from })).toEqual({
+  const isResult = (event: RaftEvent): event is RaftEvent => ends.includes(event.type);
+  expect(await b.waitForEvent("the end of follow", isResult, { from })).toEqual({
     type: "receiverLost",
     term: 1,
     purged: true,

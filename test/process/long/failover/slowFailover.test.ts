@@ -107,8 +107,8 @@ test("a replica that finds its address in the primary Service disconnects its cl
   );
   process.kill(await replica.agentPid(), "SIGKILL");
   await waitUntil("the replica to close", async () => (await tryWrite(replica)) === "ER_SERVER_OFFLINE_MODE");
-  const answer = await primary.requestAgent("GET", "/v1/primary-addresses");
-  expect(JSON.parse(answer.body)).toEqual({ addresses: [replica.host] });
+  const response = await primary.requestAgent("GET", "/v1/primary-addresses");
+  expect(JSON.parse(response.body)).toEqual({ addresses: [replica.host] });
   await requestSwitchover(primary, replica.name);
   await waitUntil("the replica to accept writes", async () => (await tryWrite(replica)) === "ok");
   await unfreeze();

@@ -16,19 +16,19 @@ let lab: MysqldLab;
 let leader: LabMember;
 let successor: LabMember;
 let third: LabMember;
-let toFollow: LabFollowAction;
+let followAction: LabFollowAction;
 
 beforeEach(async () => {
   lab = await MysqldLab.open();
   const member = async (number: number) =>
     lab.memberWithData(number, { graceMs: 600_000, limits: LONG_FENCE_TIMEOUTS });
   [leader, successor, third] = [await member(1), await member(2), await member(3)];
-  toFollow = await startFirstTerm(leader, [successor, third]);
+  followAction = await startFirstTerm(leader, [successor, third]);
   await leader.run(1, { name: "quiesce" });
   await leader.run(1, { name: "fence" });
   await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executedGtids()}')`);
   successor.mysql.expectReceivers();
-  await third.run(1, { ...toFollow, repointTarget: successor.id });
+  await third.run(1, { ...followAction, repointTarget: successor.id });
   await expect.poll(dumpThreads, { timeout: 20_000 }).toHaveLength(1);
 }, 300_000);
 afterEach(() => lab.close());
@@ -44,7 +44,7 @@ test("kills dump threads from a cancelled switchover before enabling semi-sync",
   expect(await dumpThreads()).toEqual([]);
   await successor.run(2, { name: "arm", requiredAcks: 1 });
   const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executedGtids() };
-  await third.run(2, { ...toFollow, ...elected, leader: successor.id });
+  await third.run(2, { ...followAction, ...elected, leader: successor.id });
   await successor.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
 });
 

@@ -37,8 +37,8 @@ async function waitForWrites(more: number): Promise<void> {
   await waitUntil("writes", () => (writer?.acks.length ?? 0) >= from + more);
 }
 
-const others = (but: LoopbackInstance): LoopbackInstance[] =>
-  cluster.instances.filter((each) => each !== but);
+const others = (excluded: LoopbackInstance): LoopbackInstance[] =>
+  cluster.instances.filter((each) => each !== excluded);
 
 test("two instances and a witness resume writes after losing the primary, which later rejoins", async () => {
   const primary = await start({ subnet: 14, members: 2, witness: true });

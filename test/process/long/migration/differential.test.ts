@@ -204,20 +204,20 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
   /** Describes each of the source's columns that is not copied, reported or exempt. */
   function compareColumns(
     table: string,
-    [theirs, ours]: readonly Row[][],
-    keyOf: (row: Row) => unknown,
+    [onSource, onCluster]: readonly Row[][],
+    getKey: (row: Row) => unknown,
   ): string[] {
-    const columns = new Set(theirs?.flatMap(Object.keys));
+    const columns = new Set(onSource?.flatMap(Object.keys));
     return [...(columns.size === 0 ? ["*"] : columns)].flatMap((column) => {
       const name = `${table}.${column}`;
       const isExcused =
         Object.values(EXEMPT_COLUMNS).some((pattern) => pattern.test(name)) ||
         REPORTED_COLUMNS.some(([pattern, warning]) => pattern.test(name) && isReported(warning));
       if (isExcused) return [];
-      if (!theirs?.some((row) => !["", "N", "0"].includes(row[column] ?? "")))
+      if (!onSource?.some((row) => !["", "N", "0"].includes(row[column] ?? "")))
         return [`${name} is not used by the fixture`];
-      const [expected, actual] = [theirs, ours ?? []].map((rows) =>
-        JSON.stringify(rows.map((row) => `${String(keyOf(row))}: ${row[column] ?? ""}`).sort()),
+      const [expected, actual] = [onSource, onCluster ?? []].map((rows) =>
+        JSON.stringify(rows.map((row) => `${String(getKey(row))}: ${row[column] ?? ""}`).sort()),
       );
       return expected === actual ? [] : [`${name} is ${actual} instead of ${expected}`];
     });
@@ -236,9 +236,9 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
         name === "global_priv" ? listFixtureLogins(family) : accounts.map((one) => one.split("@")[0]);
       const where = `t WHERE ${user} IN ('${users.join("', '")}')`;
       const counterpart = (family === "mariadb" ? AS_MARIADB_TABLES[name] : undefined) ?? `mysql.${name}`;
-      const theirs = await readRows(sourceRoot, `SELECT * FROM mysql.${name} ${where}`);
+      const onSource = await readRows(sourceRoot, `SELECT * FROM mysql.${name} ${where}`);
       const rows = [
-        theirs.filter(({ host }) => host !== "127.%"),
+        onSource.filter(({ host }) => host !== "127.%"),
         await readRows(clusterRoot, `SELECT * FROM ${counterpart} ${where}`),
       ];
       // A role has no password on the source, and a random one in the cluster.
@@ -279,14 +279,14 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
       (await queryOnNewConnection(server, "SHOW GLOBAL VARIABLES")).map((row) =>
         Object.values(row).map(String),
       );
-    const [theirs, ours] = [await read(sourceRoot), await read(clusterRoot)];
-    const unknown = [...theirs, ...ours]
+    const [onSource, onCluster] = [await read(sourceRoot), await read(clusterRoot)];
+    const unknown = [...onSource, ...onCluster]
       .map(([name = ""]) => name)
       .filter((name) => ![...COMPARED_VARIABLES, ...SEPARATELY_COMPARED_VARIABLES].includes(name))
       .filter((name) => !Object.values(EXEMPT_VARIABLES).some((pattern) => pattern.test(name)));
     expect(unknown).toEqual([]);
     // The agent starts the event scheduler only at the cutover.
-    const compared = ours.filter(
+    const compared = onCluster.filter(
       ([name = ""]) => name in BEHAVIOUR_VARIABLE_DEFAULTS && name !== "event_scheduler",
     );
     expect(BEHAVIOUR_VARIABLE_DEFAULTS).toMatchObject(Object.fromEntries(compared));
@@ -370,12 +370,12 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
   async function compareProbes(selected: readonly BehaviourProbe[]) {
     const differences = [];
     for (const probe of selected) {
-      const theirs = await runProbe(sourceAddress, probe);
-      const ours = await runProbe({ host: primary.host, port: LOOPBACK_PORTS.mysql }, probe);
+      const onSource = await runProbe(sourceAddress, probe);
+      const onCluster = await runProbe({ host: primary.host, port: LOOPBACK_PORTS.mysql }, probe);
       expect
-        .soft(theirs.startsWith("failed"), `${probe.sql.join("; ")}: ${theirs}`)
+        .soft(onSource.startsWith("failed"), `${probe.sql.join("; ")}: ${onSource}`)
         .toBe(probe.failsOnSource === true);
-      if (theirs !== ours) differences.push({ ...probe, theirs, ours });
+      if (onSource !== onCluster) differences.push({ ...probe, onSource, onCluster });
     }
     return differences;
   }

@@ -47,11 +47,23 @@ function folder(name: string, files: Readonly<Record<string, string | Buffer>>):
 
 const data = (): string => join(directory, "volume");
 
-async function run(sql: readonly InitSqlSource[], more: Partial<InitJobConfig> = {}): Promise<BackupJobExit> {
+async function run(
+  sql: readonly InitSqlSource[],
+  overrides: Partial<InitJobConfig> = {},
+): Promise<BackupJobExit> {
   mkdirSync(data(), { recursive: true });
   const { username: owner, database } = TEST_MYSQL_ACCOUNTS.app;
   const mysqld = [writeMysqldWrapperScript(directory, prepareMysqlPackage())];
-  const config: InitJobConfig = { data: data(), options: {}, database, owner, sql, mysqld, clients, ...more };
+  const config: InitJobConfig = {
+    data: data(),
+    options: {},
+    database,
+    owner,
+    sql,
+    mysqld,
+    clients,
+    ...overrides,
+  };
   return startBackupJobProcess(directory, "init", config).exit;
 }
 

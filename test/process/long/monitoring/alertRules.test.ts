@@ -86,20 +86,20 @@ test("every alert has a test scenario", () =>
 
 test.each(["short", "long"] as const)(
   "alerts fire for their cause and not on a healthy cluster (%s scenarios)",
-  (pace) => {
-    const quiet = pace === "short" ? ["10m", "2h"] : ["30h"];
+  (scenarioLength) => {
+    const quiet = scenarioLength === "short" ? ["10m", "2h"] : ["30h"];
     const tests = [
       ...quiet.map((firingAfter) => buildRuleTest("healthy cluster", { series: {}, firingAfter }, false)),
       ...Object.entries(ALERT_SCENARIOS)
-        .filter(([, { firingAfter }]) => classifyDuration(firingAfter) === pace)
+        .filter(([, { firingAfter }]) => classifyDuration(firingAfter) === scenarioLength)
         .map(([name, cause]) => buildRuleTest(name, cause, true)),
     ];
     const rules = {
       rule_files: ["one.yaml"],
-      evaluation_interval: `${SAMPLE_INTERVAL_SECONDS[pace]}s`,
+      evaluation_interval: `${SAMPLE_INTERVAL_SECONDS[scenarioLength]}s`,
       tests,
     };
-    writeFileSync(join(folder, `${pace}.yaml`), dump(rules, { lineWidth: -1 }));
-    expect(promtool("test", "rules", `${pace}.yaml`)).toContain("SUCCESS");
+    writeFileSync(join(folder, `${scenarioLength}.yaml`), dump(rules, { lineWidth: -1 }));
+    expect(promtool("test", "rules", `${scenarioLength}.yaml`)).toContain("SUCCESS");
   },
 );

@@ -27,8 +27,8 @@ beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 59, intentLimitMs: SLOW_MS });
   await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
-  harness = await AlertTestHarness.start(29_221, async (started) => [
-    new URL((await startMetricsPod(started, cluster, 29_224)).url).host,
+  harness = await AlertTestHarness.start(29_221, async (processes) => [
+    new URL((await startMetricsPod(processes, cluster, 29_224)).url).host,
   ]);
 }, SETUP_MS);
 afterAll(async () => {

@@ -55,7 +55,7 @@ const SLOW_MS = 240_000;
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackMetricsPod;
 
 beforeAll(async () => {
@@ -64,16 +64,16 @@ beforeAll(async () => {
   primary = await initialiseCluster(cluster, SLOW_MS);
   await createExporterAccount(cluster);
   primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-  started = await TestProcessGroup.createTemporary("monitoring");
-  pod = await startMetricsPod(started, cluster, 29_104, {
+  processes = await TestProcessGroup.createTemporary("monitoring");
+  pod = await startMetricsPod(processes, cluster, 29_104, {
     collectors: ["info_schema.tables"],
     queries: QUERIES,
   });
 });
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 interface Sample {
@@ -158,15 +158,15 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
   const application = await ShopWorkload.start(cluster);
   try {
     await backups.backUpAndStartArchive();
-    const target = (of: string, labels = {}) => ({
+    const target = (address: string, labels = {}) => ({
       honor_labels: true,
-      static_configs: [{ targets: [of], labels }],
+      static_configs: [{ targets: [address], labels }],
     });
     const scrapeConfigs = [
       { job_name: "mysql", ...target(new URL(pod.url).host) },
       { job_name: "porpoise", ...target(backups.address, { pod: "pepr-porpoise-watcher" }) },
     ];
-    const prometheus = await startPrometheus(started, { port: 29_190, scrapeConfigs, intervalSeconds: 10 });
+    const prometheus = await startPrometheus(processes, { port: 29_190, scrapeConfigs, intervalSeconds: 10 });
     await waitUntil(
       "both targets to be scraped",
       async () => (await prometheus.queryInstant("up == 1")).length === 2,

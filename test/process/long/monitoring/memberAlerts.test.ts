@@ -42,7 +42,7 @@ const SCRAPE_INTERVAL_SECONDS = 5;
 const SCOPE = { namespace: "retail", cluster: "shop" };
 
 let cluster: LoopbackCluster;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackMetricsPod;
 let alertmanager: TestAlertmanager;
 let prometheus: TestPrometheus;
@@ -57,13 +57,13 @@ async function withMembers({ ownVolumes = false } = {}): Promise<void> {
   await startAlertReceiver();
   cluster = await startRelaxedCluster({ subnet: 53, intentLimitMs: SLOW_MS });
   cleanups.push(() => cluster.close());
-  await certificateFor(60);
+  await installCertificate(60);
   await cluster.waitForPrimary({ limitMs: SLOW_MS });
   if (ownVolumes) for (const each of cluster.instances) await mountVolume(each);
   await cluster.putIntent({ initialised: true });
   await createWriterTable(cluster);
   await createExporterAccount(cluster);
-  pod = await startMetricsPod(started, cluster, 29_114);
+  pod = await startMetricsPod(processes, cluster, 29_114);
   backups = await BackupMetricsHarness.start(cluster);
   cleanups.push(() => backups.close());
   await startScraping([new URL(pod.url).host, backups.address]);
@@ -82,15 +82,15 @@ async function mountVolume(instance: LoopbackInstance): Promise<void> {
 
 async function startAlertReceiver(): Promise<void> {
   await installMonitoringPackages();
-  started = await TestProcessGroup.createTemporary("causes");
-  cleanups.push(() => started.removeDirectory());
-  cleanups.push(() => started.close());
-  alertmanager = await startAlertmanager(started, 29_203);
+  processes = await TestProcessGroup.createTemporary("causes");
+  cleanups.push(() => processes.removeDirectory());
+  cleanups.push(() => processes.close());
+  alertmanager = await startAlertmanager(processes, 29_203);
   cleanups.push(() => alertmanager.close());
 }
 
 async function startScraping(at: readonly string[]): Promise<void> {
-  prometheus = await startPrometheus(started, {
+  prometheus = await startPrometheus(processes, {
     port: 29_201,
     intervalSeconds: SCRAPE_INTERVAL_SECONDS,
     alertmanagerAddress: alertmanager.address,
@@ -127,7 +127,7 @@ const IMMEDIATE_RULES: readonly PrometheusRuleGroup[] = RULES.map(({ name, rules
 }));
 
 /** Issues a certificate that expires in `days`. mysqld loads it within seconds. */
-async function certificateFor(days: number): Promise<void> {
+async function installCertificate(days: number): Promise<void> {
   const { authority, directory, hosts } = cluster;
   const pair = await issueCertificate(authority, {
     commonName: "shop",
@@ -233,20 +233,21 @@ describe("member alerts", () => {
 
   test("PorpoiseConnectionsNearlyUsedUp fires near the connection limit", async () => {
     const primary = await cluster.waitForPrimary({ limitMs: SLOW_MS });
-    const crowd: Connection[] = [];
+    const idleConnections: Connection[] = [];
     await expectAlerts(["PorpoiseConnectionsNearlyUsedUp"], {
       async inject() {
-        while (crowd.length < 96) crowd.push(await connectAsApplication(primary.host, 10_000));
+        while (idleConnections.length < 96)
+          idleConnections.push(await connectAsApplication(primary.host, 10_000));
         return Date.now();
       },
-      revert: async () => crowd.forEach((one) => one.destroy()),
+      revert: async () => idleConnections.forEach((one) => one.destroy()),
     });
   });
 
   test("PorpoiseCertificateEnds fires for a certificate that was not renewed", async () => {
     await expectAlerts(["PorpoiseCertificateEnds"], {
-      inject: () => certificateFor(3),
-      revert: () => certificateFor(60),
+      inject: () => installCertificate(3),
+      revert: () => installCertificate(60),
     });
   });
 

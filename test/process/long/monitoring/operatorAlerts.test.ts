@@ -37,35 +37,35 @@ afterAll(async () => {
   await backups?.close();
 }, SETUP_MS);
 
-const play: AlertTestHarness["expectFiresAndResolves"] = async (name, cause) =>
+const expectFiresAndResolves: AlertTestHarness["expectFiresAndResolves"] = async (name, cause) =>
   harness?.expectFiresAndResolves(name, cause);
 
 test("PorpoiseNeverBackedUp fires when no scheduled backup has succeeded", () =>
-  play("PorpoiseNeverBackedUp", {
+  expectFiresAndResolves("PorpoiseNeverBackedUp", {
     inject: async () => backups.simulateMissingBackup(),
     revert: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseBackupOverdue fires when the last backup is three days old", () =>
-  play("PorpoiseBackupOverdue", {
+  expectFiresAndResolves("PorpoiseBackupOverdue", {
     inject: async () => backups.recordSuccessfulBackup(new Date(Date.now() - 3 * DAY_MS)),
     revert: async () => backups.recordSuccessfulBackup(new Date()),
   }));
 
 test("PorpoiseArchiveBehind fires when archiving has stopped for 15 minutes", () =>
-  play("PorpoiseArchiveBehind", {
+  expectFiresAndResolves("PorpoiseArchiveBehind", {
     inject: async () => void (backups.clockSkewMs = 16 * 60_000),
     revert: async () => void (backups.clockSkewMs = 0),
   }));
 
 test("PorpoiseControllerSilent fires when the controller is down", () =>
-  play("PorpoiseControllerSilent", {
+  expectFiresAndResolves("PorpoiseControllerSilent", {
     inject: async () => backups.stopMetricsServer(),
     revert: () => backups.startMetricsServer(),
   }));
 
 test("PorpoiseNoMetrics fires when the exporter is down", () =>
-  play("PorpoiseNoMetrics", {
+  expectFiresAndResolves("PorpoiseNoMetrics", {
     async inject() {
       exporter.server.close();
       exporter.server.closeAllConnections();

@@ -17,7 +17,7 @@ import { runAndClose } from "../../../kit/loopback/sessions";
 let lab: MysqldLab;
 let a: LabMember;
 let watch: QueryLogWatcher;
-let wanted: LogOutputSettings = {};
+let desired: LogOutputSettings = {};
 const printed: QueryLogLine[] = [];
 const folder = mkdtempSync(join(tmpdir(), "logs-"));
 
@@ -27,7 +27,7 @@ beforeAll(async () => {
   await startFirstTerm(a, [await lab.memberWithData(2)]);
   watch = new QueryLogWatcher(
     {
-      getSettings: () => wanted,
+      getSettings: () => desired,
       mysqld: a.mysql.diagnosticsSession,
       persistentSession: a.mysql.persistentSession,
       listOwnUsers: () => a.mysql.listOwnUsers(),
@@ -60,7 +60,7 @@ async function waitForLogLine(
 }
 
 test("prints a slow statement without its values and with MySQL's digest", async () => {
-  wanted = { slow: true };
+  desired = { slow: true };
   a.mysql.applyOnlineConfig({ slow_query_log: "ON", long_query_time: "0.05" });
   await watch.poll();
   await run("SET SESSION long_query_time = 0.05", "SELECT SLEEP(0.1), 'geheim\n# Time: now'");
@@ -83,7 +83,7 @@ test("prints a slow statement without its values and with MySQL's digest", async
 });
 
 test("audits logins, rejected logins and changes, but not the agent's activity", async () => {
-  wanted = { audit: true };
+  desired = { audit: true };
   a.mysql.applyOnlineConfig({ general_log: "ON" });
   await waitUntil("the general log", async () => {
     const [rows] = await a.mysql.diagnosticsSession.runBatch(["SELECT @@global.general_log g"], 5_000);
@@ -118,12 +118,12 @@ test("a session that imitates Porpoise's login in a string is still audited unde
 test("rotates a log even if it is not printed, and deletes a rotated log after printing it", async () => {
   const [rows] = await a.mysql.diagnosticsSession.runBatch(["SELECT @@global.general_log_file f"], 5_000);
   const path = String(rows?.[0]?.["f"]);
-  wanted = {};
+  desired = {};
   await run(...Array.from({ length: 300 }, (_, i) => `SELECT ${i}, '${"x".repeat(100)}'`));
   await watch.poll();
   expect(statSync(path).size).toBeLessThan(20_000);
   expect(existsSync(`${path}.1`)).toBe(true);
-  wanted = { general: true };
+  desired = { general: true };
   await watch.poll();
   await run("SELECT 'before the cut'", ...Array.from({ length: 200 }, () => `SELECT '${"x".repeat(200)}'`));
   await watch.poll(); // Reads the log, then rotates it.

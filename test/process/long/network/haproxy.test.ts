@@ -28,7 +28,7 @@ const ROUNDS = Number(process.env["ROUNDS"] ?? 5);
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackProxyPod;
 
 const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
@@ -36,16 +36,16 @@ const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port }
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await bundlePodPrograms();
-  started = await TestProcessGroup.createTemporary("haproxy");
+  processes = await TestProcessGroup.createTemporary("haproxy");
   cluster = await startProxyTestCluster(61);
   await waitForWritableCluster(cluster);
-  pod = await startProxyPod(started, cluster, { host: "127.0.61.100" });
+  pod = await startProxyPod(processes, cluster, { host: "127.0.61.100" });
   await waitForProxyReady(pod);
 }, 2 * PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster?.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 /** Measures the write downtime of direct and proxied clients during the same fault. */
@@ -68,8 +68,8 @@ async function compareWriteGaps(description: string, cause: () => Promise<void>)
     console.log(description, { direct: one, proxy: other });
     expect(other.misroutedConnections).toBe(0);
   }
-  const median = (of: "direct" | "proxy"): number =>
-    gaps.map((gap) => gap[of]).sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 0;
+  const median = (route: "direct" | "proxy"): number =>
+    gaps.map((gap) => gap[route]).sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 0;
   console.log(`${description}: write gap in ms, median of ${ROUNDS}`, {
     direct: median("direct"),
     proxy: median("proxy"),
@@ -100,14 +100,14 @@ test("HAProxy disconnects clients gradually during shutdown", async () => {
   );
   const gone: number[] = [];
   for (const connection of all) connection.on("error", () => gone.push(performance.now()));
-  const ended = new Promise((resolve) => pod.sidecar.once("exit", resolve));
+  const exited = new Promise((resolve) => pod.sidecar.once("exit", resolve));
   const answered = fetch(`http://${pod.host}:${PROXY_PORTS.sidecar}/ended`).then(({ status }) => status);
   pod.sidecar.kill("SIGTERM");
   expect(await answered).toBe(200);
-  await ended;
+  await exited;
   await waitUntil("all are gone", async () => gone.length === all.length);
   expect(Math.max(...gone) - Math.min(...gone)).toBeGreaterThan(3_000);
-  const log = await readFile(join(started.directory, `haproxy-${pod.host}.log`), "utf8");
+  const log = await readFile(join(processes.directory, `haproxy-${pod.host}.log`), "utf8");
   // On a busy machine both replicas can lag briefly.
   expect(log.replaceAll(/.*backend 'read' has no server available.*/g, "")).not.toMatch(/\[ALERT\]/);
 }, 60_000);

@@ -37,30 +37,30 @@ import {
   startProxyTestCluster,
 } from "../../../kit/proxy/scenarios";
 
-const NET = 65;
+const SUBNET = 65;
 const WRITE = "INSERT INTO knocks VALUES ()";
 const { write, read, split } = PROXY_PORTS;
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackProxyPod;
 
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
   await bundlePodPrograms();
-  started = await TestProcessGroup.createTemporary("traps");
-  cluster = await startProxyTestCluster(NET);
-  pod = await startProxyPod(started, cluster, { host: `127.0.${NET}.100`, proxy: { type: "router" } });
+  processes = await TestProcessGroup.createTemporary("traps");
+  cluster = await startProxyTestCluster(SUBNET);
+  pod = await startProxyPod(processes, cluster, { host: `127.0.${SUBNET}.100`, proxy: { type: "router" } });
   primary = await waitForWritableCluster(cluster);
   await waitForProxyReady(pod);
   await waitForReplicaRouting(pod.host, 2);
 }, 2 * PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster?.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 /** Logs in as the application, unless `other` overrides that. */
@@ -73,16 +73,16 @@ function login(port: number, other: ConnectionOptions = {}): Promise<Connection>
 /** Runs the statements on one connection and returns each one's first value or error number. */
 async function runStatements(port: number, ...statements: readonly string[]): Promise<readonly unknown[]> {
   const connection = await login(port, { multipleStatements: true });
-  const answers: unknown[] = [];
+  const results: unknown[] = [];
   for (const sql of statements)
-    answers.push(
+    results.push(
       await connection.query(sql).then(
         ([rows]) => (/^SELECT/.test(sql) ? Object.values((rows as object[])[0] ?? {})[0] : "done"),
         (error: { readonly errno?: number }) => error.errno,
       ),
     );
   connection.destroy();
-  return answers;
+  return results;
 }
 
 const waitForSplitPortWrites = (): Promise<void> =>
@@ -96,23 +96,23 @@ async function killProcess(program: ChildProcess | undefined): Promise<void> {
 
 /** Starts a proxy for the same cluster that can reach no member. */
 const startIsolatedProxy = (last: number): Promise<LoopbackProxyPod> =>
-  startProxyPod(started, cluster, {
-    host: `127.0.${NET}.${last}`,
-    hosts: [`127.0.${NET}.99`],
+  startProxyPod(processes, cluster, {
+    host: `127.0.${SUBNET}.${last}`,
+    hosts: [`127.0.${SUBNET}.99`],
     proxy: { type: "router" },
   });
 
 test("a proxy without a primary stays ready while it queues and then rejects clients", async () => {
-  const alone = await startIsolatedProxy(101);
-  await waitForProxyReady(alone);
-  const waiting = connectToProxyPort(alone.host, "write");
+  const isolatedPod = await startIsolatedProxy(101);
+  await waitForProxyReady(isolatedPod);
+  const waiting = connectToProxyPort(isolatedPod.host, "write");
   const queue = async (): Promise<boolean> =>
-    /^write,BACKEND,1,/m.test(await sendHaproxyCommands(alone.folder, ["show stat"]));
+    /^write,BACKEND,1,/m.test(await sendHaproxyCommands(isolatedPod.folder, ["show stat"]));
   await Promise.all([
     waitUntil("the client is in the queue", queue),
     expect(waiting).rejects.toThrow(/lost/),
   ]);
-  expect(await alone.isReady()).toBe(true);
+  expect(await isolatedPod.isReady()).toBe(true);
 });
 
 test("MySQL Router needs no metadata registration and restarts with or without a cluster", async () => {
@@ -127,8 +127,8 @@ test("MySQL Router needs no metadata registration and restarts with or without a
 });
 
 test("applies a timeout-only proxy configuration and reports an invalid line by number", async () => {
-  const own = await startProxyPod(started, cluster, {
-    host: `127.0.${NET}.103`,
+  const own = await startProxyPod(processes, cluster, {
+    host: `127.0.${SUBNET}.103`,
     proxy: { config: "timeout client 1s" },
   });
   await waitForProxyReady(own);
@@ -139,7 +139,7 @@ test("applies a timeout-only proxy configuration and reports an invalid line by 
   await new Promise((resolve) => shortTimeout.once("error", resolve));
   expect((await queryBackendIdentity(usual, "write")).isReplica).toBe(false);
   usual.destroy();
-  const { directory } = started;
+  const { directory } = processes;
   expect(
     await validateHaproxyConfig(directory, { config: "timeout client 1h\nfrontend x\n  bind 127.0.0.1:1\n" }),
   ).toBe("");
@@ -174,9 +174,9 @@ test("a proxy accepts both passwords during a rotation", async () => {
 
 test("a proxy routes a new account by port, without per-account rules", async () => {
   await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
-  const hasIt = async (one: LoopbackInstance): Promise<boolean> =>
+  const hasRow = async (one: LoopbackInstance): Promise<boolean> =>
     (await one.sql("SELECT 1 FROM mysql.user WHERE user = 'fresh'")).length === 1;
-  for (const one of cluster.instances) await waitUntil(`${one.name} has the account`, () => hasIt(one));
+  for (const one of cluster.instances) await waitUntil(`${one.name} has the account`, () => hasRow(one));
   const isOnPrimary = async (port: number, first = "DO 1"): Promise<boolean> => {
     const connection = await login(port, { user: "fresh", password: "one", database: "" });
     await connection.query(first);

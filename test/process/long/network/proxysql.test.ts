@@ -40,23 +40,23 @@ const APP: ProxyAccount = {
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: ProxysqlPod;
 
 const proxyAddress = (port: number): ClientEndpoint => ({ host: pod.host, port });
 describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     await bundlePodPrograms();
-    started = await TestProcessGroup.createTemporary("proxysql");
+    processes = await TestProcessGroup.createTemporary("proxysql");
     cluster = await startProxyTestCluster(64);
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
-    pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
+    pod = await startProxysqlPod(processes, cluster, { host: "127.0.64.100" });
     await pod.writeAccounts([APP]);
   }, PROXY_TEST_TIMEOUT_MS);
   afterAll(async () => {
-    await started.close();
+    await processes.close();
     await cluster?.close();
-    await started.removeDirectory();
+    await processes.removeDirectory();
   });
 
   test(
@@ -119,7 +119,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
     async () => {
       // By default, a session that has generated an ID keeps its MySQL connection until a switchover is planned.
       const proxy = { config: "auto_increment_delay_multiplex=0" };
-      const releasing = await startProxysqlPod(started, cluster, { host: "127.0.64.101", proxy });
+      const releasing = await startProxysqlPod(processes, cluster, { host: "127.0.64.101", proxy });
       await releasing.writeAccounts([APP]);
       await waitForProxysqlReady(releasing);
       for (let round = 0; round < ROUNDS; round += 1) {

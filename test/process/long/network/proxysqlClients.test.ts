@@ -38,7 +38,7 @@ import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
 
-const NET = 161;
+const SUBNET = 161;
 const WAIT_MS = 15_000;
 const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 const APP: ProxyAccount = { name: user, passwords: [password] };
@@ -56,7 +56,7 @@ async function launchPod(options: PodOptions): Promise<ProxysqlPod> {
   podCount += 1;
   const pod = await startProxysqlPod(processes, cluster, {
     ...options,
-    host: `127.0.${NET}.${100 + podCount}`,
+    host: `127.0.${SUBNET}.${100 + podCount}`,
   });
   await pod.writeAccounts([APP]);
   return pod;
@@ -117,7 +117,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     processes = await TestProcessGroup.createTemporary("proxysql");
     const config = { max_connections: "100" };
-    cluster = await startRelaxedCluster({ subnet: NET, config });
+    cluster = await startRelaxedCluster({ subnet: SUBNET, config });
     await cluster.putIntent(buildProxyPoolIntent({ proxy: { type: "proxysql" } }));
     primary = await waitForWritableCluster(cluster);
   }, PROXY_TEST_TIMEOUT_MS);

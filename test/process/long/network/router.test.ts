@@ -33,7 +33,7 @@ const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let pod: LoopbackProxyPod;
 
 /** Router needs the clear-text password on port 3308, and drivers send it only over TLS. */
@@ -50,19 +50,19 @@ beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
   await bundlePodPrograms();
-  started = await TestProcessGroup.createTemporary("router");
+  processes = await TestProcessGroup.createTemporary("router");
 }, PROXY_TEST_TIMEOUT_MS);
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster?.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 test(
   "Router starts alongside MySQL and routes to the first primary automatically",
   async () => {
     cluster = await startProxyTestCluster(63);
-    pod = await startProxyPod(started, cluster, { host: "127.0.63.100", proxy: { type: "router" } });
+    pod = await startProxyPod(processes, cluster, { host: "127.0.63.100", proxy: { type: "router" } });
     await waitForProxyReady(pod);
     primary = await waitForWritableCluster(cluster);
     expect(await identifyRoutedMember(cluster, proxyAddress(PROXY_PORTS.write))).toBe(primary.name);
@@ -131,7 +131,7 @@ test("maxConnections applies separately to ports 3306, 3307 and 3308", async () 
   const maxConnections = 60;
   const host = "127.0.63.101";
   await waitForProxyReady(
-    await startProxyPod(started, cluster, { host, proxy: { type: "router", maxConnections } }),
+    await startProxyPod(processes, cluster, { host, proxy: { type: "router", maxConnections } }),
   );
   // A ready pod must accept its first client immediately.
   for (const portName of ["split", "write", "read"] as const)

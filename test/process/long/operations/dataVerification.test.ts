@@ -48,10 +48,10 @@ async function verifyData(id: string): Promise<DataVerificationReport> {
   let report: DataVerificationReport | undefined;
   const poll = async (): Promise<boolean> => {
     const { status = 0, body } = await primary.requestAgent("POST", "/v1/verify", { id });
-    const answer = parseVerificationResponse(status, body);
-    if ("refusal" in answer) throw new Error(answer.refusal);
-    report = answer;
-    return answer.done || answer.failure !== undefined;
+    const response = parseVerificationResponse(status, body);
+    if ("refusal" in response) throw new Error(response.refusal);
+    report = response;
+    return response.done || response.failure !== undefined;
   };
   await waitUntil("the comparison", poll, 200_000);
   return report as DataVerificationReport;

@@ -117,10 +117,13 @@ beforeAll(async () => {
 
 afterAll(() => api?.stop());
 
-test.each(CASES)("the Argo CD and Flux rules report %s as %s", async (_what, health, kind, conditions) => {
-  expect(evaluateArgoScript(buildStatus(conditions))).toBe(health);
-  expect(await evaluateFluxRules(kind, buildStatus(conditions))).toBe(health);
-});
+test.each(CASES)(
+  "the Argo CD and Flux rules report %s as %s",
+  async (_description, health, kind, conditions) => {
+    expect(evaluateArgoScript(buildStatus(conditions))).toBe(health);
+    expect(await evaluateFluxRules(kind, buildStatus(conditions))).toBe(health);
+  },
+);
 
 test.each([
   ["an object without a status", "Progressing", undefined],
@@ -132,6 +135,6 @@ test.each([
     buildStatus(["Ready False Refused", "Stalled True"], 1),
   ],
   ["a backup that was edited after it finished", "Healthy", buildStatus(["Complete True"], 1)],
-])("the Argo CD script reports %s as %s", (_what, health, status) => {
+])("the Argo CD script reports %s as %s", (_description, health, status) => {
   expect(evaluateArgoScript(status)).toBe(health);
 });

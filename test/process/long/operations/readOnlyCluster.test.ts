@@ -41,11 +41,11 @@ test("clearing readOnly takes effect at the next promotion", async () => {
   // Quiesce as in a switchover. Otherwise fencing has only 90 ms (I7) and kills mysqld on a busy machine.
   await a.run(1, { name: "quiesce" });
   expect(await a.run(2, { name: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
-  const toFollow = { leader: a.id, leaderUuid: await a.uuid(), clusterId: LAB_CLUSTER_ID };
+  const followAction = { leader: a.id, leaderUuid: await a.uuid(), clusterId: LAB_CLUSTER_ID };
   await a.run(2, { name: "drain" });
   await a.run(2, { name: "arm", requiredAcks: 1 });
   const electedSet = await a.executedGtids();
-  await b.run(2, { name: "follow", ...toFollow, electedSet, markers: "", acknowledge: true });
+  await b.run(2, { name: "follow", ...followAction, electedSet, markers: "", acknowledge: true });
   await a.run(2, { name: "barrier", clusterId: LAB_CLUSTER_ID });
   await a.run(2, { name: "open" });
   await write(LAB_SECRETS.app);

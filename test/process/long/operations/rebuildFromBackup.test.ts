@@ -72,8 +72,8 @@ async function rebuildFromBackup(): Promise<void> {
   expect(await startBackupJobProcess(cluster.directory, "restore", config).exit).toMatchObject({ code: 0 });
   await member.start();
   await waitUntil(`${member.name} takes the intent`, async () => {
-    const answer = await member.requestAgent("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
-    return answer?.status === 200;
+    const response = await member.requestAgent("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
+    return response?.status === 200;
   });
 }
 

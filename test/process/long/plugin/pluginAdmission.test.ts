@@ -74,8 +74,8 @@ async function prepare(): Promise<void> {
 }
 
 /** These commands need a stopped cluster, a fenced member or a migration, which the fixture does not have. */
-const needsEarlierOperation = ([verb = ""]: readonly string[]): boolean =>
-  ["start", "unfence", "skip"].includes(verb);
+const needsEarlierOperation = ([subcommand = ""]: readonly string[]): boolean =>
+  ["start", "unfence", "skip"].includes(subcommand);
 const commandLines = PLUGIN_ACTION_COMMAND_LINES.filter((line) => !needsEarlierOperation(line)).map(
   (line) => [line.join(" "), line] as const,
 );
@@ -87,7 +87,7 @@ test.each(commandLines)("admission accepts kubectl porpoise %s", async (_, line)
 });
 
 test("admission rejects skip only because the cluster is not migrating", async () => {
-  const line = PLUGIN_ACTION_COMMAND_LINES.find(([verb]) => verb === "skip") ?? [];
+  const line = PLUGIN_ACTION_COMMAND_LINES.find(([subcommand]) => subcommand === "skip") ?? [];
   const { err } = await runCommand(...line, "-n", "retail", "--dry-run");
   expect(err).toContain("denied the request: spec.type: shop does not replicate from an external server");
 });

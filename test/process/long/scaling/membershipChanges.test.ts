@@ -72,9 +72,9 @@ const LOG_TRANSACTIONS = 100;
 
 test("a replica rotates its binary log after enough transactions, and the primary does not", async () => {
   const logs = async (member: LabMember): Promise<number> => (await member.sql("SHOW BINARY LOGS")).length;
-  const [ofA, ofB] = [await logs(a), await logs(b)];
+  const [ofA, dumpThreadsOfB] = [await logs(a), await logs(b)];
   for (let n = 0; n < LOG_TRANSACTIONS; n++) await commit().done;
-  await waitUntil("a new file", async () => (await logs(b)) === ofB + 1);
+  await waitUntil("a new file", async () => (await logs(b)) === dumpThreadsOfB + 1);
   expect(await logs(a)).toBe(ofA);
 });
 
@@ -181,17 +181,17 @@ test("I6: excluding a former member does not affect its replacement on the same 
 
 test("I6: behind a proxy, exclusion succeeds only once the member stops receiving, and spares the others", async () => {
   // As in a service mesh, all connections come from one address.
-  const wire = await TruncatingRelay.open({ destination: a, sourceAddress: "127.0.9.60" });
-  onTestFinished(() => wire.close());
-  lab.addressOverrides.set(a.id, wire.address);
+  const relay = await TruncatingRelay.open({ destination: a, sourceAddress: "127.0.9.60" });
+  onTestFinished(() => relay.close());
+  lab.addressOverrides.set(a.id, relay.address);
   await follow(b, true);
   await follow(c, true);
   lab.addressOverrides.clear();
   const isProxied = (from: string): boolean => from.startsWith("127.0.9.60:");
   await waitUntil("their former connections are gone", async () => (await listDumpHosts()).every(isProxied));
-  const ofB = await listDumpThreads(b);
-  const verb = { name: "exclude", member: c.id, address: c.host } as const;
-  const end = await a.tryRun(1, verb);
+  const dumpThreadsOfB = await listDumpThreads(b);
+  const action = { name: "exclude", member: c.id, address: c.host } as const;
+  const end = await a.tryRun(1, action);
   const receiver = (await c.sql("SHOW REPLICA STATUS"))[0]?.["Replica_IO_Running"];
   // The receiver keeps reconnecting, unless the disconnect stops it permanently (error 13122).
   if (receiver !== "No")
@@ -199,9 +199,9 @@ test("I6: behind a proxy, exclusion succeeds only once the member stops receivin
       type: "failed",
       reason: expect.stringMatching(/failed to stop .* from replicating from the primary/),
     });
-  expect(await listDumpThreads(b)).toEqual(ofB);
+  expect(await listDumpThreads(b)).toEqual(dumpThreadsOfB);
   await c.run(1, { name: "stopReceiver" });
-  expect(await a.run(1, verb)).toEqual({ type: "excluded", term: 1, member: c.id });
+  expect(await a.run(1, action)).toEqual({ type: "excluded", term: 1, member: c.id });
   await a.run(1, { name: "admit", member: c.id, address: c.host });
   await follow(b, true);
   await follow(c, false);
@@ -220,8 +220,8 @@ test("a delayed replica receives immediately, applies late and catches up when t
   expect(await rows()).toBe(last - 1);
   // Unlike under I9, it accepts direct connections, but it is not in a Service and is not a donor.
   const from = c.events.length;
-  const is = (event: RaftEvent): event is Observed => event.type === "observed";
-  const { health } = await c.waitForEvent("a health observation", is, { from });
+  const isObserved = (event: RaftEvent): event is Observed => event.type === "observed";
+  const { health } = await c.waitForEvent("a health observation", isObserved, { from });
   expect(health.serving).toBe(false);
   c.mysql.setDelay(0);
   await waitUntil("c has applied it", async () => (await rows()) === last);
@@ -237,9 +237,9 @@ async function applying(member: LabMember): Promise<string[]> {
 
 test("a promotion does not wait for the rest of a transaction that will never come", async () => {
   // The connection stalls in the middle of a large transaction, then the primary crashes.
-  const wire = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
-  onTestFinished(() => wire.close());
-  lab.addressOverrides.set(a.id, wire.address);
+  const relay = await TruncatingRelay.open({ destination: a, sourceAddress: b.host });
+  onTestFinished(() => relay.close());
+  lab.addressOverrides.set(a.id, relay.address);
   await c.run(1, { name: "stopReceiver" });
   await follow(b, true);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v VARCHAR(300))");
@@ -253,7 +253,7 @@ test("a promotion does not wait for the rest of a transaction that will never co
   const relayed = async (): Promise<number> =>
     Number((await b.sql("SHOW REPLICA STATUS"))[0]?.["Relay_Log_Space"]);
   const before = await relayed();
-  wire.allow(3_000_000); // The transaction is about 12 MB.
+  relay.allow(3_000_000); // The transaction is about 12 MB.
   const update = app.query("UPDATE app.big SET v = REPEAT('y', 300)").catch(() => undefined);
   await waitUntil("part of the transaction to arrive", async () => (await relayed()) > before + 1_000_000);
   process.kill(pid, "SIGKILL");
@@ -264,9 +264,9 @@ test("a promotion does not wait for the rest of a transaction that will never co
   const isPart = (gtid: string): boolean => !containsGtidSet(received, parseGtidSet(gtid));
   // The test is only meaningful if a worker has started the incomplete transaction.
   await waitUntil("a worker holds a part of it", async () => (await applying(b)).some(isPart));
-  const started = performance.now();
+  const startedAt = performance.now();
   await b.run(2, { name: "drain" });
-  const took = Math.round(performance.now() - started);
+  const took = Math.round(performance.now() - startedAt);
   console.log(`drain with a half-received transaction: ${took} ms`);
   expect(took).toBeLessThan(30_000); // MySQL's own limit is 60 s.
   await b.run(2, { name: "arm", requiredAcks: 0 });

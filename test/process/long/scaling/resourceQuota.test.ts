@@ -35,9 +35,9 @@ afterAll(async () => {
   await api?.stop();
 });
 
-/** `what`: apiVersion and kind. */
-const object = (what: string, namespace: string, name: string, spec: object): KubeObject => {
-  const [apiVersion = "", kind = ""] = what.split(" ");
+/** `type` is the apiVersion and the kind. */
+const object = (type: string, namespace: string, name: string, spec: object): KubeObject => {
+  const [apiVersion = "", kind = ""] = type.split(" ");
   return { apiVersion, kind, metadata: { name, namespace }, spec } as KubeObject;
 };
 

@@ -12,7 +12,7 @@ let lab: MysqldLab;
 let files: string;
 let leader: LabMember;
 let follower: LabMember;
-let toFollow: MysqldAction;
+let followAction: MysqldAction;
 
 beforeAll(async () => {
   lab = await MysqldLab.open();
@@ -21,7 +21,7 @@ beforeAll(async () => {
   const limits = { secretPollMs: 200, probeIntervalMs: 600_000 };
   leader = await lab.memberWithData(1, { limits });
   follower = await lab.memberWithData(2, { limits });
-  toFollow = await startFirstTerm(leader, [follower]);
+  followAction = await startFirstTerm(leader, [follower]);
 }, 300_000);
 afterAll(() => lab.close());
 
@@ -41,18 +41,18 @@ async function changeAndAwaitReload(change: () => Promise<void>): Promise<void> 
   });
 }
 
-const dumps = async (): Promise<unknown[]> =>
+const listDumpThreads = async (): Promise<unknown[]> =>
   (await leader.sql("SHOW PROCESSLIST"))
     .filter((row) => row["Command"] === "Binlog Dump GTID")
     .map((row) => row["Id"]);
 
 /** Reads the state that any transaction or dropped replication connection would change. */
 async function readReplicationState(): Promise<unknown[]> {
-  const of = async (member: LabMember): Promise<unknown[]> => [
+  const readState = async (member: LabMember): Promise<unknown[]> => [
     await member.sql("SELECT @@global.gtid_executed e, @@global.super_read_only ro"),
     await member.sql("SHOW BINARY LOGS"),
   ];
-  return [await dumps(), await of(leader), await of(follower)];
+  return [await listDumpThreads(), await readState(leader), await readState(follower)];
 }
 
 test("both members present a renewed certificate without a write or a replication reconnect", async () => {
@@ -81,8 +81,8 @@ test("replication fails with an expired certificate and recovers after renewal w
     renewLoopbackCertificate(files, { commonName: "ends", validityMs: 10_000 }),
   );
   await sleep(endsAt + 1_000 - performance.now());
-  const refused = await follower.tryRun(1, toFollow);
+  const refused = await follower.tryRun(1, followAction);
   expect(refused).toMatchObject({ type: "failed", reason: expect.stringMatching(/certificate/) });
   await changeAndAwaitReload(() => renewLoopbackCertificate(files, { commonName: "next" }));
-  expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
+  expect(await follower.run(1, followAction)).toEqual({ type: "followed", term: 1 });
 });

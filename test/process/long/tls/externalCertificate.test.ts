@@ -41,8 +41,12 @@ async function ports(): Promise<string[]> {
   return all.map(({ ports: own }) => `${own?.members} ${own?.source ?? "-"}`).sort();
 }
 
-const waitForPorts = (wanted: string[]): Promise<void> =>
-  waitUntil(`ports ${wanted.join(", ")}`, async () => (await ports()).join() === wanted.join(), TIMEOUT_MS);
+const waitForPorts = (expected: string[]): Promise<void> =>
+  waitUntil(
+    `ports ${expected.join(", ")}`,
+    async () => (await ports()).join() === expected.join(),
+    TIMEOUT_MS,
+  );
 
 /** Restarts a pod as the controller would. */
 async function restart(instance: LoopbackInstance): Promise<void> {
@@ -139,12 +143,13 @@ async function waitForCertificateReload(): Promise<void> {
     );
     return digestActiveCertificate(certificate ?? "", ca ?? "");
   };
-  const wanted = [digest("agent-tls"), digest("tls"), digest("agent-tls")].join();
-  const has = async (instance: LoopbackInstance): Promise<boolean> => {
+  const expected = [digest("agent-tls"), digest("tls"), digest("agent-tls")].join();
+  const hasLoaded = async (instance: LoopbackInstance): Promise<boolean> => {
     const { agent, mysqld, entrance: replicationPort = agent } = (await instance.status()).certificates ?? {};
-    return [agent, mysqld, replicationPort].join() === wanted;
+    return [agent, mysqld, replicationPort].join() === expected;
   };
-  const all = async (): Promise<boolean> => (await Promise.all(cluster.instances.map(has))).every(Boolean);
+  const all = async (): Promise<boolean> =>
+    (await Promise.all(cluster.instances.map(hasLoaded))).every(Boolean);
   await waitUntil("all members to load the certificates", all, TIMEOUT_MS);
 }
 

@@ -17,7 +17,7 @@ import { waitForWritableCluster, PROXY_TEST_TIMEOUT_MS } from "../../../kit/prox
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
 import { buildTestUser } from "../../../kit/desiredUser";
 
-const NET = 163;
+const SUBNET = 163;
 const ACCESS_DENIED = 1045;
 const TLS_REQUIRED = 2026;
 const { username: APP, password } = TEST_MYSQL_ACCOUNTS.app;
@@ -25,17 +25,17 @@ const ALL_ACCEPTED = { plainText: "accepted", tls12: "accepted", tls13: "accepte
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
-let started: TestProcessGroup;
+let processes: TestProcessGroup;
 let nextHost = 100;
 
 beforeAll(async () => {
   await HAPROXY_PACKAGES.install();
   await MYSQL_ROUTER_PACKAGES.install();
-  started = await TestProcessGroup.createTemporary("tls");
+  processes = await TestProcessGroup.createTemporary("tls");
   const config = { admin_port: String(MYSQL_ADMIN_PORT) };
-  cluster = await startRelaxedCluster({ subnet: NET, members: 1, config });
+  cluster = await startRelaxedCluster({ subnet: SUBNET, members: 1, config });
   primary = await waitForWritableCluster(cluster);
-  const cwd = join(started.directory, "tls");
+  const cwd = join(processes.directory, "tls");
   await mkdir(cwd);
   await copyFile(join(cluster.directory, "tls/ca.crt"), join(cwd, "ca.crt"));
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout tls.key -out tls.crt";
@@ -43,18 +43,18 @@ beforeAll(async () => {
 }, 2 * PROXY_TEST_TIMEOUT_MS);
 
 afterAll(async () => {
-  await started.close();
+  await processes.close();
   await cluster?.close();
-  await started.removeDirectory();
+  await processes.removeDirectory();
 });
 
 /** Starts a Router pod, and returns a function that tries an account at its port. */
-async function startRouter(key: "rsa" | "ecdsa", place: Partial<ProxyPodOptions> = {}) {
-  const host = `127.0.${NET}.${nextHost++}`;
-  const { directory } = key === "rsa" ? started : cluster;
+async function startRouter(key: "rsa" | "ecdsa", overrides: Partial<ProxyPodOptions> = {}) {
+  const host = `127.0.${SUBNET}.${nextHost++}`;
+  const { directory } = key === "rsa" ? processes : cluster;
   const members = { hosts: { [primary.name]: primary.host }, intent: cluster.intent, directory };
   await waitForProxyReady(
-    await startProxyPod(started, members, { host, proxy: { type: "router" }, ...place }),
+    await startProxyPod(processes, members, { host, proxy: { type: "router" }, ...overrides }),
   );
   const probe = (user = APP) => probeLoginTransports({ host, port: PROXY_PORTS.split, user, password });
   await waitUntil("a login through Router", async () => (await probe()).tls13 === "accepted");

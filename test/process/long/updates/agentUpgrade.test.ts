@@ -40,13 +40,13 @@ async function send(
   text: string,
   sha256 = computeSha256(text),
 ): Promise<[number, string]> {
-  let answer: [number, string] = [0, ""];
+  let response: [number, string] = [0, ""];
   await waitUntil("the previous bundle to be verified", async () => {
     const { status, body } = await instance.uploadAgent(text, sha256);
-    answer = [status, body];
+    response = [status, body];
     return !body.includes("still being verified");
   });
-  return answer;
+  return response;
 }
 
 test("upgrades a replica's agent and installs the bundle without restarting mysqld", async () => {
@@ -59,10 +59,10 @@ test("upgrades a replica's agent and installs the bundle without restarting mysq
   await waitForBundle(instance, computeSha256(next), agent);
   const status = await instance.status();
   expect([status.pid?.mysqld, status.term]).toEqual([mysqld, term]);
-  const proven = path.join(instance.binDirectory, "agent.js");
+  const verifiedBundle = path.join(instance.binDirectory, "agent.js");
   await waitUntil(
     "the bundle to be installed",
-    async () => computeSha256(await readFile(proven, "utf8")) === computeSha256(next),
+    async () => computeSha256(await readFile(verifiedBundle, "utf8")) === computeSha256(next),
   );
   expect(JSON.parse((await instance.uploadAgent(next, computeSha256(next))).body)).toEqual({
     sha256: computeSha256(next),
@@ -78,14 +78,14 @@ test("upgrades the primary's agent after a switchover, without data loss or a my
   const writer = new UniqueIdWriter(cluster, "renewal");
   await waitUntil("the first writes", () => writer.acks.length > 20);
   const reply = await primary.uploadAgent(next, computeSha256(next));
-  const answer = JSON.parse(reply.body) as AgentUpdateResponse;
-  expect(answer).toMatchObject({ sha256: computeSha256(next), restarts: true });
+  const response = JSON.parse(reply.body) as AgentUpdateResponse;
+  expect(response).toMatchObject({ sha256: computeSha256(next), restarts: true });
   await waitForBundle(primary, computeSha256(next), agent);
   const after = writer.acks.length;
   await waitUntil("writes to resume", () => writer.acks.length > after + 20);
   await writer.stop();
   const leader = await cluster.waitForPrimary({ above: term });
-  expect(leader.name).toBe(answer.transferredTo);
+  expect(leader.name).toBe(response.transferredTo);
   expect(await primary.mysqldPid(), (await cluster.logTails(60)).join("\n")).toBe(mysqld);
   expect(await checkDataIntegrity(cluster, leader, [writer])).toEqual(NO_DATA_LOSS);
 });
@@ -124,24 +124,24 @@ test("rolls back an accepted bundle that keeps exiting, and reports why", async 
 });
 
 test("upgrades a single instance's agent and resumes writes without restarting mysqld", async () => {
-  const alone = await startRelaxedCluster({ subnet: 16, members: 1 });
+  const singleCluster = await startRelaxedCluster({ subnet: 16, members: 1 });
   try {
-    const only = await alone.waitForPrimary();
-    const { term } = await only.status();
-    const [agent, mysqld] = [await only.agentPid(), await only.mysqldPid()];
+    const instance = await singleCluster.waitForPrimary();
+    const { term } = await instance.status();
+    const [agent, mysqld] = [await instance.agentPid(), await instance.mysqldPid()];
     const next = `${bundle}\n// renewed alone\n`;
-    expect(await send(only, next)).toEqual([
+    expect(await send(instance, next)).toEqual([
       200,
       JSON.stringify({ sha256: computeSha256(next), restarts: true }),
     ]);
-    await waitForBundle(only, computeSha256(next), agent);
-    await alone.waitForPrimary({ above: term });
+    await waitForBundle(instance, computeSha256(next), agent);
+    await singleCluster.waitForPrimary({ above: term });
     await waitUntil(
       "the agent to report mysqld's PID",
-      async () => (await only.status()).pid?.mysqld !== undefined,
+      async () => (await instance.status()).pid?.mysqld !== undefined,
     );
-    expect(await only.mysqldPid()).toBe(mysqld);
+    expect(await instance.mysqldPid()).toBe(mysqld);
   } finally {
-    await alone.close();
+    await singleCluster.close();
   }
 });

@@ -52,14 +52,18 @@ test("upgraded agents add time zones, procedures, account exemptions and default
   }
   const next = await cluster.waitForPrimary({ above: term });
   expect(await Promise.all(replicas.map((replica) => replica.mysqldPid()))).toEqual(pids);
-  const has = `SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin') IS NOT NULL zones,
+  const selectState = `SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin') IS NOT NULL zones,
     (SELECT COUNT(*) FROM mysql.user WHERE password_lifetime IS NULL AND user IN ('porpoise', 'porpoise_repl', 'root', 'app')) bound,
     (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = 'porpoise') procedures,
     (SELECT COUNT(*) FROM mysql.global_grants WHERE user = 'root' AND priv = 'SERVICE_CONNECTION_ADMIN') last,
     @@global.log_bin_trust_function_creators trust, @@global.sql_mode LIKE '%ENGINE%' strict`;
-  const wanted = JSON.stringify([{ zones: 1, bound: 0, procedures: 2, last: 1, trust: 1, strict: 0 }]);
+  const expected = JSON.stringify([{ zones: 1, bound: 0, procedures: 2, last: 1, trust: 1, strict: 0 }]);
   for (const instance of cluster.instances)
-    await waitUntil(instance.name, async () => JSON.stringify(await instance.sql(has)) === wanted, 30_000);
+    await waitUntil(
+      instance.name,
+      async () => JSON.stringify(await instance.sql(selectState)) === expected,
+      30_000,
+    );
   const app = await connectAsApplication(next.host, 5_000);
   await app.query("CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n").finally(() => app.destroy());
 });

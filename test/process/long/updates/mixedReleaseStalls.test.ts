@@ -62,12 +62,12 @@ async function isolateUntilReplaced(cluster: LoopbackCluster, roles: ClusterRole
 
 for (const [title, pods] of Object.entries(CLUSTERS))
   testInNamespace(`${title} loses no row and serves no stale read in stalls and partitions`, async () => {
-    const released = await buildReleasedPrograms(RELEASE_0_4_0);
+    const releasedPrograms = await buildReleasedPrograms(RELEASE_0_4_0);
     const cluster = await startWritableCluster({
       ...(await createMemberNetworks()),
       programs: (ordinal, file) => {
         const files: readonly string[] = RELEASED_FILES[pods[ordinal] ?? "new"];
-        return files.includes(file) ? released : undefined;
+        return files.includes(file) ? releasedPrograms : undefined;
       },
     });
     const faults: readonly ((roles: ClusterRoles) => Promise<void>)[] = [

@@ -37,84 +37,84 @@ const NON_DEFAULT_OPTIONS = {
 };
 
 let cluster: LoopbackCluster;
-let only: LoopbackInstance;
+let instance: LoopbackInstance;
 let defaults: Record<string, unknown>;
 
 const values = async (): Promise<Record<string, unknown>> => {
   const names = Object.keys(NON_DEFAULT_OPTIONS).map((name) => `@@global.${name} ${name}`);
-  return (await only.sql(`SELECT ${names.join()}`))[0] ?? {};
+  return (await instance.sql(`SELECT ${names.join()}`))[0] ?? {};
 };
-const settled = (): Promise<void> =>
-  waitUntil("its options", async () => (await only.status()).options?.pending !== true);
+const waitForOptions = (): Promise<void> =>
+  waitUntil("its options", async () => (await instance.status()).options?.pending !== true);
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 52, members: 1 });
-  only = await initialiseCluster(cluster);
-  await settled();
+  instance = await initialiseCluster(cluster);
+  await waitForOptions();
   defaults = await values();
 });
 afterAll(() => cluster.close());
 
 test("resets removed options that a previous agent process set online", async () => {
   await cluster.putIntent({ onlineConfig: selectDynamicOptions(NON_DEFAULT_OPTIONS) });
-  await settled();
+  await waitForOptions();
   const changed = await values();
   expect(Object.keys(NON_DEFAULT_OPTIONS).filter((name) => changed[name] === defaults[name])).toEqual([]);
-  const pid = await only.agentPid();
+  const pid = await instance.agentPid();
   process.kill(pid, "SIGKILL");
-  await waitUntil("another agent", async () => (await only.agentPid()) !== pid);
+  await waitUntil("another agent", async () => (await instance.agentPid()) !== pid);
   await cluster.waitForPrimary();
   await cluster.putIntent({ onlineConfig: {} });
-  await settled();
+  await waitForOptions();
   expect(await values()).toEqual(defaults);
-  expect((await only.status()).options).toEqual({ refused: {}, takesBack: true });
+  expect((await instance.status()).options).toEqual({ refused: {}, takesBack: true });
 });
 
 test("resets removed options that mysqld started with, without a restart", async () => {
   await cluster.writeConfig(NON_DEFAULT_OPTIONS);
-  await only.terminate();
-  await only.start();
+  await instance.terminate();
+  await instance.start();
   await cluster.waitForPrimary();
   await cluster.putIntent({});
-  await settled();
+  await waitForOptions();
   expect(await values()).toMatchObject({ wait_timeout: 60, lc_messages: "de_DE" });
-  const pid = await only.mysqldPid();
+  const pid = await instance.mysqldPid();
   await cluster.writeConfig({});
   await cluster.putIntent({});
-  await settled();
+  await waitForOptions();
   expect(await values()).toEqual(defaults);
-  expect(await only.mysqldPid()).toBe(pid);
+  expect(await instance.mysqldPid()).toBe(pid);
 });
 
 test("reports and does not apply an init_connect that would block every login", async () => {
   await cluster.putIntent({ onlineConfig: { init_connect: "SET NAMES utf8mb5" } });
   const refused = async (): Promise<string | undefined> =>
-    (await only.status()).options?.refused?.["init_connect"];
+    (await instance.status()).options?.refused?.["init_connect"];
   await waitUntil("the rejected option to be reported", async () => (await refused()) !== undefined);
   expect(await refused()).toBe("this value would make every login fail: Unknown character set: 'utf8mb5'");
-  const client = await connectAsApplication(only.host, 5_000);
+  const client = await connectAsApplication(instance.host, 5_000);
   await client.query("SELECT 1");
   client.destroy();
 });
 
 test("reports the accounts for which init_connect fails", async () => {
   await cluster.putIntent({ onlineConfig: { init_connect: "SET GLOBAL long_query_time=1" } });
-  await settled();
-  const client = await connectAsApplication(only.host, 5_000);
+  await waitForOptions();
+  const client = await connectAsApplication(instance.host, 5_000);
   await expect(client.query("SELECT 1")).rejects.toThrow();
   const isReported = async (): Promise<boolean> =>
     /logins of app\b.* are rejected because init_connect fails with error 1227/.test(
-      (await only.status()).options?.refused?.["init_connect"] ?? "",
+      (await instance.status()).options?.refused?.["init_connect"] ?? "",
     );
   await waitUntil("the failing account to be reported", isReported, 30_000);
   await cluster.putIntent({ onlineConfig: {} });
   await waitUntil("a client", async () => {
-    const next = await connectAsApplication(only.host, 5_000);
+    const next = await connectAsApplication(instance.host, 5_000);
     return next.query("SELECT 1").then(() => true);
   });
 });
 
 test("the semi-sync plugins cannot be uninstalled", async () => {
   for (const plugin of ["rpl_semi_sync_source", "rpl_semi_sync_replica"])
-    await expect(only.sql(`UNINSTALL PLUGIN ${plugin}`)).rejects.toThrow(/can not be unloaded/);
+    await expect(instance.sql(`UNINSTALL PLUGIN ${plugin}`)).rejects.toThrow(/can not be unloaded/);
 });

@@ -81,8 +81,8 @@ test.runIf(isEnabled)("an 8.0 backup restores on 8.4, and 9.7 rejects it with th
   const path = await takeTestBackup(cluster, findReplica(cluster, await cluster.waitForPrimary()));
   const restoreOn = (series: string): Promise<BackupJobExit> => {
     const directory = join(cluster.directory, `restore-${series}`);
-    const what = { store, path, data: join(directory, "volume") };
-    const config = prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage(series) }, what);
+    const request = { store, path, data: join(directory, "volume") };
+    const config = prepareRestoreJobConfig({ directory, mysqlPackage: prepareMysqlPackage(series) }, request);
     return startBackupJobProcess(directory, "restore", config).exit;
   };
   expect(await restoreOn(SKIPPING)).toEqual({
