@@ -1,9 +1,10 @@
 /** Tests the import filter. test/unit/components/import.test.ts compares it with examples/import.sed on recorded dumps. */
 import { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
+import { text, buffer } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { LAYOUT_TOOLS, readLayoutDump } from "../../test/dumps/layouts";
 import { createSeededRandom } from "../../test/kit/random";
+import { splitIntoChunks } from "../../test/kit/streams";
 import { applyImportFilter, selectSqlFromFilter, type ImportFilterOptions } from "./importFilter";
 import { MAX_WHOLE_STATEMENT_BYTES } from "./statements";
 
@@ -167,12 +168,7 @@ test("the import filter never changes row data, whatever the values, layout and 
       input += `${insert}CREATE TABLE t (a INT) ENGINE=Aria${delimiter}`;
       expected += `${insert}CREATE TABLE t (a INT) ENGINE=InnoDB${delimiter}`;
     }
-    const [bytes, size] = [Buffer.from(input, "latin1"), pick([3, 17, 130, 100_000])];
-    const chunks = async function* (): AsyncGenerator<Buffer> {
-      for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
-    };
-    let output = "";
-    for await (const chunk of applyImportFilter(chunks())) output += chunk.toString("latin1");
-    expect(output).toBe(expected);
+    const chunks = splitIntoChunks(Buffer.from(input, "latin1"), pick([3, 17, 130, 100_000]));
+    expect((await buffer(applyImportFilter(chunks))).toString("latin1")).toBe(expected);
   }
 });

@@ -1,8 +1,9 @@
 /** Tests that supported SQL file formats decode to the same statements and that others are rejected. */
 import { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
+import { text, buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
+import { splitIntoChunks } from "../../test/kit/streams";
 import { parseMysqlClientError } from "./client";
 import { explainSqlError } from "./sqlErrorHints";
 import { decodeSqlFile } from "./sqlText";
@@ -10,14 +11,8 @@ import { decodeSqlFile } from "./sqlText";
 const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
 
 /** Decodes a file that arrives in chunks of the given size. */
-async function read(file: Buffer, chunk = 7): Promise<string> {
-  const chunks = Array.from({ length: Math.ceil(file.length / chunk) }, (_, at) =>
-    file.subarray(at * chunk, (at + 1) * chunk),
-  );
-  const read: Buffer[] = [];
-  for await (const each of decodeSqlFile(Readable.from(chunks) as AsyncIterable<Buffer>)) read.push(each);
-  return Buffer.concat(read).toString();
-}
+const read = async (file: Buffer, chunk = 7) =>
+  String(await buffer(decodeSqlFile(splitIntoChunks(file, chunk))));
 
 const utf16 = (text: string, isBig = false): Buffer => {
   const little = Buffer.from(text, "utf16le");
@@ -42,9 +37,7 @@ describe("SQL file decoding", () => {
 
   test("leaves 8-bit text in another character set unchanged", async () => {
     const file = Buffer.from("SET NAMES latin1;\nSELECT 'zw\xf6lf'", "latin1");
-    const chunks: Buffer[] = [];
-    for await (const each of decodeSqlFile(Readable.from([file]) as AsyncIterable<Buffer>)) chunks.push(each);
-    expect(Buffer.concat(chunks)).toEqual(file);
+    expect(await buffer(decodeSqlFile(Readable.from([file])))).toEqual(file);
   });
 
   test("decodes an empty file to no statements", async () => expect(await read(Buffer.alloc(0))).toBe(""));
@@ -73,7 +66,7 @@ test("keeps Windows line endings on request, but still converts classic Mac OS o
     [windows, windows],
     [SQL.replaceAll("\n", "\r"), SQL],
   ] as const) {
-    const source = Readable.from([...Buffer.from(file)].map((byte) => Buffer.of(byte)));
+    const source = splitIntoChunks(Buffer.from(file), 1);
     expect(await text(decodeSqlFile(source, { keepsCrlf: true }))).toBe(expected);
   }
 });

@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
 import { scanBinlogFile } from "../../agent/binlog/scan";
 import { parseDiskCounters } from "../../agent/member/health/diskIo";
@@ -26,7 +27,7 @@ import { CLUSTER_INTENT_SCHEMA } from "../../api/wire/intent";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { parseWireMessage } from "../../api/wire/schema";
 import { parseDurationMs } from "../../api/kinds/duration";
-import { decodeTextFile as savedText } from "../../api/mysql/fileText";
+import { decodeTextFile } from "../../api/mysql/fileText";
 import { parseOptionFile } from "../../api/mysql/optionFile";
 import {
   containsGtidSet,
@@ -56,6 +57,7 @@ import {
 } from "../samples/raft";
 import { PacketConnection } from "../../lib/mysqlProtocol/connection";
 import { framePackets } from "../../lib/mysqlProtocol/packets";
+import { collectItems, splitIntoChunks } from "../kit/streams";
 import { mutateSampleBytes, mutateSampleJson } from "./mutate";
 import { checkRowPacket, DUMP_SECTION_CORPUS, listDumpSections, ROW_PACKET_CORPUS } from "./bulkLoad";
 import { checkCorruptionLine, CORRUPTION_LINE_CORPUS } from "./corruptionMessages";
@@ -81,14 +83,12 @@ const createByteMutator = (from: readonly Buffer[]) => (random: RandomNumberSour
 const createJsonMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
   random() < 0.5 ? mutateSampleJson(from, random) : mutateSampleBytes(from, random);
 
-const assertEqual = (one: unknown, other: unknown, what: string): void => assert.deepEqual(one, other, what);
-
 function checkGtidSet(text: string): void {
   const set = parseGtidSet(text);
   const again = parseGtidSet(formatGtidSet(set));
-  assertEqual([...again], [...set], "the GTID set changed in a round trip");
+  assert.deepEqual([...again], [...set], "the GTID set changed in a round trip");
   const half = new Map([...set].slice(1));
-  assertEqual(
+  assert.deepEqual(
     [...unionGtidSets(subtractGtidSet(set, half), half)],
     [...set],
     "the GTID set differs from the union of its parts",
@@ -106,14 +106,14 @@ function parseQuantityNaively(text: string): bigint | undefined {
 
 function checkQuantity(text: string): void {
   const exact = parseQuantityNanos(text);
-  assertEqual(
+  assert.deepEqual(
     parseQuantityNanos(canonicaliseQuantity(text)),
     exact,
     "the quantity differs from its canonical form",
   );
   const expected = parseQuantityNaively(text);
   if (expected !== undefined)
-    assertEqual(exact, expected, "the quantity differs from the reference parser's result");
+    assert.deepEqual(exact, expected, "the quantity differs from the reference parser's result");
   parseMysqlSize(text);
 }
 
@@ -125,10 +125,6 @@ function checkDuration(text: string): void {
 function checkTimestamp(text: string): void {
   const micros = parseTimestampMicros(text);
   assert(Number.isSafeInteger(micros), `${text} is ${micros} µs`);
-}
-
-async function* splitIntoChunks(input: Buffer, size: number): AsyncGenerator<Buffer> {
-  for (let at = 0; at < input.length; at += size) yield input.subarray(at, at + size);
 }
 
 type Outcome = { readonly value: unknown } | { readonly rejection: string };
@@ -143,21 +139,15 @@ async function captureOutcome(read: () => unknown): Promise<Outcome> {
 }
 
 async function assertChunkSizeIndependent(read: (size: number) => unknown): Promise<void> {
-  assertEqual(
+  assert.deepEqual(
     await captureOutcome(() => read(7)),
     await captureOutcome(() => read(1 << 20)),
     "the result depends on the chunk size",
   );
 }
 
-async function collect(source: AsyncIterable<unknown>): Promise<unknown[]> {
-  const all: unknown[] = [];
-  for await (const one of source) all.push(one);
-  return all;
-}
-
 const collectText = async (source: AsyncIterable<Buffer>): Promise<string> =>
-  Buffer.concat((await collect(source)) as Buffer[]).toString("latin1");
+  (await buffer(source)).toString("latin1");
 
 /** Passed-through bytes may be split differently, so they are concatenated before comparison. */
 async function checkBinlogStream(sent: Buffer): Promise<void> {
@@ -252,7 +242,7 @@ function checkRaftMessage(body: Buffer): void {
 
 function checkAgentState(text: string): void {
   const read = parseAgentStateRecord(text);
-  assertEqual(
+  assert.deepEqual(
     parseAgentStateRecord(formatAgentStateRecord(read)),
     read,
     "the agent state changed in a round trip",
@@ -263,7 +253,7 @@ const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
 function checkKeyring(text: string): void {
   const keys = ensureServerKeys(parseKeyring(text), UUID);
-  assertEqual(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
+  assert.deepEqual(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
 }
 
 const asText = (read: (text: string) => unknown) => (input: Buffer) => read(input.toString());
@@ -271,14 +261,14 @@ const asJson = (read: (body: unknown) => unknown) => (input: Buffer) => read(JSO
 
 /** Each option must keep its value when it is written with quotes and parsed again. */
 function checkOptionFile(input: Buffer): void {
-  const { options } = parseOptionFile(savedText(input), "9.7");
+  const { options } = parseOptionFile(decodeTextFile(input), "9.7");
   const plain = options.filter(({ name, value }) => typeof value === "string" && /^[\w.]+$/.test(name));
   const escaped = (value: unknown): string =>
     String(value).replace(/[\\"\n\r]/g, (char) => `\\${{ "\n": "n", "\r": "r" }[char] ?? char}`);
   const lines = plain.map(({ name, value }) => `${name} = "${escaped(value)}"`);
   const again = parseOptionFile(["[mysqld]", ...lines].join("\n"), "9.7").options;
   const bare = (all: typeof options) => all.map(({ name, value }) => [name, value]);
-  assertEqual(bare(again), bare(plain), "an option changed in a round trip");
+  assert.deepEqual(bare(again), bare(plain), "an option changed in a round trip");
 }
 
 export const FUZZ_TARGETS: readonly FuzzTarget[] = [
@@ -331,7 +321,7 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "archived-logs",
     generateInput: createByteMutator(samples.BINLOG_CORPUS),
     parse: (log) =>
-      assertChunkSizeIndependent((size) => collect(readBinlogTransactions(splitIntoChunks(log, size)))),
+      assertChunkSizeIndependent((size) => collectItems(readBinlogTransactions(splitIntoChunks(log, size)))),
   },
   {
     name: "sent-logs",

@@ -1,15 +1,13 @@
 /** Tests the state that the archiver reports when it cannot start. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { runArchiver } from "./archiver";
 
 test("does not release any backup for deletion before it has read the store", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "porpoise-archiver-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  const directory = createTemporaryDirectory();
   const ending = new AbortController();
   const states: ArchiveState[] = [];
   await runArchiver({ key: join(directory, "missing"), keepMs: 0 } as ArchiverConfig, {

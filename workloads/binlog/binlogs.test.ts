@@ -1,10 +1,10 @@
 /**
  * Tests the path from network packets to a segment, using a binary log from mysqld 9.7.4 and generated input.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { buffer } from "node:stream/consumers";
+import { beforeEach, describe, expect, test } from "vitest";
 import {
   BINLOG_EVENT,
   parseBinlogEventHeader,
@@ -13,6 +13,8 @@ import {
 } from "../../api/mysql/binlog";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import { createSeededRandom, type RandomNumberSource } from "../../test/kit/random";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
+import { buildPacketHeader, MAX_PACKET_BYTES } from "../../lib/mysqlProtocol/packets";
 import {
   encodeBinlogDumpGtidCommand,
   encodeGtidSet,
@@ -43,19 +45,15 @@ const [formatDescription = Buffer.alloc(0), previous = Buffer.alloc(0), ...other
 /** Omits the last event, which is the rotation to the next file. */
 const transactions = others.slice(0, -1);
 
-const PACKET_MAX = 0xffffff;
-
 /**
  * Splits a payload as a server does: at 16 MiB, with an empty packet after a final packet of exactly that
  * size.
  */
 function toPackets(payload: Buffer): Buffer {
   const found: Buffer[] = [];
-  for (let at = 0; at <= payload.length; at += PACKET_MAX) {
-    const body = payload.subarray(at, at + PACKET_MAX);
-    const head = Buffer.alloc(4);
-    head.writeUIntLE(body.length, 0, 3);
-    found.push(head, body);
+  for (let at = 0; at <= payload.length; at += MAX_PACKET_BYTES) {
+    const body = payload.subarray(at, at + MAX_PACKET_BYTES);
+    found.push(buildPacketHeader(body.length, 0), body);
   }
   return Buffer.concat(found);
 }
@@ -95,7 +93,7 @@ describe("binary log event reader", () => {
     }
   });
 
-  test.each([PACKET_MAX - 1, PACKET_MAX, 2 * PACKET_MAX + 5])(
+  test.each([MAX_PACKET_BYTES - 1, MAX_PACKET_BYTES, 2 * MAX_PACKET_BYTES + 5])(
     "streams a payload of %i bytes that spans several packets",
     (length) => {
       const event = Buffer.alloc(length - 1, 7);
@@ -162,8 +160,7 @@ describe("binary log encoding", () => {
 
 describe("transaction spool", () => {
   let folder = "";
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "spool-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => void (folder = createTemporaryDirectory()));
   const stream = Buffer.concat(events.map(toEventPackets));
   test("detects a full disk from a short write that reports no error", async () => {
     const taking = (bytesWritten: number) => ({
@@ -176,12 +173,6 @@ describe("transaction spool", () => {
     await writeAllBuffers(taking(100), data);
   });
 
-  const content = async (spool: TransactionSpool, end: number): Promise<Buffer> => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of spool.read(end)) chunks.push(chunk);
-    return Buffer.concat(chunks);
-  };
-
   test("yields complete transactions in order, wherever segments are cut", async () => {
     for (let seed = 1; seed <= 25; seed += 1) {
       const next = createSeededRandom(seed);
@@ -191,7 +182,7 @@ describe("transaction spool", () => {
       const gtids: string[] = [];
       const cut = async (count: number): Promise<void> => {
         const batch = spool.transactions.slice(0, count);
-        pieces.push(await content(spool, batch.at(-1)?.endOffset ?? 0));
+        pieces.push(await buffer(spool.read(batch.at(-1)?.endOffset ?? 0)));
         gtids.push(...batch.map(({ gtid }) => gtid));
         await spool.drop(count);
       };

@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pack } from "tar-stream";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { buffer } from "node:stream/consumers";
+import { beforeEach, describe, expect, test } from "vitest";
 import { createSeededRandom } from "../../test/kit/random";
 import {
   packDataDirectory,
@@ -26,16 +26,10 @@ import {
   BACKUP_PART_BYTES,
   storeBackupParts,
 } from "../repository/backups/parts";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 
 let directory = "";
-beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "copy-test-"))));
-afterEach(() => rmSync(directory, { recursive: true }));
-
-async function readAll(source: AsyncIterable<Buffer>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of source) chunks.push(chunk);
-  return Buffer.concat(chunks);
-}
+beforeEach(() => void (directory = createTemporaryDirectory()));
 
 async function* streamChunks(...chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
   yield* chunks;
@@ -46,7 +40,7 @@ describe("backup parts", () => {
     const objects = new Map<string, Buffer>();
     return {
       objects,
-      put: async (name: string, body: Readable) => void objects.set(name, await readAll(body)),
+      put: async (name: string, body: Readable) => void objects.set(name, await buffer(body)),
       get: (name: string) => Promise.resolve(Readable.from([objects.get(name) ?? Buffer.alloc(0)])),
     };
   };
@@ -66,7 +60,7 @@ describe("backup parts", () => {
       expect(parts.slice(0, -1).every(({ bytes }) => bytes === partBytes)).toBe(true);
       for (const { name, sha256 } of parts)
         expect(createHash("sha256").update(objects.get(name)!).digest("hex")).toBe(sha256);
-      expect(await readAll(readBackupParts(parts, { get, key })), `seed ${seed}`).toEqual(plain);
+      expect(await buffer(readBackupParts(parts, { get, key })), `seed ${seed}`).toEqual(plain);
     }
   });
 
@@ -102,7 +96,7 @@ describe("backup parts", () => {
     const broken = async (name: string, bytes: string): Promise<void> => {
       objects.set(name, Buffer.from(bytes));
       await expect(verifyBackupParts(parts, get)).rejects.toThrow(CorruptBackupPartError);
-      await expect(readAll(readBackupParts(parts, { get }))).rejects.toThrow(`${name} is corrupt`);
+      await expect(buffer(readBackupParts(parts, { get }))).rejects.toThrow(`${name} is corrupt`);
       objects.set(name, good.get(name)!);
     };
     await verifyBackupParts(parts, get);
@@ -119,7 +113,7 @@ describe("backup parts", () => {
     const put = async (name: string, body: Readable): Promise<void> => {
       ended.push(name);
       if (ended.length === 2) throw new Error("no room");
-      await readAll(body);
+      await buffer(body);
     };
     await expect(storeBackupParts(source(), { put, partBytes: 25 })).rejects.toThrow("no room");
     expect(ended).toEqual(["data.0000.tar.zst", "data.0001.tar.zst"]);
@@ -131,6 +125,9 @@ describe("data directory tar archive", () => {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content);
   };
+
+  const packData = async (data = join(directory, "data")) =>
+    buffer(packDataDirectory(data, await listDataDirectory(data)));
 
   test("excludes server-specific files", () => {
     const own = ["auto.cnf", "ca-key.pem", "#innodb_temp", "#ib_16384_0.dblwr", "ibtmp1", "binlog.000001"];
@@ -149,7 +146,7 @@ describe("data directory tar archive", () => {
     write("data/auto.cnf", "uuid");
     mkdirSync(join(directory, "data/empty"));
     const entries = await listDataDirectory(join(directory, "data"));
-    const tar = await readAll(packDataDirectory(join(directory, "data"), entries));
+    const tar = await packData();
     for (const [target, extract] of [
       ["gnu", async () => void execFileSync("tar", ["x", "-C", join(directory, "gnu")], { input: tar })],
       [
@@ -188,9 +185,7 @@ describe("data directory tar archive", () => {
 
   test("rejects a truncated stream", async () => {
     write("data/ibdata1", randomBytes(100_000));
-    const tar = await readAll(
-      packDataDirectory(join(directory, "data"), await listDataDirectory(join(directory, "data"))),
-    );
+    const tar = await packData();
     mkdirSync(join(directory, "out"));
     await expect(
       unpackDataDirectory(streamChunks(tar.subarray(0, 50_000)), join(directory, "out"), 100_000),
@@ -200,9 +195,7 @@ describe("data directory tar archive", () => {
   test("stops unpacking an archive that exceeds the size in its manifest", async () => {
     write("data/a", randomBytes(1_000));
     write("data/b", randomBytes(100_000));
-    const tar = await readAll(
-      packDataDirectory(join(directory, "data"), await listDataDirectory(join(directory, "data"))),
-    );
+    const tar = await packData();
     mkdirSync(join(directory, "out"));
     await expect(unpackDataDirectory(streamChunks(tar), join(directory, "out"), 100_999)).rejects.toThrow(
       /^the backup contains more than the 100999 bytes stated in its manifest/,

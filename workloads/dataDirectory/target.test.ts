@@ -1,15 +1,12 @@
 /** Tests where restored data goes, and that staging a restore leaves the live data alone. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { assertVolumeEmpty, clearStagedRestore, resolveRestoreDestination } from "./target";
 
 let data: string;
-beforeEach(() => {
-  data = mkdtempSync(join(tmpdir(), "target-"));
-});
-afterEach(() => rmSync(data, { recursive: true }));
+beforeEach(() => void (data = createTemporaryDirectory()));
 
 const write = (name: string): string => {
   const path = join(data, name);

@@ -1,9 +1,12 @@
 import { Readable } from "node:stream";
 /** Tests the manifest of a logical backup and how its contents are read from a server. */
+import { buffer } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import type { DumpManifest } from "../../api/wire/backups";
 import { formatDumpPartName, parseDumpManifest, getDumpFileParts } from "../repository/catalog/dump";
 import { formatBackupManifest, parseBackupManifest } from "../repository/catalog/manifest";
+import { SAMPLE_BACKUP_MANIFEST } from "../../test/samples/backupManifest";
+import { splitIntoChunks } from "../../test/kit/streams";
 import { dumpAccounts, makeGrantPortable, sortRolesBeforeMembers, getObjectGrantDatabase } from "./accounts";
 import { selectDatabases, filterUserDatabases } from "./databases";
 import { buildEventStatusStatements } from "./events";
@@ -17,19 +20,9 @@ const SHOP = formatDumpPartName({ holds: "database", database: "shop" }, 0);
 const MORE = formatDumpPartName({ holds: "database", database: "shop" }, 1);
 const ACCOUNTS = formatDumpPartName({ holds: "accounts" }, 0);
 const MANIFEST: DumpManifest = {
+  ...SAMPLE_BACKUP_MANIFEST,
   format: 2,
-  clusterId: "5e0c",
-  cluster: "shop",
-  namespace: "retail",
-  backup: "nightly",
-  gtids: "",
-  version: "9.7.4",
-  source: "shop-1",
-  options: {},
-  dataBytes: 300,
   storedBytes: 30,
-  begunAt: "2026-12-21T02:30:00Z",
-  endedAt: "2026-12-21T02:35:00Z",
   parts: [ACCOUNTS, SHOP, MORE].map((name) => ({ name, bytes: 10, sha256 })),
   files: [
     { holds: "accounts", parts: [ACCOUNTS] },
@@ -199,18 +192,14 @@ test("strips encryption and tablespace clauses from definitions, but not from co
 
 /** Runs `fillDumpSkeleton` on the text, split into chunks of the given size. */
 async function fillSkeleton(text: string, size: number): Promise<string> {
-  const chunks = async function* (): AsyncGenerator<Buffer> {
-    for (let at = 0; at < text.length; at += size) yield Buffer.from(text.slice(at, at + size), "latin1");
-  };
-  const made: Buffer[] = [];
   const inside: DumpTableReader = {
     table: (db, name) => Promise.resolve({ definition: `TABLE ${db} ${name}`, columns: [] }),
     async *rows(db, name) {
       yield Buffer.from(`ROWS ${db} ${name}\n`);
     },
   };
-  for await (const chunk of fillDumpSkeleton(chunks(), inside)) made.push(chunk);
-  return Buffer.concat(made).toString("latin1");
+  const chunks = splitIntoChunks(Buffer.from(text, "latin1"), size);
+  return (await buffer(fillDumpSkeleton(chunks, inside))).toString("latin1");
 }
 
 test("inserts tables and rows into mysqldump's skeleton and leaves stored programs unchanged", async () => {
@@ -228,9 +217,7 @@ test("inserts tables and rows into mysqldump's skeleton and leaves stored progra
 async function buildStatements(written: string, size: number): Promise<string> {
   let at = 0;
   const read = (): Promise<Buffer> => Promise.resolve(Buffer.from(written.slice(at, (at += size))));
-  const made: Buffer[] = [];
-  for await (const chunk of groupRowsIntoInserts("INSERT ", read)) made.push(chunk);
-  return Buffer.concat(made).toString();
+  return String(await buffer(groupRowsIntoInserts("INSERT ", read)));
 }
 
 test("splits rows into statements of about 1 MiB regardless of chunk boundaries", async () => {

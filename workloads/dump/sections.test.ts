@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { collectItems, splitIntoChunks } from "../../test/kit/streams";
 import { splitDumpSections } from "./sections";
 
 const buildInsert = (value: string): string => `INSERT INTO \`t\` (\`a\`) VALUES ('${value};')\n,('')\n;\n`;
@@ -7,11 +8,7 @@ const buildTable = (columns: string, values = ["1", "2", "3"]): string =>
   `CREATE TABLE \`t\` (\n  ${columns}\n);\n/*!40000 ALTER TABLE \`t\` DISABLE KEYS */;\n${values.map(buildInsert).join("")}UNLOCK TABLES;\n`;
 
 async function listIndependent(dump: string, chunkBytes = 65_536): Promise<string[]> {
-  const chunks = async function* () {
-    for (let at = 0; at < dump.length; at += chunkBytes) yield Buffer.from(dump.slice(at, at + chunkBytes));
-  };
-  const sections = [];
-  for await (const section of splitDumpSections(chunks())) sections.push(section);
+  const sections = await collectItems(splitDumpSections(splitIntoChunks(Buffer.from(dump), chunkBytes)));
   expect(sections.map(({ bytes }) => bytes.toString()).join("")).toBe(dump);
   return sections.filter(({ isIndependent }) => isIndependent).map(({ bytes }) => bytes.toString());
 }

@@ -1,8 +1,8 @@
 /** Tests that existing Secrets from cloud tools and other operators work unchanged. */
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { parseStoreCredentials, createMissingCredentialsError, readStoreCredentials } from "./credentials";
 import { extractS3Credentials } from "./s3";
 
@@ -44,7 +44,7 @@ test("lists the keys of an incomplete Secret, but not its values", () => {
 });
 
 test("a mounted Secret is read as Kubernetes lays it out", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "secret-"));
+  const folder = createTemporaryDirectory();
   await mkdir(join(folder, "..2026_12_21"));
   await writeFile(join(folder, "..2026_12_21/accessKeyId"), "id\n");
   await symlink("..2026_12_21", join(folder, "..data"));
@@ -52,5 +52,4 @@ test("a mounted Secret is read as Kubernetes lays it out", async () => {
   const credentials = await readStoreCredentials(folder);
   expect(credentials.names).toEqual(["accessKeyId"]);
   expect(credentials.find("awsaccesskeyid", "accesskeyid")).toBe("id");
-  await rm(folder, { recursive: true });
 });

@@ -1,6 +1,5 @@
 /** Tests that every kind of store either lists all objects or fails. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
@@ -9,6 +8,7 @@ import {
   type FakeStoreResponse,
 } from "../../test/samples/fakeObjectStore";
 import { listStoreObjects } from "../repository/backups/storedBackups";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { openBackupStore } from "./open";
 import { StoreError } from "./store";
 
@@ -77,8 +77,7 @@ test("an S3 listing fails if it is truncated but has no continuation token", asy
 });
 
 test("a directory listing fails if a file cannot be examined", async () => {
-  const root = mkdtempSync(join(tmpdir(), "listing-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = createTemporaryDirectory();
   const name = "n".repeat(250);
   mkdirSync(join(root, "short"));
   writeFileSync(join(root, "short", name), "");

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { openBackupStore } from "./open";
 import { DOWNLOAD_RANGE_BYTES, downloadRanges } from "./rangedDownload";
 import { DEFAULT_STORE_LIMITS } from "./requests";
@@ -26,8 +26,7 @@ test("reads a bounded number of ranges ahead, and reports a failed range in its 
 test.each([0, DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE_BYTES, 2 * DOWNLOAD_RANGE_BYTES + 1])(
   "a concurrent download of %d bytes returns the object unchanged",
   async (bytes) => {
-    const path = mkdtempSync(join(tmpdir(), "ranges-"));
-    onTestFinished(() => rmSync(path, { recursive: true }));
+    const path = createTemporaryDirectory();
     const content = randomBytes(bytes);
     writeFileSync(join(path, "object"), content);
     const store = await openBackupStore(

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PROXY_ACCOUNTS_FILE, type ProxyAccount, type ProxysqlSidecarConfig } from "../../../api/wire/proxy";
 import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
 import { sleep, waitUntil } from "../../../test/kit/waits";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { ProxysqlDriver } from "./driver";
 
 let folder: string;
@@ -32,7 +32,7 @@ const config = (): ProxysqlSidecarConfig => ({
 });
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "porpoise-front-"));
+  folder = createTemporaryDirectory();
   writeFileSync(join(folder, "tls.crt"), "first");
   proxysql = new FakeProxysql(folder);
   logged.length = 0;
@@ -41,7 +41,6 @@ beforeEach(() => {
 afterEach(async () => {
   driver.stop();
   await proxysql.simulateExit();
-  rmSync(folder, { recursive: true });
 });
 
 test("ProxySQL is ready once it has the accounts, even without a primary", async () => {
@@ -87,15 +86,10 @@ test("requires TLS of every account when the cluster does", async () => {
 
 test("reloads TLS when the certificate changes", async () => {
   write([]);
-  await waitUntil(
-    "the first TLS reload",
-    async () => proxysql.adminCommands.filter((one) => /TLS/.test(one)).length === 1,
-  );
+  const countReloads = () => proxysql.adminCommands.filter((one) => /TLS/.test(one)).length;
+  await waitUntil("the first TLS reload", async () => countReloads() === 1);
   writeFileSync(join(folder, "tls.crt"), "second");
-  await waitUntil(
-    "the second TLS reload",
-    async () => proxysql.adminCommands.filter((one) => /TLS/.test(one)).length === 2,
-  );
+  await waitUntil("the second TLS reload", async () => countReloads() === 2);
 });
 
 test("draining waits for existing clients without pausing ProxySQL", async () => {

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { BackendAddress } from "../../../api/wire/route";
 import { FakeProxysql } from "../../../test/kit/proxy/fakeProxysql";
 import type { BackendContext, DesiredBackends } from "../routingState";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { ProxysqlAdminConnection } from "./admin";
 import { ProxysqlInsertHolds } from "./insertHolds";
 import { buildProxysqlAccountStatements, buildProxysqlServerStatements } from "./statements";
@@ -13,14 +11,13 @@ let run: string;
 let proxysql: FakeProxysql;
 let admin: ProxysqlAdminConnection;
 beforeEach(async () => {
-  run = mkdtempSync(join(tmpdir(), "porpoise-proxysql-"));
+  run = createTemporaryDirectory();
   proxysql = new FakeProxysql(run);
   admin = await ProxysqlAdminConnection.connect(run);
 });
 afterEach(async () => {
   admin.close();
   await proxysql.simulateExit();
-  rmSync(run, { recursive: true });
 });
 
 const buildAddress = (instance: string): BackendAddress => ({ instance, ip: `10.0.0.${instance.at(-1)}` });

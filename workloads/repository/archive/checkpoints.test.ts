@@ -1,12 +1,10 @@
 /** Tests archive checkpoints: their frequency when idle, retention policies, and forged objects. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Readable } from "node:stream";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import type { ArchiveSegment, ArchiveCheckpoint } from "../../../api/wire/archive";
 import { openBackupStore } from "../../store/open";
 import { RetentionPolicyError, type BackupObjectStore } from "../../store/store";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { BinlogSegmentStore } from "./segments";
 import { readArchiveProgress } from "./archiveProgress";
 import { pruneArchive, removeLeftovers } from "../../archiver/prune";
@@ -22,14 +20,13 @@ let store: BackupObjectStore;
 /** The keys of the written objects, in order. */
 let written: string[];
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), "marks-"));
+  folder = createTemporaryDirectory();
   written = [];
   const directory = await openBackupStore({ kind: "directory", path: folder });
   store = Object.assign(Object.create(directory) as BackupObjectStore, {
     put: (key: string, body: Readable) => (written.push(key), directory.put(key, body)),
   });
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const listNames = async (objectStore: BackupObjectStore): Promise<string[]> => {
   const names: string[] = [];
@@ -100,6 +97,8 @@ test("writes a new checkpoint object each time when the store forbids overwritin
 });
 
 describe("encrypted archive", () => {
+  const readCheckpoint = async () =>
+    (await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint;
   const copy = async (from: string, to: string): Promise<void> => store.put(to, await store.get(from));
 
   test("ignores a checkpoint that is unsigned or copied from another cluster", async () => {
@@ -111,22 +110,16 @@ describe("encrypted archive", () => {
     await copy(`${OTHER}/log/reached.json`, `${LOG}/reached.json`);
     expect((await readArchiveProgress(segments)).lastCheckpoint).toBeUndefined();
     await segments.checkpoints.write(reached(2));
-    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint).toMatchObject(
-      reached(2),
-    );
+    expect(await readCheckpoint()).toMatchObject(reached(2));
   });
 
   test("trusts a checkpoint signed with the previous key until a segment uses the new key", async () => {
     const before = new BinlogSegmentStore(store, ID, FORMER);
     await storeSegment(before, 1);
     await before.checkpoints.write(reached(1));
-    expect((await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint).toMatchObject(
-      reached(1),
-    );
+    expect(await readCheckpoint()).toMatchObject(reached(1));
     await storeSegment(new BinlogSegmentStore(store, ID, KEY), 2);
-    expect(
-      (await readArchiveProgress(new BinlogSegmentStore(store, ID, KEY))).lastCheckpoint,
-    ).toBeUndefined();
+    expect(await readCheckpoint()).toBeUndefined();
   });
 
   test("does not resume from a segment that was modified or belongs to another cluster", async () => {

@@ -1,38 +1,21 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { describeManifest, isDurable } from "../../../api/plan/recoverable";
 import type { BackupManifest } from "../../../api/wire/backups";
 import { verifyManifestSignature } from "../catalog/encryption";
 import { openBackupStore } from "../../store/open";
 import { storeBackupManifest } from "../../backup/physical";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
+import { SAMPLE_BACKUP_MANIFEST } from "../../../test/samples/backupManifest";
 import { readManifestText } from "./storedBackups";
 
 const PATH = "5e0c/base/20261121T023000Z-4b0c1a5e";
-const MANIFEST: BackupManifest = {
-  format: 1,
-  clusterId: "5e0c",
-  cluster: "shop",
-  namespace: "retail",
-  backup: "nightly",
-  gtids: "",
-  version: "9.7.4",
-  source: "shop-1",
-  begunAt: "2026-11-21T02:30:00Z",
-  endedAt: "2026-11-21T02:40:00Z",
-  dataBytes: 0,
-  storedBytes: 0,
-  parts: [],
-  options: {},
-};
+const MANIFEST = { ...SAMPLE_BACKUP_MANIFEST, dataBytes: 0, storedBytes: 0, parts: [] };
 
 test.each([
   ["the owner's backup is durable", undefined, true],
   ["a guest's backup is not durable", true, false],
 ] as const)("by its signed manifest, %s", async (_, isGuest, expected) => {
-  const folder = mkdtempSync(join(tmpdir(), "guest-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = createTemporaryDirectory();
   const store = await openBackupStore({ kind: "directory", path: folder });
   const progress = { startPhase: () => undefined, addBytes: () => undefined, setBytes: () => undefined };
   const dependencies = { store, progress, signal: new AbortController().signal };

@@ -1,22 +1,21 @@
 /**
  * A store whose retention policy forbids deletion still accepts backups. The write-test object stays in it.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import type { BackupJobConfig } from "../../../api/wire/backups";
 import { openBackupStore } from "../../store/open";
 import { RetentionPolicyError, StoreError, type BackupObjectStore } from "../../store/store";
 import { runBackupOnce } from "../../backup/physical";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { listStoreObjects } from "./storedBackups";
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "kept-"));
+  folder = createTemporaryDirectory();
   for (const key of ["repl-username", "repl-password"]) writeFileSync(join(folder, key), "x");
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Starts a backup in a store that rejects deletions with this error. */
 async function startBackup(refusal: StoreError): Promise<readonly string[]> {

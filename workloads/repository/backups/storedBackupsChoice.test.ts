@@ -1,16 +1,15 @@
 /** Tests how a restore's path selects one history in a store that a cluster shares with its copies. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import type { BackupManifest } from "../../../api/wire/backups";
-import { formatBackupPartName } from "../catalog/layout";
+import { beforeEach, expect, test } from "vitest";
 import { openBackupStore } from "../../store/open";
 import type { BackupObjectStore, ListOptions } from "../../store/store";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
+import { SAMPLE_BACKUP_MANIFEST } from "../../../test/samples/backupManifest";
 import { findBackupToRestore, resolveHistoryFolder } from "./storedBackupsChoice";
 
-const ID = "5e0c1f7a-0000-4000-8000-000000000001";
+const ID = SAMPLE_BACKUP_MANIFEST.clusterId;
 const COPY = `${ID}-copy-9c41d07e`;
 
 let directory: string;
@@ -23,22 +22,7 @@ const put = (key: string, value: object = {}): Promise<void> =>
 async function backUp(folder: string, namespace: string, day: number): Promise<string> {
   const path = `${folder}/base/202611${day}T023000Z-4b0c1a5e`;
   const time = `2026-11-${day}T02:30:00.000Z`;
-  const manifest: BackupManifest = {
-    format: 1,
-    clusterId: ID,
-    cluster: "shop",
-    namespace,
-    backup: "nightly",
-    gtids: "",
-    version: "8.4.2",
-    source: "shop-1",
-    begunAt: time,
-    endedAt: time,
-    dataBytes: 1,
-    storedBytes: 2,
-    parts: [{ name: formatBackupPartName(0), bytes: 2, sha256: "0".repeat(64) }],
-    options: {},
-  };
+  const manifest = { ...SAMPLE_BACKUP_MANIFEST, namespace, begunAt: time, endedAt: time };
   await put(`${path}/manifest.json`, manifest);
   return path;
 }
@@ -46,12 +30,11 @@ async function backUp(folder: string, namespace: string, day: number): Promise<s
 const find = async (path: string): Promise<string> => (await findBackupToRestore(store, { path })).path;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "porpoise-choice-"));
+  directory = createTemporaryDirectory();
   store = await openBackupStore({ kind: "directory", path: directory });
   await backUp(ID, "retail", 20);
   original = await backUp(ID, "retail", 21);
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 test("a cluster ID selects the newest backup of a cluster that has no copy", async () => {
   await backUp("6f000000-0000-4000-8000-000000000002-copy-9c41d07e", "other", 22);

@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { packDataDirectory, unpackDataDirectory } from "./tar";
 
 setFlagsFromString("--expose-gc");
@@ -18,8 +18,7 @@ const TOTAL_CHUNKS = WARM_UP_CHUNKS + MEASURED_CHUNKS + 100;
 const MAX_GROWTH_BYTES = 100 * MEASURED_CHUNKS;
 
 let directory = "";
-beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "tar-memory-"))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 
 /** Measures the live heap while the stream is open, because a leak is released when it closes. */
 function createHeapMeter() {

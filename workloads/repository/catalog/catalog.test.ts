@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { buildBackupPath, type BackupManifest } from "../../../api/wire/backups";
+import { SAMPLE_BACKUP_MANIFEST } from "../../../test/samples/backupManifest";
 import { verifyManifestSignature, computeBackupKeyId, parseBackupKey, signManifest } from "./encryption";
 import {
   extractBackupPaths,
@@ -16,17 +17,9 @@ const UUID = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const sha256 = createHash("sha256").digest("hex");
 const PATH = buildBackupPath(UUID, new Date("2026-12-21T02:30:00.123Z"), "0f1e2d3c-aaaa");
 const MANIFEST_1: BackupManifest = {
-  format: 1,
+  ...SAMPLE_BACKUP_MANIFEST,
   clusterId: UUID,
-  cluster: "shop",
-  namespace: "retail",
-  backup: "nightly",
   gtids: `${UUID}:1-9`,
-  version: "9.7.4",
-  source: "shop-1",
-  options: {},
-  begunAt: "2026-12-21T02:30:00Z",
-  endedAt: "2026-12-21T02:35:00Z",
   dataBytes: 300,
   storedBytes: 30,
   parts: [

@@ -1,15 +1,14 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { EMPTY_GTID_SET } from "../../../api/mysql/gtid";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { replayBatches, type BinlogReplayOptions } from "./replay";
 import { buildReplaySizeOptions } from "./sizing";
 
 let folder = "";
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "batches-"))));
-afterEach(() => rmSync(folder, { recursive: true }));
+beforeEach(() => void (folder = createTemporaryDirectory()));
 
 /** Each segment is a batch of its own. */
 const buildReplay = (segments: readonly Readable[]) =>

@@ -10,7 +10,7 @@ import { createSeededRandom, type RandomNumberSource } from "../../../test/kit/r
 import type { ArchiveHistory } from "../../repository/archive/history";
 import { formatCommitTime } from "../../binlog/spool";
 import { parseTimestampMicros } from "../../binlog/timestamp";
-import { planPointInTimeRecovery, type PointInTimeRecoveryPlan, type BaseBackupCandidates } from "./plan";
+import { planPointInTimeRecovery, type BaseBackupCandidates } from "./plan";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
 const B = "bbbbbbbb-0000-4000-8000-000000000002";
@@ -119,11 +119,10 @@ function buildCandidates({ transactions, backupSizes }: Scenario): BaseBackupCan
   };
 }
 
-const plan = (scenario: Scenario, to: RestoreTarget, skip = ""): Promise<PointInTimeRecoveryPlan> =>
-  planPointInTimeRecovery(buildHistory(scenario), buildCandidates(scenario), {
-    to,
-    skipGtids: parseGtidSet(skip),
-  });
+const planFrom = (history: ArchiveHistory, scenario: Scenario, to: RestoreTarget, skip = "") =>
+  planPointInTimeRecovery(history, buildCandidates(scenario), { to, skipGtids: parseGtidSet(skip) });
+const plan = (scenario: Scenario, to: RestoreTarget, skip?: string) =>
+  planFrom(buildHistory(scenario), scenario, to, skip);
 
 /** Builds transactions committed at these seconds: the first ten by server A and the rest by B. */
 const at = (...seconds: readonly number[]): Commit[] =>
@@ -235,10 +234,7 @@ test.each(CASES)(
       scenario.segments.length > 0
         ? history
         : { ...history, segmentNumbers: [], lastCheckpoint: { ...history.lastCheckpoint!, number: 0 } };
-    const found = await planPointInTimeRecovery(own, buildCandidates(scenario), {
-      to,
-      skipGtids: parseGtidSet(skip ?? ""),
-    });
+    const found = await planFrom(own, scenario, to, skip);
     expect({
       gtids: formatGtidSet(found.gtids),
       base: found.base.path,
@@ -335,19 +331,14 @@ test("plans a recovery to an idle time before a gap, up to the last checkpoint",
     const segment = await history.readSegment(index);
     return { ...segment, gaps: segment.gaps?.map((gap) => ({ ...gap, after: time(8.5).time })) };
   };
-  const planTo = (to: RestoreTarget) =>
-    planPointInTimeRecovery({ ...history, readSegment }, buildCandidates(GAP), {
-      to,
-      skipGtids: parseGtidSet(""),
-    });
+  const planTo = (to: RestoreTarget) => planFrom({ ...history, readSegment }, GAP, to);
   expect(formatGtidSet((await planTo(time(8.5))).gtids)).toBe(`${A}:1-8`);
   await expect(planTo(time(8.6))).rejects.toThrow(/does not cover the period/);
 });
 
 test("does not read the data of a segment that starts after the target", async () => {
   const history = { ...buildHistory(USUAL), scan: () => Promise.reject(new Error("the data is missing")) };
-  const request = { to: time(11.5), skipGtids: parseGtidSet("") };
-  const { segments } = await planPointInTimeRecovery(history, buildCandidates(USUAL), request);
+  const { segments } = await planFrom(history, USUAL, time(11.5));
   expect(segments.map(({ number }) => number)).toEqual([3]);
 });
 
@@ -356,9 +347,9 @@ test.each([{ latest: true } as const, time(3_000)])(
   async (to) => {
     const history = buildHistory({ ...USUAL, deletedSegments: [4] });
     const rolledBack = { ...history, lastCheckpoint: { ...history.lastCheckpoint!, gtids: `${A}:1-9` } };
-    await expect(
-      planPointInTimeRecovery(rolledBack, buildCandidates(USUAL), { to, skipGtids: parseGtidSet("") }),
-    ).rejects.toThrow(/the segments after segment 3 are not in the store/);
+    await expect(planFrom(rolledBack, USUAL, to)).rejects.toThrow(
+      /the segments after segment 3 are not in the store/,
+    );
   },
 );
 
@@ -379,10 +370,7 @@ test("reads only a few dozen of 2,000 segments to plan a recovery", async () => 
   const segments = Array.from({ length: 2_000 }, (_, each) => [each * 2, each * 2 + 2] as const);
   const scenario = { transactions, segments, backupSizes: [3_000], checkpointMicros: START + 4_000 * SECOND };
   const history = buildHistory(scenario);
-  const found = await planPointInTimeRecovery(history, buildCandidates(scenario), {
-    to: time(3_011),
-    skipGtids: parseGtidSet(""),
-  });
+  const found = await planFrom(history, scenario, time(3_011));
   expect([found.segments.length, history.reads < 60]).toEqual([6, true]);
 });
 

@@ -1,65 +1,49 @@
 /** Tests how a point-in-time recovery is planned from a store, without mysqld. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Readable } from "node:stream";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { BackupManifest, RestoreTarget } from "../../../api/wire/backups";
+import { beforeEach, describe, expect, test } from "vitest";
+import type { RestoreTarget } from "../../../api/wire/backups";
 import { BinlogSegmentStore } from "../../repository/archive/segments";
 import { signManifest } from "../../repository/catalog/encryption";
 import { formatBackupPartName } from "../../repository/catalog/layout";
 import { openBackupStore } from "../../store/open";
 import type { BackupObjectStore } from "../../store/store";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
+import { SAMPLE_BACKUP_MANIFEST } from "../../../test/samples/backupManifest";
 import { planBinlogReplay } from "./planReplay";
 
-const ID = "5e0c1f7a-0000-4000-8000-000000000001";
+const ID = SAMPLE_BACKUP_MANIFEST.clusterId;
 const GTIDS = "aaaaaaaa-0000-4000-8000-000000000001:1-9";
 const PATH = `${ID}/base/20261121T023000Z-4b0c1a5e`;
 
 let directory: string;
 let store: BackupObjectStore;
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "porpoise-way-"));
+  directory = createTemporaryDirectory();
   store = await openBackupStore({ kind: "directory", path: directory });
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const put = (key: string, value: object): Promise<void> =>
   store.put(key, Readable.from([Buffer.from(JSON.stringify(value))]));
 
 async function backUp(path: string, endedAt: Date, key?: Buffer, version = "9.7.4"): Promise<void> {
-  const part = { name: formatBackupPartName(0), bytes: 2, sha256: "0".repeat(64) };
-  const manifest: BackupManifest = {
-    format: 1,
-    clusterId: ID,
-    cluster: "shop",
-    namespace: "retail",
-    backup: "nightly",
-    gtids: GTIDS,
-    version,
-    source: "shop-1",
-    begunAt: endedAt.toISOString(),
-    endedAt: endedAt.toISOString(),
-    dataBytes: 1,
-    storedBytes: 2,
-    parts: [part],
-    options: {},
-  };
-  await put(`${path}/${part.name}`, {});
-  const iv = "0".repeat(32);
+  const time = endedAt.toISOString();
+  const manifest = { ...SAMPLE_BACKUP_MANIFEST, gtids: GTIDS, version, begunAt: time, endedAt: time };
+  const parts = manifest.parts.map((part) => ({ ...part, iv: "0".repeat(32) }));
+  await put(`${path}/${formatBackupPartName(0)}`, {});
   await put(
     `${path}/manifest.json`,
-    key === undefined ? manifest : signManifest({ ...manifest, parts: [{ ...part, iv }] }, key),
+    key === undefined ? manifest : signManifest({ ...manifest, parts }, key),
   );
 }
 
 const writeCheckpoint = (at: Date): Promise<void> =>
   put(`${ID}/log/reached.json`, { format: 1, at: at.toISOString(), gtids: GTIDS, number: 0 });
-const find = (path: string, time: Date) =>
+const planTo = (to: RestoreTarget, access = {}, path = ID) =>
   planBinlogReplay(
-    { store: { kind: "directory", path: directory }, path, to: { time: time.toISOString() }, data: "/data" },
-    { store, key: undefined, signal: AbortSignal.timeout(50_000) },
+    { store: { kind: "directory", path: directory }, path, to, data: "/data" },
+    { store, key: undefined, signal: AbortSignal.timeout(50_000), ...access },
   );
+const find = (path: string, time: Date) => planTo({ time: time.toISOString() }, {}, path);
 const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
 
 test("waits for the archive to reach a very recent target time", async () => {
@@ -74,10 +58,7 @@ test("passes over a backup that a replica made during an upgrade that was rolled
   await backUp(PATH, ago(600), undefined, "8.0.33");
   await backUp(`${ID}/base/20261122T023000Z-4b0c1a5e`, ago(300), undefined, "8.4.2");
   await writeCheckpoint(ago(0));
-  const { plan } = await planBinlogReplay(
-    { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
-    { store, key: undefined, signal: AbortSignal.timeout(50_000), serverVersion: "8.0.33" },
-  );
+  const { plan } = await planTo({ latest: true }, { serverVersion: "8.0.33" });
   expect(plan.base.path).toBe(PATH);
 });
 
@@ -116,9 +97,7 @@ test("ignores a segment that is archived while a restore to latest is being plan
       if (prefix.endsWith("/log/")) await put(`${ID}/log/reached.json`, reached); // As if a segment was added.
     },
   });
-  const config = { store: { kind: "directory", path: directory }, path: ID, data: "/data" } as const;
-  const access = { store: busy, key: undefined, signal: AbortSignal.timeout(50_000) };
-  const { plan } = await planBinlogReplay({ ...config, to: { latest: true } }, access);
+  const { plan } = await planTo({ latest: true }, { store: busy });
   expect(plan).toMatchObject({ base: { path: PATH }, segments: [] });
 });
 
@@ -133,11 +112,7 @@ describe("archive whose encryption key was changed", () => {
     const metadata = { ...none, ...gtids, serverUuid: uuid };
     await new BinlogSegmentStore(store, ID, key).add(number, { data, metadata });
   };
-  const latest = (key: Buffer | undefined) =>
-    planBinlogReplay(
-      { store: { kind: "directory", path: directory }, path: ID, to: { latest: true }, data: "/data" },
-      { store, key, signal: AbortSignal.timeout(50_000) },
-    );
+  const latest = (key: Buffer | undefined) => planTo({ latest: true }, { key });
 
   test.each<[string, Buffer | undefined]>([
     ["another key", former],
@@ -168,9 +143,7 @@ test("rejects latest, and any time after the last segment, for an encrypted arch
   await segments.add(1, { data, metadata: { ...facts, serverUuid: uuid } });
   // An unsigned checkpoint, as written by an attacker who has removed the later segments.
   await writeCheckpoint(ago(10));
-  const access = { store, key, signal: AbortSignal.timeout(50_000) };
-  const find = (to: RestoreTarget) =>
-    planBinlogReplay({ store: { kind: "directory", path: directory }, path: ID, to, data: "/data" }, access);
+  const find = (to: RestoreTarget) => planTo(to, { key });
   await expect(find({ latest: true })).rejects.toThrow(
     /^cannot verify where the binary log archive of cluster \S+ ends/,
   );

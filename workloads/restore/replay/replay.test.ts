@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { formatGtidSet } from "../../../api/mysql/gtid";
 import { formatCommitTime } from "../../binlog/spool";
+import { collectItems, splitIntoChunks } from "../../../test/kit/streams";
 import { evaluateApplierStatus } from "./applier";
 import { parseTimestampMicros } from "../../binlog/timestamp";
 import {
@@ -16,15 +17,7 @@ const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
 /** Written by mysqld 9.7.4. */
 const FILE = readFileSync(join(__dirname, "../../../agent/binlog/testdata/tagged.000001"));
 
-async function* inChunks(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
-  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
-}
-
-async function readAll(size: number): Promise<BinlogTransactionExtent[]> {
-  const found: BinlogTransactionExtent[] = [];
-  for await (const one of readBinlogTransactions(inChunks(FILE, size))) found.push(one);
-  return found;
-}
+const readAll = (size: number) => collectItems(readBinlogTransactions(splitIntoChunks(FILE, size)));
 
 describe("segment scanning", () => {
   test("finds tagged and untagged transactions however the stream is split", async () => {
@@ -44,7 +37,7 @@ describe("segment scanning", () => {
   test("stops at the first transaction beyond the target", async () => {
     const [first, second, third] = await readAll(FILE.length);
     const scan = (until?: BinlogTransactionExtent) =>
-      scanBinlogSegment(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(
+      scanBinlogSegment(splitIntoChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(
         ({ gtids, ...more }) => ({ gtids: formatGtidSet(gtids).replace(SERVER, "own"), ...more }),
       );
     expect(await scan(third)).toEqual({
@@ -57,7 +50,7 @@ describe("segment scanning", () => {
   });
 
   test("rejects data that is not a binary log", async () => {
-    await expect(scanBinlogSegment(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
+    await expect(scanBinlogSegment(splitIntoChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
       /not a binary log/,
     );
   });
