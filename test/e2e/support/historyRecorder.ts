@@ -17,7 +17,6 @@ import { waitFor } from "../../kit/waits";
 import { SANDBOX_CONTROL_PLANE } from "../../../sandbox/config";
 import { spawnInNetns } from "../../../sandbox/kube";
 import { appendFinalReads, startHistoryClients, CLIENT_SCHEMA_SQL } from "../../faults/members/clients";
-import type { PrimaryConnector } from "../../faults/members/endpoint";
 import type { HistoryOperation } from "../../faults/members/history";
 
 interface RecorderSettings extends ApplicationCredentials {
@@ -38,7 +37,7 @@ const READY = "ready";
 async function main(): Promise<void> {
   const [first, ended] = readStdin();
   const { host, incidentNumber, seed, ...access } = await first;
-  const connect: PrimaryConnector = () => connectWithCredentials(access, host, CONNECT_MS);
+  const connect = () => connectWithCredentials(access, host, CONNECT_MS);
   const queryWithRetry = (statement: string): Promise<Record<string, unknown>[]> =>
     waitFor(
       `a response to ${statement.slice(0, 40)}`,
@@ -51,13 +50,15 @@ async function main(): Promise<void> {
     );
   for (const statement of CLIENT_SCHEMA_SQL) await queryWithRetry(statement);
   const history: HistoryOperation[] = [];
-  const clients = startHistoryClients(
-    { incident: incidentNumber, random: createSeededRandom(seed), history },
-    () => connect,
-  );
+  const clients = startHistoryClients({
+    incident: incidentNumber,
+    random: createSeededRandom(seed),
+    history,
+    connect,
+  });
   console.log(READY);
   await ended;
-  await Promise.all(clients.map((client) => client.stop()));
+  await clients.stop();
   await appendFinalReads(history, incidentNumber, { sql: queryWithRetry });
   for (const operation of history) console.log(JSON.stringify(operation));
 }

@@ -5,8 +5,8 @@
  */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { createConnection } from "mysql2/promise";
-import { sleep } from "../../kit/waits";
+import { countWriteErrors, WriteLoop } from "../../kit/clients/writeLoop";
+import { openConnection } from "../../kit/process/query";
 
 export interface ClientEndpoint {
   readonly name: string;
@@ -26,13 +26,11 @@ export interface ReconnectingClientSettings {
 
 export interface EndpointStatistics {
   /** The number of connections that logged in and ran a query. */
-  connections: number;
-  rowsWritten: number;
-  /** Connection counts by pod. */
+  readonly connections: number;
+  readonly rowsWritten: number;
   readonly connectionsByPod: Record<string, number>;
   /** The time and pod of each write that reached a read-only member. */
   readonly misroutedWrites: string[];
-  /** Error counts by code. */
   readonly errorsByCode: Record<string, number>;
 }
 
@@ -43,59 +41,51 @@ const READ_ONLY_ERRORS = [
 ];
 const PAUSE_MS = 20;
 
+/** Opens a new connection for every probe, until `stopped` resolves. */
 async function probeEndpoint(
-  endpoint: ClientEndpoint,
-  settings: ReconnectingClientSettings,
-  statistics: EndpointStatistics,
-): Promise<void> {
-  const { user, password, database, ca } = settings;
-  const { host, port, name } = endpoint;
-  const account = { user, password, database, ssl: { ca }, connectTimeout: 2_000 };
-  const connection = await createConnection({ host, port, ...account });
-  connection.on("error", () => undefined);
-  const query = async (sql: string) => (await connection.query({ sql, timeout: 5_000 }))[0];
-  try {
-    const [{ pod }] = (await query("SELECT @@hostname pod")) as [{ pod: string }];
-    statistics.connections += 1;
-    statistics.connectionsByPod[pod] = (statistics.connectionsByPod[pod] ?? 0) + 1;
-    if (!endpoint.isWritable) return;
-    await query(`INSERT INTO doors (door, pod) VALUES ('${name}', @@hostname)`).catch(
-      (error: { code?: string }) => {
-        if (READ_ONLY_ERRORS.includes(error.code ?? ""))
-          statistics.misroutedWrites.push(`${new Date().toISOString()} ${pod}`);
-        throw error;
-      },
-    );
-    statistics.rowsWritten += 1;
-  } finally {
-    connection.destroy();
-  }
+  { name, host, port, isWritable }: ClientEndpoint,
+  { user, password, database, ca }: ReconnectingClientSettings,
+  stopped: Promise<unknown>,
+): Promise<EndpointStatistics> {
+  const connectionsByPod: Record<string, number> = {};
+  const misroutedWrites: string[] = [];
+  const loop = new WriteLoop({
+    connect: () =>
+      openConnection({ host, port, user, password, database, ssl: { ca }, connectTimeout: 2_000 }),
+    async write(connection) {
+      const query = async (sql: string) => (await connection.query({ sql, timeout: 5_000 }))[0];
+      const [{ pod }] = (await query("SELECT @@hostname pod")) as [{ pod: string }];
+      connectionsByPod[pod] = (connectionsByPod[pod] ?? 0) + 1;
+      if (!isWritable) return {};
+      await query(`INSERT INTO doors (door, pod) VALUES ('${name}', @@hostname)`).catch(
+        (error: { code?: string }) => {
+          if (READ_ONLY_ERRORS.includes(error.code ?? ""))
+            misroutedWrites.push(`${new Date().toISOString()} ${pod}`);
+          throw error;
+        },
+      );
+      return {};
+    },
+    getPauseMs: () => PAUSE_MS,
+    keepsConnection: () => false,
+  });
+  await stopped;
+  await loop.stop();
+  return {
+    connections: Object.values(connectionsByPod).reduce((sum, count) => sum + count, 0),
+    rowsWritten: isWritable ? loop.acknowledged.length : 0,
+    connectionsByPod,
+    misroutedWrites,
+    errorsByCode: countWriteErrors(loop.unacknowledged, "code"),
+  };
 }
 
 async function main(): Promise<void> {
   const input = createInterface({ input: process.stdin });
   const [line] = (await once(input, "line")) as [string];
   const settings = JSON.parse(line) as ReconnectingClientSettings;
-  let isOver = false;
-  const over = once(input, "close").then(() => (isOver = true));
-  const all = settings.endpoints.map(async (endpoint): Promise<[string, EndpointStatistics]> => {
-    const statistics: EndpointStatistics = {
-      connections: 0,
-      rowsWritten: 0,
-      connectionsByPod: {},
-      misroutedWrites: [],
-      errorsByCode: {},
-    };
-    while (!isOver) {
-      await probeEndpoint(endpoint, settings, statistics).catch((error: { code?: string }) => {
-        const code = error.code ?? String(error);
-        statistics.errorsByCode[code] = (statistics.errorsByCode[code] ?? 0) + 1;
-      });
-      await sleep(PAUSE_MS);
-    }
-    return [endpoint.name, statistics];
-  });
-  await over;
+  const stopped = once(input, "close");
+  const all = settings.endpoints.map(async (one) => [one.name, await probeEndpoint(one, settings, stopped)]);
   process.stdout.write(`${JSON.stringify(Object.fromEntries(await Promise.all(all)))}\n`);
   process.exit(0);
 }

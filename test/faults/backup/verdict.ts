@@ -1,5 +1,6 @@
 /** Pure checks of restored data, archive contents and error messages. Each returns a list of failures. */
 import { hasGtid, type GtidSet } from "../../../api/mysql/gtid";
+import { checkRows } from "../../kit/clients/rowChecker";
 
 /**
  * A row that a writer sent. Without `ackedAt`, it may or may not have been committed. Times are in
@@ -32,24 +33,19 @@ export function checkRowsMatchGtids(
   written: readonly WrittenRow[],
   { gtids, rowKeys, rowCountByWriter }: RestoredRows,
 ): string[] {
-  const acked = written.filter(({ gtid }) => gtid !== undefined);
-  const held = acked.filter(({ gtid = "" }) => hasGtid(gtids, gtid));
-  const heldNames = new Set(held.map(formatRowKey));
-  const unsure = new Set(written.filter(({ gtid }) => gtid === undefined).map(formatRowKey));
+  const acknowledged = written
+    .filter(({ gtid }) => gtid !== undefined && hasGtid(gtids, gtid))
+    .map(formatRowKey);
+  const unknown = written.filter(({ gtid }) => gtid === undefined).map(formatRowKey);
+  const { lost, unexpected } = checkRows({ instance: "restored", rows: rowKeys }, { acknowledged, unknown });
   const counted = new Map<number, number>();
   for (const name of rowKeys) {
     const writer = Number(name.split("/")[0]);
     counted.set(writer, (counted.get(writer) ?? 0) + 1);
   }
   return [
-    ...reportRows(
-      "missing rows whose GTIDs were restored",
-      [...heldNames].filter((name) => !rowKeys.has(name)),
-    ),
-    ...reportRows(
-      "restored rows whose GTIDs are missing",
-      [...rowKeys].filter((name) => !heldNames.has(name) && !unsure.has(name)),
-    ),
+    ...reportRows("missing rows whose GTIDs were restored", lost),
+    ...reportRows("restored rows whose GTIDs are missing", unexpected),
     ...[...counted].flatMap(([writer, n]) =>
       rowCountByWriter.get(writer) === n
         ? []

@@ -1,15 +1,10 @@
 /** Continuous writers that record the send time, acknowledgement time and GTID of each commit. */
-import type { ResultSetHeader } from "mysql2/promise";
+import type { ResultSetHeader, Connection } from "mysql2/promise";
 import type { RandomNumberSource } from "../../kit/random";
-import { sleep } from "../../kit/waits";
 import type { FaultTestCluster } from "../members/cluster";
-import {
-  LazyClientConnection,
-  createPrimaryConnector,
-  statementHadNoEffect,
-  type PrimaryConnector,
-} from "../members/endpoint";
+import { connectToPrimary } from "../members/endpoint";
 import type { WrittenRow } from "./verdict";
+import { WriteLoop } from "../../kit/clients/writeLoop";
 
 /** A trigger counts each row in its writer's total, in the same transaction as the insert. */
 export const WRITER_SCHEMA_SQL = [
@@ -26,50 +21,40 @@ const LARGE = { each: 100, bytes: 200_000 };
 
 export class GtidTrackingWriters {
   readonly writtenRows: WrittenRow[] = [];
-  private isRunning = true;
-  private readonly loops: Promise<unknown>;
+  private readonly loop: WriteLoop<Connection, { gtid: string }>;
 
   constructor(cluster: FaultTestCluster, random: RandomNumberSource) {
-    const connect = createPrimaryConnector(cluster, "published");
-    this.loops = Promise.all(
-      Array.from({ length: WRITERS }, (_, writer) => this.write(writer, connect, random)),
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.isRunning = false;
-    await this.loops;
-  }
-
-  private async write(writer: number, connect: PrimaryConnector, random: RandomNumberSource): Promise<void> {
-    const toPrimary = new LazyClientConnection(async () => {
-      const connection = await connect();
-      await connection.query("SET SESSION session_track_gtids = OWN_GTID");
-      return connection;
-    });
-    for (let seq = 1; this.isRunning; seq += 1) {
-      const sentAt = Date.now();
-      const bytes = random() * LARGE.each < 1 ? LARGE.bytes : Math.floor(random() * 200);
-      try {
-        const connection = await toPrimary.open();
+    this.loop = new WriteLoop({
+      writers: WRITERS,
+      async connect() {
+        const connection = await connectToPrimary(cluster, "published");
+        await connection.query("SET SESSION session_track_gtids = OWN_GTID");
+        return connection;
+      },
+      async write(connection, { writer, seq }) {
+        const bytes = random() * LARGE.each < 1 ? LARGE.bytes : Math.floor(random() * 200);
         const values = [writer, seq, Buffer.alloc(bytes, seq % 256)];
         const sql = "INSERT INTO app.entries VALUES (?, ?, ?)";
-        const [answer] = await connection.query<ResultSetHeader>({ sql, values, timeout: STATEMENT_MS });
-        this.writtenRows.push({ writer, seq, sentAt, ackedAt: Date.now(), gtid: readCommitGtid(answer) });
-        await sleep(PAUSE_MS);
-      } catch (error) {
-        if (!statementHadNoEffect(error)) this.writtenRows.push({ writer, seq, sentAt });
-        toPrimary.drop();
-        await sleep(PAUSE_MS);
-      }
-    }
-    toPrimary.drop();
+        const [response] = await connection.query<ResultSetHeader>({ sql, values, timeout: STATEMENT_MS });
+        return { gtid: readCommitGtid(response) };
+      },
+      record: (attempt) => {
+        const row = { writer: attempt.writer, seq: attempt.seq, sentAt: attempt.startedAtMs };
+        if (attempt.outcome === "unknown") this.writtenRows.push(row);
+        if (attempt.outcome === "acknowledged")
+          this.writtenRows.push({ ...row, ackedAt: attempt.finishedAtMs, gtid: attempt.gtid });
+      },
+      getPauseMs: () => PAUSE_MS,
+      now: Date.now,
+    });
   }
+
+  stop = (): Promise<void> => this.loop.stop();
 }
 
 /** Reads the GTID from the server's OK packet, which mysql2's types omit. Throws if there is none. */
-function readCommitGtid(answer: ResultSetHeader): string {
-  const stateChanges = (answer as { readonly stateChanges?: { readonly gtids?: readonly string[] } })
+function readCommitGtid(response: ResultSetHeader): string {
+  const stateChanges = (response as { readonly stateChanges?: { readonly gtids?: readonly string[] } })
     .stateChanges;
   const [gtid = ""] = stateChanges?.gtids ?? [];
   if (gtid === "") throw new Error("the server did not return the transaction's GTID");

@@ -1,27 +1,20 @@
 /** A cluster with `topology: async` may lose commits, but no more than its events report. */
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
 import type { FaultTestCluster } from "./cluster";
-import type { AcknowledgedWrites, MemberDataSnapshot } from "./verdict";
+import type { AcknowledgedWrites } from "./verdict";
+import { checkRows, type RowSnapshot } from "../../kit/clients/rowChecker";
 
-export interface AcknowledgedWriteLosses {
-  /** The surviving IDs, which must still be verified. */
-  readonly survivingWrites: readonly AcknowledgedWrites[];
-  readonly lostCount: number;
-}
-
-/** Removes the IDs that are missing on the primary, whose snapshot comes first. Pure. */
+/** Removes the IDs that are missing on the primary. The surviving ones must still be verified. Pure. */
 export function excludeLostWrites(
-  [primary]: readonly MemberDataSnapshot[],
-  acknowledged: readonly AcknowledgedWrites[],
-): AcknowledgedWriteLosses {
-  const survivingWrites = acknowledged.map(({ incident, writer, seqs }) => ({
+  primary: RowSnapshot,
+  writes: readonly AcknowledgedWrites[],
+): { survivingWrites: readonly AcknowledgedWrites[]; lostCount: number } {
+  const lost = new Set(checkRows(primary, { acknowledged: writes.flatMap(({ ids }) => ids) }).lost);
+  const survivingWrites = writes.map(({ incident, ids }) => ({
     incident,
-    writer,
-    seqs: seqs.filter((seq) => primary?.ids.has(`${incident}/${writer}/${seq}`)),
+    ids: ids.filter((id) => !lost.has(id)),
   }));
-  const count = (list: readonly AcknowledgedWrites[]): number =>
-    list.reduce((sum, { seqs }) => sum + seqs.length, 0);
-  return { survivingWrites, lostCount: count(acknowledged) - count(survivingWrites) };
+  return { survivingWrites, lostCount: lost.size };
 }
 
 /** Counts the transactions that events have reported as discarded so far. */

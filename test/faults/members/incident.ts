@@ -24,6 +24,7 @@ import {
 import { readMemberSnapshots, checkDataConsistency, type AcknowledgedWrites } from "./verdict";
 import { LeadershipMonitor } from "./watch";
 import { formatThrownValue } from "../../kit/errors";
+import { measureLongestGapMs } from "../../kit/clients/outage";
 
 export interface FaultIncidentOptions {
   readonly checkerPath: string;
@@ -104,9 +105,9 @@ export async function runFaultIncident(
   const clients = new IncidentClients(cluster, plan.number, seeded(plan.seed));
   let load: BackgroundLoad | undefined;
   try {
-    const wrote = (): boolean => clients.writers.every(({ acknowledgedSeqs }) => acknowledgedSeqs.length > 2);
+    const wrote = (): boolean => clients.hasEveryWriterCommitted(3);
     const errors = (): string =>
-      `the writers to commit; client errors: ${JSON.stringify(clients.errorCounts())}`;
+      `the writers to commit; client errors: ${JSON.stringify(clients.countErrors())}`;
     await runStage("before the fault", waitUntil(errors, wrote));
     const { largeTransactionMb, idleConnections } = options;
     const replicas = cluster.dataMembers.filter((member) => member !== leader);
@@ -124,8 +125,8 @@ export async function runFaultIncident(
       waitForRecovery(clients, cluster, options.recoveryTimeoutMs),
     );
     const recoveryMs = Math.round(performance.now() - injected.injectedAt);
-    const written = clients.acknowledgedCount;
-    const writesResumed = (): boolean => clients.acknowledgedCount > written + 4;
+    const written = clients.writers.acknowledged.length;
+    const writesResumed = (): boolean => clients.writers.acknowledged.length > written + 4;
     await runStage(
       "after the faults",
       waitUntil(errors, writesResumed, getWriteResumeTimeout(plan, cluster)),
@@ -142,7 +143,7 @@ export async function runFaultIncident(
       plan,
       victims: injected.victims,
       triggerOccurred: injected.triggerOccurred,
-      outageMs: findLongestWriteGap(clients.ackTimesMs(), injected.injectedAt),
+      outageMs: measureLongestGapMs(clients.writers.acknowledged, injected.injectedAt),
       term,
       falseFailover: term !== termBefore && mustKeepLeader(plan) && !injected.victims.includes(leader.name),
       recoveryMs,
@@ -309,13 +310,6 @@ async function findCandidate(cluster: FaultTestCluster): Promise<FaultTestMember
   return found && cluster.member(found.name);
 }
 
-/** Measures from the last acknowledged write before `since`. */
-export function findLongestWriteGap(times: readonly number[], since: number): number | undefined {
-  const from = Math.max(0, times.filter((at) => at <= since).length - 1);
-  const gaps = times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at));
-  return gaps.length === 0 ? undefined : Math.round(Math.max(...gaps));
-}
-
 interface VerificationInput {
   readonly cluster: FaultTestCluster;
   readonly plan: FaultIncidentPlan;
@@ -346,21 +340,21 @@ async function verifyIncident({
     (primary) => appendFinalReads(clients.history, plan.number, primary),
     options.recoveryTimeoutMs,
   );
-  const acknowledged = clients.writers.map(({ acknowledgedSeqs: seqs }, writer) => ({
-    incident: plan.number,
-    writer,
-    seqs,
-  }));
-  const all = [...options.earlierWrites, ...acknowledged];
+  const all = [
+    ...options.earlierWrites,
+    { incident: plan.number, ids: clients.writers.acknowledged.map(({ id }) => id) },
+  ];
   const since = Math.min(...all.map(({ incident }) => incident));
   const [snapshots, history] = await Promise.all([
     cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.recoveryTimeoutMs),
     checkLinearizability(options.checkerPath, clients.history, options.reportDirectory),
   ]);
-  const { survivingWrites, lostCount: ids } = cluster.intent.lossy
-    ? excludeLostWrites(snapshots, all)
-    : { survivingWrites: all, lostCount: 0 };
-  const lostRows = ids + found.length - problems.length;
+  const [primary] = snapshots;
+  const { survivingWrites, lostCount } =
+    cluster.intent.lossy && primary
+      ? excludeLostWrites(primary, all)
+      : { survivingWrites: all, lostCount: 0 };
+  const lostRows = lostCount + found.length - problems.length;
   const reported = cluster.intent.lossy ? countDiscardedTransactions(cluster) - discardedBefore : 0;
   if (lostRows > reported)
     problems.push(`more acknowledged commits were lost (${lostRows}) than events reported (${reported})`);

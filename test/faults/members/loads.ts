@@ -2,9 +2,10 @@
  * Additional workloads that run during a fault. Each starts before the fault and is verified after recovery.
  */
 import type { Connection } from "mysql2/promise";
-import { containsGtidSet, countGtids, parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
 import { waitUntil } from "../../kit/faults/command";
 import { sleep } from "../../kit/waits";
+import { queryExecutedGtidText, waitForCatchUp } from "../../kit/process/checksums";
 
 /** No fault has been injected yet, so a slow server is only short of CPU. */
 const CONNECT_MS = 5_000;
@@ -12,6 +13,7 @@ const CONNECT_MS = 5_000;
 const BACKLOG = 1_000;
 /** A replica needs about 3 s to update this many rows without a key. The time grows with their square. */
 const KEYLESS_ROWS = 10_000;
+const CATCH_UP_TIMEOUT_MS = 120_000;
 
 /** A mysqld, wherever it runs. */
 export interface LoadTargetServer {
@@ -106,12 +108,12 @@ async function updateKeylessTable(
   await leader.sql("DROP TABLE IF EXISTS app.keyless");
   await leader.sql("CREATE TABLE app.keyless (id INT, n INT, v VARCHAR(200))");
   await leader.sql(`INSERT INTO app.keyless ${digits} ${rows}`);
-  await waitForReplicas(leader, replicas);
+  await waitForCatchUp(leader, replicas, CATCH_UP_TIMEOUT_MS);
   const readers = await Promise.all(replicas.slice(0, count).map((replica) => replica.connect(CONNECT_MS)));
   try {
     for (const reader of readers) await reader.query("LOCK TABLES app.keyless READ");
     await leader.sql("UPDATE app.keyless SET n = n + 1");
-    await waitForReplicas(leader, replicas.slice(count));
+    await waitForCatchUp(leader, replicas.slice(count), CATCH_UP_TIMEOUT_MS);
   } finally {
     for (const reader of readers) reader.destroy();
   }
@@ -126,25 +128,8 @@ async function updateKeylessTable(
   };
 }
 
-async function waitForReplicas(
-  leader: LoadTargetServer,
-  replicas: readonly LoadTargetServer[],
-): Promise<void> {
-  const wanted = await readExecutedGtids(leader);
-  for (const replica of replicas) {
-    const hasApplied = async (): Promise<boolean> =>
-      containsGtidSet(await readExecutedGtids(replica), wanted);
-    await waitUntil("a replica to catch up", hasApplied, { limitMs: 120_000, intervalMs: 100 });
-  }
-}
-
 const countExecutedTransactions = async (server: LoadTargetServer): Promise<number> =>
-  countGtids(await readExecutedGtids(server));
-
-async function readExecutedGtids(server: LoadTargetServer): Promise<GtidSet> {
-  const [row] = await server.sql("SELECT @@global.gtid_executed executed");
-  return parseGtidSet(String(row?.["executed"]).replace(/\s/g, ""));
-}
+  countGtids(parseGtidSet(await queryExecutedGtidText(server)));
 
 /** Leaves a transaction open and commits it after the fault. If the commit succeeds, the row must exist. */
 async function startLongTransaction({ leader, incident }: BackgroundLoadOptions): Promise<BackgroundLoad> {

@@ -1,35 +1,36 @@
 /** Tests that each check of the fault harness detects a violation. */
 import { expect, test } from "vitest";
-import { findLongestWriteGap } from "./incident";
-import { checkDataConsistency, type MemberDataSnapshot } from "./verdict";
+import { measureLongestGapMs } from "../../kit/clients/outage";
+import type { RowSnapshot } from "../../kit/clients/rowChecker";
+import { checkDataConsistency } from "./verdict";
 import { LeadershipChecker, type AgentStatusSample } from "./watch";
 
 const A = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
-const member = (name: string, change: Partial<MemberDataSnapshot> = {}): MemberDataSnapshot => ({
-  name,
-  executed: `${A}:1-9`,
-  received: "",
+const member = (instance: string, change: Partial<RowSnapshot> = {}): RowSnapshot => ({
+  instance,
+  executedGtids: `${A}:1-9`,
+  receivedGtids: "",
   checksums: { "app.ids": "1" },
-  ids: new Set(["1/0/1", "1/0/2"]),
+  rows: new Set(["1/0/1", "1/0/2"]),
   ...change,
 });
-const acknowledged = [{ incident: 1, writer: 0, seqs: [1, 2] }];
+const acknowledged = [{ incident: 1, ids: ["1/0/1", "1/0/2"] }];
 
 test("the consistency check accepts identical members that have every acknowledged ID", () => {
-  expect(checkDataConsistency([member("a"), member("b", { received: `${A}:3-9` })], acknowledged)).toEqual(
-    [],
-  );
+  expect(
+    checkDataConsistency([member("a"), member("b", { receivedGtids: `${A}:3-9` })], acknowledged),
+  ).toEqual([]);
 });
 
 test.each([
   [
     "an acknowledged id is missing",
-    { ids: new Set(["1/0/1"]) },
+    { rows: new Set(["1/0/1"]) },
     /b is missing acknowledged IDs \(1\): 1\/0\/2/,
   ],
-  ["a replica executed more", { executed: `${A}:1-10` }, /b executed errant GTIDs: .* but a has/],
-  ["a replica executed less", { executed: `${A}:1-8` }, /b is missing GTIDs from a/],
-  ["a replica received more", { received: `${A}:10` }, /b received errant GTIDs that a does not have/],
+  ["a replica executed more", { executedGtids: `${A}:1-10` }, /b executed errant GTIDs: .* but a has/],
+  ["a replica executed less", { executedGtids: `${A}:1-8` }, /b is missing GTIDs from a/],
+  ["a replica received more", { receivedGtids: `${A}:10` }, /b received errant GTIDs that a does not have/],
   ["a checksum differs", { checksums: { "app.ids": "2" } }, /app\.ids has checksum 2 on b, 1 on a/],
   ["a table is missing", { checksums: {} }, /app\.ids has checksum none on b/],
 ])("the consistency check fails when %s", (_, change, reason) => {
@@ -61,7 +62,8 @@ test("detects a stale primary, and two primaries in one term", () => {
 });
 
 test("measures an outage from the last acknowledged write before the fault", () => {
-  expect(findLongestWriteGap([0, 10, 20, 300, 310], 50)).toBe(280);
-  expect(findLongestWriteGap([0, 200, 210, 220], 205)).toBe(10);
-  expect(findLongestWriteGap([0, 10], 50)).toBeUndefined();
+  const commitsAt = (...times: number[]) => times.map((finishedAtMs) => ({ finishedAtMs }));
+  expect(measureLongestGapMs(commitsAt(0, 10, 20, 300, 310), 50)).toBe(280);
+  expect(measureLongestGapMs(commitsAt(0, 200, 210, 220), 205)).toBe(10);
+  expect(measureLongestGapMs(commitsAt(0, 10), 50)).toBeUndefined();
 });

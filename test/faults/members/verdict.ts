@@ -1,61 +1,45 @@
 /** Verifies the data after an incident (I1, I10) by reading every mysqld over its socket. */
-import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import type { FaultTestCluster } from "./cluster";
-import { waitUntil } from "../../kit/faults/command";
 import { sleep } from "../../kit/waits";
 import type { FaultTestMember } from "./member";
+import { checkRows, type Divergence, type RowSnapshot } from "../../kit/clients/rowChecker";
+import { indexChecksumsByTable, queryExecutedGtidText, waitForCatchUp } from "../../kit/process/checksums";
 
-export interface MemberDataSnapshot {
-  readonly name: string;
-  readonly executed: string;
-  readonly received: string;
-  /** The CHECKSUM TABLE result of each application and Porpoise table. */
-  readonly checksums: Readonly<Record<string, string>>;
-  /** IDs in the form "incident/writer/seq". */
-  readonly ids: ReadonlySet<string>;
-}
-
-/** The IDs acknowledged to one writer during one incident. */
+/** The IDs acknowledged during one incident, in the form "incident/writer/seq". */
 export interface AcknowledgedWrites {
   readonly incident: number;
-  readonly writer: number;
-  readonly seqs: readonly number[];
+  readonly ids: readonly string[];
 }
 
 /** Returns the failed checks. The primary's snapshot must come first. Pure. */
 export function checkDataConsistency(
-  snapshots: readonly MemberDataSnapshot[],
-  acknowledged: readonly AcknowledgedWrites[],
+  snapshots: readonly RowSnapshot[],
+  writes: readonly AcknowledgedWrites[],
 ): string[] {
-  const [primary, ...replicas] = snapshots;
+  const [primary] = snapshots;
   if (primary === undefined) return ["there is no member to verify"];
-  const problems: string[] = [];
-  for (const { name, ids } of snapshots) {
-    const lost = acknowledged.flatMap(({ incident, writer, seqs }) =>
-      seqs.map((seq) => `${incident}/${writer}/${seq}`).filter((id) => !ids.has(id)),
-    );
-    if (lost.length > 0)
-      problems.push(`${name} is missing acknowledged IDs (${lost.length}): ${lost.slice(0, 5).join(", ")}`);
+  const acknowledged = writes.flatMap(({ ids }) => ids);
+  return snapshots.flatMap((member) => {
+    const { lost, divergences } = checkRows(member, { acknowledged }, primary);
+    const loss = `${member.instance} is missing acknowledged IDs (${lost.length}): ${lost.slice(0, 5).join(", ")}`;
+    return [
+      ...(lost.length > 0 ? [loss] : []),
+      ...divergences.map((one) => describeDivergence(one, member, primary)),
+    ];
+  });
+}
+
+function describeDivergence(divergence: Divergence, replica: RowSnapshot, primary: RowSnapshot): string {
+  switch (divergence.kind) {
+    case "errantGtids":
+      return `${replica.instance} executed errant GTIDs: it has ${replica.executedGtids}, but ${primary.instance} has ${primary.executedGtids}`;
+    case "missingGtids":
+      return `${replica.instance} is missing GTIDs from ${primary.instance}`;
+    case "receivedErrantGtids":
+      return `${replica.instance} received errant GTIDs that ${primary.instance} does not have: ${replica.receivedGtids}`;
+    case "checksum":
+      return `${divergence.table} has checksum ${divergence.actual} on ${replica.instance}, ${divergence.expected} on ${primary.instance}`;
   }
-  const primaryGtids = parseGtidSet(primary.executed);
-  for (const replica of replicas) {
-    if (!containsGtidSet(primaryGtids, parseGtidSet(replica.executed)))
-      problems.push(
-        `${replica.name} executed errant GTIDs: it has ${replica.executed}, but ${primary.name} has ${primary.executed}`,
-      );
-    if (!containsGtidSet(parseGtidSet(replica.executed), primaryGtids))
-      problems.push(`${replica.name} is missing GTIDs from ${primary.name}`);
-    if (!containsGtidSet(primaryGtids, parseGtidSet(replica.received)))
-      problems.push(
-        `${replica.name} received errant GTIDs that ${primary.name} does not have: ${replica.received}`,
-      );
-    for (const table of new Set([...Object.keys(primary.checksums), ...Object.keys(replica.checksums)]))
-      if (primary.checksums[table] !== replica.checksums[table])
-        problems.push(
-          `${table} has checksum ${replica.checksums[table] ?? "none"} on ${replica.name}, ${primary.checksums[table] ?? "none"} on ${primary.name}`,
-        );
-  }
-  return problems;
 }
 
 /**
@@ -67,35 +51,17 @@ export async function readMemberSnapshots(
   cluster: FaultTestCluster,
   primary: FaultTestMember,
   since: number,
-): Promise<MemberDataSnapshot[]> {
+): Promise<RowSnapshot[]> {
   const members = [primary, ...cluster.dataMembers.filter((member) => member !== primary)];
   for (let tries = 0; tries < 40; tries++) {
-    const before = await readExecutedGtids(primary);
-    for (const replica of members.slice(1)) await waitForCatchUp(replica, primary, before);
+    const before = await queryExecutedGtidText(primary);
+    await waitForCatchUp(primary, members.slice(1), 120_000);
     const snapshots = await Promise.all(members.map((member) => readSnapshot(member, since)));
     const [inProgress] = await primary.sql("SELECT @@global.gtid_owned owned");
-    if (inProgress?.["owned"] === "" && before === (await readExecutedGtids(primary))) return snapshots;
+    if (inProgress?.["owned"] === "" && before === (await queryExecutedGtidText(primary))) return snapshots;
     await sleep(100);
   }
   throw new Error(`${primary.name} never stopped committing`);
-}
-
-async function waitForCatchUp(
-  replica: FaultTestMember,
-  primary: FaultTestMember,
-  wanted: string,
-): Promise<void> {
-  const set = parseGtidSet(wanted);
-  const holds = async (): Promise<boolean> =>
-    containsGtidSet(parseGtidSet(await readExecutedGtids(replica)), set);
-  await waitUntil(`${replica.name} to catch up with ${primary.name}`, holds, {
-    limitMs: 120_000,
-    intervalMs: 30,
-  });
-}
-
-async function readExecutedGtids(member: FaultTestMember): Promise<string> {
-  return String((await member.sql("SELECT @@global.gtid_executed e"))[0]?.["e"]).replace(/\s/g, "");
 }
 
 const GTID_SETS_QUERY = `SELECT @@global.gtid_executed executed, (SELECT GROUP_CONCAT(received_transaction_set)
@@ -104,19 +70,17 @@ const TABLES_QUERY = `SELECT CONCAT('\`', table_schema, '\`.\`', table_name, '\`
   WHERE table_schema IN ('app', 'porpoise') AND table_type = 'BASE TABLE' ORDER BY 1`;
 
 /** Skips the IDs of incidents before `since`. */
-async function readSnapshot(member: FaultTestMember, since: number): Promise<MemberDataSnapshot> {
+async function readSnapshot(member: FaultTestMember, since: number): Promise<RowSnapshot> {
   const sets = (await member.sql(GTID_SETS_QUERY))[0];
   const text = (value: unknown): string => String(value ?? "").replace(/\s/g, "");
   const tables = (await member.sql(TABLES_QUERY)).map((row) => String(row["t"]));
   const sums = tables.length === 0 ? [] : await member.sql(`CHECKSUM TABLE ${tables.join(", ")}`);
   const rows = await member.sql(`SELECT incident, writer, seq FROM app.ids WHERE incident >= ${since}`);
   return {
-    name: member.name,
-    executed: text(sets?.["executed"]),
-    received: text(sets?.["received"]),
-    checksums: Object.fromEntries(sums.map((row) => [String(row["Table"]), String(row["Checksum"])])),
-    ids: new Set(
-      rows.map((row) => `${String(row["incident"])}/${String(row["writer"])}/${String(row["seq"])}`),
-    ),
+    instance: member.name,
+    executedGtids: text(sets?.["executed"]),
+    receivedGtids: text(sets?.["received"]),
+    checksums: indexChecksumsByTable(sums),
+    rows: new Set(rows.map(({ incident, writer, seq }) => [incident, writer, seq].join("/"))),
   };
 }

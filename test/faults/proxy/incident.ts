@@ -11,6 +11,7 @@ import { SELECT_DRIVER_ROWS, type DriverSuite } from "../../kit/clients/drivers"
 import { probeProxyBackend, type NewConnectionProbe } from "./connectionProbe";
 import { PROXY_FAULTS, type ProxyIncidentPlan, type ProxyType } from "./plan";
 import type { RestartableProxyPod } from "./pod";
+import { checkRows } from "../../kit/clients/rowChecker";
 
 /** A proxy and its clients. */
 export interface ProxyUnderTest {
@@ -172,6 +173,6 @@ export async function findLostRows(
     (primary) => primary.sql(SELECT_DRIVER_ROWS),
     CLUSTER_RECOVERY_TIMEOUT_MS,
   );
-  const present = new Set(rows.map(({ id }) => String(id)));
-  return acknowledged.filter((row) => !present.has(row));
+  const snapshot = { instance: "primary", rows: new Set(rows.map(({ id }) => String(id))) };
+  return checkRows(snapshot, { acknowledged }).lost;
 }

@@ -15,7 +15,7 @@ import { waitUntil } from "../../kit/faults/command";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { sleep } from "../../kit/waits";
 import { saveIncidentDiagnostics } from "../members/diagnostics";
-import { statementHadNoEffect } from "../members/endpoint";
+import { statementHadNoEffect } from "../../kit/clients/writeLoop";
 import { getIsolatedRunDirectory, runInNamespaces } from "../../kit/faults/isolate";
 import type { FaultTestMember } from "../members/member";
 import { createNetworkBridge, limitLinkBandwidth, removeBandwidthLimit } from "../../kit/faults/network";

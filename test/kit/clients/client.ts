@@ -2,10 +2,9 @@
  * The load generator process. Each writer has one connection, commits one row at a time and logs the outcome.
  * The process runs where an application would (see host.ts): `echo SETTINGS | tsx test/kit/clients/client.ts`.
  *
- * A row is never retried: it is acknowledged, definitely rejected, or of unknown outcome. The settings
- * contain a password, so they arrive on standard input, as one line of JSON (WriterProcessSettings). Each
- * later line is a WriterAssignment. After each assignment, the process prints WriterTotals as one line of
- * JSON. It exits after `maxMs`, or when its standard input closes.
+ * The settings contain a password, so they arrive on standard input, as one line of JSON
+ * (WriterProcessSettings). Each later line is a WriterAssignment. After each assignment, the process prints
+ * WriterTotals as one line of JSON. It exits after `maxMs`, or when its standard input closes.
  */
 import { appendFileSync } from "node:fs";
 import { connect as connectTcp, type Socket } from "node:net";
@@ -21,7 +20,7 @@ import {
   type WriterConnectionEvent,
   type WriteLogEntry,
 } from "./outage";
-import { sleep } from "../waits";
+import { WriteLoop, type UnacknowledgedWrite, type WriteAttempt, type WriteLoopOptions } from "./writeLoop";
 
 /** Replaces the current workload. Zero writers pauses the load. */
 export interface WriterAssignment {
@@ -81,11 +80,9 @@ export interface WriterTotals {
 export { WRITE_LOAD_TABLE };
 const CREATE_TABLE_SQL = `CREATE TABLE IF NOT EXISTS ${WRITE_LOAD_TABLE}
   (run VARCHAR(40), writer INT, seq INT, at TIMESTAMP(3) DEFAULT CURRENT_TIMESTAMP(3), PRIMARY KEY (run, writer, seq))`;
+const INSERT_SQL = `INSERT INTO ${WRITE_LOAD_TABLE} (run, writer, seq) VALUES (?, ?, ?)`;
 /** Short enough to reconnect promptly, and long enough to avoid a busy loop. */
 const RETRY_MS = 5;
-
-type Progress = "more" | "done";
-type Work = (connection: Connection) => Promise<Progress>;
 
 /** A random factor around 1: clients of different applications do not retry in step. */
 const jitter = (): number => 0.5 + Math.random();
@@ -109,20 +106,10 @@ function callWithTimeout<T>(
   });
 }
 
-/** These errors guarantee that the row was not written. */
-const DEFINITE_FAILURE_CODES = new Set([
-  READ_ONLY_ERROR_CODE,
-  "ER_SERVER_OFFLINE_MODE",
-  "ER_READ_ONLY_MODE",
-  "ER_NO_SUCH_TABLE",
-  "ER_LOCK_WAIT_TIMEOUT",
-]);
-
 class WriterGroup {
   private isStopped = false;
-  private readonly errors: Record<string, number> = {};
-  private acknowledged = 0;
-  private unknown = 0;
+  private loop: WriteLoop<Connection> | undefined;
+  private readonly totals = { acknowledged: 0, unknown: 0, errors: {} as Record<string, number> };
   /** Shared by all connections, as in a pool, because mysql2 parses the CA again for every new object. */
   private readonly ssl: { readonly ca: string };
 
@@ -135,33 +122,51 @@ class WriterGroup {
 
   stop(): void {
     this.isStopped = true;
+    void this.loop?.stop();
   }
 
   /** Writes until stop() is called. */
   async run(): Promise<WriterTotals> {
-    if (this.assignment.writers > 0) await this.createTable();
-    await Promise.all(Array.from({ length: this.assignment.writers }, (_, writer) => this.write(writer)));
-    return { acknowledged: this.acknowledged, unknown: this.unknown, errors: this.errors };
+    const { run, writers } = this.assignment;
+    if (writers > 0) await this.createTable();
+    await this.runLoop({
+      writers,
+      write: (connection, { writer, seq }) =>
+        callWithTimeout(this.statementTimeoutMs(writer), (callback) =>
+          connection.query(INSERT_SQL, [run, writer, seq], callback),
+        ).then(() => ({})),
+      record: (attempt) => this.recordWrite(attempt),
+    });
+    return this.totals;
   }
 
-  private async createTable(): Promise<void> {
-    await this.runWithReconnects(0, async (connection) => {
-      await callWithTimeout(10_000, (callback) => connection.query(CREATE_TABLE_SQL, callback));
-      return "done";
+  private createTable(): Promise<void> {
+    return this.runLoop({
+      write: (connection) =>
+        callWithTimeout(10_000, (callback) => connection.query(CREATE_TABLE_SQL, callback)),
+      record: (attempt) => {
+        if (attempt.outcome === "acknowledged") void this.loop?.stop();
+        else this.recordFailure(attempt);
+      },
     });
   }
 
-  private async write(writer: number): Promise<void> {
-    let seq = 0;
-    await this.runWithReconnects(writer, async (connection) => {
-      const since = Date.now();
-      await this.commit(connection, { writer, seq: ++seq }).catch((cause: unknown) => {
-        if (!this.getPool(writer) || getErrorCode(cause) !== READ_ONLY_ERROR_CODE) throw cause;
-        this.recordFailure(writer, cause, since);
-      });
-      await sleep(this.assignment.pauseMs ?? this.settings.pauseMs);
-      return "more";
+  private async runLoop(
+    options: Pick<WriteLoopOptions<Connection, object>, "writers" | "write" | "record">,
+  ): Promise<void> {
+    if (this.isStopped) return;
+    const { pauseMs = this.settings.pauseMs, retryMs = RETRY_MS } = this.assignment;
+    const keepsConnection = (attempt: WriteAttempt<object>): boolean =>
+      attempt.outcome === "acknowledged" ||
+      (attempt.code === READ_ONLY_ERROR_CODE && this.getPool(attempt.writer) !== undefined);
+    this.loop = new WriteLoop({
+      ...options,
+      connect: (writer, earlierConnections) => this.connect(writer, earlierConnections),
+      keepsConnection,
+      getPauseMs: (attempt) => (keepsConnection(attempt) ? pauseMs : retryMs * jitter()),
+      now: Date.now,
     });
+    await this.loop.finished;
   }
 
   /** Returns undefined if the writer does not belong to the pool. */
@@ -170,29 +175,20 @@ class WriterGroup {
     return pool && writer >= writers - pool.connections ? pool : undefined;
   }
 
-  private recordFailure(writer: number, cause: unknown, since: number): void {
-    const code = getErrorCode(cause);
-    this.errors[code] = (this.errors[code] ?? 0) + 1;
-    const at = Date.now();
-    this.logConnection({ writer, at, type: "failed", failureReason: `${code} after ${at - since} ms` });
+  private recordWrite(attempt: WriteAttempt<object>): void {
+    const { writer, seq, finishedAtMs: at, outcome } = attempt;
+    if (outcome !== "failed") {
+      this.totals[outcome]++;
+      const entry: WriteLogEntry = { writer, seq, at, outcome: outcome === "acknowledged" ? "ok" : outcome };
+      // The write is synchronous, so acknowledged commits are in the log even if this process is killed.
+      appendFileSync(this.assignment.log, formatWriteLogLine(entry));
+    }
+    if (attempt.outcome !== "acknowledged") this.recordFailure(attempt);
   }
 
-  /** Commits one row. If an error leaves the outcome unknown, that is logged before the error is rethrown. */
-  private async commit(connection: Connection, row: { writer: number; seq: number }): Promise<void> {
-    const insert = `INSERT INTO ${WRITE_LOAD_TABLE} (run, writer, seq) VALUES (?, ?, ?)`;
-    try {
-      await callWithTimeout(this.statementTimeoutMs(row.writer), (callback) =>
-        connection.query(insert, [this.assignment.run, row.writer, row.seq], callback),
-      );
-      this.acknowledged++;
-      this.logWrite({ ...row, at: Date.now(), outcome: "ok" });
-    } catch (cause) {
-      if (!DEFINITE_FAILURE_CODES.has(getErrorCode(cause))) {
-        this.unknown++;
-        this.logWrite({ ...row, at: Date.now(), outcome: "unknown" });
-      }
-      throw cause;
-    }
+  private recordFailure({ writer, code, startedAtMs, finishedAtMs: at }: UnacknowledgedWrite): void {
+    this.totals.errors[code] = (this.totals.errors[code] ?? 0) + 1;
+    this.logConnection({ writer, at, type: "failed", failureReason: `${code} after ${at - startedAtMs} ms` });
   }
 
   /**
@@ -204,41 +200,17 @@ class WriterGroup {
     return this.getPool(writer)?.statementTimeoutMs ?? statementTimeoutMs * (1 - share);
   }
 
-  // The write is synchronous, so acknowledged commits are in the log even if this process is killed.
-  private logWrite(entry: WriteLogEntry): void {
-    appendFileSync(this.assignment.log, formatWriteLogLine(entry));
-  }
-
   private logConnection(event: WriterConnectionEvent): void {
     if (this.settings.logsConnections === true)
       appendFileSync(this.assignment.log, formatConnectionLogLine(event));
   }
 
-  /** Repeats `work` until it is done, reconnecting to the next host after every error. */
-  private async runWithReconnects(first: number, work: Work): Promise<void> {
-    const { hosts } = this.settings;
-    let state: Progress = "more";
-    for (let attempt = first; state === "more" && !this.isStopped; attempt++) {
-      const connection = this.openConnection(hosts[attempt % hosts.length] ?? "", first);
-      const since = Date.now();
-      try {
-        await callWithTimeout(this.settings.connectTimeoutMs, (callback) => connection.connect(callback));
-        this.logConnection({ writer: first, at: Date.now(), type: "greeted" });
-        while (state === "more" && !this.isStopped) state = await work(connection);
-      } catch (cause) {
-        this.recordFailure(first, cause, since);
-        await sleep((this.assignment.retryMs ?? RETRY_MS) * jitter());
-      } finally {
-        connection.destroy();
-      }
-    }
-  }
-
-  private openConnection(host: string, writer: number): Connection {
-    const { port, user, password, database } = this.settings;
+  /** Each of a writer's connections goes to the next host. */
+  private async connect(writer: number, earlierConnections: number): Promise<Connection> {
+    const { hosts, port, user, password, database, reachTimeoutMs, connectTimeoutMs } = this.settings;
+    const host = hosts[(writer + earlierConnections) % hosts.length] ?? "";
     const stream = (): Socket => {
       const socket = connectTcp(port, host).setNoDelay(true);
-      const { reachTimeoutMs, connectTimeoutMs } = this.settings;
       const limit = reachTimeoutMs === undefined ? connectTimeoutMs : reachTimeoutMs * jitter();
       const timer = setTimeout(() => socket.destroy(new TimeoutError(`no connection in ${limit} ms`)), limit);
       socket.once("close", () => clearTimeout(timer));
@@ -249,13 +221,15 @@ class WriterGroup {
     };
     const connection = createConnection({ host, port, user, password, database, ssl: this.ssl, stream });
     connection.on("error", () => undefined); // The callback reports it, too.
+    await callWithTimeout(connectTimeoutMs, (callback) => connection.connect(callback)).catch(
+      (cause: unknown) => {
+        connection.destroy();
+        throw cause;
+      },
+    );
+    this.logConnection({ writer, at: Date.now(), type: "greeted" });
     return connection;
   }
-}
-
-function getErrorCode(cause: unknown): string {
-  const code = (cause as { code?: unknown }).code;
-  return typeof code === "string" ? code : String(cause);
 }
 
 /** Runs assignments in sequence. Each starts when all writers of the previous one have stopped. */

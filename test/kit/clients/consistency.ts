@@ -3,7 +3,6 @@
  * Each instance is read directly, over TLS at its pod's address.
  */
 import { formatCount } from "../../../utils/formatCount";
-import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import { resourceNames } from "../../../api/kinds/names";
 import { readApplicationCredentials } from "./access";
 import { readInstancePods, type ClusterRef } from "../cluster/read";
@@ -11,6 +10,7 @@ import { formatWriterRowKey, type InstanceDataSnapshot } from "./member";
 import type { WriteLogEntry } from "./outage";
 import { getClientHost } from "./host";
 import { waitFor } from "../waits";
+import { checkRows } from "./rowChecker";
 
 /** The rows that the clients wrote in one run. */
 export interface WriterRunLog {
@@ -36,39 +36,27 @@ export function evaluateDataConsistency(
   written: readonly WriterRunLog[],
 ): DataConsistencyReport {
   const entries = written.flatMap(({ run, entries: own }) => own.map((entry) => ({ ...entry, run })));
-  const acknowledged = entries.filter(({ outcome }) => outcome === "ok");
-  const lost = acknowledged
-    .map(({ run, writer, seq }) => formatWriterRowKey(run, writer, seq))
-    .flatMap((row) =>
-      snapshots.filter(({ rows }) => !rows.has(row)).map(({ instance }) => `${row} on ${instance}`),
-    );
+  const acknowledged = entries
+    .filter(({ outcome }) => outcome === "ok")
+    .map(({ run, writer, seq }) => formatWriterRowKey(run, writer, seq));
+  const [first] = snapshots;
+  const findings = snapshots.map((one) => ({ ...one, ...checkRows(one, { acknowledged }, first) }));
   return {
     instances: snapshots.length,
-    tables: Object.keys(snapshots[0]?.checksums ?? {}).length,
+    tables: Object.keys(first?.checksums ?? {}).length,
     acknowledged: acknowledged.length,
     unknownCommits: entries.length - acknowledged.length,
-    lost,
-    divergent: snapshots
-      .slice(1)
-      .flatMap((snapshot) => describeDifferences(snapshots[0] ?? snapshot, snapshot)),
+    lost: findings.flatMap(({ instance, lost }) => lost.map((row) => `${row} on ${instance}`)),
+    divergent: findings.flatMap(({ instance, executedGtids, divergences }) => {
+      const texts = divergences.map((one) =>
+        one.kind === "checksum"
+          ? `${one.table} has checksum ${one.actual} instead of ${one.expected}`
+          : `gtid_executed ${executedGtids} instead of ${first?.executedGtids}`,
+      );
+      const text = [...new Set(texts)].join("; ");
+      return text === "" ? [] : [`${instance} differs from ${first?.instance}: ${text}`];
+    }),
   };
-}
-
-function describeDifferences(first: InstanceDataSnapshot, other: InstanceDataSnapshot): string[] {
-  const found: string[] = [];
-  if (!areGtidSetsEqual(first.executedGtids, other.executedGtids)) {
-    found.push(`gtid_executed ${other.executedGtids} instead of ${first.executedGtids}`);
-  }
-  for (const table of new Set([...Object.keys(first.checksums), ...Object.keys(other.checksums)])) {
-    const [a, b] = [first.checksums[table], other.checksums[table]];
-    if (a !== b) found.push(`${table} has checksum ${b ?? "none"} instead of ${a ?? "none"}`);
-  }
-  return found.length === 0 ? [] : [`${other.instance} differs from ${first.instance}: ${found.join("; ")}`];
-}
-
-function areGtidSetsEqual(a: string, b: string): boolean {
-  const [left, right] = [parseGtidSet(a), parseGtidSet(b)];
-  return containsGtidSet(left, right) && containsGtidSet(right, left);
 }
 
 /** Also requires at least one instance and one acknowledged row, so that an empty check cannot pass. */

@@ -3,7 +3,8 @@
  * or a new primary lacked commits, the same value would be returned twice.
  */
 import type { Connection, ResultSetHeader } from "mysql2/promise";
-import { sleep } from "../waits";
+import { READ_ONLY_ERROR_CODE } from "./outage";
+import { WriteLoop } from "./writeLoop";
 
 export const CREATE_COUNTER_STATEMENTS = [
   "CREATE TABLE app.counter (id INT PRIMARY KEY, n BIGINT NOT NULL)",
@@ -13,8 +14,6 @@ export const READ_COUNTER_SQL = "SELECT n FROM app.counter";
 
 const INCREMENT_QUERY = { sql: "UPDATE app.counter SET n = LAST_INSERT_ID(n + 1)", timeout: 20_000 };
 const PAUSE_MS = 200;
-/** A client stays connected after this error, so that it writes as soon as the server wrongly allows it. */
-const READ_ONLY_ERROR = 1290;
 
 export interface CounterWorkloadClient<ClientLocation> {
   readonly location: ClientLocation;
@@ -23,11 +22,10 @@ export interface CounterWorkloadClient<ClientLocation> {
 
 export class CounterWorkload<ClientLocation> {
   readonly returnedValues: { readonly value: number; readonly location: ClientLocation }[] = [];
-  private isCounting = true;
-  private readonly completion: Promise<unknown>;
+  private readonly loops: readonly WriteLoop<Connection>[];
 
   constructor(clients: readonly CounterWorkloadClient<ClientLocation>[]) {
-    this.completion = Promise.all(clients.map((client) => this.runClient(client)));
+    this.loops = clients.map((client) => this.startClient(client));
   }
 
   get highestValue(): number {
@@ -39,23 +37,21 @@ export class CounterWorkload<ClientLocation> {
   }
 
   async stop(): Promise<void> {
-    this.isCounting = false;
-    await this.completion;
+    await Promise.all(this.loops.map((loop) => loop.stop()));
   }
 
-  private async runClient({ location, connect }: CounterWorkloadClient<ClientLocation>): Promise<void> {
-    let connection: Connection | undefined;
-    for (; this.isCounting; await sleep(PAUSE_MS)) {
-      try {
-        connection ??= await connect();
+  private startClient({ location, connect }: CounterWorkloadClient<ClientLocation>): WriteLoop<Connection> {
+    return new WriteLoop({
+      connect,
+      write: async (connection) => {
         const [{ insertId }] = await connection.query<ResultSetHeader>(INCREMENT_QUERY);
         this.returnedValues.push({ value: insertId, location });
-      } catch (error) {
-        if ((error as { errno?: number }).errno === READ_ONLY_ERROR) continue;
-        connection?.destroy();
-        connection = undefined;
-      }
-    }
-    connection?.destroy();
+        return {};
+      },
+      getPauseMs: () => PAUSE_MS,
+      // A client stays connected to a read-only server, so that it writes as soon as that is wrongly allowed.
+      keepsConnection: (attempt) =>
+        attempt.outcome === "acknowledged" || attempt.code === READ_ONLY_ERROR_CODE,
+    });
   }
 }

@@ -1,77 +1,50 @@
 /** Clients that write unique IDs through the published endpoint, and the check that none was lost. */
 import type { Connection } from "mysql2/promise";
-import { parseGtidSet, containsGtidSet } from "../../../api/mysql/gtid";
-import { queryExecutedGtidText, readStableChecksums } from "../process/checksums";
+import { readStableChecksums, indexChecksumsByTable, waitForCatchUp } from "../process/checksums";
 import { connectAsApplication, type LoopbackCluster, type LoopbackInstance } from "../process/cluster";
-import { sleep, waitUntil } from "../waits";
-import { formatThrownValue } from "../errors";
+import { waitUntil } from "../waits";
+import { measureLongestGapMs } from "./outage";
+import { checkRows } from "./rowChecker";
+import { WriteLoop } from "./writeLoop";
 
-export interface AcknowledgedWrite {
-  readonly id: string;
-  /** The monotonic time of the OK, in milliseconds. */
-  readonly acknowledgedAtMs: number;
-}
+const RECONNECT_DELAY_MS = 5;
 
 /** A client that inserts one ID after another and reconnects after every error. */
-export class UniqueIdWriter {
-  readonly acks: AcknowledgedWrite[] = [];
-  readonly errors: string[] = [];
-  private running = true;
-  private readonly done: Promise<void>;
+export class UniqueIdWriter extends WriteLoop<Connection, { readonly id: string }> {
+  readonly acks = this.acknowledged;
 
-  constructor(
-    private readonly cluster: Pick<LoopbackCluster, "endpoint">,
-    private readonly label: string,
-    /**
-     * The pause between rows. On a busy machine a joining replica cannot keep up with unthrottled writers.
-     */
-    private readonly pauseMs = 0,
-  ) {
-    this.done = this.loop();
-  }
-
-  async stop(): Promise<void> {
-    this.running = false;
-    await this.done;
-  }
-
-  private async loop(): Promise<void> {
-    let connection: Connection | undefined;
-    for (let count = 0; this.running; count += 1) {
-      const id = `${this.label}-${count}`;
-      try {
-        connection ??= await this.connect();
+  /** Without a pause between rows, a joining replica cannot keep up on a busy machine. */
+  constructor(cluster: Pick<LoopbackCluster, "endpoint">, label: string, pauseMs = 0) {
+    super({
+      connect: () => connectToPrimary(cluster),
+      async write(connection, { seq }) {
+        const id = `${label}-${seq}`;
         await connection.query({ sql: "INSERT INTO app.ids VALUES (?)", values: [id], timeout: 10_000 });
-        this.acks.push({ id, acknowledgedAtMs: performance.now() });
-        if (this.pauseMs > 0) await sleep(this.pauseMs);
-      } catch (error) {
-        this.errors.push(formatThrownValue(error));
-        connection?.destroy();
-        connection = undefined;
-        await sleep(5);
-      }
-    }
-    connection?.destroy();
+        return { id };
+      },
+      getPauseMs: ({ outcome }) => (outcome === "acknowledged" ? pauseMs : RECONNECT_DELAY_MS),
+    });
   }
 
-  private async connect(): Promise<Connection> {
-    const endpoint = await this.cluster.endpoint();
-    if (!endpoint) throw new Error("no primary endpoint is published");
-    return connectAsApplication(endpoint.ip);
+  get errors(): string[] {
+    return this.unacknowledged.map(({ message }) => message);
   }
+}
+
+async function connectToPrimary(cluster: Pick<LoopbackCluster, "endpoint">): Promise<Connection> {
+  const endpoint = await cluster.endpoint();
+  if (!endpoint) throw new Error("no primary endpoint is published");
+  return connectAsApplication(endpoint.ip);
 }
 
 /** Creates the writers' table as soon as the application account exists. */
 export async function createWriterTable(cluster: LoopbackCluster): Promise<void> {
-  const create = async (): Promise<boolean> => {
-    const endpoint = await cluster.endpoint();
-    if (!endpoint) return false;
-    const connection = await connectAsApplication(endpoint.ip);
+  await waitUntil("the application's table", async () => {
+    const connection = await connectToPrimary(cluster);
     await connection.query("CREATE TABLE IF NOT EXISTS app.ids (id VARCHAR(60) PRIMARY KEY)");
     connection.destroy();
     return true;
-  };
-  await waitUntil("the application's table", create);
+  });
 }
 
 /** Runs `fault` under two writers; returns the longest pause between two OKs, and the writers, stopped. */
@@ -98,15 +71,10 @@ export async function runFaultUnderWrites(
   }
 }
 
-/** Longest pause between two OKs of all writers, in ms: last OK → first OK. */
+/** Returns the longest period in which none of the writers had a commit acknowledged. */
 export function measureLongestWriteGapMs(writers: readonly UniqueIdWriter[], since: number): number {
-  const times = writers
-    .flatMap(({ acks }) => acks.map(({ acknowledgedAtMs }) => acknowledgedAtMs))
-    .sort((a, b) => a - b);
-  let longest = 0;
-  for (let at = 1; at < times.length; at += 1)
-    if ((times[at] ?? 0) >= since) longest = Math.max(longest, (times[at] ?? 0) - (times[at - 1] ?? 0));
-  return Math.round(longest);
+  const commits = writers.flatMap(({ acks }) => acks);
+  return measureLongestGapMs(commits, since) ?? 0;
 }
 
 export interface DataIntegrityReport {
@@ -128,32 +96,21 @@ export async function checkDataIntegrity(
   primary: LoopbackInstance,
   writers: readonly UniqueIdWriter[],
 ): Promise<DataIntegrityReport> {
-  await waitForCatchUp(cluster, primary);
+  await waitForCatchUp(primary, cluster.instances);
   const acknowledged = writers.flatMap(({ acks }) => acks.map(({ id }) => id));
-  const lostByInstance: Record<string, number> = {};
-  for (const instance of cluster.instances) {
-    const present = new Set((await instance.sql("SELECT id FROM app.ids")).map((row) => String(row["id"])));
-    lostByInstance[instance.name] = acknowledged.filter((id) => !present.has(id)).length;
-  }
-  return { lostByInstance, divergentInstances: await findDivergentInstances(cluster, primary) };
-}
-
-/** Members whose checksums differ from the primary's. */
-async function findDivergentInstances(
-  cluster: LoopbackCluster,
-  primary: LoopbackInstance,
-): Promise<string[]> {
-  const sums = (await readStableChecksums(cluster.instances)).map((rows) => JSON.stringify(rows));
-  const own = sums[cluster.instances.indexOf(primary)];
-  return cluster.instances.filter((_, at) => sums[at] !== own).map(({ name }) => name);
-}
-
-/** Waits until all members have executed what the primary has. */
-async function waitForCatchUp(cluster: LoopbackCluster, primary: LoopbackInstance): Promise<void> {
-  const wanted = parseGtidSet(await queryExecutedGtidText(primary));
-  for (const instance of cluster.instances) {
-    // A fenced or starting member drops connections, so the query is retried.
-    const holds = async () => containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), wanted);
-    await waitUntil(`${instance.name} to catch up with ${primary.name}`, holds);
-  }
+  const checksums = await readStableChecksums(cluster.instances);
+  const snapshots = await Promise.all(
+    cluster.instances.map(async (instance, at) => ({
+      instance: instance.name,
+      rows: new Set((await instance.sql("SELECT id FROM app.ids")).map(({ id }) => String(id))),
+      checksums: indexChecksumsByTable(checksums[at] ?? []),
+    })),
+  );
+  const reference = snapshots.find(({ instance }) => instance === primary.name);
+  if (!reference) throw new Error(`${primary.name} is not an instance of the cluster`);
+  const findings = snapshots.map((one) => ({ ...one, ...checkRows(one, { acknowledged }, reference) }));
+  return {
+    lostByInstance: Object.fromEntries(findings.map(({ instance, lost }) => [instance, lost.length])),
+    divergentInstances: findings.filter((one) => one.divergences.length > 0).map(({ instance }) => instance),
+  };
 }

@@ -48,18 +48,32 @@ export function findLongestWriteGap(
   entries: readonly WriteLogEntry[],
   window: FaultTimeWindow,
 ): WriteGap | undefined {
-  const times = entries
-    .filter(({ outcome, at }) => outcome === "ok" && at <= window.to)
-    .map(({ at }) => at)
-    .sort((a, b) => a - b);
-  const before = times.filter((at) => at <= window.from).length - 1;
+  const times = entries.filter(({ outcome, at }) => outcome === "ok" && at <= window.to).map(({ at }) => at);
+  return times.some((at) => at <= window.from) ? findLongestGap(times, window.from) : undefined;
+}
+
+/** Returns the longest gap between commits in whole milliseconds, from the last commit before `since` onwards. */
+export function measureLongestGapMs(
+  commits: readonly { readonly finishedAtMs: number }[],
+  since = -Infinity,
+): number | undefined {
+  const gap = findLongestGap(
+    commits.map(({ finishedAtMs }) => finishedAtMs),
+    since,
+  );
+  return gap && Math.round(gap.durationMs);
+}
+
+function findLongestGap(unsortedTimes: readonly number[], since: number): WriteGap | undefined {
+  const times = [...unsortedTimes].sort((a, b) => a - b);
+  const before = times.filter((at) => at <= since).length - 1;
   let longest: WriteGap | undefined;
   for (let i = Math.max(before, 0); i + 1 < times.length; i++) {
     const [lastOkAt = 0, firstOkAt = 0] = [times[i], times[i + 1]];
     const durationMs = firstOkAt - lastOkAt;
     if (durationMs > (longest?.durationMs ?? -1)) longest = { lastOkAt, firstOkAt, durationMs };
   }
-  return before < 0 ? undefined : longest;
+  return longest;
 }
 
 /** Returns each writer's longest gap in milliseconds. Writers that never recovered are omitted. */

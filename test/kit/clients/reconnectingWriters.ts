@@ -2,9 +2,12 @@
  * Writers that each commit one row after another on their own connection and reconnect as soon as it closes.
  */
 import { connect as connectTcp, type Socket } from "node:net";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { TEST_MYSQL_ACCOUNTS } from "../process/cluster";
-import { sleep, waitUntil } from "../waits";
+import { waitUntil } from "../waits";
+import { openConnection } from "../process/query";
+import { measureLongestGapMs } from "./outage";
+import { countWriteErrors, WriteLoop } from "./writeLoop";
 
 export interface ClientEndpoint {
   readonly host: string;
@@ -32,76 +35,40 @@ const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 const MISROUTED_ERRORS = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
 
 export class ReconnectingWriters {
-  private readonly commitTimesMs: number[] = [];
-  private readonly errors: Record<string, number> = {};
-  private misroutedConnections = 0;
-  private isStopped = false;
-  private readonly completion: Promise<unknown>;
+  private readonly loop: WriteLoop<Connection>;
 
-  constructor(private readonly resolveEndpoint: () => Promise<ClientEndpoint>) {
-    this.completion = Promise.all(Array.from({ length: WRITERS }, () => this.write()));
+  constructor(resolveEndpoint: () => Promise<ClientEndpoint>) {
+    this.loop = new WriteLoop({
+      writers: WRITERS,
+      connect: async () =>
+        openConnection({ ...(await resolveEndpoint()), user, password, database, connectTimeout: 15_000 }),
+      write: (connection) => connection.query("INSERT INTO knocks VALUES ()").then(() => ({})),
+      getPauseMs(attempt) {
+        if (attempt.outcome === "acknowledged") return THINK_MS;
+        return attempt.stage === "connect" ? RECONNECT_DELAY_MS : 0;
+      },
+    });
   }
 
   waitForFirstCommits = (): Promise<void> => this.waitForCommits(20);
 
   async waitForCommits(more: number): Promise<void> {
-    const until = this.commitTimesMs.length + more;
-    await waitUntil(`${more} commits`, async () => this.commitTimesMs.length >= until, 120_000);
+    const until = this.loop.acknowledged.length + more;
+    await waitUntil(`${more} commits`, () => this.loop.acknowledged.length >= until, 120_000);
   }
 
   async stop(): Promise<WriteAvailabilityReport> {
-    this.isStopped = true;
-    await this.completion;
-    const gaps = this.commitTimesMs.slice(1).map((time, at) => time - (this.commitTimesMs[at] ?? time));
+    await this.loop.stop();
+    const { acknowledged, unacknowledged } = this.loop;
+    // If the first statement fails in this way, the connection was not routed to the primary.
+    const misrouted = unacknowledged.filter(
+      ({ stage, code }) => stage === "firstStatement" && MISROUTED_ERRORS.test(code),
+    );
     return {
-      gapMs: Math.round(Math.max(...gaps)),
-      misroutedConnections: this.misroutedConnections,
-      errors: this.errors,
+      gapMs: measureLongestGapMs(acknowledged) ?? 0,
+      misroutedConnections: misrouted.length,
+      errors: countWriteErrors(unacknowledged, "code"),
     };
-  }
-
-  private async write(): Promise<void> {
-    while (!this.isStopped) {
-      const connection = await this.connect().catch((error: unknown) => this.countError(error));
-      if (connection === undefined) await sleep(RECONNECT_DELAY_MS);
-      else await this.writeUntilError(connection);
-    }
-  }
-
-  private async connect(): Promise<Connection> {
-    const connection = await createConnection({
-      ...(await this.resolveEndpoint()),
-      user,
-      password,
-      database,
-      connectTimeout: 15_000,
-    });
-    connection.on("error", () => undefined);
-    return connection;
-  }
-
-  private async writeUntilError(connection: Connection): Promise<void> {
-    let commits = 0;
-    try {
-      while (!this.isStopped) {
-        await connection.query("INSERT INTO knocks VALUES ()");
-        this.commitTimesMs.push(performance.now());
-        commits += 1;
-        await sleep(THINK_MS);
-      }
-    } catch (error) {
-      this.countError(error);
-      // If the first statement fails in this way, the connection was not routed to the primary.
-      if (commits === 0 && MISROUTED_ERRORS.test(getErrorCode(error))) this.misroutedConnections += 1;
-    } finally {
-      connection.destroy();
-    }
-  }
-
-  private countError(error: unknown): undefined {
-    const code = getErrorCode(error);
-    this.errors[code] = (this.errors[code] ?? 0) + 1;
-    return undefined;
   }
 
   /** Opens a socket and sends a PROXY protocol version 1 header. */
@@ -115,5 +82,3 @@ export class ReconnectingWriters {
     });
   }
 }
-
-const getErrorCode = (error: unknown): string => String((error as { code?: string }).code ?? error);

@@ -1,11 +1,12 @@
 /** Compares the members' data (I10) while none of them is writing. */
 import { waitUntil } from "../waits";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 
 type Rows = readonly Record<string, unknown>[];
 
 /** A member of a lab or an instance of a cluster. */
 export interface QueryableServer {
-  sql(statement: string): Promise<Record<string, unknown>[]>;
+  sql(statement: string): Promise<Rows>;
 }
 
 interface ChecksumRound {
@@ -44,7 +45,7 @@ export function isChecksumRoundConclusive(before: ChecksumRound, now: ChecksumRo
 
 async function readChecksumRound(servers: readonly QueryableServer[]): Promise<ChecksumRound> {
   const before = await Promise.all(servers.map(queryExecutedGtidText));
-  const sums = await Promise.all(servers.map(checksums));
+  const sums = await Promise.all(servers.map(readChecksums));
   const all = new Set([...before, ...(await Promise.all(servers.map(queryExecutedGtidText)))]);
   return { executedGtids: all.size === 1 ? before[0] : undefined, checksums: sums };
 }
@@ -55,7 +56,25 @@ export async function queryExecutedGtidText(server: QueryableServer): Promise<st
   return String(row?.["e"]).replace(/\s/g, "");
 }
 
-async function checksums(server: QueryableServer): Promise<Rows> {
+/** Waits until each server has executed what the primary has executed now. */
+export async function waitForCatchUp(
+  primary: QueryableServer,
+  servers: readonly (QueryableServer & { readonly name?: string })[],
+  timeoutMs = 60_000,
+): Promise<void> {
+  const wanted = parseGtidSet(await queryExecutedGtidText(primary));
+  for (const server of servers) {
+    // A fenced or starting member drops connections, so the query is retried.
+    const hasApplied = async () => containsGtidSet(parseGtidSet(await queryExecutedGtidText(server)), wanted);
+    await waitUntil(`${server.name ?? "a replica"} to catch up with the primary`, hasApplied, timeoutMs);
+  }
+}
+
+/** Converts the result of CHECKSUM TABLE. */
+export const indexChecksumsByTable = (rows: Rows): Record<string, string> =>
+  Object.fromEntries(rows.map((row) => [String(row["Table"]), String(row["Checksum"])]));
+
+async function readChecksums(server: QueryableServer): Promise<Rows> {
   const tables = await server.sql(
     "SELECT CONCAT('`', table_schema, '`.`', table_name, '`') t FROM information_schema.tables WHERE table_schema IN ('app', 'porpoise') ORDER BY 1",
   );

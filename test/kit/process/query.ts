@@ -1,5 +1,12 @@
-/** Runs a single SQL statement on a new connection. */
-import { createConnection, type ConnectionOptions } from "mysql2/promise";
+/** Opens MySQL connections and runs single statements. */
+import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
+
+/** If the connection is lost later, its next statement fails instead of the process. */
+export async function openConnection(options: ConnectionOptions): Promise<Connection> {
+  const connection = await createConnection(options);
+  connection.on("error", () => undefined);
+  return connection;
+}
 
 /** Returns the result rows, or throws the server's error. */
 export async function queryOnNewConnection(
